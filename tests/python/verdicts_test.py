@@ -1,12 +1,14 @@
 """What a run is called: ok only where something was seen to be right."""
 
+from collections.abc import Iterator
 from datetime import datetime
 
 import pytest
 import synchrodb as sdb
-from synchrodb import checkers, generators, nemesis, workloads
+from synchrodb import checkers, generators, nemesis, protocol, workloads
 from synchrodb.checkers import Checker, Verdict, stats
 from synchrodb.explaining import explain
+from synchrodb.workloads.base import Call
 
 TEST = sdb.Test(nodes=3, time_limit=9)
 
@@ -31,6 +33,55 @@ def test_a_kind_of_operation_that_never_succeeds():
     assert run.row()["verdict"] == "unknown"
     count = stats().check(run.history).facts
     assert count["write"]["ok"] == 0 and count["read"]["ok"] > 0
+
+
+def misspelt(base: type[workloads.Workload], after: float = 0) -> workloads.Workload:
+    """A workload whose commands do not exist from this second on."""
+    class Wrong(base):
+        def invoke(self, op: dict) -> Iterator[Call]:
+            if op["time"] < after * 1e9:
+                return (yield from super().invoke(op))
+            return workloads.completed(op, (yield workloads.write("NOPE", "k")))
+
+        def final_generator(self) -> generators.Generator:
+            return generators.stagger(0.02, super().final_generator())
+
+    return Wrong()
+
+
+@pytest.mark.parametrize("base", [workloads.counter, workloads.bank, workloads.set])
+def test_error_replies_in_the_final_phase_are_no_outage(base: type[workloads.Workload]) -> None:
+    run = TEST.replace(workload=misspelt(base), time_limit=3).simulate(1)
+    assert run.verdict == "unknown"
+    assert "no read succeeded, of " in run.detail and "ERR unknown command" in run.detail
+
+
+def test_a_run_is_not_ok_without_its_final_reads() -> None:
+    run = TEST.replace(workload=misspelt(workloads.counter, after=2), time_limit=3).simulate(1)
+    assert (run.verdict, run.violated) == ("violation", "liveness")
+
+
+class FallsSilent(protocol.Protocol):
+    def on_client(self, request: int, message: str) -> None:
+        if message != "final":
+            self.reply(request, message)
+
+
+class AsksToTheEnd(workloads.Workload):
+    def operations(self) -> generators.Generator:
+        return generators.repeat({"f": "ask"})
+
+    def final_generator(self) -> generators.Generator:
+        return generators.until_ok(lambda: {"f": "final"})
+
+    def invoke(self, op: dict) -> Iterator[Call]:
+        return workloads.completed_read(op, (yield protocol.ask(op["f"])))
+
+
+def test_an_outage_in_the_final_phase_is_a_violation() -> None:
+    run = TEST.replace(protocol=FallsSilent, workload=AsksToTheEnd(), time_limit=3).simulate(1)
+    assert (run.verdict, run.violated) == ("violation", "liveness")
+    assert "final phase did not end" in run.detail
 
 
 class Says(Checker):

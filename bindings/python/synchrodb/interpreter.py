@@ -9,11 +9,14 @@ from __future__ import annotations
 
 from typing import Any
 
+from .checkers import stats
 from .generators import Context, Pending, as_generator
-from .workloads.base import Call, Outcome, Workload
+from .workloads.base import Call, ErrorReply, Outcome, Workload
 
 #: `Interpreter.next`: ask again when a call has completed.
 WAIT = "wait"
+#: How long a final phase may get nothing but error replies, in nanoseconds.
+_ERROR_PATIENCE = 1_000_000_000
 
 
 class Interpreter:
@@ -35,6 +38,8 @@ class Interpreter:
         self._free = list(range(clients))
         self._processes = list(range(clients))
         self._open: list[Any] = [None] * clients  # what each client is amid: (operation, coroutine)
+        self._final = False
+        self._errors_since: int | None = None
 
     @property
     def free(self) -> list[int]:
@@ -69,6 +74,7 @@ class Interpreter:
 
     def final_phase(self, now: int) -> None:
         """From now on: the workload's final generator."""
+        self._final = True
         self._generator = as_generator(self.workload.final_generator())
 
     def give_up(self, now: int) -> None:
@@ -110,8 +116,26 @@ class Interpreter:
         try:
             return coroutine.send(outcome)
         except StopIteration as stop:
-            self._end(client, self._checked(operation, stop.value), now)
+            completion = self._checked(operation, stop.value)
+            self._end(client, completion, now)
+            if self._final:
+                self._stop_if_futile(completion, outcome, now)
             return None
+
+    def _stop_if_futile(self, completion: dict, outcome: Outcome | None, now: int) -> None:
+        """Ends a final phase that keeps repeating a command that the cluster answers with an error.
+
+        That is the workload's mistake and no outage, in which calls fail or get no answer. It ends
+        only if `stats` will object, so that a run without its final reads is never ok.
+        """
+        if completion["type"] == "ok" or outcome is None or not _has_error(outcome.reply):
+            self._errors_since = None
+        elif self._errors_since is None:
+            self._errors_since = now
+        elif now - self._errors_since >= _ERROR_PATIENCE:
+            self._errors_since = None
+            if stats().check(self.history).valid is None:
+                self._generator = None
 
     def _checked(self, operation, completion):
         kind = completion.get("type") if isinstance(completion, dict) else None
@@ -136,3 +160,6 @@ class Interpreter:
             self._generator = self._generator.update(self._context(now), event)
 
 
+def _has_error(reply: Any) -> bool:
+    """Whether a reply is an error, or a transaction's list of replies holds one."""
+    return any(map(_has_error, reply)) if isinstance(reply, list) else isinstance(reply, ErrorReply)

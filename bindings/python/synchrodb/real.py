@@ -420,8 +420,8 @@ def _run_of(driver: _Driver, test: Any, cluster: LocalCluster, seed: int) -> Run
         verdict, detail = "unknown", told.detail
     logs = {**{f"node-{node.id}": node.log() for node in cluster.gone.values()}, **cluster.logs()}
     answers = stats().check(history)  # here every workload is one in Python
-    if verdict == "ok" and answers.valid is None:
-        verdict, detail = "unknown", answers.detail
+    if verdict != "violation" and answers.valid is None and answers.detail != detail:
+        verdict, detail = "unknown", "\n".join(filter(None, [detail, answers.detail]))
     left_out = unsupported(driver.plan)
     if left_out:
         detail = "\n".join(filter(None, [detail, f"left out: {', '.join(left_out)}"]))

@@ -537,10 +537,9 @@ def concluded(run: Run) -> Run:
     from .checkers.stats import stats
 
     verdicts = [run.checked, stats().check(run.history)]
-    for said in verdicts:
-        if said is not None and said.valid is None:
-            run.verdict, run.detail = "unknown", said.detail
-            break
+    doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
+    if doubts:
+        run.verdict, run.detail = "unknown", "\n".join(dict.fromkeys(doubts))
     return run
 
 
