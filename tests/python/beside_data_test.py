@@ -4,7 +4,6 @@ import pytest
 import synchrodb as sdb
 from synchrodb import nemesis, workloads
 from synchrodb.keyspace import Keyspace
-from synchrodb.processes import quiet_ports
 
 QUICK = {"election_timeout_ms": 400, "wal_segment_mb": 1}
 
@@ -85,8 +84,7 @@ def test_an_open_number_of_nodes_is_that_of_the_test():
         sdb.Test(nodes=2).on(sdb.LocalCluster(3))
 
 
-def test_two_clusters_at_one_port(tmp_path):
-    port = quiet_ports(1)[0]
+def test_two_clusters_at_one_port(tmp_path, port):
     with sdb.LocalCluster(1, options=QUICK, port=port) as first:
         second = sdb.LocalCluster(1, directory=tmp_path / "second", port=port)
         with pytest.raises(sdb.ClusterError, match=f"port: node 1 cannot start: port {port} is"):

@@ -175,13 +175,27 @@ def test_a_server_that_dies_at_start_alone(tmp_path):
     assert servers_in(cluster.folder) == []
 
 
-def test_a_port_in_use(tmp_path):
-    with socket.socket() as taken:
-        taken.bind(("127.0.0.1", 0))
-        taken.listen()
-        cluster = sdb.LocalCluster(1, directory=tmp_path / "run",
-                                   port=taken.getsockname()[1])
-        with pytest.raises(sdb.ClusterError, match=f"port {taken.getsockname()[1]} is taken"):
+def test_the_command_line_finds_a_cluster_by_its_port(port: int) -> None:
+    with sdb.LocalCluster(3, options=QUICK, port=port) as cluster:
+        assert [(node.port, node.rpc_port, node.http_port) for node in cluster.nodes.values()] == [
+            (each, each + 10_000, each + 20_000) for each in range(port, port + 3)]
+        cli = Path(cluster.binary).with_name("synchrodb-cli")
+        done = subprocess.run([cli, "-p", str(port), "cluster", "status"], capture_output=True,
+                              text=True, timeout=60)
+        assert "follower" in done.stdout, done
+
+
+@pytest.mark.parametrize("first, name", [(45_535, "http_port"), (55_535, "rpc_port")])
+def test_a_port_above_65535_is_replaced(tmp_path: Path, first: int, name: str) -> None:
+    one, other = sdb.LocalCluster(2, directory=tmp_path, port=first).nodes.values()
+    assert getattr(one, name) == 65_535 > getattr(other, name)
+
+
+@pytest.mark.parametrize("kind, offset", [("port", 0), ("RPC port", 10_000), ("HTTP port", 20_000)])
+def test_a_port_in_use(tmp_path: Path, port: int, kind: str, offset: int) -> None:
+    with socket.create_server(("127.0.0.1", port + offset)):
+        cluster = sdb.LocalCluster(1, directory=tmp_path / "run", port=port)
+        with pytest.raises(sdb.ClusterError, match=f": {kind} {port + offset} is taken"):
             cluster.start()
     assert servers_in(cluster.folder) == []
 

@@ -53,8 +53,10 @@ class LocalCluster:
     server, by name, as `synchrodb-server --help` has them: `{"reads": "lease"}`. `fault_injection`:
     whether links, clocks and disks can be made to fail; a kill -9 is then a power failure too:
     what was not synced is in the process alone. `port`: where node 1 serves Redis clients; node 2
-    has the next one, and so on. The ports for RPC and HTTP, and without `port` these too, are free
-    ones (`Node.rpc_port`, `Node.http_port`). A port that is taken is refused when a node starts.
+    has the next one, and so on. As with a server's defaults, `Node.rpc_port` is 10000 higher, where
+    `synchrodb-cli` looks for it, and `Node.http_port` 20000. Free ports are used where these would
+    exceed 65535, for nodes added later, and without `port`. A port that is taken is refused when a
+    node starts.
 
     It starts with `with`, or `start()`. A test that is run on one that has not been started starts
     it, and ends it.
@@ -199,11 +201,13 @@ class LocalCluster:
         if node.alive:
             raise ClusterError(f"node {node.id} runs already")
         # The server refuses it too, but whoever has the port would answer for it until then.
-        for port in (node.port, node.rpc_port, node.http_port):
+        for kind, port in (("port", node.port), ("RPC port", node.rpc_port),
+                           ("HTTP port", node.http_port)):
             if is_taken(port):
                 raise ClusterError(
-                    f"port: node {node.id} cannot start: port {port} is taken by another program, "
-                    "maybe another cluster; choose another one, or leave it out for free ports")
+                    f"port: node {node.id} cannot start: {kind} {port} is taken by another "
+                    "program, maybe another cluster; choose another `port`, or leave it out for "
+                    "free ports")
         node.process = Process(node.command(), node.folder)
         node.process.start()
         node.paused = False

@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 #: The key that is written to see whether a node serves.
 PROBE = "harness:probe"
+#: How far above the port for Redis clients a server puts the other two by default.
+_RPC_OFFSET, _HTTP_OFFSET = 10_000, 20_000
 
 
 def find_server(binary: str | os.PathLike | None = None) -> str:
@@ -62,6 +64,13 @@ def server_flags(options: Mapping[str, Any]) -> list[str]:
     return flags
 
 
+def _ports(port: int | None) -> list[int]:
+    """The ports for Redis clients, RPC and HTTP; free ones where `port` does not decide them."""
+    wanted = [] if port is None else [port, port + _RPC_OFFSET, port + _HTTP_OFFSET]
+    fixed = [each for each in wanted if each <= 65535]
+    return fixed + quiet_ports(3 - len(fixed))
+
+
 class Node:
     """One server process and its folder."""
 
@@ -70,9 +79,8 @@ class Node:
         self.cluster = cluster
         #: From 1.
         self.id = node_id
-        drawn, self.rpc_port, self.http_port = quiet_ports(3)
-        #: For Redis clients.
-        self.port = drawn if port is None else port
+        #: For Redis clients, for RPC and for HTTP.
+        self.port, self.rpc_port, self.http_port = _ports(port)
         self.arguments = arguments
         #: Options of this node alone, instead of the cluster's.
         self.own_options: dict[str, Any] = {}
