@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Job queues of Debian, unchanged: rq, Celery and Sidekiq work at one node while the leader is killed, and
-forget no job.
+forget no job. Some jobs fail once, and are retried.
 
 usage: job_queues_test.py SERVER
 """
@@ -22,6 +22,7 @@ from support import FAIL_OVER_SECONDS, ClusterTest, main
 HERE = Path(__file__).resolve().parent / "job_queues"
 sys.path.insert(0, str(HERE))
 JOBS = 40
+FAIL_ONCE = range(0, JOBS, 10)
 
 
 class JobQueues(ClusterTest):
@@ -62,14 +63,20 @@ class JobQueues(ClusterTest):
             self.assertLess(time.monotonic(), deadline, "jobs are not done")
             time.sleep(0.05)
 
+    def assert_retried(self, connection: redis.Redis) -> None:
+        attempts = {int(number): int(count) for number, count in connection.hgetall("attempts").items()}
+        self.assertEqual(attempts, {number: 2 if number in FAIL_ONCE else 1 for number in range(JOBS)})
+
     def test_rq(self):
         connection = redis.Redis(port=self.asking, db=2)
         self.addCleanup(connection.close)
         queue = rq.Queue("jobs", connection=connection)
         self.start("rq", "worker", "--url", f"redis://127.0.0.1:{self.at_work}/2", "jobs", database=2)
-        jobs = self.push(lambda number: queue.enqueue("operator.mul", 2, number))
+        jobs = self.push(lambda number: queue.enqueue("rq_jobs.double", number, number in FAIL_ONCE,
+                                                      retry=rq.Retry(max=1)))
         self.wait_for(lambda: all(job.get_status(refresh=True) == "finished" for job in jobs))
         self.assertEqual([job.result for job in jobs], [2 * number for number in range(JOBS)])
+        self.assert_retried(connection)
 
     def test_celery(self):
         os.environ["REDIS_URL"] = f"redis://127.0.0.1:{self.asking}/3"
@@ -78,7 +85,7 @@ class JobQueues(ClusterTest):
         self.addCleanup(gc.collect)  # a result speaks to the cluster when it is freed
         self.start(sys.executable, "-m", "celery", "--app", "celery_tasks", "worker", "--pool", "solo",
                    "--loglevel", "WARNING", database=3)
-        results = self.push(lambda number: double.delay(number, number % 10 == 0))
+        results = self.push(lambda number: double.delay(number, number in FAIL_ONCE))
         self.assertEqual([result.get(timeout=2 * FAIL_OVER_SECONDS) for result in results],
                          [2 * number for number in range(JOBS)])
 
@@ -89,13 +96,21 @@ class JobQueues(ClusterTest):
 
         def push(number):
             now = time.time()
-            job = {"class": "Double", "args": [number], "jid": f"{number:024x}", "queue": "default", "retry": True,
-                   "created_at": now, "enqueued_at": now}
+            job = {"class": "Double", "args": [number, number in FAIL_ONCE], "jid": f"{number:024x}",
+                   "queue": "default", "retry": True, "created_at": now, "enqueued_at": now}
             with connection.pipeline() as pipeline:  # as Sidekiq's own client does
                 pipeline.sadd("queues", "default").lpush("queue:default", json.dumps(job)).execute()
 
         self.push(push)
-        self.wait_for(lambda: connection.hlen("done") == JOBS)
+
+        def done() -> bool:
+            # Sidekiq puts a retry off by 15 seconds or more: make it due now.
+            for job in connection.zrangebyscore("retry", 1, "+inf"):
+                connection.zadd("retry", {job: 0}, xx=True)
+            return connection.hlen("done") == JOBS
+
+        self.wait_for(done)
+        self.assert_retried(connection)
         self.assertEqual(connection.hgetall("done"), {str(number): str(2 * number) for number in range(JOBS)})
 
 

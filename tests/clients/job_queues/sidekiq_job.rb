@@ -1,12 +1,18 @@
 # The job of the Sidekiq worker that job_queues_test.py starts.
 require 'sidekiq'
 
-Sidekiq.configure_server { |config| config.redis = { url: ENV['REDIS_URL'] } }
+Sidekiq.configure_server do |config|
+  config.redis = { url: ENV['REDIS_URL'] }
+  config.options[:poll_interval_average] = 0.2 # seconds between looks for retries that are due
+end
 
 class Double
   include Sidekiq::Worker
 
-  def perform(number)
+  def perform(number, fails_once)
+    attempt = Sidekiq.redis { |redis| redis.hincrby('attempts', number.to_s, 1) }
+    raise 'once' if fails_once && attempt == 1
+
     Sidekiq.redis { |redis| redis.hincrby('done', number.to_s, 2 * number) }
   end
 end

@@ -56,6 +56,53 @@ await check('rate-limiter-flexible: no more than is allowed, over all nodes', as
   assert(ends.every((end) => end.status === 'fulfilled' || end.reason.msBeforeNext > 0));
 });
 
+await check('rate-limiter-flexible: the limit holds across a fail-over', async (defer) => {
+  const leader = await cluster.leader();
+  const limiters = ports.map((_, node) =>
+    new RateLimiterRedis({storeClient: connect(defer, node), points: 40, duration: 1000}));
+  const granted = [(await limiters[leader].consume('user')).consumedPoints];
+  const others = limiters.filter((_, node) => node !== leader);
+  let killing;
+  await Promise.all([...others, ...others].map(async (limiter) => {
+    for (let round = 0; round < 15; ++round) {
+      if (round === 3) killing ??= cluster.kill(leader);  // with requests under way
+      if (round === 8) await killing;                     // while points are left
+      await limiter.consume('user').then(
+        (result) => granted.push(result.consumedPoints),
+        (refusal) => assert(refusal.msBeforeNext > 0, refusal));
+    }
+  }));
+  assert.deepEqual(granted.sort((a, b) => a - b), Array.from({length: 40}, (_, i) => i + 1));
+  assert.equal((await others[0].get('user')).consumedPoints, 1 + 4 * 15);
+});
+
+await check('redlock: a lock stays exclusive across a fail-over', async (defer) => {
+  const TTL = 600_000;  // never runs out here
+  const leader = await cluster.leader();
+  const clients = [1, 2].map((step) => connect(defer, (leader + step) % ports.length));
+  const locks = clients.map((client) => new Redlock([client], {retryCount: -1, retryDelay: 20}));
+  let entered = 0;
+  let inside = 0;
+  let most = 0;
+  await Promise.all(Array.from({length: 12}, async (_, i) => {
+    const lock = await locks[i % 2].lock('thing', TTL);
+    most = Math.max(most, ++inside);
+    if (++entered === 4) {  // eight others are still trying
+      await cluster.kill(leader);
+      await lock.extend(TTL);
+      for (const client of clients) {
+        await assert.rejects(new Redlock([client], {retryCount: 0}).lock('thing', TTL), {name: 'LockError'});
+        assert.equal(await client.get('thing'), lock.value);
+      }
+    }
+    await sleep(5);
+    --inside;
+    await lock.unlock();
+  }));
+  assert.equal(most, 1);
+  assert.equal(await clients[0].exists('thing'), 0);
+});
+
 await check('redlock: one at a time, and a lock that is lost is free again', async (defer) => {
   const locks = ports.map((_, node) => new Redlock([connect(defer, node)], {retryCount: 200, retryDelay: 20}));
   let inside = 0;
