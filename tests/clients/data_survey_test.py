@@ -76,6 +76,8 @@ UNORDERED = {"keys", "sscan", "smembers", "sinter", "sunion", "sdiff", "hgetall"
 # They tell of time, or of what is ours alone; or they wait.
 LEFT_OUT = {"object", "wait", "migrate", "move", "dump", "restore", "restore-asking", "ttl", "pttl", "expiretime",
             "pexpiretime", "scan"}
+# All that Redis has in these groups and our server lacks.
+MISSING = {"migrate", "pfdebug", "pfselftest"}
 
 
 class Caller:
@@ -126,6 +128,8 @@ class Caller:
             return self.rng.choice(NAMES if by_name else SCORES if self.name != "zrange" else INTEGERS + NAMES + SCORES)
         if name == "count" and self.name.endswith("scan"):
             return self.rng.choice(["100", "1000", "0", "x"])  # all at once: cursors differ
+        if self.name in ("getrange", "substr"):
+            return self.rng.choice(INTEGERS)  # their start and end are not stream ids
         if name in VALUES:
             return self.rng.choice(VALUES[name])
         if kind == "unix-time":
@@ -180,10 +184,10 @@ def comparable(call, reply):
 class DataSurvey(BesideRedis):
     def test_every_command_with_every_option(self):
         ours, theirs = self.connect(self.port), self.connect(self.redis_port)
-        docs = {name: described for name, described in self.docs().items()
-                if described["group"] in GROUPS and name.split("|")[0] not in LEFT_OUT}
-        known = set(re.findall(r'"([a-z_]+)"', ours.call([b"COMMAND", b"LIST"])))
-        names = sorted(name for name in docs if name.split("|")[0] in known)
+        docs = {name: described for name, described in self.docs().items() if described["group"] in GROUPS}
+        known = set(re.findall(r'"([^"]+)"', ours.call([b"COMMAND", b"LIST"])))
+        self.assertEqual({name.split("|")[0] for name in docs} - known, MISSING)
+        names = sorted(name for name in docs if name.split("|")[0] not in LEFT_OUT | MISSING)
         self.assertGreater(len(names), 110)
         rng = random.Random(SEED)
         differences = []
