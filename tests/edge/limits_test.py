@@ -2,6 +2,7 @@
 
 import socket
 import struct
+import subprocess
 import threading
 import time
 
@@ -41,6 +42,14 @@ class Floods(ClientCase):
             one.close()
         self.eventually(lambda: server.metric("clients") == 0, server.log)
         self.assert_serves(server)
+
+    def test_tcp_backlog_reaches_the_listening_sockets(self) -> None:
+        server = self.server("--tcp-backlog", "77")
+        for port in (server.port, server.rpc, server.http):
+            told = subprocess.run(["ss", "-Hltn", f"sport = :{port}"], check=True,
+                                  capture_output=True, text=True)
+            # Send-Q, which for a listening socket is its backlog.
+            self.assertEqual({line.split()[2] for line in told.stdout.splitlines()}, {"77"}, told)
 
     def test_out_of_descriptors(self):
         """The system's limit lowers maxclients, so that clients are told rather than dropped."""

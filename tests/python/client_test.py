@@ -45,6 +45,18 @@ def test_put_get_and_delete(client):
         assert client.get("k", consistency=consistency) is None or consistency == "stale"
 
 
+@pytest.mark.parametrize("at_leader", [True, False])
+def test_a_write_whose_answer_exceeds_64_mib(cluster: sdb.LocalCluster, at_leader: bool) -> None:
+    node = cluster.nodes[cluster.leader() if at_leader else cluster.followers()[0]]
+    value = bytes(range(256)) * 4096
+    with Client(node.rpc, timeout=120, attempt_timeout=120) as patient:
+        patient.put("large", value)
+        done = patient.transact([when("large", present=True)],
+                                [*[get("large")] * 65, delete("large")])
+        assert done.applied and patient.get("large") is None
+        assert [record.value == value for record in done.results[:-1]] == [True] * 65
+
+
 def test_conditions(client):
     created = client.put("k", "1", if_absent=True)
     assert created and not client.put("k", "2", if_absent=True)

@@ -7,6 +7,7 @@ usage: cli_commands_test.py SIM [unittest arguments]
 import json
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -128,6 +129,25 @@ class Run(CliTest):
         self.assertGreater(len(operations), sum(row["operations"].values()))
         done = sim("check", history, "--model", "cas-register")
         self.assertEqual(done.returncode, CODES[row["verdict"]], done.stdout + done.stderr)
+
+    def test_a_history_larger_than_memory_ends_with_a_sentence(self) -> None:
+        limit = 64 << 20
+        write = ("{:process 0 :type :invoke :f :write :value 1}\n"
+                 "{:process 0 :type :ok :f :write :value 1}\n")
+        history = self.path("history.edn")
+
+        def check(size: int) -> subprocess.CompletedProcess[str]:
+            with open(history, "w") as file:
+                file.write(write * (size // len(write)))
+            return sim("check", history,
+                       preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)))
+
+        self.assertEqual(check(1000).returncode, CODES["ok"])
+        for size in (limit // 2, limit + 1000):  # too large to judge, and even to read
+            with self.subTest(size=size):
+                done = check(size)
+                self.assertEqual(done.returncode, CODES["unknown"], done.stdout + done.stderr)
+                self.assertIn("there is not enough memory to judge this history", done.stderr)
 
     def test_the_double_run_agrees(self):
         done = sim("run", "--seed", 9, *SHORT, "--check-determinism", "--json")
