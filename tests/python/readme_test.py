@@ -7,8 +7,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 #: Examples of what is not the package.
-OTHERS = {"net/client/README.md",  # needs pycapnp, and a server
-          "docs/grpc.md"}  # tests/grpc/programs_test.py runs them
+OTHERS = {"docs/grpc.md"}  # tests/grpc/programs_test.py runs them
 BLOCK = re.compile(r"^```python\n(.*?)^```", re.MULTILINE | re.DOTALL)
 FOUND = [(path.relative_to(ROOT), number, code)
          for path in sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"),
