@@ -29,7 +29,19 @@ std::uint64_t hash_of_chunks(std::string_view value, std::size_t from, std::size
 // what is half written.
 constexpr std::uint64_t kBeingWritten = ~std::uint64_t{0};
 
+// A long string keeps its hash. A short one is hashed again, which saves eight bytes a key.
+bool keeps_hash(const Value& value) {
+  return value.is_text() && value.whole_text().has_trailer();
+}
+
+// After a value has been written.
+void renew_hash(Value& value) {
+  if (!keeps_hash(value)) return;
+  value.text_to_change().set_trailer(hash_of_chunks(value.text(), 0, value.text().size()));
+}
+
 std::uint64_t hash_of_value(const Value& value) {
+  if (keeps_hash(value)) return value.whole_text().trailer();
   if (value.is_text()) return hash_of_chunks(value.text(), 0, value.text().size());
   const Packed* packed = value.packed();
   if (packed != nullptr) return hash_mix(0, stable_hash(packed->bytes()));
@@ -37,7 +49,7 @@ std::uint64_t hash_of_value(const Value& value) {
 }
 
 std::uint64_t hash_of_record(const Record& record, std::uint64_t key_hash) {
-  std::uint64_t h = hash_mix(key_hash, record.value_hash);
+  std::uint64_t h = hash_mix(key_hash, hash_of_value(record.value));
   h = hash_mix(h, static_cast<std::uint64_t>(record.expiry_ms));
   return hash_mix(h, record.version);
 }
@@ -121,7 +133,7 @@ Record& Keyspace::insert(const KeyRef& key, Value value, std::int64_t expiry_ms,
   fresh->value = std::move(value);
   fresh->expiry_ms = expiry_ms;
   fresh->version = version;
-  fresh->value_hash = hash_of_value(fresh->value);
+  renew_hash(fresh->value);
   Page& page = page_of(key.slot);
   SlotTable& table = page.slots[key.slot % kSlotsPerPage];
   table_bytes_ -= table.memory_bytes();
@@ -188,7 +200,7 @@ void Keyspace::assign(Record& record, std::string_view value, std::int64_t expir
   }
   move_expiry(record, key_hash, expiry_ms);
   record.value.text_to_change().assign(value);
-  record.value_hash = hash_of_value(record.value);
+  renew_hash(record.value);
   record.version = version;
   count_in(record, key_hash);
 }
@@ -212,7 +224,7 @@ void Keyspace::begin_change(Record& record) {
 }
 
 void Keyspace::end_change(Record& record, std::uint64_t version) {
-  record.value_hash = hash_of_value(record.value);
+  renew_hash(record.value);
   record.version = version;
   count_in(record, stable_hash(record.key()));
 }
@@ -233,14 +245,15 @@ void Keyspace::overwrite(Record& record, std::size_t offset, std::string_view by
   const std::size_t end = offset + bytes.size();
   // Everything from here on changes: what is overwritten, or what is added past the old end.
   const std::size_t from = std::min(offset, value.size());
-  record.value_hash -= hash_of_chunks(value.view(), from, std::min(value.size(), end));
+  const std::uint64_t unchanged =
+      hash_of_value(record.value) - hash_of_chunks(value.view(), from, std::min(value.size(), end));
   if (offset == value.size()) {
     value.append(bytes);
   } else {
     if (end > value.size()) value.resize(end);
     bytes.copy(value.data() + offset, bytes.size());
   }
-  record.value_hash += hash_of_chunks(value.view(), from, end);
+  if (value.has_trailer()) value.set_trailer(unchanged + hash_of_chunks(value.view(), from, end));
   record.version = version;
   count_in(record, key_hash);
 }

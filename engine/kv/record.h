@@ -24,7 +24,6 @@ class Record {
     fresh->value = value;
     fresh->expiry_ms = expiry_ms;
     fresh->version = version;
-    fresh->value_hash = value_hash;
     return fresh;
   }
   Record(const Record&) = delete;
@@ -38,7 +37,6 @@ class Record {
   Value value;
   std::int64_t expiry_ms = kNoExpiry;  // absolute; gone once the stamp is past it
   std::uint64_t version = 0;           // index of the entry that wrote it last
-  std::uint64_t value_hash = 0;        // of the value, kept by the keyspace
 
  private:
   struct Tail {

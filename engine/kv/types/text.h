@@ -58,16 +58,27 @@ class Text {
   // What is added is zero.
   void resize(std::size_t size);
 
+  // A long text has room for a number behind its bytes. Copies and changes do not keep it.
+  bool has_trailer() const { return size() > kLongestWithoutTrailer; }
+  std::uint64_t trailer() const {
+    std::uint64_t number = 0;
+    std::memcpy(&number, block() + size(), sizeof number);
+    return number;
+  }
+  void set_trailer(std::uint64_t number) { std::memcpy(block() + size(), &number, sizeof number); }
+
   // Beyond the object itself.
   std::size_t heap_bytes() const { return is_inside() ? 0 : heap_block(capacity_of(size())); }
 
  private:
   static constexpr int kSizeBits = 30;
   static constexpr std::size_t kInside = 12;
+  static constexpr std::size_t kLongestWithoutTrailer = 4096;
 
   // Four sizes for each power of two.
   static constexpr std::size_t capacity_of(std::size_t size) {
     if (size <= 128) return (size + 15) / 16 * 16;
+    if (size > kLongestWithoutTrailer) size += sizeof(std::uint64_t);
     const std::size_t step = std::bit_floor(size - 1) / 4;
     return (size + step - 1) & ~(step - 1);
   }

@@ -47,6 +47,7 @@ class Value {
   bool is_text() const { return mark() == Text::Mark::kNone; }
   // Strings only.
   std::string_view text() const { return text_.view(); }
+  const Text& whole_text() const { return text_; }
   Text& text_to_change() { return text_; }
 
   // Null unless the collection has this form.
