@@ -391,7 +391,7 @@ TEST(KvScripts, ReadOnlyOnesDoNotWrite) {
   EXPECT_EQ(machine.read({"GET", "k"}), Reply::bulk("v"));
 }
 
-TEST(KvScripts, WhileMemoryIsFullTheyOnlyFree) {
+TEST(KvScripts, WhileMemoryIsFullTheirFirstWriteMustNotNeedAny) {
   Machine machine = upgraded();
   machine.run({"SET", "lock", "mine"});
   Request request;
@@ -405,6 +405,7 @@ TEST(KvScripts, WhileMemoryIsFullTheyOnlyFree) {
   EXPECT_EQ(ask("#!lua flags=allow-oom\nreturn redis.call('incr', 'k')"), Reply::integer(1));
   EXPECT_EQ(ask("if redis.call('get', 'lock') == 'mine' then return redis.call('del', 'lock') end"),
             Reply::integer(1));
+  EXPECT_EQ(ask("redis.call('del', 'k') return redis.call('incrby', 'k', 5)"), Reply::integer(5));
   std::string payload = encode_command({"EVAL", "return 1", "0"}, SessionId{300}, 7);
   EXPECT_TRUE(machine.state().runs_scripts(payload));
   EXPECT_FALSE(machine.state().may_need_memory(payload));

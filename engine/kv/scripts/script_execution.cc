@@ -63,9 +63,10 @@ class WritingCommands final : public ScriptCommands {
     context.entropy = ++context_.entropy;
     if (command->write == nullptr) return command->read(context.reading(), argv);
     if (!may_write_) return read_only();
-    const bool refused = command->has(kDenyOom) && !may_grow_;
-    return refused ? Reply::error(std::string(errors::kOutOfMemory))
-                   : command->write(context, argv);
+    if (command->has(kDenyOom) && !may_grow_)
+      return Reply::error(std::string(errors::kOutOfMemory));
+    may_grow_ = true;  // as in Redis: a script that has written is not stopped half way
+    return command->write(context, argv);
   }
 
  private:
