@@ -15,6 +15,7 @@
 #include "cmd/sim/check_transactions_command.h"
 #include "sim/check/check.h"
 #include "sim/check/guess.h"
+#include "sim/check/plural.h"
 #include "sim/check/read.h"
 #include "sim/check/write.h"
 
@@ -85,15 +86,15 @@ std::string to_text(const check::ReadResult& read, const check::Options& options
                     const check::Judgement& judgement) {
   const check::History& history = read.history;
   std::ostringstream out;
-  out << "  " << history.size() << " operations on " << judgement.keys
-      << (judgement.keys == 1 ? " key" : " keys") << ", " << check::name(read.format) << "; model "
+  out << "  " << check::plural(history.size(), "operation") << " on "
+      << check::plural(judgement.keys, "key") << ", " << check::name(read.format) << "; model "
       << check::name(options.model) << ", dialect " << check::name(options.dialect);
   if (options.model != check::Model::kMutex) {
     out << ", initially " << check::to_edn(history, initial_or_default(options));
   }
   out << "\n"
       << notes_of(read) << "  decided by " << check::name(judgement.algorithm) << " in "
-      << judgement.steps << " steps\n";
+      << check::plural(judgement.steps, "step") << "\n";
   if (!judgement.exhausted.empty()) out << "  exhausted: " << judgement.exhausted << "\n";
   if (judgement.key && *judgement.key != check::kOnlyKey) {
     out << "  key " << check::to_edn(history, history.key_name(*judgement.key)) << "\n";

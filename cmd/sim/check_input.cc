@@ -108,7 +108,7 @@ int refuse_events(const CheckArguments& arguments, const check::EventsResult& ev
       hint = " (see --order)";
       break;
     case check::Trouble::kModel:
-      hint = " (read as of the model " + arguments.model + "; see --model)";
+      hint = " (read with the model " + arguments.model + "; see --model)";
       break;
   }
   return refuse_input(arguments.path, events.error + hint);

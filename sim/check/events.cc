@@ -7,14 +7,11 @@
 
 #include "sim/check/encoding.h"
 #include "sim/check/lines.h"
+#include "sim/check/plural.h"
 #include "sim/check/printable.h"
 
 namespace synchrodb::check {
 namespace {
-
-std::string counted(std::size_t count, std::string_view what) {
-  return std::to_string(count) + " " + std::string(what) + (count == 1 ? "" : "s");
-}
 
 class Events {
  public:
@@ -80,7 +77,7 @@ class Events {
     result_.error = reader_->error();
     if (result_.error.empty() && places_.empty() && !labelled_) {
       result_.error = "the history has no operations";
-      if (skipped_ > 0) result_.error += ", only " + counted(skipped_, "event") + " of the nemesis";
+      if (skipped_ > 0) result_.error += ", only " + plural(skipped_, "event") + " of the nemesis";
     }
     return result_.error.empty();
   }
@@ -120,7 +117,7 @@ class Events {
       return false;
     }
     if (skipped_ > 0) {
-      result_.notes.push_back(counted(skipped_, "event") + " of the nemesis skipped");
+      result_.notes.push_back(plural(skipped_, "event") + " of the nemesis skipped");
     }
     if (!sequence_.order.empty()) {
       result_.notes.push_back("the lines are not in order of time: their events were sorted by :" +

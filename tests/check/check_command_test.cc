@@ -235,7 +235,7 @@ TEST(CheckCommandTest, BadInputIsRefused) {
   };
   says({"check", stale, "--model", "mutex"}, "the model mutex has no operation write");
   says({"check", skew, "--consistency", "perfect"}, "serializable, strong-session");
-  says({"check", skew, "--model", "kv"}, "(read as of the model kv; see --model)");
+  says({"check", skew, "--model", "kv"}, "(read with the model kv; see --model)");
   says({"check", file_with("a,b\n1,2\n", "table")}, "the format is unknown");
 }
 

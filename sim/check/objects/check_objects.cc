@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "sim/check/objects/findings.h"
+#include "sim/check/plural.h"
 
 namespace synchrodb::check {
 
@@ -35,8 +36,8 @@ ObjectJudgement check_objects(const ObjectHistory& history, const ObjectOptions&
 }
 
 std::string to_text(const ObjectHistory& history, const ObjectJudgement& judgement) {
-  std::string out = "  " + std::to_string(history.size()) + " operations on a " +
-                    std::string(name(history.model()));
+  std::string out =
+      "  " + plural(history.size(), "operation") + " on a " + std::string(name(history.model()));
   for (const auto& [what, count] : judgement.statistics) {
     out += "; " + what + " " + std::to_string(count);
   }

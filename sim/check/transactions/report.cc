@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "sim/check/plural.h"
 #include "sim/check/transactions/words.h"
 
 namespace synchrodb::check {
@@ -76,9 +77,9 @@ Json case_json(const TransactionHistory& history, const AnomalyCase& one) {
 
 std::string to_text(const TransactionHistory& history, const TransactionOptions& options,
                     const TransactionJudgement& judgement) {
-  std::string out = "  " + std::to_string(history.size()) + " transactions on " +
-                    std::to_string(history.key_count()) +
-                    " keys; required: " + std::string(name(options.required)) + "\n";
+  std::string out = "  " + plural(history.size(), "transaction") + " on " +
+                    plural(history.key_count(), "key") +
+                    "; required: " + std::string(name(options.required)) + "\n";
   if (!judgement.exhausted.empty()) out += "  exhausted: " + judgement.exhausted + "\n";
   for (std::size_t i = 0; i < kAnomalies; ++i) {
     if (judgement.counts[i] == 0) continue;
