@@ -203,6 +203,9 @@ constexpr CommandSpec kGeneralCommands[] = {
      "O(N) where N is the number of clients subscribed to the receiving shard channel.", 1},
     {"strlen", 2, kRead | kFast, 1, 1, 1, &commands::strlen, nullptr, CommandGroup::kString, "key",
      "Returns the length of a string value.", "2.2.0", "O(1)"},
+    {"substr", 4, kRead, 1, 1, 1, &commands::getrange, nullptr, CommandGroup::kString,
+     "key start end", "The former name of GETRANGE.", "1.0.0",
+     "O(N) in the length of the returned string", 1},
     {"swapdb", 3, kWrite | kFast, 0, 0, 0, nullptr, &commands::swapdb, CommandGroup::kServer,
      "index1 index2", "Swaps two Redis databases.", "4.0.0", "O(1)", 1},
     {"synchrodb.require", -3, kRead | kFast | kCondition, 1, 1, 1, &commands::require, nullptr,
@@ -371,7 +374,9 @@ std::vector<std::size_t> key_positions(const CommandSpec& spec, Args argv) {
   }
   if (spec.key_count_at == kKeysAfterStreams) {
     std::size_t at = 1;
-    while (at < argv.size() && !equals_ignoring_case(argv[at], "streams")) ++at;
+    while (at < argv.size() && !equals_ignoring_case(argv[at], "streams")) {
+      at += equals_ignoring_case(argv[at], "group") ? 3U : 1U;  // a group may be called "streams"
+    }
     const std::size_t keys = at < argv.size() ? (argv.size() - at - 1) / 2 : 0;
     for (std::size_t i = 1; i <= keys; ++i) positions.push_back(at + i);
   }

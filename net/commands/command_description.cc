@@ -156,6 +156,7 @@ constexpr Detail kDetails[] = {
     {"srem", 0, "", "RW delete"},
     {"sscan", 0, "nondeterministic_output", "RO access"},
     {"strlen", kStringCategory, "", "RO"},
+    {"substr", kStringCategory, "", "RO access"},
     {"sunion", 0, "nondeterministic_output_order", "RO access"},
     {"sunionstore", 0, "", "OW update; RO access"},
     {"swapdb", kKeyspaceCategory | kDangerousCategory, "", ""},
