@@ -14,7 +14,7 @@
 
 int main(int argc, char** argv) {
   using namespace synchrodb::net;
-  use_huge_pages();
+  free_large_blocks_lazily();
   std::vector<std::string> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     environment.emplace_back(*variable);

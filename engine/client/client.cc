@@ -4,11 +4,23 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/client/yielding_turns.h"
 #include "engine/env/sync.h"
 #include "engine/kv/awaited.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/large_requests.h"
 
 namespace synchrodb {
+namespace {
+
+Duration first_patience(const ClientOptions& options, const ClientRequest& request) {
+  const bool reads =
+      request.kind == ClientRequest::Kind::kRead || request.kind == ClientRequest::Kind::kLeaseRead;
+  return std::max(options.attempt_timeout, reads ? options.read_attempt_timeout : Duration{});
+}
+
+}  // namespace
+
 Client::Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
                ClientOptions options, std::vector<NodeId> nodes)
     : clock_(clock),
@@ -240,7 +252,8 @@ Outcome Client::submit(const Request& request, Instant deadline) {
   ClientRequest call_request;
   call_request.kind = ClientRequest::Kind::kWrite;
   call_request.group = options_.group;
-  call_request.payload = encode(request);
+  YieldingTurns turns(clock_, fibers_);
+  call_request.payload = encode_in_turns(request, &turns);
   if (std::optional<Outcome> failed = too_large(call_request.payload)) return *failed;
   const bool session = request.kind == RequestKind::kOpenSession;
   Outcome outcome =
@@ -283,7 +296,7 @@ Outcome Client::call(const ClientRequest& request, Repeat repeat, Instant deadli
   const bool waits = request.kind == ClientRequest::Kind::kWait;
   const Duration extra = extra_time(request);
   if (!waits) deadline = deadline + extra;
-  Duration patience = options_.attempt_timeout + extra;
+  Duration patience = first_patience(options_, request) + extra;
   bool maybe_executed = false;
   Outcome outcome;
   Instant overloaded_since = kNever;

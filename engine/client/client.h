@@ -21,6 +21,9 @@ struct ClientOptions {
   GroupId group{1};
   // After this long without an answer a request is sent again, maybe to another node.
   Duration attempt_timeout = milliseconds(500);
+  // The same for reads, if it is longer. A repeated write is answered from its session, but a slow
+  // read would be executed again, behind itself.
+  Duration read_attempt_timeout;
   // After this long a call gives up.
   Duration call_timeout = seconds(5);
   // What a request has above a mebibyte lengthens both by the time that it takes at this speed: one

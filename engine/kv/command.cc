@@ -1,6 +1,7 @@
 #include "engine/kv/command.h"
 
 #include "consensus/assert.h"
+#include "engine/kv/large_requests.h"
 #include "engine/kv/request_reader.h"
 
 namespace synchrodb {
@@ -21,9 +22,12 @@ void put_head(RequestKind kind, SessionId session, std::uint64_t sequence, std::
   out.push_back(static_cast<char>(flags));
 }
 
-void put_arguments(const std::vector<std::string>& argv, std::string& out) {
+void put_arguments(const std::vector<std::string>& argv, std::string& out, Turns* turns = nullptr) {
   put_varint(argv.size(), out);
-  for (const std::string& argument : argv) put_string(argument, out);
+  for (const std::string& argument : argv) {
+    put_varint(argument.size(), out);
+    append_in_turns(argument, out, turns);
+  }
 }
 
 struct Collector {
@@ -46,6 +50,10 @@ char& flags_in(std::string& payload, RequestHead& head) {
 }  // namespace
 
 std::string encode(const Request& request) {
+  return encode_in_turns(request, nullptr);
+}
+
+std::string encode_in_turns(const Request& request, Turns* turns) {
   std::string out;
   std::size_t size = 32;
   for (const auto& argv : request.commands) {
@@ -55,7 +63,7 @@ std::string encode(const Request& request) {
   put_head(request.kind, request.session, request.sequence,
            flags_of(request.transaction, request.waiting, request.may_grow), out, request.database);
   put_varint(request.commands.size(), out);
-  for (const auto& argv : request.commands) put_arguments(argv, out);
+  for (const auto& argv : request.commands) put_arguments(argv, out, turns);
   put_varint(request.watched.size(), out);
   for (const WatchedKey& watched : request.watched) {
     put_string(watched.key, out);

@@ -96,7 +96,10 @@ struct RequestViews {
     counts.clear();
     watched.clear();
   }
-  void command(std::size_t count) { counts.push_back(count); }
+  void command(std::size_t count) {
+    counts.push_back(count);
+    if (count > arguments.capacity()) arguments.reserve(arguments.size() + count);
+  }
   void argument(std::string_view bytes) { arguments.push_back(bytes); }
   void watch(std::string_view key, std::uint64_t version) { watched.emplace_back(key, version); }
 };

@@ -33,8 +33,8 @@ class Turns {
   virtual void worked_here(std::size_t units) { worked(units); }
 
  protected:
-  // A millisecond or two, of lookups that wait for the memory.
-  static constexpr std::size_t kWorkPerTurn = 8192;
+  // About a millisecond, of lookups that wait for the memory.
+  static constexpr std::size_t kWorkPerTurn = 4096;
 
   // Others have their turn. Parks.
   virtual void pause() = 0;

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/client/yielding_turns.h"
 #include "engine/env/sync.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/feature_level.h"
-#include "engine/session/yielding_turns.h"
 
 namespace synchrodb {
 
@@ -29,6 +29,7 @@ class Gateway::Lease {
       ClientOptions options;
       options.group = gateway_.options_.group;
       options.attempt_timeout = gateway_.options_.attempt_timeout;
+      options.read_attempt_timeout = gateway_.options_.read_attempt_timeout;
       options.call_timeout = gateway_.options_.command_timeout;
       options.patience_growth = 2;
       options.overload_patience = gateway_.options_.overload_patience;

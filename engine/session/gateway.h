@@ -22,6 +22,7 @@ struct GatewayOptions {
   // Until a command is answered, or given up.
   Duration command_timeout = seconds(5);
   Duration attempt_timeout = seconds(1);
+  Duration read_attempt_timeout;  // see ClientOptions
   // Under overload a client learns soon that nothing was executed, rather than wait in yet another
   // queue; a burst is over by then.
   Duration overload_patience = milliseconds(200);

@@ -228,6 +228,7 @@ RequestParser::Progress RequestParser::pass_over() {
 
 RequestParser::Progress RequestParser::finish() {
   const char* start = buffer_.data();
+  argv_.reserve(places_.size());
   for (const WordPlace& place : places_) argv_.emplace_back(start + place.offset, place.size);
   return Progress::kDone;
 }

@@ -5,10 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/client/yielding_turns.h"
 #include "engine/env/sync.h"
 #include "engine/kv/ascii.h"
 #include "engine/kv/large_replies.h"
-#include "engine/session/yielding_turns.h"
+#include "engine/kv/large_requests.h"
 #include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/resp/client_wait.h"
@@ -23,10 +24,10 @@ constexpr std::size_t kMostUnsent = 1024;
 // Replies that are this large are sent before more are made.
 constexpr std::size_t kMostUnsentBytes = std::size_t{1} << 20;
 // What is printed before it is sent.
-constexpr std::size_t kSentAtOnce = std::size_t{256} << 10;
+constexpr std::size_t kSentAtOnce = std::size_t{128} << 10;
 // Replies that are no larger leave together with those to others, at the end of the turn.
 constexpr std::size_t kMostPosted = std::size_t{4} << 10;
-// What is larger is copied in one turn, and executed in the next.
+// What is larger is copied in turns.
 constexpr std::size_t kLargeCommand = std::size_t{1} << 20;
 // A client that pauses is looked at again at least so often.
 constexpr Duration kPauseLook = milliseconds(10);
@@ -38,6 +39,14 @@ RequestLimits limits_of(const ServerOptions& options) {
   limits.bulk_bytes = static_cast<std::uint64_t>(options.limits.proto_max_bulk_len_bytes);
   limits.request_bytes = static_cast<std::uint64_t>(options.limits.client_query_buffer_limit_bytes);
   return limits;
+}
+
+std::vector<std::string> copy_in_turns(std::span<const std::string_view> words,
+                                       YieldingTurns turns) {
+  std::vector<std::string> copies;
+  copies.reserve(words.size());
+  for (const std::string_view word : words) append_in_turns(word, copies.emplace_back(), &turns);
+  return copies;
 }
 
 bool is_http(std::string_view first_word) {
@@ -190,8 +199,9 @@ void RespConnection::refuse() {
 
 void RespConnection::handle(const std::span<const std::string_view>& words) {
   ++server_.counters_.commands;
-  std::vector<std::string> argv(words.begin(), words.end());
-  if (parser_.taken_bytes() >= kLargeCommand) let_others_run();
+  std::vector<std::string> argv = parser_.taken_bytes() < kLargeCommand
+                                      ? std::vector<std::string>(words.begin(), words.end())
+                                      : copy_in_turns(words, {server_.clock_, server_.loop_});
   if (is_http(argv[0])) return close_http();
   wait_while_paused(argv);
   if (ServerCommands::may_park(argv) || client_.session.may_wait(argv)) {

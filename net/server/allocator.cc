@@ -2,11 +2,8 @@
 
 #include <jemalloc/jemalloc.h>
 #include <malloc.h>
-#include <sys/mman.h>
 
 #include <cstdint>
-#include <cstdlib>
-#include <memory>
 #include <string>
 
 // Null where jemalloc is not linked. mallctl(3): names of a value, where to put the old one, and
@@ -14,11 +11,11 @@
 extern "C" int mallctl(const char* name, void* old_value, std::size_t* old_length, void* new_value,
                        std::size_t new_length) __attribute__((weak));
 
-// Read by jemalloc when the program starts. Blocks of this size and more come from an arena of
-// their own, see use_huge_pages(). What has not been used for some seconds goes back to the system
-// by a thread of its own, however idle the program is.
+// Read by jemalloc when the program starts. What has not been used for some seconds goes back to
+// the system by a thread of its own, however idle the program is. No huge pages are asked for: in a
+// virtual machine the first touch of one can take 4 ms.
 extern "C" const char* malloc_conf;
-const char* malloc_conf = "oversize_threshold:1048576,background_thread:true";
+const char* malloc_conf = "oversize_threshold:0,background_thread:true";
 
 namespace synchrodb::net {
 namespace {
@@ -30,42 +27,13 @@ T control(const char* name, T otherwise) {
   return mallctl(name, &value, &length, nullptr, 0) == 0 ? value : otherwise;
 }
 
-constexpr std::size_t kLargeBlock = 1048576;
-// As all others: those of one command then serve the next.
-constexpr ssize_t kLargeBlocksWaitMs = 10'000;
-
-extent_hooks_t usual_hooks;
-
-void* map_huge_pages(extent_hooks_t*, void* at, std::size_t size, std::size_t alignment, bool* zero,
-                     bool* commit, unsigned arena) {
-  void* mapped = usual_hooks.alloc(&usual_hooks, at, size, alignment, zero, commit, arena);
-  if (mapped != nullptr) ::madvise(mapped, size, MADV_HUGEPAGE);  // a wish
-  return mapped;
-}
-
 }  // namespace
 
-void use_huge_pages() {
+// jemalloc 5.3 makes its first arena before it looks at oversize_threshold in malloc_conf.
+void free_large_blocks_lazily() {
   if (mallctl == nullptr) return;
-  struct Free {
-    void operator()(void* block) const { std::free(block); }
-  };
-  const std::unique_ptr<void, Free> block(std::malloc(kLargeBlock));
-  void* address = block.get();
-  unsigned arena = 0;
-  std::size_t length = sizeof arena;
-  if (mallctl("arenas.lookup", &arena, &length, &address, sizeof address) != 0) return;
-  const std::string name = "arena." + std::to_string(arena);
-  extent_hooks_t* usual = nullptr;
-  length = sizeof usual;
-  if (mallctl((name + ".extent_hooks").c_str(), &usual, &length, nullptr, 0) != 0) return;
-  usual_hooks = *usual;
-  static extent_hooks_t hooks = usual_hooks;
-  hooks.alloc = &map_huge_pages;
-  extent_hooks_t* chosen = &hooks;
-  mallctl((name + ".extent_hooks").c_str(), nullptr, nullptr, &chosen, sizeof chosen);
-  ssize_t wait = kLargeBlocksWaitMs;
-  mallctl((name + ".dirty_decay_ms").c_str(), nullptr, nullptr, &wait, sizeof wait);
+  std::size_t never = SIZE_MAX;
+  mallctl("arena.0.oversize_threshold", nullptr, nullptr, &never, sizeof never);
 }
 
 const char* allocator_name() {

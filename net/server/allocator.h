@@ -6,10 +6,9 @@
 
 namespace synchrodb::net {
 
-// To be called once, at the start. Large values are copied a few times on their way, mostly into
-// fresh memory: each page of 4 KiB that is touched first costs a fault, which takes longer than
-// copying it. Large blocks therefore get pages of 2 MiB where the system has them.
-void use_huge_pages();
+// To be called once, at the start. Otherwise free() unmaps the pages of a large block at once,
+// which holds the loop for milliseconds, and the next large command faults them in again.
+void free_large_blocks_lazily();
 // "jemalloc-5.3.0-…", or "libc".
 const char* allocator_name();
 // In use by the program, as far as is known.

@@ -274,6 +274,8 @@ void Server::compose(Membership membership) {
       std::vector<GroupOptions>{GroupOptions{kOnlyGroup, membership_.founders, &listener_}});
   GatewayOptions gateway;
   gateway.command_timeout = milliseconds(options().requests.command_timeout_ms);
+  // The transport ends a call by itself when its connection breaks or another node leads.
+  gateway.read_attempt_timeout = gateway.command_timeout * 4 / 5;
   gateway.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;
   gateway.state = [this]() -> const StateMachine* {
