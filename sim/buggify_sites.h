@@ -9,4 +9,8 @@ namespace synchrodb::sim {
 // Sorted. A test compares the list with the sites in the sources.
 std::span<const std::string_view> buggify_sites();
 
+// Whether its rare path is a failure, so that a request or a transfer has to be made again. Only
+// situations that leave time for that draw such a site.
+bool denies_service(std::string_view site);
+
 }  // namespace synchrodb::sim

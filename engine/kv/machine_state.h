@@ -40,6 +40,8 @@ struct StateMachine::State {
   void advance_stamp(const WallInterval& written);
   void remove_expired();
   Reply apply_command(std::string_view payload);
+  // Into `views`. Nothing if it is malformed, or above the feature level.
+  std::optional<RequestHead> parse(std::string_view payload);
   Reply apply_request(std::string_view payload);
   Reply apply_in_session(const RequestHead& head);
   WriteContext writing(const RequestHead& head);
@@ -48,6 +50,8 @@ struct StateMachine::State {
   Reply end_wait(const RequestHead& head, ClientSessions::Session& session);
   bool conditions_hold(const ReadContext& context) const;
   Reply execute(WriteContext& context, Args args);
+  Reply read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
+             Turns* pauses);
   // Null, too, for a command that an older member does not know.
   const CommandSpec* known_command(std::string_view name) const {
     const CommandSpec* command = find_command(name);
@@ -63,8 +67,10 @@ struct StateMachine::State {
   WallTime stamp;
   Index applied;
   std::uint32_t feature_level = 0;
-  RequestViews views;                   // scratch of apply(): empty between calls
-  std::vector<PublishedRef> published;  // likewise
+  RequestViews views;                    // scratch of apply(): empty between calls
+  std::vector<PublishedRef> published;   // likewise
+  bool mid_entry = false;                // an entry has begun, and may yet change the state
+  std::optional<RequestHead> executing;  // of the request in `views`, while it runs
   std::uint64_t announced = 0;
   std::optional<StateWriter> writer;
   std::optional<StateReader> reader;

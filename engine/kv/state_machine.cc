@@ -149,13 +149,19 @@ Reply StateMachine::State::apply_command(std::string_view payload) {
   return reply;
 }
 
-Reply StateMachine::State::apply_request(std::string_view payload) {
+std::optional<RequestHead> StateMachine::State::parse(std::string_view payload) {
   RequestHead head;
   const bool sound = read_request(payload, head, views) &&
                      feature_level_of(head.kind) <= feature_level &&
                      (head.waiting == Waiting::kNot || kWaitingLevel <= feature_level) &&
                      (head.database == 0 || kDatabasesLevel <= feature_level);
-  if (!sound) return Reply::error("ERR malformed log entry");
+  return sound ? std::optional(head) : std::nullopt;
+}
+
+Reply StateMachine::State::apply_request(std::string_view payload) {
+  executing = parse(payload);
+  if (!executing) return Reply::error("ERR malformed log entry");
+  const RequestHead& head = *executing;
   switch (head.kind) {
     case RequestKind::kOpenSession:
       return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
@@ -301,6 +307,7 @@ Reply StateMachine::apply(const Entry& entry, Turns* turns) {
   SYNCHRODB_ASSERT(entry.index() == state.applied.next(),
                    "entries are applied one after the other, none twice and none left out");
   state.applied = entry.index();
+  state.mid_entry = true;
   if (listener_ != nullptr) {
     state.databases.note_writes(listener_->most_keys(), listener_->wanted_events());
   }
@@ -310,11 +317,13 @@ Reply StateMachine::apply(const Entry& entry, Turns* turns) {
   if (entry.kind() == EntryKind::kCommand) {
     reply = state.apply_command(entry.payload());
     state.views.clear();
+    state.executing.reset();
   } else if (entry.kind() == EntryKind::kFeatureLevel) {
     state.raise_feature_level(entry.payload());
   } else if (entry.kind() == EntryKind::kNoop) {
     state.parts.clear();  // another leader has begun
   }
+  state.mid_entry = false;
   if (listener_ != nullptr) report_changes();
   if (!state.published.empty() || state.databases.events().size() > 0) tell_news();
   return reply;
@@ -405,36 +414,35 @@ Reply StateMachine::read(const std::vector<std::string>& argv) const {
   return read(Args(views));
 }
 
-Reply StateMachine::read_encoded(std::string_view request) const {
-  bool due = false;
-  return read_encoded(request, state_->stamp, due);
-}
-
 Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& due,
                                  Turns* turns) const {
   RequestHead head;
   RequestViews views;
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
-  const KeyStatistics before = state_->statistics;
-  const Keyspace& keys = std::as_const(state_->databases).at(head.database);
-  ReadContext context{keys, state_->now_ms(), state_->entropy_of_reads(), &state_->statistics,
-                      state_->feature_level};
+  return state_->read(std::as_const(state_->databases).at(head.database), views, now, due, turns);
+}
+
+Reply StateMachine::State::read(const Keyspace& keys, const RequestViews& request, WallTime now,
+                                bool& due, Turns* pauses) {
+  const KeyStatistics before = statistics;
+  ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
-  context.turns = turns;
-  context.scripts = &state_->scripts;
-  context.functions = &state_->functions;
-  const Args all(views.arguments);
+  context.turns = pauses;
+  context.scripts = &scripts;
+  context.functions = &functions;
+  const Args all(request.arguments);
   ReplyLimit limit(context.feature_level);
   const auto run_next = [&](Args args) {
     if (limit.exceeded()) return Reply::nil();
     Reply next = run_read(context, args);
-    limit.add(bytes_of(next, turns));
+    limit.add(bytes_of(next, pauses));
     return next;
   };
-  Reply reply = views.counts.size() == 1 ? run_read(context, all) : run_all(keys, views, run_next);
+  Reply reply =
+      request.counts.size() == 1 ? run_read(context, all) : run_all(keys, request, run_next);
   if (limit.exceeded()) reply = Reply::error(std::string(errors::kReplyTooLarge));
-  if (due) state_->statistics = before;  // it will be asked again
+  if (due) statistics = before;  // it will be asked again
   return reply;
 }
 

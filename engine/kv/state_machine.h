@@ -65,7 +65,7 @@ class StateMachine {
   //   SESSIONEXPIRED   the session is unknown (evicted, closed or never opened); nothing applied
   //   ERR session: stale sequence   an older request than the session's latest; nothing applied
   // With `turns`, a long command pauses now and then; until it is done nobody else may use the
-  // keys.
+  // keys, except through a Lookahead.
   Reply apply(const Entry& entry, Turns* turns = nullptr);
   // Asks for the memory of the keys that these commands begin with, at once: lookups one by one
   // would wait for it one by one. To be called just before the entries of these payloads, at most
@@ -77,11 +77,9 @@ class StateMachine {
   Reply read(std::span<const std::string_view> argv) const;
   Reply read(const std::vector<std::string>& argv) const;
   // An encoded request (engine/kv/command.h) of reads, all evaluated at the last applied stamp: one
-  // command's reply comes bare, several commands answer with an array.
-  Reply read_encoded(std::string_view request) const;
-  // The same for a reader whose clock says `now`: what is left of a key's time is counted from
-  // then. Sets `due` if it asked for a key that has expired by that clock and not by the log yet.
-  // `turns` as in apply().
+  // command's reply comes bare, several commands answer with an array. What is left of a key's time
+  // is counted from `now`, the reader's clock. Sets `due` if it asked for a key that has expired by
+  // that clock and not by the log yet. `turns` as in apply().
   Reply read_encoded(std::string_view request, WallTime now, bool& due,
                      Turns* turns = nullptr) const;
 
@@ -182,6 +180,7 @@ class StateMachine {
   bool runs_scripts(std::string_view payload) const;
 
  private:
+  friend class Lookahead;
   struct State;
 
   void report_changes();

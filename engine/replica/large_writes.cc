@@ -6,7 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/kv/request_parts.h"
-#include "engine/replica/refusal.h"
+#include "engine/replica/client_replies.h"
 
 namespace synchrodb {
 namespace {
@@ -40,6 +40,10 @@ void LargeWrites::propose(const Now& now) {
   while (!waiting_.empty() && advance(now)) {
   }
   refuse_late(now);
+}
+
+void LargeWrites::postpone(const Now& now) {
+  for (Write& write : waiting_) write.until = now.mono + kPatience;
 }
 
 bool LargeWrites::advance(const Now& now) {

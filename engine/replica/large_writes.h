@@ -35,6 +35,8 @@ class LargeWrites {
 
   // Proposes as many parts as there is room for, and answers whoever waits in vain.
   void propose(const Now& now);
+  // Instead, while a long command runs: that time does not count as a wait for room.
+  void postpone(const Now& now);
   // When propose() is due even if nothing happens.
   Instant deadline() const;
 

@@ -21,22 +21,45 @@ std::optional<Proposed> PendingWrites::find(const RequestName& name) const {
   return found == named_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::unique_ptr<Responder> PendingWrites::replace(const Proposed& at,
-                                                  std::unique_ptr<Responder> responder) {
+std::deque<PendingWrites::Write>::iterator PendingWrites::place_of(const Proposed& at) {
   auto place = std::partition_point(writes_.begin(), writes_.end(),
                                     [&](const Write& write) { return write.at.index < at.index; });
-  while (place != writes_.end() && place->at != at) ++place;
+  for (; place != writes_.end() && place->at.index == at.index; ++place) {
+    if (place->at == at) return place;
+  }
+  return writes_.end();
+}
+
+std::unique_ptr<Responder> PendingWrites::replace(const Proposed& at,
+                                                  std::unique_ptr<Responder> responder) {
+  const auto place = place_of(at);
   SYNCHRODB_ASSERT(place != writes_.end(), "what is named is pending");
   return std::exchange(place->responder, std::move(responder));
 }
 
+const Responder* PendingWrites::waiting_for(const Proposed& at) {
+  const auto place = place_of(at);
+  return place != writes_.end() ? place->responder.get() : nullptr;
+}
+
+std::unique_ptr<Responder> PendingWrites::take(const Proposed& at) {
+  const auto place = place_of(at);
+  SYNCHRODB_ASSERT(place != writes_.end(), "only a pending write can be taken");
+  std::unique_ptr<Responder> responder = std::move(place->responder);
+  forget_name(*place);
+  writes_.erase(place);
+  return responder;
+}
+
+// The request may have been proposed again since, under another leadership of this node.
+void PendingWrites::forget_name(const Write& write) {
+  if (!write.name) return;
+  const auto named = named_.find(*write.name);
+  if (named != named_.end() && named->second == write.at) named_.erase(named);
+}
+
 void PendingWrites::pop_front() {
-  const Write& write = writes_.front();
-  // The request may have been proposed again since, under another leadership of this node.
-  if (write.name) {
-    const auto named = named_.find(*write.name);
-    if (named != named_.end() && named->second == write.at) named_.erase(named);
-  }
+  forget_name(writes_.front());
   writes_.pop_front();
 }
 
@@ -87,11 +110,15 @@ void PendingReads::wait_for(Index index, Read read) {
   waiting_.insert(place, Waiting{index, std::move(read)});
 }
 
-void PendingReads::take_ready(Index applied, std::vector<Waiting>& ready) {
-  while (!waiting_.empty() && waiting_.front().index <= applied) {
-    ready.push_back(std::move(waiting_.front()));
-    waiting_.pop_front();
-  }
+std::size_t PendingReads::ready(Index applied) const {
+  const auto end = std::ranges::upper_bound(waiting_, applied, {}, &Waiting::index);
+  return static_cast<std::size_t>(end - waiting_.begin());
+}
+
+PendingReads::Waiting PendingReads::take_first() {
+  Waiting first = std::move(waiting_.front());
+  waiting_.pop_front();
+  return first;
 }
 
 }  // namespace synchrodb

@@ -2,10 +2,11 @@
 // answer.
 //
 // A long command is applied, or read, in turns (engine/kv/turns.h). Between two of them the replica
-// goes on with consensus, so that no command, however long, costs the leadership; but neither
-// applies nor reads anything else, so that nobody sees half a command.
+// goes on with consensus, so that no command, however long, costs the leadership. It applies
+// nothing else meanwhile, but answers requests for other keys (early_replies.h).
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -19,6 +20,8 @@
 #include "engine/kv/feature_level.h"
 #include "engine/kv/state_machine.h"
 #include "engine/kv/turns.h"
+#include "engine/replica/apply_queue.h"
+#include "engine/replica/early_replies.h"
 #include "engine/replica/large_writes.h"
 #include "engine/replica/pending.h"
 #include "engine/replica/snapshots.h"
@@ -51,7 +54,7 @@ struct ReplicaOptions {
 
 class Replica final : public WriterClient, private Turns {
  public:
-  // All references outlive the replica. `protocol` is what make_raft() or another made.
+  // All references outlive the replica.
   Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage& storage, Writer& writer,
           std::unique_ptr<Protocol> protocol);
 
@@ -75,7 +78,7 @@ class Replica final : public WriterClient, private Turns {
   void request(ClientRequest request, std::unique_ptr<Responder> responder);
   // What the message says of the time; before receive().
   void hear_time(const PeerMessage& message) { stamps_.hear(message); }
-  // Makes a snapshot of what is applied, soon.
+  // Makes a snapshot of what is visible(), soon.
   void request_snapshot();
   // See ReplicaOptions::max_memory_bytes; at once.
   void set_max_memory(std::size_t bytes) { options_.max_memory_bytes = bytes; }
@@ -96,6 +99,11 @@ class Replica final : public WriterClient, private Turns {
   // A command has its next turn to come: whoever reads the keys now sees the half of it. Requests
   // wait by themselves.
   bool mid_command() const { return mid_command_; }
+  // Entries up to here are applied in full, and listeners have heard of them. The state machine's
+  // own applied() counts an entry from its first turn on.
+  Index completed() const { return protocol_->status().applied; }
+  // No client of this node has seen a later state.
+  Index visible() const { return std::max(state_machine_.applied(), early_replies_.shown()); }
 
  private:
   struct Asked {
@@ -107,61 +115,57 @@ class Replica final : public WriterClient, private Turns {
   NextPiece next_snapshot_piece(std::string& out) override;
   void on_snapshot_ended(const SnapshotMeta& meta, bool saved) override;
 
-  // What the state machine is to do next: the last lanes of Effects.
-  struct Work {
-    std::optional<SnapshotMeta> restore;
-    std::vector<EntryRef> apply;
-    std::vector<ReadReady> reads;
-  };
-
+  // The loop: replica.cc.
+  bool has_work_left() const;
   void pause() override;
-  void drain(const Now& now, Effects& effects);
-  void keep_work(Effects& effects);
+  void serve_others(Duration after);
+  void take_input(const Now& now);
   void note_absence(const Now& now);
   void take_written(const Now& now);
   void take_messages(const Now& now);
-  void take_requests(const Now& now);
   void report_durable();
-  void handle(const Now& now, Asked asked);
-  bool waits_already(const RequestName& name, std::unique_ptr<Responder>& responder);
-  void propose(const Now& now, Asked asked);
+  void raise_feature_level_if_due(const Now& now);
+  void drain(const Now& now);
+  // The effects up to the messages.
+  void hand_on(Effects& effects);
+  // Whether there is anything in those that another fiber goes on with.
+  static bool hands_on(const Effects& effects);
   void send(NodeId to, Message message);
-  bool awaits_stamp(PendingReads::Read& read);
-  void propose_or_queue(const Now& now, Asked asked);
-  void wait_for_elements(const Now& now, Asked asked);
+  void release_gated();
+  void take_read_indexes(const std::vector<ReadReady>& reads);
+  ClientReply not_leader() const;
   // Of a leader: an entry of its own term has been applied.
   bool own_term_applied() const { return applied_term_ == protocol_->status().term; }
-  bool goes_in_parts(std::size_t payload_bytes) const;
-  void take_queue(const Now& now);
-  Instant queue_deadline() const;
-  void raise_feature_level_if_due(const Now& now);
-  void stop_at_unknown(const Entry& entry);
 
-  // The effects up to the messages, and the rest.
-  void hand_on(Effects& effects);
-  template <class Lanes>
-  void finish(const Lanes& lanes);
-  void finish_in_order();
-  // Whether there is anything in the former that another fiber goes on with.
-  static bool hands_on(const Effects& effects);
-  void release_gated();
-  void restore(const SnapshotMeta& meta);
-  template <class PayloadOf>
-  void prefetch(std::size_t count, PayloadOf payload_of) const;
-  void apply(const std::vector<EntryRef>& entries);
-  void answer_reads(const std::vector<ReadReady>& reads);
-  void serve_ready_reads();
-  void serve_stale_reads();
+  // Requests: admission.cc.
+  void take_requests(const Now& now);
+  void take_waits(const Now& now);
+  void handle(const Now& now, Asked asked);
   bool memory_is_full() const;
   std::string_view held_back(const std::string& payload) const;
   ClientReply refuse_held_back(std::string_view command) const;
+  bool waits_already(const RequestName& name, std::unique_ptr<Responder>& responder);
+  void propose_or_queue(const Now& now, Asked asked);
+  void wait_for_elements(const Now& now, Asked asked);
+  void take_queue(const Now& now);
+  Instant queue_deadline() const;
+  void propose(const Now& now, Asked asked);
+  bool goes_in_parts(std::size_t payload_bytes) const;
 
-  ClientReply not_leader() const;
-  // `due`: whether it met a key that has expired by the clock, but not by the log yet.
+  // The state machine: execution.cc. Most of these may pause.
+  void run_state_machine();
   void buggify_turns();
-  // `too_large`: the error that stands for a reply beyond the responder's limit. Parks.
-  void respond(Responder& responder, ClientReply answer, std::string_view too_large);
-  ClientReply read_reply(std::string_view request, bool& due);
+  template <class PayloadOf>
+  void prefetch(std::size_t count, PayloadOf payload_of) const;
+  void apply_queued();
+  void apply(const Entry& entry);
+  void stop_at_unknown(const Entry& entry);
+  void serve_ready_reads();
+  void serve_read(PendingReads::Waiting waiting);
+  bool awaits_stamp(PendingReads::Read& read);
+  void restore(const SnapshotMeta& meta);
+  // `too_large`: the error that stands for a reply beyond the responder's limit.
+  void respond(Responder& responder, Reply reply, std::string_view too_large);
 
   Env& env_;
   GroupId group_;
@@ -170,6 +174,8 @@ class Replica final : public WriterClient, private Turns {
   std::unique_ptr<Protocol> protocol_;
   StateMachine state_machine_;
   Term applied_term_;
+  Term begun_term_;  // the same, or of the entry that is being applied
+  std::size_t memory_before_entry_ = 0;
 
   Event input_;
   std::vector<std::pair<NodeId, Message>> messages_;
@@ -177,8 +183,7 @@ class Replica final : public WriterClient, private Turns {
   std::vector<NodeId> heard_;
   std::vector<Asked> requests_;
   std::vector<Asked> handling_;
-  std::vector<Asked> stale_reads_;
-  std::vector<Asked> waits_asked_;
+  std::deque<std::pair<Index, Asked>> waits_asked_;  // with what was visible when each came
   struct Queued {
     Asked asked;
     Instant until;
@@ -193,16 +198,16 @@ class Replica final : public WriterClient, private Turns {
   Instant due_ = kNever;       // when the replica wanted its next turn, at the latest
   // While a command pauses.
   bool mid_command_ = false;
-  Effects meanwhile_;
-  std::deque<Work> work_;  // what came then, in order
+  ApplyQueue to_apply_;
   std::deque<GatedMessage> gated_;
   PendingWrites writes_;
   LargeWrites large_writes_;
   Waits waits_;
   PendingReads reads_;
-  std::vector<PendingReads::Waiting> serving_;
+  EarlyReplies early_replies_;
 
   Snapshots snapshots_;
+  Index snapshot_wanted_;  // none is begun before this is applied
   Stamps stamps_;
   Index level_proposed_;  // the entry that carries the last proposed feature level
   std::vector<std::unique_ptr<Responder>> overwritten_;

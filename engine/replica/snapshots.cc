@@ -70,7 +70,7 @@ NextPiece Snapshots::next_piece(std::string& out, bool mid_command) {
   // A restored state machine has forgotten it, and what has been restored is newer.
   if (!state_machine_.snapshot_active()) return NextPiece::kAbandoned;
   std::size_t bytes = env_.buggify.buggify("snapshot.small-pieces") ? 100 : options_.piece_bytes;
-  // All clients wait for that command, and a whole piece takes as long as one of its turns.
+  // Clients wait for that command, and a whole piece takes as long as one of its turns.
   if (mid_command && !schedule_.overdue()) bytes = bytes / 64 + 1;
   const std::size_t before = out.size();
   const bool last = state_machine_.next_piece(bytes, out);
@@ -122,6 +122,7 @@ void Snapshots::send_all() {
 Result<> Snapshots::send_piece(const SnapshotSend& send) {
   // Opening parks: what was opened may have been replaced by then.
   if (reader_ == nullptr || reader_->meta().index < current_.index) {
+    if (env_.buggify.buggify("snapshot.unreadable")) return Error{ErrorCode::kIo, "buggify"};
     Result<std::unique_ptr<SnapshotReader>> opened = storage_.open_snapshot(group_);
     if (!opened) return opened.error();
     reader_ = std::move(opened).value();

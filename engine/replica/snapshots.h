@@ -32,7 +32,7 @@ namespace synchrodb {
 struct SnapshotOptions {
   SnapshotPolicy policy;
   // Of one being made: how much is serialized and written at once.
-  std::size_t piece_bytes = 256 * 1024;
+  std::size_t piece_bytes = std::size_t{128} << 10;
 };
 
 class Snapshots {

@@ -7,7 +7,7 @@
 #include "engine/kv/awaited.h"
 #include "engine/kv/databases.h"
 #include "engine/kv/errors.h"
-#include "engine/replica/refusal.h"
+#include "engine/replica/client_replies.h"
 
 namespace synchrodb {
 namespace {

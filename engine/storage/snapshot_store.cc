@@ -171,7 +171,7 @@ Result<std::optional<StagedSnapshot>> SnapshotStore::stage(GroupId group,
   }
   const bool last = piece.offset + (piece.data ? piece.data->size() : 0) >= piece.total;
   if (!last) return std::optional<StagedSnapshot>();
-  s.complete = !s.broken;
+  s.complete = !s.broken && !buggify_.buggify("snapshot.arrives-damaged");
   const bool intact = s.complete;
   if (!intact) staging_.erase(it);
   return std::optional(StagedSnapshot{group, piece.meta, intact});

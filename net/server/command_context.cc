@@ -293,7 +293,7 @@ void CommandContext::sleep(ClientState& client, Duration duration) {
 Result<> CommandContext::save_snapshot() {
   Replica* replica = parts_.replica();
   if (replica == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
-  const Index wanted = replica->state_machine().applied();
+  const Index wanted = replica->visible();
   replica->request_snapshot();
   const Instant deadline = monotonic_now() + seconds(60);
   while (replica->snapshot_index() < wanted) {

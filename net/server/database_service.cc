@@ -138,22 +138,12 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
 }
 
 Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency consistency) {
-  if (consistency != ReadConsistency::kStale) {
+  if (consistency != ReadConsistency::kStale || parts().replica() != nullptr) {
     return parts().gateway.read(encode(request), consistency);
   }
   Outcome outcome;
-  const Replica* replica = parts().replica();
-  if (replica == nullptr) {
-    outcome.kind = Outcome::Kind::kFailed;
-    outcome.why = kRecovering;
-    return outcome;
-  }
-  // A long command has its next turn to come: the read waits for its end.
-  if (replica->mid_command()) return parts().gateway.read(encode(request), consistency);
-  outcome.kind = Outcome::Kind::kOk;
-  bool due = false;
-  outcome.reply = replica->state_machine().read_encoded(encode(request), replica->time(), due);
-  outcome.index = replica->state_machine().applied();
+  outcome.kind = Outcome::Kind::kFailed;
+  outcome.why = kRecovering;
   return outcome;
 }
 

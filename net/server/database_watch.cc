@@ -155,9 +155,8 @@ Batch Watching::gather() const {
     }
     from = entry->index.next();
   }
-  // Nothing is applied without being remembered, so everything has been told of.
-  const Index applied = parts_.replica()->state_machine().applied();
-  batch.up_to = std::max(applied, before(next_));
+  // Nothing is completed without being remembered, so everything has been told of.
+  batch.up_to = std::max(parts_.replica()->completed(), before(from));
   return batch;
 }
 

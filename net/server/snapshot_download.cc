@@ -14,7 +14,7 @@ constexpr Duration kLook = milliseconds(10);
 }  // namespace
 
 void take_snapshot(Loop& loop, Replica& replica) {
-  const Index wanted = replica.state_machine().applied();
+  const Index wanted = replica.visible();
   if (replica.snapshot_index() >= wanted) return;
   replica.request_snapshot();
   while (replica.snapshot_index() < wanted) sleep_until(loop, monotonic_now() + kLook);

@@ -342,6 +342,8 @@ void Oracle::on_applied(std::uint32_t node, const Entry& entry, std::uint64_t di
     note_commit(n.term, index);
     committed_.push_back(Committed{entry.term(), entry.digest(), digest});
     note_members(entry);
+    while (const auto early = acknowledged_early_.extract(index))
+      on_acknowledged(early.mapped(), index);
     return;
   }
   if (index.value > committed_.size()) {
@@ -386,6 +388,10 @@ void Oracle::on_restored(std::uint32_t node, const SnapshotMeta& meta, std::uint
 }
 
 void Oracle::on_acknowledged(Term term, Index index) {
+  if (index > committed() && index <= commit_index()) {
+    acknowledged_early_.emplace(index, term);
+    return;
+  }
   if (index > committed() || committed_term(index) != term) {
     violate("acknowledged-write-lost", "a client was told of an entry at " + text(index) + ", " +
                                            text(term) + ", that is not committed");
@@ -395,6 +401,7 @@ void Oracle::on_acknowledged(Term term, Index index) {
 }
 
 void Oracle::finish() {
+  for (const auto& [index, term] : acknowledged_early_) acknowledged_.emplace_back(term, index);
   for (const auto& [term, index] : acknowledged_) {
     for (const NodeState& n : nodes_) {
       if (n.up && n.leading && n.applied < index) {

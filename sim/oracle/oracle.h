@@ -3,6 +3,7 @@
 // What it checks, for any correct implementation: oracle/property_table.h.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -79,6 +80,10 @@ class Oracle {
 
   // The log committed so far, as far as any node has applied it.
   Index committed() const { return Index{committed_.size()}; }
+  // The highest commit index of any leader. Beyond committed() while nobody has applied that far.
+  Index commit_index() const {
+    return commits_.empty() ? committed() : std::max(committed(), commits_.back().second);
+  }
   // Term of a committed entry; 1 <= index <= committed().
   Term committed_term(Index index) const { return committed_[index.value - 1].term; }
 
@@ -186,9 +191,10 @@ class Oracle {
   std::vector<std::vector<Known>> known_;  // by index - 1
   std::map<Term, NodeId> leaders_;
   std::vector<std::pair<Term, Index>> acknowledged_;
-  std::vector<Members> members_;           // committed, in order
-  std::vector<Members> appended_members_;  // on any node, each once
-  std::vector<WallTime> stamps_;           // by index - 1
+  std::multimap<Index, Term> acknowledged_early_;  // committed, and not applied anywhere yet
+  std::vector<Members> members_;                   // committed, in order
+  std::vector<Members> appended_members_;          // on any node, each once
+  std::vector<WallTime> stamps_;                   // by index - 1
   SessionLedger sessions_;
   std::map<Index, Contents> contents_;  // the first that was seen at an index
 };

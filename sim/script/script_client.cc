@@ -69,7 +69,7 @@ Outcome ScriptClient::perform(const ScriptCall& call) {
 }
 
 Outcome ScriptClient::read(const ScriptCall& call) {
-  const Index floor = world_.oracle.committed();
+  const Index floor = world_.oracle.commit_index();
   Outcome outcome = client_.read(call.commands.front(), call.consistency);
   const bool served = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
   if (served && call.consistency != ReadConsistency::kStale) {

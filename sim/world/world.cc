@@ -82,7 +82,7 @@ World::World(const Plan& plan, const RunOptions& options)
           [this] { return kernel_.now().ns; },
           Workload::Witnesses{
               [this](Term term, Index index) { oracle_.on_acknowledged(term, index); },
-              [this] { return oracle_.committed(); },
+              [this] { return oracle_.commit_index(); },
               [this](Index floor, Index seen) { oracle_.on_read(floor, seen); },
               [this] { return cluster_->take_clock_errors(); }}),
       standstill_(liveness_budget() / 2),

@@ -50,6 +50,14 @@ class Watch(Case):
         indexes = [line["index"] for line in told]
         self.assertEqual(indexes, sorted(set(indexes)))
 
+    def test_misses_no_write_that_takes_longer_than_its_signs_of_life(self):
+        lines = self.watch("", "--from", "1")
+        self.assertEqual(json.loads(lines.readline())["key"], "first")
+        slow = "local n = 0 for i = 1, 1e8 do n = n % 7 end redis.call('set', 'slow', 1)"
+        self.cli("-p", self.port, "eval", slow, "0")
+        self.cli("-p", self.port, "set", "last", "1")
+        self.assertEqual(json.loads(lines.readline())["key"], "slow")
+
     def test_in_capitals_it_is_redis_command(self):
         self.assertEqual(self.cli("-p", self.port, "WATCH", "k").strip(), "OK")
 

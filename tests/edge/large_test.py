@@ -1,6 +1,7 @@
 """Commands that are large or take long: others are served meanwhile, no leader is lost over them, and
 what is too large is refused before it has been sent."""
 
+import select
 import socket
 import threading
 import time
@@ -165,6 +166,26 @@ class LongWork(ClientCase):
         self.assertEqual(client.call("EXEC"), [40_002, elements])
         self.assertEqual(client.call("LPOP", "list", 20_000), elements[:20_000])
         self.assertEqual(writer.call("LLEN", "list"), 20_002)
+
+    def test_other_keys_are_served_during_a_long_command(self):
+        server = self.server()
+        slow, other = server.client(timeout=120), server.client(timeout=120)
+        slow.send(encode("EVAL_RO", "for i = 1, 1e8 do end", 0))
+        served = 0
+        while not select.select([slow.socket], [], [], 0)[0]:
+            served += 1
+            self.assertEqual(other.call("INCR", "count"), served)
+            self.assertEqual(other.call("GET", "count"), b"%d" % served)
+        self.assertIsNone(slow.reply())
+        self.assertGreater(served, 3)
+        self.assertEqual(other.call("INCR", "count"), served + 1)
+
+    def test_a_follower_asks_only_once_for_a_slow_read(self):
+        nodes = self.cluster(3, "--command-timeout-ms", "100000")
+        leader = self.leader_of(nodes)
+        client = next(node for node in nodes if node is not leader).client(timeout=120)
+        client.call("EVAL_RO", "redis.call('get', 'absent') local n = 0 for i = 1, 1.1e8 do n = n % 7 end", 0)
+        self.assertIn(b"keyspace_misses:1\r", leader.client().call("INFO", "stats"))
 
     def test_watch_takes_time_in_proportion_to_its_keys(self):
         client = self.server().client(timeout=30)  # to compare each with each takes minutes

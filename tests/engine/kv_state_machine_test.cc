@@ -458,7 +458,9 @@ TEST(Requests, ALongPipelineIsAnsweredInOrder) {
     wanted.push_back(Reply::integer(70));
   }
   EXPECT_EQ(machine.apply(writes), Reply::array(std::vector<Reply>(100, Reply::ok())));
-  EXPECT_EQ(machine.state().read_encoded(encode(reads)), Reply::array(std::move(wanted)));
+  bool due = false;
+  EXPECT_EQ(machine.state().read_encoded(encode(reads), at_ms(kToday), due),
+            Reply::array(std::move(wanted)));
 }
 
 TEST(Requests, WhatASessionWouldHaveRefusedFailsOnEveryNodeAlike) {

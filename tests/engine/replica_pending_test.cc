@@ -100,6 +100,19 @@ TEST(PendingWrites, ANameMeansTheLatestProposal) {
   EXPECT_EQ(writes.find(named(2)), std::nullopt);
 }
 
+TEST(PendingWrites, OneCanBeTakenAheadOfTheOthers) {
+  PendingWrites writes;
+  int answered = 0;
+  writes.add(at(1, 5), std::make_unique<Recorder>(&answered), named(1));
+  writes.add(at(1, 6), std::make_unique<Recorder>(&answered), named(2));
+  EXPECT_EQ(writes.waiting_for(at(2, 6)), nullptr);
+  const Responder* second = writes.waiting_for(at(1, 6));
+  EXPECT_EQ(writes.take(at(1, 6)).get(), second);
+  EXPECT_EQ(writes.find(named(2)), std::nullopt);
+  EXPECT_EQ(writes.find(named(1)), at(1, 5));
+  EXPECT_EQ(writes.size(), 1U);
+}
+
 TEST(PendingWrites, RequestsWithoutASessionHaveNoName) {
   EXPECT_EQ(name_of(encode_command({"SET", "k", "v"}, SessionId{7}, 9)),
             (RequestName{SessionId{7}, 9}));
@@ -113,10 +126,8 @@ PendingReads::Read read_of(const char* request, int* answered) {
 }
 
 std::vector<std::string> ready_at(PendingReads& reads, std::uint64_t applied) {
-  std::vector<PendingReads::Waiting> ready;
-  reads.take_ready(Index{applied}, ready);
   std::vector<std::string> requests;
-  for (const auto& waiting : ready) requests.push_back(waiting.read.request);
+  while (reads.ready(Index{applied}) > 0) requests.push_back(reads.take_first().read.request);
   return requests;
 }
 

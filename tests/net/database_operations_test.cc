@@ -55,7 +55,8 @@ class Machine {
     write_steps(params.initOperations(static_cast<unsigned>(asked.size())), asked);
     const Result<Request> request = read_request(params.asReader());
     if (!request) return refused<ReadAnswer>(request.error().message);
-    const Reply reply = machine_.read_encoded(encode(request.value()));
+    bool due = false;
+    const Reply reply = machine_.read_encoded(encode(request.value()), machine_.stamp(), due);
     capnp::MallocMessageBuilder answered;
     auto results = answered.initRoot<wire::Database::ReadResults>();
     results.initOutcome().setOk();

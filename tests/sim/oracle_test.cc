@@ -343,6 +343,18 @@ TEST_F(OracleTest, AnAcknowledgementOfNothingCommittedIsALostWrite) {
   EXPECT_EQ(property(), "acknowledged-write-lost");
 }
 
+TEST_F(OracleTest, AnEarlyAcknowledgementIsJudgedWhenItsEntryIsApplied) {
+  trace(0, TraceKind::kBecameLeader, 1);
+  for (std::uint32_t node = 0; node < 3; ++node) oracle.on_durable(node, Index{2}, Term{1});
+  trace(0, TraceKind::kCommitted, 1, 2);
+  oracle.on_acknowledged(Term{1}, Index{1});
+  oracle.on_acknowledged(Term{7}, Index{2});
+  oracle.on_applied(0, *entry(1, 1), 11);
+  EXPECT_EQ(property(), "");
+  oracle.on_applied(0, *entry(1, 2), 12);
+  EXPECT_EQ(property(), "acknowledged-write-lost");
+}
+
 TEST_F(OracleTest, TermAndCommitDoNotGoBackWhileANodeLives) {
   trace(0, TraceKind::kBecameFollower, 5);
   trace(0, TraceKind::kCommitted, 5, 7);

@@ -58,7 +58,10 @@ LargeList::Place LargeList::find(std::size_t index) const {
 }
 
 LargeList::Strings& LargeList::own(Part& part) {
-  if (part.strings.use_count() > 1) part.strings = std::make_shared<Strings>(*part.strings);
+  if (part.strings.use_count() > 1) {
+    part.strings = std::make_shared<Strings>(*part.strings);
+    copied_ += part.size;
+  }
   return *part.strings;
 }
 

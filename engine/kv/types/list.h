@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "engine/kv/types/value.h"
@@ -42,6 +43,7 @@ class LargeList final : public Collection {
   std::uint64_t hash() const override;
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
+  std::size_t take_copied() override { return std::exchange(copied_, 0); }
   bool free_some(std::size_t& limit) override;
 
  private:
@@ -72,6 +74,7 @@ class LargeList final : public Collection {
 
   std::vector<Part> parts_;  // none is empty
   std::size_t size_ = 0;
+  std::size_t copied_ = 0;
   std::size_t string_bytes_ = 0;  // what strings take beyond their objects
 };
 

@@ -34,6 +34,10 @@ def set_value(caller, size):
     caller.call("SET", "large", b"x" * size)
 
 
+def add_members(caller, count):
+    caller.call("ZADD", "members", *(word for n in range(count) for word in (n, b"member:%d" % n)))
+
+
 def call_unread(caller, *words):
     """The reply is passed over unread: to understand it takes longer than to make it."""
     caller.socket.sendall(resp_request(*words) + resp_request("ECHO", END))
@@ -70,6 +74,7 @@ def steps(share):
         ("SET of 20 MB", set_value, 20_000_000, False),
         ("MSET of 100,000 keys", lambda caller, count: mset(caller, 0, count), 100_000, False),
         ("DEL of 100,000 keys", delete, 100_000, False),
+        ("ZADD of 8 MiB", add_members, 250_000, False),
         (f"{most:,} keys, by MSET", fill, most, True),
         (f"KEYS * of {most:,}", all_keys, 0, False),
         (f"DEL of {most // 3:,} keys", delete, most // 3, False),

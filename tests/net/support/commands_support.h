@@ -90,7 +90,8 @@ class FakeContext : public ServerContext {
     Request request;
     request.commands.push_back(argv);
     request.database = database;
-    return machine.read_encoded(encode(request));
+    bool due = false;
+    return machine.read_encoded(encode(request), machine.stamp(), due);
   }
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;

@@ -1,9 +1,24 @@
-#include "engine/replica/refusal.h"
+#include "engine/replica/client_replies.h"
 
 #include <utility>
 #include <variant>
 
+#include "engine/kv/large_replies.h"
+
 namespace synchrodb {
+
+ClientReply executed(Reply reply, Term term, Index index) {
+  ClientReply answer;
+  answer.status = ClientReply::Status::kOk;
+  answer.reply = std::move(reply);
+  answer.term = term;
+  answer.index = index;
+  return answer;
+}
+
+bool takes_whole(const Responder& responder, const Reply& reply) {
+  return responder.max_elements == 0 || !has_more_elements(reply, responder.max_elements);
+}
 namespace {
 
 std::string why_text(Refused::Why why) {

@@ -1,4 +1,4 @@
-// Answers to requests that did not get into the log: certainly not executed.
+// What a replica answers a client.
 #pragma once
 
 #include <string>
@@ -8,6 +8,12 @@
 
 namespace synchrodb {
 
+// By the state machine, with this entry applied last.
+ClientReply executed(Reply reply, Term term, Index index);
+// Whether the reply is within the responder's limit.
+bool takes_whole(const Responder& responder, const Reply& reply);
+
+// The rest did not get into the log, and are certainly not executed.
 ClientReply refused(std::string why, bool overloaded);
 // More is uncommitted than may be. `again`: asking once more soon may help.
 ClientReply refused_for_room(bool again);

@@ -1,0 +1,215 @@
+#include "engine/kv/lookahead.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "consensus/assert.h"
+#include "engine/kv/machine_state.h"
+
+namespace synchrodb {
+namespace {
+
+// Beside its own bytes, roughly: of an entry or a copied key.
+constexpr std::size_t kBytesOfACopy = 128;
+constexpr std::size_t kUnitsOfARequest = 8;
+
+// Unwinds a command, as Cancelled does.
+struct TooLongToForesee {};
+
+std::size_t bytes_an_element(const Collection& collection) {
+  return collection.heap_bytes() / std::max<std::size_t>(collection.size(), 1);
+}
+
+// What a write to it copies at least: a large collection shares all other pieces.
+std::size_t bytes_to_write(const Value& value) {
+  if (value.large() == nullptr) return value.heap_bytes();
+  return bytes_an_element(*value.large()) * std::min(value.size(), Collection::kMostPerPiece);
+}
+
+}  // namespace
+
+bool Lookahead::possible(const StateMachine& base) {
+  return !base.state_->mid_entry || base.state_->executing.has_value();
+}
+
+Lookahead::Lookahead(const StateMachine& base) : base_(*base.state_), copies_(base.options()) {
+  SYNCHRODB_ASSERT(possible(base), "what the long command writes must be known");
+  copies_.state_->applied = base_.applied;
+  copies_.state_->stamp = base_.stamp;
+  copies_.state_->feature_level = base_.feature_level;
+  copies_.state_->turns = this;
+  if (!base_.executing) return;
+  runs_in_session(*base_.executing);
+  make_uncertain(footprint_of(base_.views));
+}
+
+// ---- bounds ----------------------------------------------------------------------------------
+
+template <class Run>
+std::optional<Reply> Lookahead::attempt(Run&& run) {
+  last_turn_ = turns_ + 1;
+  unshared_ = 0;
+  std::optional<Reply> reply;
+  try {
+    reply = run();
+  } catch (const TooLongToForesee&) {
+    reply.reset();
+  }
+  last_turn_.reset();
+  return reply;
+}
+
+void Lookahead::pause() {
+  ++turns_;
+  if (last_turn_ && turns_ > *last_turn_) throw TooLongToForesee{};
+}
+
+// CollectionEdit reports a unit for two elements.
+void Lookahead::worked_here(std::size_t units) {
+  unshared_ += 2 * units;
+  worked(units);
+}
+
+void Lookahead::charge(std::size_t bytes) {
+  bytes_ += bytes;
+  worked(bytes / kBytesPerUnit);
+}
+
+// For the pieces of large collections that the last request has copied.
+void Lookahead::charge_unshared(const Footprint& footprint, std::size_t database) {
+  std::size_t element_bytes = 0;
+  for (const std::string_view name : footprint.written) {
+    Record* record = copies_.state_->databases.at(database).find(KeyRef(name));
+    if (record == nullptr || record->value.large() == nullptr) continue;
+    unshared_ += record->value.large()->take_copied();
+    element_bytes = std::max(element_bytes, bytes_an_element(*record->value.large()));
+  }
+  charge(unshared_ * element_bytes);
+}
+
+// ---- requests --------------------------------------------------------------------------------
+
+std::optional<Reply> Lookahead::take(const Entry& entry) {
+  SYNCHRODB_ASSERT(entry.index() == index().next(), "no entry is left out");
+  StateMachine::State& state = *copies_.state_;
+  state.applied = entry.index();
+  state.advance_stamp(entry.written());
+  worked(kUnitsOfARequest);
+  charge(kBytesOfACopy + entry.size());
+  ended_ |= entry.kind() == EntryKind::kFeatureLevel;
+  if (ended() || entry.kind() != EntryKind::kCommand) return std::nullopt;
+  if (const std::optional<RequestPart> part = read_part(entry.payload())) {
+    ended_ = part->last;
+    return std::nullopt;
+  }
+  state.views.clear();
+  const std::optional<RequestHead> head = state.parse(entry.payload());
+  return head ? take_request(*head) : std::nullopt;
+}
+
+std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
+  if (head.kind == RequestKind::kOpenSession) return open_session();
+  if (head.kind == RequestKind::kCloseSession) {
+    sequences_[head.session.value] = std::numeric_limits<std::uint64_t>::max();
+  }
+  if (head.kind != RequestKind::kExecute) return std::nullopt;
+  StateMachine::State& state = *copies_.state_;
+  const Footprint footprint = footprint_of(state.views);
+  std::optional<Reply> reply;
+  if (runs_in_session(head) && head.waiting == Waiting::kNot && is_certain(footprint) &&
+      copy(footprint)) {
+    const std::size_t before = state.databases.memory_bytes();
+    reply = attempt([&] { return state.run(head); });
+    charge(std::max(state.databases.memory_bytes(), before) - before);
+    charge_unshared(footprint, head.database);
+  }
+  if (!reply) make_uncertain(footprint);
+  return reply;
+}
+
+std::optional<Reply> Lookahead::open_session() {
+  // Which session would be evicted is not followed here.
+  ended_ = base_.sessions.size() + ++opened_ > base_.sessions.limit();
+  sequences_[index().value] = 0;
+  return Reply::integer(static_cast<std::int64_t>(index().value));
+}
+
+bool Lookahead::runs_in_session(const RequestHead& head) {
+  if (!head.session) return true;
+  const std::uint64_t* noted = sequences_.find(head.session.value);
+  const std::optional<std::uint64_t> latest =
+      noted != nullptr ? *noted : base_.sessions.latest(head.session);
+  if (!latest || head.sequence <= *latest) return false;
+  sequences_[head.session.value] = head.sequence;
+  return true;
+}
+
+std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
+  RequestHead head;
+  RequestViews views;
+  worked(kUnitsOfARequest + request.size() / kBytesPerUnit);
+  if (ended() || !read_request(request, head, views)) return std::nullopt;
+  const Footprint footprint = footprint_of(views);
+  if (!is_certain(footprint)) return std::nullopt;
+  const auto is_copied = [this](std::string_view name) {
+    return copied_.find(std::string(name)) != nullptr;
+  };
+  const bool changed = std::ranges::any_of(footprint.read, is_copied) ||
+                       std::ranges::any_of(footprint.written, is_copied);
+  if (changed && !copy(footprint)) return std::nullopt;
+  StateMachine::State& state = *copies_.state_;
+  const Databases& databases = changed ? state.databases : base_.databases;
+  state.statistics = base_.statistics;
+  bool due = false;
+  std::optional<Reply> reply =
+      attempt([&] { return state.read(databases.at(head.database), views, now, due, this); });
+  if (!reply || due) return std::nullopt;
+  base_.statistics = state.statistics;  // unlike an entry, a read is not executed again
+  return reply;
+}
+
+// ---- keys ------------------------------------------------------------------------------------
+
+bool Lookahead::is_certain(const Footprint& footprint) const {
+  const auto is_uncertain = [this](std::string_view name) {
+    return uncertain_.find(stable_hash(name)) != nullptr;
+  };
+  return !footprint.needs_more && std::ranges::none_of(footprint.read, is_uncertain) &&
+         std::ranges::none_of(footprint.written, is_uncertain);
+}
+
+void Lookahead::make_uncertain(const Footprint& footprint) {
+  ended_ |= footprint.writes_more;
+  if (ended()) return;
+  uncertain_.reserve(uncertain_.size() + footprint.written.size());
+  for (const std::string_view name : footprint.written) uncertain_.insert(stable_hash(name), true);
+}
+
+bool Lookahead::copy(const Footprint& footprint) {
+  const auto copy_key = [this](std::string_view name) { return copy(name) && !ended(); };
+  return std::ranges::all_of(footprint.read, copy_key) &&
+         std::ranges::all_of(footprint.written, copy_key);
+}
+
+bool Lookahead::copy(std::string_view name) {
+  if (!copied_.insert(std::string(name), true)) return true;
+  worked();
+  charge(kBytesOfACopy + name.size());
+  const KeyRef key(name);
+  bool whole = true;
+  std::as_const(base_.databases).for_each([&](std::size_t number, const Keyspace& keys) {
+    const Record* record = keys.find(key);
+    if (record == nullptr) return;
+    const Value& value = record->value;
+    whole = whole && bytes_to_write(value) <= kLargestCopy;
+    if (!whole) return;
+    // Of a large collection only the table of its pieces.
+    charge(value.large() != nullptr ? value.size() / 16 : value.heap_bytes());
+    copies_.state_->databases.at(number).insert(key, value, record->expiry_ms, record->version);
+  });
+  if (!whole) uncertain_.insert(key.hash, true);
+  return whole;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,234 @@
+// How a replica takes requests: which enter the log, which wait, and which are refused.
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "engine/kv/absolute_expiry.h"
+#include "engine/kv/errors.h"
+#include "engine/replica/client_replies.h"
+#include "engine/replica/replica.h"
+#include "engine/replica/successor.h"
+
+namespace synchrodb {
+namespace {
+
+// Of writes that wait for room in the log.
+constexpr std::size_t kMostQueuedBytes = std::size_t{256} << 20;
+// A client learns that nothing was executed before it takes the outcome for unknown.
+constexpr Duration kQueuePatience = milliseconds(400);
+
+}  // namespace
+
+void Replica::request(ClientRequest request, std::unique_ptr<Responder> responder) {
+  if (request.kind == ClientRequest::Kind::kWait && waits_asked_.size() < waits_.limit()) {
+    waits_asked_.emplace_back(visible(), Asked{std::move(request), std::move(responder)});
+    input_.set();
+    return;
+  }
+  if (writes_.size() + reads_.size() + requests_.size() + queue_.size() + large_writes_.size() >=
+      options_.max_pending_requests) {
+    responder->reply(refused("too many requests are waiting", true));
+    return;
+  }
+  responder->max_elements = request.max_elements;
+  requests_.push_back(Asked{std::move(request), std::move(responder)});
+  input_.set();
+}
+
+void Replica::take_requests(const Now& now) {
+  take_queue(now);
+  handling_.swap(requests_);
+  for (Asked& asked : handling_) handle(now, std::move(asked));
+  handling_.clear();
+}
+
+// A wait looks at the applied keys, which must hold what its client has been told of.
+void Replica::take_waits(const Now& now) {
+  while (!waits_asked_.empty() && waits_asked_.front().first <= state_machine_.applied()) {
+    Asked asked = std::move(waits_asked_.front().second);
+    waits_asked_.pop_front();
+    wait_for_elements(now, std::move(asked));
+  }
+}
+
+void Replica::handle(const Now& now, Asked asked) {
+  ClientRequest& request = asked.request;
+  switch (request.kind) {
+    case ClientRequest::Kind::kWrite:
+      propose_or_queue(now, std::move(asked));
+      return;
+    case ClientRequest::Kind::kWait:  // more than may wait
+      asked.responder->reply(refused("too many clients wait for elements", true));
+      return;
+    case ClientRequest::Kind::kRead:
+    case ClientRequest::Kind::kLeaseRead: {
+      const ReadMode mode =
+          request.kind == ClientRequest::Kind::kRead ? ReadMode::kReadIndex : ReadMode::kLease;
+      const ReadId id = reads_.add({std::move(request.payload), mode, std::move(asked.responder)});
+      protocol_->read(now, id, mode);
+      return;
+    }
+    case ClientRequest::Kind::kStaleRead:  // but never older than what this node has shown already
+      reads_.wait_for(early_replies_.shown(),
+                      {std::move(request.payload), std::nullopt, std::move(asked.responder)});
+      return;
+    case ClientRequest::Kind::kChange: {
+      const ProposeResult result = protocol_->change(now, request.change);
+      if (const auto* at = std::get_if<Proposed>(&result)) {
+        writes_.add(*at, std::move(asked.responder));
+      } else {
+        asked.responder->reply(not_proposed(result, protocol_->status().leader));
+      }
+      return;
+    }
+    case ClientRequest::Kind::kTransfer: {
+      const NodeId target = request.target ? request.target : best_successor(*protocol_);
+      ClientReply answer = not_leader();
+      if (target && protocol_->transfer(now, target)) answer.status = ClientReply::Status::kOk;
+      asked.responder->reply(std::move(answer));
+      return;
+    }
+    case ClientRequest::Kind::kStatus: {
+      const ProtocolStatus status = protocol_->status();
+      ClientReply answer = not_leader();
+      answer.status = ClientReply::Status::kOk;
+      answer.term = status.term;
+      answer.index = status.applied;
+      asked.responder->reply(std::move(answer));
+      return;
+    }
+  }
+}
+
+// Decided before anything is in the log, so that a refused request certainly is not executed.
+bool Replica::memory_is_full() const {
+  if (env_.buggify.buggify("replica.memory-full")) return protocol_->status().role == Role::kLeader;
+  if (options_.max_memory_bytes == 0 || protocol_->status().role != Role::kLeader) return false;
+  // A value that is half changed is missing from the count.
+  const std::size_t before = mid_command_ ? memory_before_entry_ : 0;
+  return std::max(before, state_machine_.memory_bytes()) + to_apply_.bytes() >
+         options_.max_memory_bytes;
+}
+
+// Of a request that may not enter the log yet. An earlier release would let it in: there, as
+// everywhere, the state machine does not know it then.
+std::string_view Replica::held_back(const std::string& payload) const {
+  if (state_machine_.feature_level() >= kFeatureLevel) return {};
+  if (options_.feature_level < kFeatureLevel) return {};
+  if (protocol_->status().role != Role::kLeader) return {};
+  return state_machine_.held_back(payload);
+}
+
+// The entry that raises the level may be among those that a new leader has yet to apply, after a
+// restart even if it was committed long ago. The client asks again then.
+ClientReply Replica::refuse_held_back(std::string_view command) const {
+  return refused(own_term_applied() ? errors::held_back(command) : "the leader is catching up",
+                 false);
+}
+
+// Whoever asked before has given up.
+bool Replica::waits_already(const RequestName& name, std::unique_ptr<Responder>& responder) {
+  if (const auto before = large_writes_.replace(name, responder)) {
+    before->reply(ClientReply{});
+    return true;
+  }
+  const std::optional<Proposed> at = writes_.find(name);
+  // In a leader's own log: it will be applied, or overwritten, which is told as well.
+  if (!at || protocol_->status().role != Role::kLeader) return false;
+  if (protocol_->term_at(at->index) != at->term) return false;
+  writes_.replace(*at, std::move(responder))->reply(ClientReply{});
+  return true;
+}
+
+// While something large is being committed, others wait rather than being turned away; all in the
+// order in which they came.
+void Replica::propose_or_queue(const Now& now, Asked asked) {
+  const std::size_t bytes = asked.request.payload.size();
+  if (goes_in_parts(bytes)) return propose(now, std::move(asked));
+  if (queue_.empty() && protocol_->has_room(bytes)) return propose(now, std::move(asked));
+  if (queued_bytes_ > 0 && queued_bytes_ + bytes > kMostQueuedBytes) {
+    asked.responder->reply(refused_for_room(true));
+    return;
+  }
+  queued_bytes_ += bytes;
+  queue_.push_back({std::move(asked), now.mono + kQueuePatience});
+}
+
+void Replica::wait_for_elements(const Now& now, Asked asked) {
+  const std::string& payload = asked.request.payload;
+  if (protocol_->status().role != Role::kLeader) {
+    asked.responder->reply(not_leader());
+  } else if (const auto command = state_machine_.held_back(payload); !command.empty()) {
+    asked.responder->reply(refuse_held_back(command));
+  } else if (memory_is_full() && state_machine_.may_need_memory(payload)) {
+    asked.responder->reply(refused(std::string(errors::kOutOfMemory), false));
+  } else {
+    waits_.add(now, std::move(asked.request), std::move(asked.responder));
+  }
+}
+
+void Replica::take_queue(const Now& now) {
+  while (!queue_.empty()) {
+    Queued& next = queue_.front();
+    const std::size_t bytes = next.asked.request.payload.size();
+    const bool room = protocol_->has_room(bytes);
+    if (!room && now.mono < next.until) return;
+    Asked asked = std::move(next.asked);
+    queue_.pop_front();
+    queued_bytes_ -= bytes;
+    if (room) {
+      propose(now, std::move(asked));
+    } else {
+      asked.responder->reply(refused_for_room(false));
+    }
+  }
+}
+
+Instant Replica::queue_deadline() const {
+  return queue_.empty() ? kNever : queue_.front().until;
+}
+
+void Replica::propose(const Now& now, Asked asked) {
+  if (asked.request.payload.size() > kMaxRequestBytes) {
+    asked.responder->reply(refused("the request is too large", false));
+    return;
+  }
+  if (memory_is_full()) {
+    if (state_machine_.may_need_memory(asked.request.payload)) {
+      asked.responder->reply(refused(std::string(errors::kOutOfMemory), false));
+      return;
+    }
+    if (state_machine_.runs_scripts(asked.request.payload)) forbid_growth(asked.request.payload);
+  }
+  if (const std::string_view command = held_back(asked.request.payload); !command.empty()) {
+    asked.responder->reply(refuse_held_back(command));
+    return;
+  }
+  stamps_.catch_up();
+  if (const Duration beyond = clock().beyond_civil(); beyond > Duration{}) {
+    move_absolute_expiry(asked.request.payload, beyond);
+  }
+  std::optional<RequestName> name;
+  if (options_.repeated_writes_wait) name = name_of(asked.request.payload);
+  if (name && waits_already(*name, asked.responder)) return;
+  if (goes_in_parts(asked.request.payload.size())) {
+    large_writes_.add(now, std::move(asked.request.payload), std::move(asked.responder), name);
+    return;
+  }
+  std::vector<Waits::Awaited> awaited = waits_.awaited_from(asked.request.payload);
+  const ProposeResult result = protocol_->propose(now, std::move(asked.request.payload));
+  if (const auto* at = std::get_if<Proposed>(&result)) {
+    writes_.add(*at, std::move(asked.responder), name);
+    if (!awaited.empty()) waits_.follow(now, std::move(awaited));
+  } else {
+    asked.responder->reply(not_proposed(result, protocol_->status().leader));
+  }
+}
+
+// Below that level nobody could put them together.
+bool Replica::goes_in_parts(std::size_t payload_bytes) const {
+  return large_writes_.is_large(payload_bytes) &&
+         state_machine_.feature_level() >= feature_level_of(RequestKind::kPart);
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,189 @@
+// How a replica runs its state machine: applies entries, restores snapshots, reads and replies.
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/kv/errors.h"
+#include "engine/kv/large_replies.h"
+#include "engine/replica/client_replies.h"
+#include "engine/replica/replica.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr std::size_t kLargestPrefetched = 4096;
+
+}  // namespace
+
+// What arrives in its pauses is left to the next turn of the loop, which has other duties too.
+void Replica::run_state_machine() {
+  if (!to_apply_.empty()) apply_queued();
+  if (snapshots_.installing()) buggify_turns();  // as a long read would
+  serve_ready_reads();
+  early_replies_.reset();
+}
+
+// The next command pauses within its first steps, as otherwise only one of thousands of keys does.
+void Replica::buggify_turns() {
+  if (!env_.buggify.buggify("replica.long-commands")) return;
+  worked(kWorkPerTurn);
+  worked(kWorkPerTurn - 1 - state_machine_.applied().value % 3);
+}
+
+// `payload_of` gives the payload of each of `count`, or nothing for what cannot be prefetched.
+template <class PayloadOf>
+void Replica::prefetch(std::size_t count, PayloadOf payload_of) const {
+  std::array<std::string_view, StateMachine::kPrefetchedAtOnce> payloads;
+  std::size_t found = 0;
+  for (std::size_t i = 0; i < std::min(count, payloads.size()); ++i) {
+    const std::string_view payload = payload_of(i);
+    // A large one has many commands, which see to themselves, or a value that outweighs a lookup.
+    if (!payload.empty() && payload.size() <= kLargestPrefetched) payloads[found++] = payload;
+  }
+  // One alone would be waited for at once.
+  if (found > 1) state_machine_.prefetch({payloads.data(), found});
+}
+
+// ---- entries ---------------------------------------------------------------------------------
+
+void Replica::apply_queued() {
+  const std::uint64_t announced = state_machine_.announced();
+  state_machine_.listen(waits_.listener());
+  std::size_t bytes = 0;
+  for (std::size_t i = 0, count = to_apply_.size(); i < count; ++i) {
+    if (i % StateMachine::kPrefetchedAtOnce == 0) {
+      prefetch(count - i, [this](std::size_t ahead) -> std::string_view {
+        const Entry* later = to_apply_.entry_at(ahead);
+        return later != nullptr && later->kind() == EntryKind::kCommand ? later->payload()
+                                                                        : std::string_view{};
+      });
+    }
+    if (to_apply_.entry_at(0) == nullptr) {
+      restore(to_apply_.pop_snapshot());
+      continue;
+    }
+    const EntryRef entry = to_apply_.pop_entry();
+    // Part of a snapshot that was installed in the place of an older one.
+    if (entry->index() <= state_machine_.applied()) continue;
+    apply(*entry);
+    bytes += entry->size();
+  }
+  if (bytes > 0) snapshots_.note_applied(bytes, env_.clock.now());
+  protocol_->on_applied(state_machine_.applied());
+  if (state_machine_.announced() != announced) {
+    protocol_->announce_commit();
+    input_.set();
+  }
+}
+
+void Replica::apply(const Entry& entry) {
+  if (entry.kind() == EntryKind::kFeatureLevel) stop_at_unknown(entry);
+  if (options_.max_memory_bytes > 0) memory_before_entry_ = state_machine_.memory_bytes();
+  buggify_turns();
+  early_replies_.reset();
+  begun_term_ = entry.term();
+  Reply result = state_machine_.apply(entry, this);
+  applied_term_ = entry.term();
+  env_.observer.on_applied(group_, entry, state_machine_.digest());
+  early_replies_.confirm(entry.index(), result);
+  overwritten_.clear();
+  const std::unique_ptr<Responder> waiting =
+      writes_.resolve(entry.term(), entry.index(), overwritten_);
+  for (auto& responder : overwritten_) responder->reply(not_leader());
+  if (waiting == nullptr) return discard(result, this);
+  respond(*waiting, std::move(result), errors::kWriteReplyTooLarge);
+}
+
+// What follows such an entry may mean something that this release does not know, and its state
+// would differ from the others'. An older release never gets here: it refuses the entry when it
+// arrives.
+void Replica::stop_at_unknown(const Entry& entry) {
+  const std::optional<std::uint32_t> level = decode_feature_level(entry.payload());
+  if (level && *level <= options_.feature_level) return;
+  const std::string why =
+      "entry " + std::to_string(entry.index().value) + " of the log needs feature level " +
+      (level ? std::to_string(*level) : "unknown") + ", and this release knows " +
+      std::to_string(options_.feature_level) + ": run the release of the other nodes";
+  env_.observer.on_fatal(why.c_str());
+  while (true) input_.wait();  // until the process is ended
+}
+
+// ---- reads -----------------------------------------------------------------------------------
+
+void Replica::serve_ready_reads() {
+  const Index applied = state_machine_.applied();
+  // Some may be answered in the pauses of those before them.
+  for (std::size_t i = 0, count = reads_.ready(applied); i < count; ++i) {
+    const std::size_t ready = reads_.ready(applied);
+    if (ready == 0) return;
+    if (i % StateMachine::kPrefetchedAtOnce == 0) {
+      prefetch(ready, [this](std::size_t ahead) -> std::string_view {
+        return reads_.at(ahead).read.request;
+      });
+    }
+    serve_read(reads_.take_first());
+  }
+}
+
+void Replica::serve_read(PendingReads::Waiting waiting) {
+  PendingReads::Read& read = waiting.read;
+  buggify_turns();
+  bool due = false;
+  Reply reply = state_machine_.read_encoded(read.request, stamps_.time(), due, this);
+  if (!read.mode) {
+    return read.responder->reply(
+        executed(std::move(reply), applied_term_, state_machine_.applied()));
+  }
+  if (due && !defect(Defect::kExpiredKeyStillRead) && awaits_stamp(read)) return;
+  env_.observer.on_read_served(group_, waiting.index, state_machine_.applied(), *read.mode);
+  respond(*read.responder, std::move(reply), errors::kReplyTooLarge);
+}
+
+// A key that is due is gone for whoever reads it from now on, once the log says so.
+bool Replica::awaits_stamp(PendingReads::Read& read) {
+  if (std::exchange(read.awaited_stamp, true)) return false;
+  const std::optional<Index> stamp = stamps_.bring_up();
+  if (!stamp) return false;
+  reads_.wait_for(*stamp, std::move(read));
+  input_.set();
+  return true;
+}
+
+// ---- snapshots -------------------------------------------------------------------------------
+
+void Replica::restore(const SnapshotMeta& meta) {
+  early_replies_.reset();
+  const std::optional<SnapshotMeta> installed = snapshots_.restore(meta);
+  if (!installed) return;
+  applied_term_ = begun_term_ = installed->term;
+  env_.observer.on_restored(group_, *installed, state_machine_.digest());
+  // Whether those writes are part of the snapshot cannot be told from here.
+  for (auto& responder : writes_.take_up_to(installed->index)) responder->reply(ClientReply{});
+  protocol_->on_applied(state_machine_.applied());
+}
+
+Result<> Replica::restore_from_disk(const SnapshotMeta& meta) {
+  if (Result<> restored = snapshots_.restore_from_disk(meta); !restored) return restored;
+  applied_term_ = begun_term_ = meta.term;
+  protocol_->on_applied(state_machine_.applied());
+  env_.observer.on_restored(group_, meta, state_machine_.digest());
+  return {};
+}
+
+// ---- replies ---------------------------------------------------------------------------------
+
+void Replica::respond(Responder& responder, Reply reply, std::string_view too_large) {
+  const Index index = state_machine_.applied();
+  if (takes_whole(responder, reply)) {
+    return responder.reply(executed(std::move(reply), applied_term_, index));
+  }
+  responder.reply(executed(Reply::error(std::string(too_large)), applied_term_, index));
+  // The node that asked makes the reply itself, as soon as it has applied as much.
+  protocol_->announce_commit();
+  input_.set();
+  discard(reply, this);
+}
+
+}  // namespace synchrodb
