@@ -88,6 +88,8 @@ constexpr std::array kOptions{
         "client-silence-ms", "ms", 0, 0, 600'000,
         "all clients fall silent together for so long, then ask twice as much for as long; 0: "
         "they never do"},
+    OptionSpec{"rate-after-faults-percent", "percent", 100, 1, 100,
+               "from two seconds after the last fault on, clients ask at this share of their rate"},
     OptionSpec{
         "end-after-ms", "ms", 0, 0, 600'000'000,
         "the first fault after this time that waited for a moment of the protocol is the "

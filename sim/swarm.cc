@@ -122,7 +122,7 @@ void draw_options(std::uint64_t seed, const PlanShape& shape, const std::set<Fau
 void draw_buggify(std::uint64_t seed, Plan& plan) {
   for (const std::string_view site : buggify_sites()) {
     Draw draw(seed, "buggify/" + std::string(site));
-    if (!draw.chance(1, 4)) continue;
+    if (!draw.chance(1, 4) || denies_service(site)) continue;
     plan.buggify[std::string(site)] = draw.coin() ? 250'000 : draw.doubling(5'000, 500'000);
   }
 }
@@ -177,6 +177,15 @@ void end_early_now_and_then(std::uint64_t seed, const PlanShape& shape, Plan& pl
                    draw.between(1, std::max<std::int64_t>(plan.faulty_time.ns / 1'000'000, 2)));
 }
 
+// A healed cluster under full load costs a third of a run, and its snapshots hide what the faults
+// did.
+void calm_down_after_faults(const PlanShape& shape, Plan& plan) {
+  if (!shape.draw_rate || !may_swarm(shape, FaultKind::kKnobs) ||
+      plan.workload.milli_rate < 100'000)
+    return;
+  set_unless_fixed(shape, plan, "rate-after-faults-percent", 5);
+}
+
 void begin_with_a_removal(Plan& plan) {
   FaultAction removal;
   removal.fault = spec_of(FaultKind::kMembershipChange).name;
@@ -223,6 +232,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& shape) {
   if (situation == Situation::kSiblingChanges && plan.nodes % 2 == 1 && plan.nodes > 3) {
     begin_with_a_removal(plan);
   }
+  calm_down_after_faults(shape, plan);
   tolerate_what_options_allow(plan);
   // Bits can only flip in bytes.
   plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);

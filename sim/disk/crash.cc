@@ -105,6 +105,7 @@ void SimDisk::detach() {
 
 void SimDisk::boot() {
   attached_ = true;
+  write_failed_ = false;
   ++incarnation_;
 }
 

@@ -7,31 +7,39 @@
 #include "sim/disk/inode.h"
 
 namespace synchrodb::sim {
-namespace {
 
-class ImageFile final : public File {
+class DiskImage::ImageFile final : public File {
  public:
-  explicit ImageFile(std::shared_ptr<std::string> bytes) : bytes_(std::move(bytes)) {}
+  explicit ImageFile(std::shared_ptr<Content> content) : content_(std::move(content)) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes) override {
-    bytes_->resize(std::max(size(), offset + bytes.size()));
-    bytes.copy(bytes_->data() + offset, bytes.size());
+    content_->bytes.resize(std::max(size(), offset + bytes.size()));
+    bytes.copy(content_->bytes.data() + offset, bytes.size());
+    if (meets_unreadable(offset, bytes.size())) content_->unreadable.reset();
     return {};
   }
   Result<std::string> read(std::uint64_t offset, std::size_t length) override {
-    return bytes_->substr(std::min(offset, size()), length);
+    if (meets_unreadable(offset, length)) return Error{ErrorCode::kIo, "unreadable sector"};
+    return content_->bytes.substr(std::min(offset, size()), length);
   }
   Result<> sync() override { return {}; }
   Result<> truncate(std::uint64_t to) override {
-    bytes_->resize(to);
+    content_->bytes.resize(to);
     return {};
   }
   Result<> preallocate(std::uint64_t to) override { return truncate(std::max(to, size())); }
-  std::uint64_t size() const override { return bytes_->size(); }
+  std::uint64_t size() const override { return content_->bytes.size(); }
 
  private:
-  std::shared_ptr<std::string> bytes_;
+  bool meets_unreadable(std::uint64_t offset, std::size_t length) const {
+    const std::optional<std::uint64_t>& bad = content_->unreadable;
+    return bad && *bad < offset + length && offset < *bad + kSectorBytes;
+  }
+
+  std::shared_ptr<Content> content_;
 };
+
+namespace {
 
 Error not_in_image(std::string_view name) {
   return {ErrorCode::kNotFound, "no such file: " + std::string(name)};
@@ -40,24 +48,38 @@ Error not_in_image(std::string_view name) {
 }  // namespace
 
 void DiskImage::add(const std::string& name, std::string bytes) {
-  files_[name] = std::make_shared<std::string>(std::move(bytes));
+  files_[name] = std::make_shared<Content>(Content{std::move(bytes), std::nullopt});
 }
 
 std::size_t DiskImage::bytes() const {
   std::size_t sum = 0;
-  for (const auto& [name, file] : files_) sum += file->size();
+  for (const auto& [name, file] : files_) sum += file->bytes.size();
   return sum;
 }
 
-std::string DiskImage::rot(RandomStream& random) {
+std::string DiskImage::damage(RandomStream& random) {
   if (files_.empty()) return {};
   const auto& [name, file] =
       *std::next(files_.begin(), static_cast<std::ptrdiff_t>(random.below(files_.size())));
-  std::size_t at = file->find_last_not_of('\0');
+  std::string& bytes = file->bytes;
+  std::size_t at = bytes.find_last_not_of('\0');
   if (at == std::string::npos) return {};
-  if (random.chance(1, 2)) at = file->find_first_not_of('\0', random.below(at + 1));
-  (*file)[at] = static_cast<char>((*file)[at] ^ (1 << random.below(8)));
-  return "sector " + std::to_string(at / kSectorBytes) + " of " + name;
+  if (random.chance(1, 2)) at = bytes.find_first_not_of('\0', random.below(at + 1));
+  const std::string where = "sector " + std::to_string(at / kSectorBytes) + " of " + name;
+  const std::size_t begin = at / kSectorBytes * kSectorBytes;
+  if (!name.starts_with("wal-") || random.chance(1, 2)) {
+    bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
+    return "a rotten bit in " + where;
+  }
+  if (random.chance(1, 2)) {
+    file->unreadable = begin;
+    return "an unreadable " + where;
+  }
+  const std::string sector = bytes.substr(begin, kSectorBytes);
+  const std::size_t target = random.below(bytes.size()) / kSectorBytes;
+  bytes.replace(begin, sector.size(), sector.size(), '\0');
+  bytes.replace(target * kSectorBytes, sector.size(), sector);
+  return where + " written to sector " + std::to_string(target);
 }
 
 Result<std::unique_ptr<File>> DiskImage::open(std::string_view name, Mode mode) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,10 @@ class DiskImage final : public Disk {
  public:
   void add(const std::string& name, std::string bytes);
   std::size_t bytes() const;
-  // Flips a bit in a sector that is not blank, often the last one of its file. Says where; empty if
-  // the file drawn has no such sector.
-  std::string rot(RandomStream& random);
+  // Damages a sector that is not blank, often the last one of its file: a bit flips, or in a log it
+  // cannot be read or was written to another place. Says how; empty if the file drawn has no such
+  // sector.
+  std::string damage(RandomStream& random);
 
   Result<std::unique_ptr<File>> open(std::string_view name, Mode mode) override;
   Result<std::vector<std::string>> list() override;
@@ -26,7 +28,13 @@ class DiskImage final : public Disk {
   Result<> sync_directory() override { return {}; }
 
  private:
-  std::map<std::string, std::shared_ptr<std::string>, std::less<>> files_;
+  struct Content {
+    std::string bytes;
+    std::optional<std::uint64_t> unreadable;  // the offset of a sector, until it is written
+  };
+  class ImageFile;
+
+  std::map<std::string, std::shared_ptr<Content>, std::less<>> files_;
 };
 
 }  // namespace synchrodb::sim

@@ -225,6 +225,7 @@ Result<> SimDisk::write(const std::shared_ptr<Inode>& inode, std::uint64_t offse
   unsigned not_forced = 0;
   if (strikes(FaultKind::kDiskError, options_.write_error_ppm, not_forced, errors_)) {
     counters_.strike(FaultKind::kDiskError);
+    write_failed_ = true;
     return Error{ErrorCode::kIo, "the disk failed to write"};
   }
   const std::uint64_t end = offset + bytes.size();
@@ -232,6 +233,7 @@ Result<> SimDisk::write(const std::shared_ptr<Inode>& inode, std::uint64_t offse
     counters_.offer(FaultKind::kDiskFull);
     counters_.apply(FaultKind::kDiskFull);
     counters_.strike(FaultKind::kDiskFull);
+    write_failed_ = true;
     return Error{ErrorCode::kNoSpace, "no space left on the disk"};
   }
   feed(kWrite, hash_mix(inode->number() ^ (offset << 8), bytes.size()));

@@ -128,6 +128,8 @@ class SimDisk final : public Disk {
 
   // One of the things that a loss of power could leave now. This disk stays as it is.
   DiskImage image_after_crash(RandomStream& random) const;
+  // Whether a write has returned an error since boot().
+  bool write_failed() const { return write_failed_; }
   // Called when a sync is about to take effect; must not park.
   std::function<void()> before_sync;
 
@@ -242,6 +244,7 @@ class SimDisk final : public Disk {
   std::uint64_t next_write_ = 1;
   std::uint64_t next_inode_ = 1;
   std::uint64_t incarnation_ = 1;
+  bool write_failed_ = false;
   bool attached_ = true;
   TrueTime stalled_until_;
   TrueTime stalled_operations_end_;

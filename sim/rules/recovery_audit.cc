@@ -54,19 +54,18 @@ void RecoveryAudit::before_sync(const SimDisk& disk, bool struck, GroupId group,
   const std::int64_t ms = now.ns / 1'000'000;
   const std::int64_t earned = bytes_per_second_ * (rare ? ms + kAdvanceMs : ms / 2) / 1'000;
   if (spent_ >= earned || !random_.chance(1, rare ? 3 : 8)) return;
-  // More damage than one bit, or a write that has just gone astray, may be beyond repair.
+  // More damage than one sector, or a write that has just gone astray, may be beyond repair.
   if (!disk.damages().empty()) return;
   DiskImage image = disk.image_after_crash(random_);
   spent_ += kBytesBesideFiles + static_cast<std::int64_t>(image.bytes());
   // Until the first term is durable, the hard state may have only one copy.
-  const bool rots = !struck && promised_.hard_state().term && random_.chance(1, 3);
-  const std::string rotten = rots ? image.rot(random_) : "";
+  const bool damages = !struck && promised_.hard_state().term && random_.chance(1, 3);
+  const std::string damage = damages ? image.damage(random_) : "";
   for (const char* restarts : {"a restart", "two restarts"}) {
     const std::optional<std::string> wrong = recover(image, group, node);
     if (!wrong) continue;
-    return broken_("would fail after a loss of power" +
-                   (rotten.empty() ? "" : ", a rotten bit in " + rotten) + " and " + restarts +
-                   ": it " + *wrong);
+    return broken_("would fail after a loss of power" + (damage.empty() ? "" : ", " + damage) +
+                   " and " + restarts + ": it " + *wrong);
   }
 }
 

@@ -1,6 +1,6 @@
 // Crashes that do not happen. Before some syncs, the disk is copied as a loss of power would leave
-// it, now and then with a rotten bit, and the copy is recovered twice. A run thus tries hundreds of
-// crash points, and goes on undisturbed.
+// it, now and then with a damaged sector, and the copy is recovered twice. A run thus tries
+// hundreds of crash points, and goes on undisturbed.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class RecoveryAudit {
 
   // Of the node's trace. The syncs after a rare event are audited first.
   void on_event(std::string_view event);
-  // `struck`: a fault has struck the disk, so that a rotten bit more may be one too many.
+  // `struck`: a fault has struck the disk, so that one more damaged sector may be one too many.
   void before_sync(const SimDisk& disk, bool struck, GroupId group, NodeId node, TrueTime now);
 
  private:

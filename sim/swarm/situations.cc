@@ -95,6 +95,9 @@ void scene_of_broken_transfer(Draw& draw, const PlanShape& shape, Plan& plan) {
   set_unless_fixed(shape, plan, "snapshot-chunk-bytes", draw.pick<std::int64_t>({32, 128}));
   plan.buggify["snapshot.settle-often"] = 500'000;
   plan.buggify["snapshot.small-blocks"] = 500'000;  // the sender keeps the block that it read last
+  if (draw.chance(1, 3)) plan.buggify["snapshot.arrives-damaged"] = 200'000;
+  if (draw.chance(1, 3)) plan.buggify["snapshot.unreadable"] = 300'000;
+  if (draw.coin()) set_unless_fixed(shape, plan, "client-silence-ms", 4'000);
 }
 
 void scene_of_small_files(Draw& draw, const PlanShape& shape, Plan& plan) {
@@ -109,8 +112,11 @@ void scene_of_small_files(Draw& draw, const PlanShape& shape, Plan& plan) {
   set_unless_fixed(shape, plan, "apply-entries", draw.pick<std::int64_t>({1, 4'096}));
   set_unless_fixed(shape, plan, "snapshot-piece-bytes", draw.pick<std::int64_t>({64, 512, 65'536}));
   set_unless_fixed(shape, plan, "audit-bytes-per-second", 400'000);
+  // Sessions are evicted while snapshots are made.
+  if (draw.chance(1, 3)) set_unless_fixed(shape, plan, "max-sessions", draw.between(3, 6));
   for (const std::string_view site : buggify_sites()) {
-    if (draw.coin()) plan.buggify[std::string(site)] = draw.doubling(100'000, 500'000);
+    if (!denies_service(site) && draw.coin())
+      plan.buggify[std::string(site)] = draw.doubling(100'000, 500'000);
   }
 }
 
@@ -125,6 +131,9 @@ void scene_of_echoes(Draw& draw, const PlanShape& shape, Plan& plan) {
   set_unless_fixed(shape, plan, "max-forwarded-elements", 1);
   set_unless_fixed(shape, plan, "client-attempt-ms", draw.pick<std::int64_t>({60, 200}));
   set_unless_fixed(shape, plan, "client-timeout-ms", draw.pick<std::int64_t>({300, 1'000}));
+  // A retry is refused while the first copy is in the log, or meets it amid a long command.
+  if (draw.coin()) plan.buggify["replica.memory-full"] = draw.doubling(20'000, 200'000);
+  if (draw.coin()) plan.buggify["replica.long-commands"] = 400'000;
 }
 
 }  // namespace

@@ -35,8 +35,9 @@ TrueTime after_silence(TrueTime time, Duration silence) {
 void ClientFiber::start(Duration interval, Duration silence, TrueTime until, std::int32_t step) {
   finished_ = false;
   process_step_ = step;
-  fibers_.spawn("client", [this, interval, silence, until, step] {
-    TrueTime next = world_.kernel.now() + random_.between(Duration{}, interval);
+  interval_ = interval;
+  fibers_.spawn("client", [this, silence, until, step] {
+    TrueTime next = world_.kernel.now() + random_.between(Duration{}, interval_);
     while ((next = after_silence(next, silence)) < until) {
       if (next > world_.kernel.now()) world_.kernel.sleep(next - world_.kernel.now());
       if (stopped_) break;
@@ -47,8 +48,8 @@ void ClientFiber::start(Duration interval, Duration silence, TrueTime until, std
       }
       // Operations are due at a mean rate; one that took too long makes the next ones late, not
       // many.
-      next = std::max(next, world_.kernel.now() + Duration{-interval.ns}) +
-             random_.between(interval / 2, interval * 3 / 2);
+      next = std::max(next, world_.kernel.now() + Duration{-interval_.ns}) +
+             random_.between(interval_ / 2, interval_ * 3 / 2);
     }
     finished_ = true;
   });

@@ -28,6 +28,8 @@ class ClientFiber {
   // `silence`: asks for so long, then not for as long, together with all others; 0: always asks.
   // `step`: how far process numbers of one client are apart.
   void start(Duration interval, Duration silence, TrueTime until, std::int32_t step);
+  // From the next operation on.
+  void slow_down_to(std::int64_t percent) { interval_ = interval_ * 100 / percent; }
   // Asks for each kind of operation until it is served, then reads every key; gives up at `until`.
   // `look_first`: reads every key before that, too. `done` is told what was not served; nothing:
   // all was.
@@ -57,6 +59,7 @@ class ClientFiber {
   std::unique_ptr<NodeTransport> transport_;
   Client client_;
   RedisClient connection_;
+  Duration interval_;
   std::int32_t process_;
   std::int32_t process_step_ = 1;
   bool only_reads_;  // of clients that stay with one node

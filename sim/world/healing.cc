@@ -13,6 +13,12 @@ void World::start_healing() {
   if (script_ != nullptr) calls_when_healed_ = script_->calls();
   nemesis_->heal();
   if (option_value(plan_, "end-in-outage") != 0) lose_power();
+  if (const std::int64_t percent = option_value(plan_, "rate-after-faults-percent");
+      percent < 100) {
+    kernel_.after(seconds(2), [this, percent] {
+      for (const auto& client : clients_) client->slow_down_to(percent);
+    });
+  }
   // What a protocol promises its script knows, and judges.
   if (options_.behaviour != nullptr) return restart_stopped();
   const bool core_only = !nemesis_->damaged() && !plan_.beyond_budget && members_agree() &&

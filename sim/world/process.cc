@@ -32,11 +32,12 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
   if (world.audited_bytes_per_second > 0 && world.behaviour == nullptr) {
     audit_.emplace(options_, durability_, broken_, world.streams.stream("audit", index),
                    world.audited_bytes_per_second);
-    disk_.before_sync = [this] {
-      audit_->before_sync(disk_, world_.oracle.disk_struck(index_), kGroup, id_,
-                          world_.kernel.now());
-    };
   }
+  disk_.before_sync = [this] {
+    if (node_ != nullptr && disk_.write_failed()) broken_("goes on after a write has failed");
+    if (!audit_) return;
+    audit_->before_sync(disk_, world_.oracle.disk_struck(index_), kGroup, id_, world_.kernel.now());
+  };
   disk_.detach();
 }
 
@@ -261,7 +262,10 @@ void Process::judge_failed_start() {
 }
 
 void Process::on_mark(const char* mark) {
-  SOMETIMES(std::string_view(mark) == "a torn log tail was cut", "a torn log tail was cut");
+  // The engine's marks are only registered here.
+  SOMETIMES(false, "a torn log tail was cut");
+  SOMETIMES(false, "a write was answered during a long command");
+  SOMETIMES(false, "a read was answered during a long command");
   reach_mark(mark);
 }
 
