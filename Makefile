@@ -120,6 +120,10 @@ soak: ## Faults on real processes, judged: make soak [MINUTES=30] [ARGS="--kills
 campaign: sim-build ## Many seeds: make campaign SEEDS=0..100000
 	@$(SIM) campaign --seeds $(SEEDS) --jobs $(JOBS)
 
+.PHONY: tuned-sim
+tuned-sim: setup-build ## A profile-guided build of the simulator, for campaigns of hours: build/tuned/bin/
+	@.ci/tuned-sim $(JOBS)
+
 .PHONY: defects
 defects: defects-sim-build ## Table: each deliberate defect, and the seed that finds it
 	@tests/defects/defects.py table --defects $(SIM_DEFECTS) --jobs $(JOBS)
