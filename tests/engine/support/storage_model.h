@@ -29,7 +29,10 @@ class Dice {
 class RandomBuggify : public Buggify {
  public:
   RandomBuggify(std::uint64_t seed, bool active) : dice_(seed), active_(active) {}
-  bool buggify(const char*) override { return active_ && dice_.one_in(4); }
+  // Unlike consensus, the model installs a staged snapshot without waiting for its verdict.
+  bool buggify(const char* site) override {
+    return active_ && std::string_view(site) != "snapshot.arrives-damaged" && dice_.one_in(4);
+  }
 
  private:
   Dice dice_;
