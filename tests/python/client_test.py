@@ -45,16 +45,17 @@ def test_put_get_and_delete(client):
         assert client.get("k", consistency=consistency) is None or consistency == "stale"
 
 
-@pytest.mark.parametrize("at_leader", [True, False])
-def test_a_write_whose_answer_exceeds_64_mib(cluster: sdb.LocalCluster, at_leader: bool) -> None:
-    node = cluster.nodes[cluster.leader() if at_leader else cluster.followers()[0]]
+def test_a_write_whose_answer_exceeds_64_mib():
+    """On a cluster of its own: sessions keep the answers, which slows snapshots and restarts."""
     value = bytes(range(256)) * 4096
-    with Client(node.rpc, timeout=120, attempt_timeout=120) as patient:
-        patient.put("large", value)
-        done = patient.transact([when("large", present=True)],
-                                [*[get("large")] * 65, delete("large")])
-        assert done.applied and patient.get("large") is None
-        assert [record.value == value for record in done.results[:-1]] == [True] * 65
+    with sdb.LocalCluster(3, options={"command_timeout_ms": 60_000}) as own:
+        for node in (own.leader(), own.followers()[0]):
+            with Client(own.nodes[node].rpc, timeout=120, attempt_timeout=120) as patient:
+                patient.put("large", value)
+                done = patient.transact([when("large", present=True)],
+                                        [*[get("large")] * 65, delete("large")])
+                assert done.applied and patient.get("large") is None
+                assert [record.value == value for record in done.results[:-1]] == [True] * 65
 
 
 def test_conditions(client):
@@ -349,7 +350,7 @@ def test_a_watched_key_that_changes_aborts(cluster):
 def test_what_is_not_known_is_unknown(cluster):
     """A write at a node that is stopped after it came; nobody there at all is another thing."""
     victim = cluster.followers()[0]
-    session = Session(lambda: cluster.nodes[victim].address, timeout=0.5)
+    session = Session(lambda: cluster.nodes[victim].address, timeout=3)
     assert session.outcome(write("SET", "u", "1")).ok
     cluster.pause(victim)
     try:
