@@ -97,7 +97,9 @@ def context(folder: Path) -> None:
 def main() -> int:
     """All stages, one after the other."""
     port = int(sys.argv[1]) if len(sys.argv) > 1 else 12001
-    work = Path(tempfile.mkdtemp(prefix="image.", dir=ROOT / "build" / "fresh"))
+    fresh = ROOT / "build" / "fresh"
+    fresh.mkdir(parents=True, exist_ok=True)
+    work = Path(tempfile.mkdtemp(prefix="image.", dir=fresh))
     try:
         context(work / "context")
         shutil.copy(ROOT / "tests/packages/same_headers", work)
