@@ -110,8 +110,7 @@ constexpr std::array kOptions{
     OptionSpec{"value-bytes", "bytes", 0, 0, 1024 * kKiB,
                "least length of a written value; a long one makes batches of several sectors"},
     OptionSpec{"max-forwarded-elements", "elements", 16'384, 1, 1'000'000,
-               "a follower makes a larger reply from its own state instead of fetching it from the "
-               "leader"},
+               "a larger reply travels from the leader in pieces"},
     OptionSpec{"client-attempt-ms", "ms", 500, 1, 60'000,
                "a client's request without an answer is sent again after this"},
     OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000, "a client's call gives up after this"},

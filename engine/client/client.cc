@@ -7,8 +7,10 @@
 #include "engine/client/yielding_turns.h"
 #include "engine/env/sync.h"
 #include "engine/kv/awaited.h"
+#include "engine/kv/encoded_reply.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/large_requests.h"
+#include "engine/kv/reply_limit.h"
 
 namespace synchrodb {
 namespace {
@@ -357,12 +359,47 @@ Duration Client::extra_time(const ClientRequest& request) const {
   }
   constexpr std::uint64_t kFree = 1 << 20;
   const std::uint64_t bytes = request.payload.size();
-  if (bytes <= kFree) return Duration{};
+  return bytes <= kFree ? Duration{} : time_to_send(bytes - kFree);
+}
+
+Duration Client::time_to_send(std::uint64_t bytes) const {
   return microseconds(
-      static_cast<std::int64_t>((bytes - kFree) * 1'000'000 / options_.slowest_bytes_per_second));
+      static_cast<std::int64_t>(bytes * 1'000'000 / options_.slowest_bytes_per_second));
 }
 
 Result<ClientReply> Client::attempt(NodeId node, const ClientRequest& request, Instant deadline) {
+  Result<ClientReply> answer = exchange(node, request, deadline);
+  if (!answer || answer.value().reply_bytes == 0) return answer;
+  return with_all_pieces(node, std::move(answer).value(), first_patience(options_, request));
+}
+
+Result<ClientReply> Client::with_all_pieces(NodeId node, ClientReply first, Duration patience) {
+  // The request was executed, whatever goes wrong here: it counts as a reply that never came.
+  const Error lost{ErrorCode::kTimeout, "a piece of the reply is missing"};
+  ClientRequest next;
+  next.kind = ClientRequest::Kind::kReplyPiece;
+  next.group = options_.group;
+  next.reply_id = first.reply_id;
+  std::string bytes;
+  bytes.reserve(std::min<std::uint64_t>(first.reply_bytes, kMostReplyBytes));
+  for (Reply piece = std::move(first.reply);;) {
+    if (piece.kind() != Reply::Kind::kBulk || piece.text().empty()) return lost;
+    bytes += piece.text();
+    if (bytes.size() >= first.reply_bytes) break;
+    next.reply_offset = bytes.size();
+    Result<ClientReply> more =
+        exchange(node, next, clock_.now() + patience + time_to_send(piece.text().size()));
+    if (!more) return lost;
+    piece = std::move(more.value().reply);
+  }
+  YieldingTurns turns(clock_, fibers_);
+  Result<Reply> whole = decode_reply(bytes, &turns);
+  if (!whole) return lost;
+  first.reply = std::move(whole).value();
+  return first;
+}
+
+Result<ClientReply> Client::exchange(NodeId node, const ClientRequest& request, Instant deadline) {
   struct Call {
     explicit Call(Fibers& fibers) : own(fibers) {}
     Event& done() { return news != nullptr ? *news : own; }

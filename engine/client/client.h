@@ -109,8 +109,6 @@ class Client {
 
   // Whom the next call asks first; 0: whoever's turn it is. Without this, the leader last seen.
   void begin_with(NodeId node) { leader_ = node; }
-  // Who answered the last call, if that was kOk.
-  NodeId last_asked() const { return leader_; }
   // ClientRequest::max_elements of the calls to come, at every node but `home`.
   void limit_replies(std::uint32_t elements, NodeId home) {
     max_elements_ = elements;
@@ -143,6 +141,11 @@ class Client {
   ClientRequest to_be_sent(NodeId node, const ClientRequest& request) const;
   Duration extra_time(const ClientRequest& request) const;
   Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline);
+  // One request and its answer, which may be a piece.
+  Result<ClientReply> exchange(NodeId node, const ClientRequest& request, Instant deadline);
+  // `patience`: for each further piece, beside the time that its bytes take.
+  Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration patience);
+  Duration time_to_send(std::uint64_t bytes) const;
   NodeId next_node(bool first, const ClientRequest& request);
   void back_off(Instant deadline);
 

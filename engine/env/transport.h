@@ -35,6 +35,7 @@ struct ClientRequest {
     kStatus,
     kWait,  // a kWrite that is Waiting (engine/kv/command.h): the leader tries it once there is
             // something to take, and answers kOk with errors::kNothingYet after `patience`
+    kReplyPiece,  // more of a reply that comes in pieces
   } kind = Kind::kRead;
   GroupId group;
   std::string payload;         // kWrite, kWait, reads
@@ -42,9 +43,10 @@ struct ClientRequest {
   NodeId target;               // kTransfer
   Duration patience;           // kWait; zero: none any more
   Duration waited;             // kWait: for so long already; who has waited longest goes first
-  // Reads and kWrite: a reply with more elements is not sent, but errors::kReplyTooLarge or
-  // kWriteReplyTooLarge. 0: no limit.
+  // A reply that outweighs so many elements (engine/kv/large_replies.h) comes in pieces. 0: never.
   std::uint32_t max_elements = 0;
+  std::uint64_t reply_id = 0;      // kReplyPiece
+  std::uint64_t reply_offset = 0;  // kReplyPiece
 };
 
 struct ClientReply {
@@ -62,6 +64,9 @@ struct ClientReply {
   // for a read the state that it saw.
   Term term;
   Index index;
+  // Unless `reply_bytes` is 0, `reply` is a string: a piece of an encoded reply of that size.
+  std::uint64_t reply_bytes = 0;
+  std::uint64_t reply_id = 0;
 };
 
 // Answers one request, once. Dropping it unanswered makes the client time out.

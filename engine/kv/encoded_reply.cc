@@ -24,6 +24,7 @@ void put_reply(const Reply& reply, std::string& out, Turns* turns) {
     case Reply::Kind::kError:
     case Reply::Kind::kBulk:
     case Reply::Kind::kVerbatim:
+      if (turns != nullptr) turns->worked_here(reply.text().size() / Turns::kBytesPerUnit);
       return put_string(reply.text(), out);
     case Reply::Kind::kInteger:
       return put_signed(reply.number(), out);
@@ -70,8 +71,8 @@ Reply make_aggregate(Reply::Kind kind, std::vector<Reply> elements) {
   }
 }
 
-// `turns`: only for bytes of this node's own, whose counts can be trusted.
-Reply read_reply(ByteReader& in, int depth, Turns* turns) {
+// `room`: how many more elements the bytes can hold, at one byte each.
+Reply read_reply(ByteReader& in, int depth, std::size_t& room, Turns* turns) {
   if (turns != nullptr) turns->worked_here(1);
   const auto kind = static_cast<Reply::Kind>(in.byte());
   switch (kind) {
@@ -83,8 +84,11 @@ Reply read_reply(ByteReader& in, int depth, Turns* turns) {
       return Reply::status(std::string(in.string()));
     case Reply::Kind::kError:
       return Reply::error(std::string(in.string()));
-    case Reply::Kind::kBulk:
-      return Reply::bulk(std::string(in.string()));
+    case Reply::Kind::kBulk: {
+      const std::string_view text = in.string();
+      if (turns != nullptr) turns->worked_here(text.size() / Turns::kBytesPerUnit);
+      return Reply::bulk(std::string(text));
+    }
     case Reply::Kind::kVerbatim:
       return Reply::verbatim(std::string(in.string()));
     case Reply::Kind::kInteger:
@@ -105,12 +109,13 @@ Reply read_reply(ByteReader& in, int depth, Turns* turns) {
       const std::size_t count = in.count();
       const bool in_pairs =
           kind == Reply::Kind::kMap || kind == Reply::Kind::kPairs || kind == Reply::Kind::kPairMap;
-      if (depth == 0 || (in_pairs && count % 2 != 0)) break;
-      // A byte of hostile input must not buy a whole element of memory before it is read.
+      if (depth == 0 || count > room || (in_pairs && count % 2 != 0)) break;
+      room -= count;
       std::vector<Reply> elements;
+      // A vector that grows is moved in one turn. Otherwise no count is trusted with memory.
       if (turns != nullptr) elements.reserve(count);
       for (std::size_t i = 0; i < count && in.ok(); ++i) {
-        elements.push_back(read_reply(in, depth - 1, turns));
+        elements.push_back(read_reply(in, depth - 1, room, turns));
       }
       return make_aggregate(kind, std::move(elements));
     }
@@ -126,8 +131,13 @@ void encode(const Reply& reply, std::string& out) {
 }
 
 Result<Reply> decode_reply(std::string_view bytes) {
+  return decode_reply(bytes, nullptr);
+}
+
+Result<Reply> decode_reply(std::string_view bytes, Turns* turns) {
   ByteReader in(bytes);
-  Reply reply = read_reply(in, kMaxReplyDepth, nullptr);
+  std::size_t room = bytes.size();
+  Reply reply = read_reply(in, kMaxReplyDepth, room, turns);
   if (!in.ok() || !in.at_end()) return Error{ErrorCode::kCorrupt, "malformed reply"};
   return reply;
 }
@@ -143,10 +153,9 @@ EncodedReply::EncodedReply(const Reply& reply, Turns* turns) {
 }
 
 Reply EncodedReply::decode(Turns* turns) const {
-  ByteReader in(bytes());
-  Reply reply = read_reply(in, kMaxReplyDepth, large_ != nullptr ? turns : nullptr);
-  SYNCHRODB_ASSERT(in.ok() && in.at_end(), "a reply that was encoded can be decoded");
-  return reply;
+  Result<Reply> reply = decode_reply(bytes(), is_shared() ? turns : nullptr);
+  SYNCHRODB_ASSERT(reply.ok(), "a reply that was encoded can be decoded");
+  return std::move(reply).value();
 }
 
 }  // namespace synchrodb

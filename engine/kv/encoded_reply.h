@@ -10,6 +10,9 @@
 
 namespace synchrodb {
 
+// decode_reply() in turns; `turns` may be null.
+Result<Reply> decode_reply(std::string_view bytes, Turns* turns);
+
 // Cheap to copy and to free, however many elements it has. `turns` may be null.
 class EncodedReply {
  public:
@@ -18,6 +21,8 @@ class EncodedReply {
 
   Reply decode(Turns* turns) const;
   std::string_view bytes() const { return large_ != nullptr ? *large_ : small_; }
+  // It is large enough to be shared by its copies, and to be decoded in turns.
+  bool is_shared() const { return large_ != nullptr; }
   bool is_error() const { return static_cast<Reply::Kind>(bytes()[0]) == Reply::Kind::kError; }
   void swap(EncodedReply& other) noexcept {
     small_.swap(other.small_);

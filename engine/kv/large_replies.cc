@@ -16,6 +16,16 @@ bool elements_fit(const Reply& reply, std::size_t& room) {
                      [&room](const Reply& element) { return elements_fit(element, room); });
 }
 
+bool weight_fits(const Reply& reply, std::size_t& room) {
+  constexpr std::size_t kBytesPerElement = 128;
+  const bool nests = reply.has_elements();
+  const std::size_t weight = nests ? reply.elements().size() : bytes_of(reply) / kBytesPerElement;
+  if (weight > room) return false;
+  room -= weight;
+  const auto fits = [&room](const Reply& element) { return weight_fits(element, room); };
+  return !nests || std::ranges::all_of(reply.elements(), fits);
+}
+
 std::size_t bytes_in_turns(const Reply& reply, Turns& turns) {
   turns.worked_here(1);
   if (!reply.has_elements()) return bytes_of(reply);
@@ -25,8 +35,7 @@ std::size_t bytes_in_turns(const Reply& reply, Turns& turns) {
 }
 
 void discard_in_turns(Reply& reply, Turns& turns) {
-  turns.worked_here(1);
-  if (!reply.has_elements()) return;
+  if (!reply.has_elements()) return turns.worked_here(Turns::units_of(bytes_of(reply)));
   for (std::vector<Reply> rest = std::move(reply).elements(); !rest.empty(); rest.pop_back()) {
     discard_in_turns(rest.back(), turns);
   }
@@ -36,6 +45,10 @@ void discard_in_turns(Reply& reply, Turns& turns) {
 
 bool has_more_elements(const Reply& reply, std::size_t limit) {
   return !elements_fit(reply, limit);
+}
+
+bool outweighs(const Reply& reply, std::size_t elements) {
+  return !weight_fits(reply, elements);
 }
 
 std::size_t bytes_of(const Reply& reply, Turns* turns) {

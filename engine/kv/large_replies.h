@@ -1,4 +1,4 @@
-// Replies with so many elements that a pass over them takes turns (turns.h). `turns` may be null.
+// Replies so large that a pass over them takes turns (turns.h). `turns` may be null.
 #pragma once
 
 #include <cstddef>
@@ -10,10 +10,12 @@ namespace synchrodb {
 
 // Nested elements count. Visits at most `limit` of them.
 bool has_more_elements(const Reply& reply, std::size_t limit);
+// The same, where a string counts as another element for each 128 bytes.
+bool outweighs(const Reply& reply, std::size_t elements);
 
 inline constexpr std::size_t kSmallReplyElements = 4096;
 inline bool is_large(const Reply& reply) {
-  return reply.has_elements() && has_more_elements(reply, kSmallReplyElements);
+  return reply.has_elements() && outweighs(reply, kSmallReplyElements);
 }
 
 std::size_t bytes_of(const Reply& reply, Turns* turns);

@@ -18,6 +18,8 @@ class Turns {
 
   // So many bytes of a value are copied and hashed in the time that a lookup takes.
   static constexpr std::size_t kBytesPerUnit = 512;
+  // Of visiting and copying a value or an element.
+  static constexpr std::size_t units_of(std::size_t bytes) { return 1 + bytes / kBytesPerUnit; }
 
   // `units`: one for each key that is looked up or visited.
   void worked(std::size_t units = 1) {

@@ -20,17 +20,20 @@ constexpr Duration kQueuePatience = milliseconds(400);
 }  // namespace
 
 void Replica::request(ClientRequest request, std::unique_ptr<Responder> responder) {
+  responder->max_elements = request.max_elements;
   if (request.kind == ClientRequest::Kind::kWait && waits_asked_.size() < waits_.limit()) {
     waits_asked_.emplace_back(visible(), Asked{std::move(request), std::move(responder)});
     input_.set();
     return;
   }
-  if (writes_.size() + reads_.size() + requests_.size() + queue_.size() + large_writes_.size() >=
-      options_.max_pending_requests) {
+  const std::size_t pending =
+      writes_.size() + reads_.size() + requests_.size() + queue_.size() + large_writes_.size();
+  // To refuse a piece would waste the work that is done already.
+  if (pending >= options_.max_pending_requests &&
+      request.kind != ClientRequest::Kind::kReplyPiece) {
     responder->reply(refused("too many requests are waiting", true));
     return;
   }
-  responder->max_elements = request.max_elements;
   requests_.push_back(Asked{std::move(request), std::move(responder)});
   input_.set();
 }
@@ -71,6 +74,10 @@ void Replica::handle(const Now& now, Asked asked) {
     case ClientRequest::Kind::kStaleRead:  // but never older than what this node has shown already
       reads_.wait_for(early_replies_.shown(),
                       {std::move(request.payload), std::nullopt, std::move(asked.responder)});
+      return;
+    case ClientRequest::Kind::kReplyPiece:
+      env_.observer.on_mark("a reply travelled in pieces");
+      asked.responder->reply(held_replies_.piece(request.reply_id, request.reply_offset));
       return;
     case ClientRequest::Kind::kChange: {
       const ProposeResult result = protocol_->change(now, request.change);

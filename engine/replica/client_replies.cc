@@ -3,8 +3,6 @@
 #include <utility>
 #include <variant>
 
-#include "engine/kv/large_replies.h"
-
 namespace synchrodb {
 
 ClientReply executed(Reply reply, Term term, Index index) {
@@ -16,9 +14,6 @@ ClientReply executed(Reply reply, Term term, Index index) {
   return answer;
 }
 
-bool takes_whole(const Responder& responder, const Reply& reply) {
-  return responder.max_elements == 0 || !has_more_elements(reply, responder.max_elements);
-}
 namespace {
 
 std::string why_text(Refused::Why why) {

@@ -10,8 +10,6 @@ namespace synchrodb {
 
 // By the state machine, with this entry applied last.
 ClientReply executed(Reply reply, Term term, Index index);
-// Whether the reply is within the responder's limit.
-bool takes_whole(const Responder& responder, const Reply& reply);
 
 // The rest did not get into the log, and are certainly not executed.
 ClientReply refused(std::string why, bool overloaded);

@@ -20,13 +20,15 @@ std::uint64_t hash_of_reply(const Reply& reply) {
 }  // namespace
 
 EarlyReplies::EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-                           const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads)
+                           const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
+                           HeldReplies& held)
     : group_(group),
       observer_(observer),
       state_(state),
       queue_(queue),
       writes_(writes),
-      reads_(reads) {}
+      reads_(reads),
+      held_(held) {}
 
 void EarlyReplies::serve(Term term, WallTime now) {
   // One pause may fall into any command; only a long one has two.
@@ -51,8 +53,7 @@ void EarlyReplies::serve_write(const Entry& entry) {
   term_ = entry.term();
   std::optional<Reply> reply = lookahead_->take(entry);
   const Proposed at{entry.term(), entry.index()};
-  const Responder* waiting = reply ? writes_.waiting_for(at) : nullptr;
-  if (waiting == nullptr || !takes_whole(*waiting, *reply)) return;
+  if (!reply || writes_.waiting_for(at) == nullptr) return;
   unconfirmed_.emplace(entry.index(), hash_of_reply(*reply));
   observer_.on_mark("a write was answered during a long command");
   send(*writes_.take(at), *std::move(reply));
@@ -65,7 +66,7 @@ void EarlyReplies::serve_reads(WallTime now) {
     if (lookahead_->turns() > turn || std::exchange(read.tried_early, true)) return false;
     if (read.request.size() > kLargestEarlyRead) return false;
     std::optional<Reply> reply = lookahead_->read(read.request, now);
-    if (!reply || !takes_whole(*read.responder, *reply)) return false;
+    if (!reply) return false;
     if (read.mode) observer_.on_read_served(group_, waiting.index, lookahead_->index(), *read.mode);
     observer_.on_mark("a read was answered during a long command");
     send(*read.responder, *std::move(reply));
@@ -75,7 +76,7 @@ void EarlyReplies::serve_reads(WallTime now) {
 
 void EarlyReplies::send(Responder& responder, Reply reply) {
   shown_ = std::max(shown_, lookahead_->index());
-  responder.reply(executed(std::move(reply), term_, lookahead_->index()));
+  held_.send(responder, executed(std::move(reply), term_, lookahead_->index()), nullptr);
 }
 
 void EarlyReplies::confirm(Index index, const Reply& reply) {

@@ -12,6 +12,7 @@
 #include "engine/env/observer.h"
 #include "engine/kv/lookahead.h"
 #include "engine/replica/apply_queue.h"
+#include "engine/replica/held_replies.h"
 #include "engine/replica/pending.h"
 
 namespace synchrodb {
@@ -20,7 +21,8 @@ class EarlyReplies {
  public:
   // All references outlive this.
   EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads);
+               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
+               HeldReplies& held);
 
   // In each pause of the state machine; `term` is of the entry that it has begun last. Never parks.
   void serve(Term term, WallTime now);
@@ -46,6 +48,7 @@ class EarlyReplies {
   const ApplyQueue& queue_;
   PendingWrites& writes_;
   PendingReads& reads_;
+  HeldReplies& held_;
 
   bool paused_ = false;  // before, since reset()
   std::optional<Lookahead> lookahead_;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "engine/kv/errors.h"
 #include "engine/kv/large_replies.h"
 #include "engine/replica/client_replies.h"
 #include "engine/replica/replica.h"
@@ -93,7 +92,7 @@ void Replica::apply(const Entry& entry) {
       writes_.resolve(entry.term(), entry.index(), overwritten_);
   for (auto& responder : overwritten_) responder->reply(not_leader());
   if (waiting == nullptr) return discard(result, this);
-  respond(*waiting, std::move(result), errors::kWriteReplyTooLarge);
+  respond(*waiting, std::move(result));
 }
 
 // What follows such an entry may mean something that this release does not know, and its state
@@ -132,13 +131,10 @@ void Replica::serve_read(PendingReads::Waiting waiting) {
   buggify_turns();
   bool due = false;
   Reply reply = state_machine_.read_encoded(read.request, stamps_.time(), due, this);
-  if (!read.mode) {
-    return read.responder->reply(
-        executed(std::move(reply), applied_term_, state_machine_.applied()));
-  }
+  if (!read.mode) return respond(*read.responder, std::move(reply));
   if (due && !defect(Defect::kExpiredKeyStillRead) && awaits_stamp(read)) return;
   env_.observer.on_read_served(group_, waiting.index, state_machine_.applied(), *read.mode);
-  respond(*read.responder, std::move(reply), errors::kReplyTooLarge);
+  respond(*read.responder, std::move(reply));
 }
 
 // A key that is due is gone for whoever reads it from now on, once the log says so.
@@ -174,16 +170,9 @@ Result<> Replica::restore_from_disk(const SnapshotMeta& meta) {
 
 // ---- replies ---------------------------------------------------------------------------------
 
-void Replica::respond(Responder& responder, Reply reply, std::string_view too_large) {
-  const Index index = state_machine_.applied();
-  if (takes_whole(responder, reply)) {
-    return responder.reply(executed(std::move(reply), applied_term_, index));
-  }
-  responder.reply(executed(Reply::error(std::string(too_large)), applied_term_, index));
-  // The node that asked makes the reply itself, as soon as it has applied as much.
-  protocol_->announce_commit();
-  input_.set();
-  discard(reply, this);
+void Replica::respond(Responder& responder, Reply reply) {
+  held_replies_.send(responder, executed(std::move(reply), applied_term_, state_machine_.applied()),
+                     this);
 }
 
 }  // namespace synchrodb

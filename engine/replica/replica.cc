@@ -19,7 +19,9 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
       input_(env.fibers),
       large_writes_(*protocol_, writes_, options.part_bytes),
       waits_(*protocol_, state_machine_, writes_),
-      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_),
+      held_replies_(env.clock, env.random),
+      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_,
+                     held_replies_),
       snapshots_(env, group, options.snapshot, storage, writer, *protocol_, state_machine_, input_),
       stamps_(env, group, *protocol_, state_machine_) {
   writer_.attach(group_, this);
@@ -80,10 +82,12 @@ void Replica::run() {
     if (hands_on(effects_) && !to_apply_.empty()) sleep_until(env_.fibers, now.mono);
     run_state_machine();
     if (state_machine_.applied() >= snapshot_wanted_) snapshots_.begin_if_due(now.mono);
+    held_replies_.drop_abandoned(now.mono);
     const bool more = snapshots_.tidy() || has_work_left();
-    due_ = more ? now.mono
-                : std::min({deadline_, stamps_.deadline(), queue_deadline(),
-                            large_writes_.deadline(), waits_.deadline(), snapshots_.deadline()});
+    due_ =
+        more ? now.mono
+             : std::min({deadline_, stamps_.deadline(), queue_deadline(), large_writes_.deadline(),
+                         waits_.deadline(), snapshots_.deadline(), held_replies_.deadline()});
     input_.wait(due_);
   }
 }

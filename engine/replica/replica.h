@@ -22,6 +22,7 @@
 #include "engine/kv/turns.h"
 #include "engine/replica/apply_queue.h"
 #include "engine/replica/early_replies.h"
+#include "engine/replica/held_replies.h"
 #include "engine/replica/large_writes.h"
 #include "engine/replica/pending.h"
 #include "engine/replica/snapshots.h"
@@ -164,8 +165,7 @@ class Replica final : public WriterClient, private Turns {
   void serve_read(PendingReads::Waiting waiting);
   bool awaits_stamp(PendingReads::Read& read);
   void restore(const SnapshotMeta& meta);
-  // `too_large`: the error that stands for a reply beyond the responder's limit.
-  void respond(Responder& responder, Reply reply, std::string_view too_large);
+  void respond(Responder& responder, Reply reply);
 
   Env& env_;
   GroupId group_;
@@ -204,6 +204,7 @@ class Replica final : public WriterClient, private Turns {
   LargeWrites large_writes_;
   Waits waits_;
   PendingReads reads_;
+  HeldReplies held_replies_;
   EarlyReplies early_replies_;
 
   Snapshots snapshots_;

@@ -27,7 +27,9 @@ std::string_view key_of(const std::string& name) {
 
 class Waits::Attempt final : public Responder {
  public:
-  Attempt(Waits& waits, const RequestName& name) : waits_(waits), name_(name) {}
+  Attempt(Waits& waits, const Wait& wait) : waits_(waits), name_(wait.name) {
+    max_elements = wait.responder->max_elements;
+  }
   void reply(ClientReply reply) override { waits_.on_attempt(name_, std::move(reply)); }
 
  private:
@@ -111,12 +113,8 @@ void Waits::answer(Waiter wait, ClientReply reply) {
 }
 
 ClientReply Waits::nothing_yet() const {
-  ClientReply reply;
-  reply.status = ClientReply::Status::kOk;
-  reply.reply = Reply::error(std::string(errors::kNothingYet));
-  reply.term = protocol_.status().term;
-  reply.index = state_.applied();
-  return reply;
+  return executed(Reply::error(std::string(errors::kNothingYet)), protocol_.status().term,
+                  state_.applied());
 }
 
 // ---- what writes bring -------------------------------------------------------------------------
@@ -216,6 +214,8 @@ void Waits::begin(const Now& now, Waiter waiter) {
   if (wait.proposed) return;
   // Under an earlier leader, say, whose answer was lost.
   if (const EncodedReply* before = state_.reply_to(wait.name.session, wait.name.sequence)) {
+    // Through the log, the session gives a large reply in turns.
+    if (before->is_shared()) return propose_when_there_is_room(now, waiter);
     ClientReply reply = nothing_yet();
     reply.reply = before->decode(nullptr);
     return answer(waiter, std::move(reply));
@@ -229,12 +229,13 @@ void Waits::begin(const Now& now, Waiter waiter) {
     }
   }
   // One that has just come is told of that.
-  if (wait.first && other_type) {
-    if (!propose(now, waiter)) new_.push_back(wait.name);  // once there is room
-    return;
-  }
+  if (wait.first && other_type) return propose_when_there_is_room(now, waiter);
   wait.first = false;
   set_waiting(wait.payload, Waiting::kAgain);
+}
+
+void Waits::propose_when_there_is_room(const Now& now, Waiter wait) {
+  if (!propose(now, wait)) new_.push_back(wait->second.name);
 }
 
 void Waits::serve_key(const Now& now, const std::string& key) {
@@ -275,7 +276,7 @@ bool Waits::propose(const Now& now, Waiter waiter) {
   for (const std::string& key : wait.keys) ++queues_[key].proposed;
   dequeue(waiter);
   wait.proposed = true;
-  writes_.add(*at, std::make_unique<Attempt>(*this, wait.name));
+  writes_.add(*at, std::make_unique<Attempt>(*this, wait));
   for (Awaited& next : awaited_from(wait.payload)) ahead_.push_back(std::move(next));
   return true;
 }

@@ -125,6 +125,7 @@ class Waits final : public ChangeListener {
   ClientReply nothing_yet() const;
 
   void begin(const Now& now, Waiter wait);
+  void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key);
   void follow_moves(const Now& now);
   // The first of a queue, `count` of them at most.

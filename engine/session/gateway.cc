@@ -1,9 +1,7 @@
 #include "engine/session/gateway.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "engine/client/yielding_turns.h"
 #include "engine/env/sync.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/feature_level.h"
@@ -14,10 +12,6 @@ namespace {
 
 // Until the first leader of a new cluster knows what every member knows.
 constexpr Duration kFirstMoments = seconds(2);
-
-bool answered_with(const Outcome& outcome, std::string_view error) {
-  return outcome.reply.is_error() && outcome.reply.text() == error;
-}
 
 }  // namespace
 
@@ -50,11 +44,6 @@ class Gateway::Lease {
   Lease& operator=(const Lease&) = delete;
 
   Client* operator->() { return client_.get(); }
-  // The next calls get from the leader whatever fits a frame.
-  void lift_limit() {
-    client_->begin_with(gateway_.leader_or_self());
-    client_->limit_replies(0, gateway_.self_);
-  }
 
  private:
   Gateway& gateway_;
@@ -129,82 +118,25 @@ Outcome Gateway::read(const std::string& request, ReadConsistency consistency) {
     return counted(Lease(*this, self_)->read_request(request, consistency));
   }
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
-  Lease client(*this, leader_or_self());
-  Outcome outcome;
-  // If this node lags, the leader is asked for the whole reply. One that fits no frame is worth a
-  // longer wait.
-  for (const Duration patience : {options_.attempt_timeout, options_.command_timeout}) {
-    outcome = counted(client->read_request(request, consistency));
-    if (!answered_with(outcome, errors::kReplyTooLarge) || client->last_asked() == self_) break;
-    if (auto here = read_here(client, request, outcome.index, patience)) return *std::move(here);
-    client.lift_limit();
-  }
-  return outcome;
-}
-
-// A state that is at least as new as the one that the leader read is as linearizable.
-std::optional<Outcome> Gateway::read_here(Lease& client, const std::string& request, Index index,
-                                          Duration patience) {
-  const auto ask = [&](const std::string& payload) -> std::optional<Outcome> {
-    client->begin_with(self_);
-    Outcome seen = client->read_request(payload, ReadConsistency::kStale);
-    if (seen.kind != Outcome::Kind::kOk || seen.index < index) return std::nullopt;
-    return seen;
-  };
-  const Instant deadline = clock_.now() + patience;
-  for (Duration pause = milliseconds(1); !ask(encode_command({"DBSIZE"})); pause = pause * 2) {
-    if (clock_.now() >= deadline) return std::nullopt;
-    sleep_until(fibers_, std::min(deadline, clock_.now() + pause));
-  }
-  return ask(request);
-}
-
-// Sessions are part of the state on every node, and so are the replies in them.
-std::optional<Reply> Gateway::cached_reply(const Outcome& written, Duration patience) {
-  const StateMachine* state = state_at(written.index, patience);
-  const EncodedReply* cached =
-      state != nullptr ? state->reply_to(written.session, written.sequence) : nullptr;
-  if (cached == nullptr) return std::nullopt;
-  YieldingTurns turns(clock_, fibers_);
-  return EncodedReply(*cached).decode(&turns);  // a copy: the session may change meanwhile
-}
-
-Outcome Gateway::with_whole_reply(Lease& client, const Request& request, Outcome outcome) {
-  if (!answered_with(outcome, errors::kWriteReplyTooLarge)) return outcome;
-  std::optional<Reply> whole = cached_reply(outcome, options_.attempt_timeout);
-  if (!whole) {
-    // This node lags. The leader answers a repetition from the session.
-    client.lift_limit();
-    Outcome again = client->execute_for(request);
-    if (answered_with(again, errors::kWriteReplyTooLarge)) {
-      whole = cached_reply(outcome, options_.command_timeout).value_or(again.reply);
-    } else if (again.kind == Outcome::Kind::kOk && !again.reply.is_error()) {
-      whole = std::move(again.reply);
-    }
-  }
-  // The write was executed, so an error of the repetition must not pass for its reply.
-  if (!whole) outcome.kind = Outcome::Kind::kUnknown;
-  outcome.reply = std::move(whole).value_or(Reply::nil());
-  return outcome;
+  return counted(Lease(*this, leader_or_self())->read_request(request, consistency));
 }
 
 Outcome Gateway::write(Request& request) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
   Lease client(*this, leader_or_self());
-  return with_whole_reply(client, request, counted(client->execute(request)));
+  return counted(client->execute(request));
 }
 
 Outcome Gateway::wait(Request& request, Patience patience) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
   Lease client(*this, leader_or_self());
-  client.lift_limit();  // Client::wait looks into the replies
-  return with_whole_reply(client, request, counted(client->wait(request, std::move(patience))));
+  return counted(client->wait(request, std::move(patience)));
 }
 
 Outcome Gateway::write_for(Request request) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
   Lease client(*this, leader_or_self());
-  return with_whole_reply(client, request, counted(client->execute_for(request)));
+  return counted(client->execute_for(request));
 }
 
 }  // namespace synchrodb

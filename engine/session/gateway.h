@@ -27,14 +27,13 @@ struct GatewayOptions {
   // queue; a burst is over by then.
   Duration overload_patience = milliseconds(200);
   Duration wait_renewal = seconds(2);  // as ClientOptions'
-  // A reply with more elements does not travel from the leader, which would hold up both nodes:
-  // this node makes it from its own state, unless that lags.
+  // A larger reply travels from the leader in pieces: ClientRequest::max_elements.
   std::uint32_t max_forwarded_elements = ClientOptions{}.max_forwarded_elements;
   // The state that this node has applied; null while it recovers or is within a command
   // (Replica::mid_command). Empty: it is not used.
   //
   // What is above its feature level is refused here, for a leader of an earlier release would not
-  // know better. And the reply to a write that is too large to travel is taken from it.
+  // know better.
   std::function<const StateMachine*()> state = {};
   KeyNews* key_news = nullptr;  // null: who waits for a change looks again and again
 };
@@ -76,13 +75,6 @@ class Gateway {
   // The state once it contains the entry at `index`; null if that takes too long. Parks.
   const StateMachine* state_at(Index index, Duration patience);
   std::optional<Outcome> held_back(const Request& request);
-  // A read of this node's state once that contains the entry at `index`; nothing if that takes too
-  // long. Parks.
-  std::optional<Outcome> read_here(Lease& client, const std::string& request, Index index,
-                                   Duration patience);
-  // The same for the reply that the session of an executed write has cached.
-  std::optional<Reply> cached_reply(const Outcome& written, Duration patience);
-  Outcome with_whole_reply(Lease& client, const Request& request, Outcome outcome);
   Outcome counted(Outcome outcome);
 
   Clock& clock_;

@@ -13,7 +13,9 @@ struct ClientRequest {
   target @4 :UInt64;  # transfer
   patienceNs @5 :UInt64;  # wait
   waitedNs @6 :UInt64;  # wait
-  maxElements @7 :UInt32;  # write, reads: of the reply; 0: no limit
+  maxElements @7 :UInt32;  # a larger reply comes in pieces; 0: never
+  replyId @8 :UInt64;  # replyPiece
+  replyOffset @9 :UInt64;  # replyPiece
 
   enum Kind {
     write @0;
@@ -24,6 +26,7 @@ struct ClientRequest {
     transfer @5;
     status @6;
     wait @7;
+    replyPiece @8;
   }
 }
 
@@ -40,6 +43,8 @@ struct ClientReply {
   why @3 :Data;  # refused, overloaded
   term @4 :UInt64;
   index @5 :UInt64;
+  replyBytes @6 :UInt64;  # unless 0, `reply` is a piece of an encoded reply of this size
+  replyId @7 :UInt64;  # by which its other pieces are fetched
 
   enum Status {
     ok @0;

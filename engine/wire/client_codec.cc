@@ -75,6 +75,8 @@ void write(wire::ClientRequest::Builder out, const ClientRequest& in) {
   out.setPatienceNs(static_cast<std::uint64_t>(in.patience.ns));
   out.setWaitedNs(static_cast<std::uint64_t>(in.waited.ns));
   out.setMaxElements(in.max_elements);
+  out.setReplyId(in.reply_id);
+  out.setReplyOffset(in.reply_offset);
   if (!in.payload.empty()) out.setPayload(as_data(in.payload));
   if (changed_nodes(in.change) > 0) write(out.initChange(), in.change);
 }
@@ -142,11 +144,13 @@ void write(wire::ClientReply::Builder out, const ClientReply& in) {
   if (!in.why.empty()) out.setWhy(as_data(in.why));
   out.setTerm(in.term.value);
   out.setIndex(in.index.value);
+  out.setReplyBytes(in.reply_bytes);
+  out.setReplyId(in.reply_id);
 }
 
 // The schema's enumerators are the code's, so that a cast converts.
-static_assert(static_cast<int>(ClientRequest::Kind::kWait) ==
-              static_cast<int>(wire::ClientRequest::Kind::WAIT));
+static_assert(static_cast<int>(ClientRequest::Kind::kReplyPiece) ==
+              static_cast<int>(wire::ClientRequest::Kind::REPLY_PIECE));
 static_assert(static_cast<int>(ClientReply::Status::kOverloaded) ==
               static_cast<int>(wire::ClientReply::Status::OVERLOADED));
 
@@ -184,7 +188,7 @@ Duration read_duration(std::uint64_t nanoseconds, const char* field, FieldCheck&
 ClientRequest read_request(wire::ClientRequest::Reader in, FieldCheck& check) {
   using Kind = ClientRequest::Kind;
   ClientRequest out;
-  if (in.getKind() > wire::ClientRequest::Kind::WAIT) {
+  if (in.getKind() > wire::ClientRequest::Kind::REPLY_PIECE) {
     check.unknown("kind", static_cast<std::uint64_t>(in.getKind()));
     return out;
   }
@@ -196,6 +200,8 @@ ClientRequest read_request(wire::ClientRequest::Reader in, FieldCheck& check) {
   out.patience = read_duration(in.getPatienceNs(), "patience", check);
   out.waited = read_duration(in.getWaitedNs(), "waited", check);
   out.max_elements = in.getMaxElements();
+  out.reply_id = in.getReplyId();
+  out.reply_offset = in.getReplyOffset();
   const bool reads =
       out.kind == Kind::kRead || out.kind == Kind::kLeaseRead || out.kind == Kind::kStaleRead;
   if (out.kind == Kind::kWrite) check.require(!out.payload.empty(), "payload", "empty in a write");
@@ -279,6 +285,8 @@ ClientReply read_reply(wire::ClientReply::Reader in, FieldCheck& check) {
   out.why = as_string(in.getWhy());
   out.term = check.term(in.getTerm(), "term");
   out.index = check.index(in.getIndex(), "index");
+  out.reply_bytes = in.getReplyBytes();
+  out.reply_id = in.getReplyId();
   return out;
 }
 

@@ -265,6 +265,7 @@ void Process::on_mark(const char* mark) {
   // The engine's marks are only registered here.
   SOMETIMES(false, "a torn log tail was cut");
   SOMETIMES(false, "a write was answered during a long command");
+  SOMETIMES(false, "a reply travelled in pieces");
   SOMETIMES(false, "a read was answered during a long command");
   reach_mark(mark);
 }

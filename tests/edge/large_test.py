@@ -166,6 +166,16 @@ class LongWork(ClientCase):
         self.assertEqual(client.call("EXEC"), [40_002, elements])
         self.assertEqual(client.call("LPOP", "list", 20_000), elements[:20_000])
         self.assertEqual(writer.call("LLEN", "list"), 20_002)
+        self.assertEqual(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 30_000), [b"list", elements[20_000:]])
+
+    def test_a_blocking_pop_at_a_follower_gets_more_than_fits_a_frame(self):
+        nodes = self.cluster(3, "--command-timeout-ms", "60000")
+        leader = self.leader_of(nodes)
+        client = next(node for node in nodes if node is not leader).client(timeout=60)
+        elements = [bytes([n]) * MIB for n in range(70)]
+        for element in elements:
+            client.call("RPUSH", "list", element)
+        self.assertTrue(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 99) == [b"list", elements])
 
     def test_other_keys_are_served_during_a_long_command(self):
         server = self.server()

@@ -60,6 +60,11 @@ class Scripted final : public Transport {
     answers_.back().value().reply = std::move(reply);
     answers_.back().value().index = index;
   }
+  void then_piece(const std::string& whole, std::size_t offset, std::size_t size) {
+    then_reply(Reply::bulk(whole.substr(offset, size)), Index{99});
+    answers_.back().value().reply_bytes = whole.size();
+  }
+  void then_unavailable() { answers_.emplace_back(Error{ErrorCode::kUnavailable, "no link"}); }
   void then_nothing() { answers_.emplace_back(Error{ErrorCode::kTimeout, "no answer"}); }
   // Not even that there will be no answer.
   void then_silence() { answers_.emplace_back(Error{ErrorCode::kTimeout, kSilence}); }
@@ -200,45 +205,36 @@ TEST_F(ClientTest, WhatOverloadRefusedIsCountedHoweverItBegan) {
   EXPECT_EQ(gateway.overloaded(), 2U);
 }
 
-// A frame between nodes ends at 64 MiB, and values do not.
-TEST_F(ClientTest, AReplyThatIsTooLargeToTravelIsMadeByTheNodeThatAsked) {
-  machine_.run({"SET", "k", "large"});
-  const SessionId session = machine_.open_session();
-  machine_.run({"GETSET", "k", "larger"}, session, 1);
-  const Index applied = machine_.state().applied();
-  Gateway gateway = make_gateway();
+TEST_F(ClientTest, AReplyInPiecesIsPutTogether) {
+  const Reply whole = Reply::array({Reply::bulk("first"), Reply::bulk("second")});
+  std::string bytes;
+  encode(whole, bytes);
+  for (std::size_t offset = 0; offset < bytes.size(); offset += 6)
+    nodes_.then_piece(bytes, offset, 6);
   leader_ = NodeId{3};
-  nodes_.then_reply(Reply::error(std::string(errors::kReplyTooLarge)), applied);
-  nodes_.then_reply(Reply::integer(0), applied.previous());  // this node lags a little
-  nodes_.then_reply(Reply::integer(1), applied);
-  nodes_.then_reply(Reply::bulk("larger"), applied);
-  nodes_.then_reply(Reply::error(std::string(errors::kWriteReplyTooLarge)), applied);
-  EXPECT_EQ(gateway.read(encode_command({"GET", "k"}), ReadConsistency::kLinearizable).reply,
-            Reply::bulk("larger"));
-  EXPECT_EQ(nodes_.asked, (std::vector<std::uint64_t>{3, 1, 1, 1}));
-  EXPECT_EQ(nodes_.limits, (std::vector<std::uint32_t>{16'384, 0, 0, 0}));
-
-  Request write;
-  write.commands = {{"GETSET", "k", "larger"}};
-  write.session = session;
-  write.sequence = 1;
-  EXPECT_EQ(gateway.write_for(write).reply, Reply::bulk("large")) << "as its session has it";
+  const Outcome outcome =
+      make_gateway().read(encode_command({"KEYS", "*"}), ReadConsistency::kLinearizable);
+  EXPECT_EQ(outcome.reply, whole);
+  EXPECT_EQ(outcome.index, Index{99});
+  EXPECT_EQ(nodes_.asked, (std::vector<std::uint64_t>{3, 3, 3}));
+  EXPECT_EQ(nodes_.limits.front(), 16'384U);
 }
 
-TEST_F(ClientTest, ANodeThatLagsFetchesALargeReplyAndNeverCallsItsWriteFailed) {
-  Gateway gateway = make_gateway();
-  leader_ = NodeId{3};
-  const Reply too_large = Reply::error(std::string(errors::kWriteReplyTooLarge));
-  const Reply whole = Reply::array({Reply::ok()});
-  for (const Reply& reply : {too_large, whole, too_large}) nodes_.then_reply(reply, Index{99});
-  nodes_.then(Status::kNotLeader);
-  Request write = one_command({"SET", "k", "v"});
+TEST_F(ClientTest, AWriteWhoseReplyBreaksOffIsRepeatedAndNeverCalledFailed) {
+  Request write = one_command({"GETSET", "k", "v"});
   write.session = SessionId{1};
   write.sequence = 1;
-  EXPECT_EQ(gateway.write_for(write).reply, whole);
-  EXPECT_EQ(nodes_.limits, (std::vector<std::uint32_t>{16'384, 0}));
+  std::string bytes;
+  encode(Reply::bulk("before"), bytes);
+  nodes_.then_piece(bytes, 0, 3);
+  nodes_.then(Status::kRefused);
+  nodes_.then_piece("malformed", 0, 9);
+  nodes_.then_piece(bytes, 0, bytes.size());
+  nodes_.then_piece(bytes, 0, 3);
+  nodes_.then_unavailable();
+  EXPECT_EQ(client_.execute_for(write).reply, Reply::bulk("before"));
   EXPECT_EQ(nodes_.payloads.front(), nodes_.payloads.back());
-  EXPECT_EQ(gateway.write_for(write).kind, Outcome::Kind::kUnknown);
+  EXPECT_EQ(client_.execute_for(write).kind, Outcome::Kind::kUnknown);
 }
 
 // Reads are executed in batches, so the write before them is found to be lost while commands still

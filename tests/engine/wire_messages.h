@@ -76,18 +76,20 @@ inline bool same(const PeerMessage& a, const PeerMessage& b) {
 }
 
 inline bool same(const ClientRequest& a, const ClientRequest& b) {
-  const auto& [kind, group, payload, change, target, patience, waited, max_elements] = a;
+  const auto& [kind, group, payload, change, target, patience, waited, max_elements, reply_id,
+               reply_offset] = a;
   const auto& [add_voters, add_learners, remove] = change;
-  return std::tie(kind, group, payload, target, patience, waited, max_elements, add_voters,
-                  add_learners, remove) ==
-         std::tie(b.kind, b.group, b.payload, b.target, b.patience, b.waited, b.max_elements,
-                  b.change.add_voters, b.change.add_learners, b.change.remove);
+  return std::tie(kind, group, payload, target, patience, waited, max_elements, reply_id,
+                  reply_offset, add_voters, add_learners,
+                  remove) == std::tie(b.kind, b.group, b.payload, b.target, b.patience, b.waited,
+                                      b.max_elements, b.reply_id, b.reply_offset,
+                                      b.change.add_voters, b.change.add_learners, b.change.remove);
 }
 
 inline bool same(const ClientReply& a, const ClientReply& b) {
-  const auto& [status, reply, leader, why, term, index] = a;
-  return std::tie(status, reply, leader, why, term, index) ==
-         std::tie(b.status, b.reply, b.leader, b.why, b.term, b.index);
+  const auto& [status, reply, leader, why, term, index, reply_bytes, reply_id] = a;
+  return std::tie(status, reply, leader, why, term, index, reply_bytes, reply_id) ==
+         std::tie(b.status, b.reply, b.leader, b.why, b.term, b.index, b.reply_bytes, b.reply_id);
 }
 
 // --- Generators of sound messages; each draws within a property.
@@ -238,12 +240,15 @@ inline ClientRequest any_request() {
   using Kind = ClientRequest::Kind;
   ClientRequest request;
   request.kind = *rc::gen::element(Kind::kWrite, Kind::kRead, Kind::kLeaseRead, Kind::kStaleRead,
-                                   Kind::kChange, Kind::kTransfer, Kind::kStatus, Kind::kWait);
+                                   Kind::kChange, Kind::kTransfer, Kind::kStatus, Kind::kWait,
+                                   Kind::kReplyPiece);
   request.group = {any_word()};
   request.payload = "p" + any_bytes();
   request.change = {any_nodes(), any_nodes(), any_nodes()};
   request.target = {any_word()};
   request.max_elements = static_cast<std::uint32_t>(any_word());
+  request.reply_id = any_word();
+  request.reply_offset = any_word();
   request.patience = seconds(pick(1000));
   request.waited = seconds(pick(1'000'000'000));
   return request;
@@ -292,6 +297,8 @@ inline ClientReply any_client_reply() {
   reply.reply = any_reply(3);
   reply.leader = {any_word()};
   reply.why = any_bytes();
+  reply.reply_bytes = any_word();
+  reply.reply_id = any_word();
   reply.term = any_term();
   reply.index = any_index();
   return reply;
