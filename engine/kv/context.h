@@ -21,6 +21,7 @@ namespace synchrodb {
 class Databases;
 class FunctionLibraries;
 class ScriptCache;
+struct CommandSpec;
 
 // The command's name first, as in Redis' argv. The bytes live for the duration of the call.
 using Args = std::span<const std::string_view>;
@@ -32,6 +33,14 @@ inline constexpr std::size_t kMaxStringBytes = 512u * 1024 * 1024;
 inline bool suits(const Record* record, Type type) {
   return record == nullptr || record->value.type() == type;
 }
+
+// Sees each command of a script before it runs: only then are the script's keys known.
+class ScriptGuard {
+ public:
+  virtual ~ScriptGuard() = default;
+  // May end the script by throwing Cancelled.
+  virtual void admit(const CommandSpec& command, Args args) = 0;
+};
 
 // For commands that read.
 struct ReadContext {
@@ -50,6 +59,7 @@ struct ReadContext {
   Turns* turns = nullptr;                        // null: all in one turn
   const ScriptCache* scripts = nullptr;          // of EVALSHA_RO
   const FunctionLibraries* functions = nullptr;  // of FCALL_RO
+  ScriptGuard* guard = nullptr;
 
   // Before each key that is visited.
   void step() const {
@@ -100,6 +110,7 @@ struct WriteContext {
   Databases* databases = nullptr;                  // `keys` is one of them; null in a script
   std::vector<PublishedRef>* published = nullptr;  // what the entry has published so far
   std::uint64_t* announced = nullptr;              // see announce()
+  ScriptGuard* guard = nullptr;
 
   // Others wait for what this entry does, at any node.
   void announce() const {
@@ -120,6 +131,7 @@ struct WriteContext {
     context.turns = turns;
     context.scripts = scripts;
     context.functions = functions;
+    context.guard = guard;
     return context;
   }
 

@@ -1,17 +1,26 @@
 #include "engine/kv/footprint.h"
 
+#include <algorithm>
+
 #include "engine/kv/command_table.h"
+#include "engine/kv/handlers.h"
 
 namespace synchrodb {
 namespace {
 
+bool sorts_by_pattern(const CommandSpec& command, Args args) {
+  const auto is_pattern = [](std::string_view word) { return word.find('*') != word.npos; };
+  return command.read == &commands::sort_ro && std::ranges::any_of(args, is_pattern);
+}
+
 void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprint) {
   const bool writes = command.write != nullptr;
   std::vector<std::string_view>& keys = writes ? footprint.written : footprint.read;
-  if (command.group == CommandGroup::kPubSub) {
-    footprint.needs_more = true;
-  } else if (command.group == CommandGroup::kScripting ||
-             (command.key_step == 0 && command.key_count_at == 0)) {
+  if (command.group == CommandGroup::kPubSub) return;
+  if (command.group == CommandGroup::kScripting) {
+    footprint.scripts = true;
+    footprint.writes_more |= writes;
+  } else if (command.key_step == 0 && command.key_count_at == 0) {
     footprint.needs_more |= !command.has(kStateless);
     footprint.writes_more |= writes;
   } else if (command.has(kMayStore) || command.key_count_at == kKeysAfterStreams) {
@@ -21,10 +30,16 @@ void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprin
     if (keys.empty() && command.last_key < 0) keys.reserve(args.size());
     for (const std::size_t position : key_positions(command, args)) keys.push_back(args[position]);
   }
-  footprint.needs_more |= command.name == "sort" || command.name == "sort_ro";
+  footprint.needs_more |= sorts_by_pattern(command, args);
 }
 
 }  // namespace
+
+Footprint footprint_of(const CommandSpec& command, Args args) {
+  Footprint footprint;
+  add_to_footprint(command, args, footprint);
+  return footprint;
+}
 
 Footprint footprint_of(const RequestViews& request) {
   Footprint footprint;

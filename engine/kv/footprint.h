@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/kv/context.h"
 #include "engine/kv/request_reader.h"
 
 namespace synchrodb {
@@ -13,12 +14,15 @@ namespace synchrodb {
 struct Footprint {
   std::vector<std::string_view> read;     // watched keys too
   std::vector<std::string_view> written;  // and perhaps read
-  // It needs more than these keys: KEYS, SORT with a pattern, a script, PUBLISH.
+  // It needs more than these keys: KEYS, FLUSHALL, SORT with a pattern.
   bool needs_more = false;
   // It may write other keys: FLUSHALL, a script.
   bool writes_more = false;
+  // It uses scripts or functions, whose keys show only when they run.
+  bool scripts = false;
 };
 
 Footprint footprint_of(const RequestViews& request);
+Footprint footprint_of(const CommandSpec& command, Args args);
 
 }  // namespace synchrodb

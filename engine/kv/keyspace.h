@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "consensus/defects.h"
@@ -121,8 +122,8 @@ class Keyspace {
     }
   }
   // Tells what keys held before they are written (undo.h); null: no longer. FLUSHALL is no such
-  // write.
-  void note_old(Undo* undo) { undo_ = undo; }
+  // write. Returns who was told until now.
+  Undo* note_old(Undo* undo) { return std::exchange(undo_, undo); }
   // Frees a record that is in no table: at once what other collections share with it, in turns
   // what is large.
   void leave(std::unique_ptr<Record> record);

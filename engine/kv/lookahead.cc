@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "consensus/assert.h"
+#include "engine/env/fibers.h"
+#include "engine/kv/errors.h"
 #include "engine/kv/machine_state.h"
 
 namespace synchrodb {
@@ -13,9 +15,8 @@ namespace {
 // Beside its own bytes, roughly: of an entry or a copied key.
 constexpr std::size_t kBytesOfACopy = 128;
 constexpr std::size_t kUnitsOfARequest = 8;
-
-// Unwinds a command, as Cancelled does.
-struct TooLongToForesee {};
+// The table of more functions is not copied in a turn.
+constexpr std::size_t kMostCopiedFunctions = 8192;
 
 std::size_t bytes_an_element(const Collection& collection) {
   return collection.heap_bytes() / std::max<std::size_t>(collection.size(), 1);
@@ -33,14 +34,16 @@ bool Lookahead::possible(const StateMachine& base) {
   return !base.state_->mid_entry || base.state_->executing.has_value();
 }
 
-Lookahead::Lookahead(const StateMachine& base) : base_(*base.state_), copies_(base.options()) {
+Lookahead::Lookahead(const StateMachine& base)
+    : machine_(base), base_(*base.state_), copies_(base.options()) {
   SYNCHRODB_ASSERT(possible(base), "what the long command writes must be known");
   copies_.state_->applied = base_.applied;
   copies_.state_->stamp = base_.stamp;
   copies_.state_->feature_level = base_.feature_level;
   copies_.state_->turns = this;
+  copies_.state_->guard = this;
   if (!base_.executing) return;
-  runs_in_session(*base_.executing);
+  note_sequence(*base_.executing);
   make_uncertain(footprint_of(base_.views));
 }
 
@@ -53,7 +56,7 @@ std::optional<Reply> Lookahead::attempt(Run&& run) {
   std::optional<Reply> reply;
   try {
     reply = run();
-  } catch (const TooLongToForesee&) {
+  } catch (const Cancelled&) {  // thrown here: nothing parks
     reply.reset();
   }
   last_turn_.reset();
@@ -62,13 +65,7 @@ std::optional<Reply> Lookahead::attempt(Run&& run) {
 
 void Lookahead::pause() {
   ++turns_;
-  if (last_turn_ && turns_ > *last_turn_) throw TooLongToForesee{};
-}
-
-// CollectionEdit reports a unit for two elements.
-void Lookahead::worked_here(std::size_t units) {
-  unshared_ += 2 * units;
-  worked(units);
+  if (last_turn_ && turns_ > *last_turn_) throw Cancelled{};
 }
 
 void Lookahead::charge(std::size_t bytes) {
@@ -77,10 +74,10 @@ void Lookahead::charge(std::size_t bytes) {
 }
 
 // For the pieces of large collections that the last request has copied.
-void Lookahead::charge_unshared(const Footprint& footprint, std::size_t database) {
+void Lookahead::charge_unshared() {
   std::size_t element_bytes = 0;
-  for (const std::string_view name : footprint.written) {
-    Record* record = copies_.state_->databases.at(database).find(KeyRef(name));
+  for (const std::string_view name : written_) {
+    Record* record = copies_.state_->databases.at(database_).find(KeyRef(name.substr(1)));
     if (record == nullptr || record->value.large() == nullptr) continue;
     unshared_ += record->value.large()->take_copied();
     element_bytes = std::max(element_bytes, bytes_an_element(*record->value.large()));
@@ -93,6 +90,7 @@ void Lookahead::charge_unshared(const Footprint& footprint, std::size_t database
 std::optional<Reply> Lookahead::take(const Entry& entry) {
   SYNCHRODB_ASSERT(entry.index() == index().next(), "no entry is left out");
   StateMachine::State& state = *copies_.state_;
+  written_.clear();
   state.applied = entry.index();
   state.advance_stamp(entry.written());
   worked(kUnitsOfARequest);
@@ -117,15 +115,42 @@ std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
   StateMachine::State& state = *copies_.state_;
   const Footprint footprint = footprint_of(state.views);
   std::optional<Reply> reply;
-  if (runs_in_session(head) && head.waiting == Waiting::kNot && is_certain(footprint) &&
+  if (runs_in_session(head) && head.waiting != Waiting::kOver && is_certain(footprint) &&
       copy(footprint)) {
-    const std::size_t before = state.databases.memory_bytes();
-    reply = attempt([&] { return state.run(head); });
-    charge(std::max(state.databases.memory_bytes(), before) - before);
-    charge_unshared(footprint, head.database);
+    reply = run_on_copies(head, footprint);
   }
+  if (reply && head.session && state.goes_on_waiting(head, *reply)) {
+    return Reply::error(std::string(errors::kNothingYet));
+  }
+  note_sequence(head);
   if (!reply) make_uncertain(footprint);
   return reply;
+}
+
+std::optional<Reply> Lookahead::run_on_copies(const RequestHead& head, const Footprint& footprint) {
+  StateMachine::State& state = *copies_.state_;
+  const std::size_t before = state.databases.memory_bytes();
+  database_ = head.database;
+  note_written(footprint);
+  std::optional<Reply> reply = attempt([&] { return state.run(head); });
+  state.published.clear();  // subscribers hear of it when the entry is applied
+  charge(std::max(state.databases.memory_bytes(), before) - before);
+  charge_unshared();
+  return reply;
+}
+
+void Lookahead::admit(const CommandSpec& command, Args args) {
+  const Footprint footprint = footprint_of(command, args);
+  // A key that is half copied would pass for absent.
+  const std::optional<std::size_t> last_turn = std::exchange(last_turn_, std::nullopt);
+  const bool copied = is_certain(footprint) && copy(footprint);
+  last_turn_ = last_turn;
+  if (!copied || turns_ > last_turn) throw Cancelled{};
+  note_written(footprint);
+}
+
+void Lookahead::note_written(const Footprint& footprint) {
+  for (const std::string_view key : footprint.written) written_.push_back(name_in(database_, key));
 }
 
 std::optional<Reply> Lookahead::open_session() {
@@ -135,14 +160,21 @@ std::optional<Reply> Lookahead::open_session() {
   return Reply::integer(static_cast<std::int64_t>(index().value));
 }
 
-bool Lookahead::runs_in_session(const RequestHead& head) {
+bool Lookahead::runs_in_session(const RequestHead& head) const {
   if (!head.session) return true;
   const std::uint64_t* noted = sequences_.find(head.session.value);
   const std::optional<std::uint64_t> latest =
       noted != nullptr ? *noted : base_.sessions.latest(head.session);
-  if (!latest || head.sequence <= *latest) return false;
-  sequences_[head.session.value] = head.sequence;
-  return true;
+  return latest && head.sequence > *latest;
+}
+
+void Lookahead::note_sequence(const RequestHead& head) {
+  if (head.session && runs_in_session(head)) sequences_[head.session.value] = head.sequence;
+}
+
+bool Lookahead::may_have_run(const RequestName& name) const {
+  const std::uint64_t* noted = sequences_.find(name.session.value);
+  return ended() || (noted != nullptr && *noted >= name.sequence);
 }
 
 std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
@@ -155,21 +187,26 @@ std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
   const auto is_copied = [this](std::string_view name) {
     return copied_.find(std::string(name)) != nullptr;
   };
-  const bool changed = std::ranges::any_of(footprint.read, is_copied) ||
+  const bool changed = footprint.scripts || std::ranges::any_of(footprint.read, is_copied) ||
                        std::ranges::any_of(footprint.written, is_copied);
   if (changed && !copy(footprint)) return std::nullopt;
   StateMachine::State& state = *copies_.state_;
-  const Databases& databases = changed ? state.databases : base_.databases;
+  const Keyspace& keys = changed ? state.databases.at(head.database)
+                                 : std::as_const(base_.databases).at(head.database);
   state.statistics = base_.statistics;
   bool due = false;
-  std::optional<Reply> reply =
-      attempt([&] { return state.read(databases.at(head.database), views, now, due, this); });
+  std::optional<Reply> reply = attempt([&] { return state.read(keys, views, now, due, this); });
   if (!reply || due) return std::nullopt;
   base_.statistics = state.statistics;  // unlike an entry, a read is not executed again
   return reply;
 }
 
 // ---- keys ------------------------------------------------------------------------------------
+
+const StateMachine* Lookahead::holder_of(std::string_view key) const {
+  if (ended() || uncertain_.find(stable_hash(key)) != nullptr) return nullptr;
+  return copied_.find(std::string(key)) != nullptr ? &copies_ : &machine_;
+}
 
 bool Lookahead::is_certain(const Footprint& footprint) const {
   const auto is_uncertain = [this](std::string_view name) {
@@ -188,8 +225,17 @@ void Lookahead::make_uncertain(const Footprint& footprint) {
 
 bool Lookahead::copy(const Footprint& footprint) {
   const auto copy_key = [this](std::string_view name) { return copy(name) && !ended(); };
-  return std::ranges::all_of(footprint.read, copy_key) &&
+  return (!footprint.scripts || copy_scripts()) && std::ranges::all_of(footprint.read, copy_key) &&
          std::ranges::all_of(footprint.written, copy_key);
+}
+
+bool Lookahead::copy_scripts() {
+  if (has_scripts_) return true;
+  if (base_.functions.function_count() > kMostCopiedFunctions) return false;
+  copies_.state_->scripts = base_.scripts.copy();
+  copies_.state_->functions = base_.functions;
+  has_scripts_ = true;
+  return true;
 }
 
 bool Lookahead::copy(std::string_view name) {
@@ -206,7 +252,10 @@ bool Lookahead::copy(std::string_view name) {
     if (!whole) return;
     // Of a large collection only the table of its pieces.
     charge(value.large() != nullptr ? value.size() / 16 : value.heap_bytes());
-    copies_.state_->databases.at(number).insert(key, value, record->expiry_ms, record->version);
+    Keyspace& copies = copies_.state_->databases.at(number);
+    Undo* const undo = copies.note_old(nullptr);  // this is no write of a running script
+    copies.insert(key, value, record->expiry_ms, record->version);
+    copies.note_old(undo);
   });
   if (!whole) uncertain_.insert(key.hash, true);
   return whole;

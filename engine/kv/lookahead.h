@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/env/hash_map.h"
 #include "engine/kv/footprint.h"
@@ -19,7 +20,7 @@
 namespace synchrodb {
 
 // Nothing here parks, and no request runs for more than two turns (turns.h).
-class Lookahead final : private Turns {
+class Lookahead final : private Turns, private ScriptGuard {
  public:
   // Of entries and copied keys together. Whatever follows waits for the long command.
   static constexpr std::size_t kMostBytes = std::size_t{16} << 20;
@@ -36,7 +37,7 @@ class Lookahead final : private Turns {
 
   // The last entry taken; at first the one that `base` has begun last.
   Index index() const { return copies_.applied(); }
-  // No further reply is certain: after a script, say, which may write any key.
+  // No further reply is certain: after FLUSHALL, say, or a script that could not be run here.
   bool ended() const { return ended_ || bytes_ > kMostBytes; }
   // The work done so far, in turns.
   std::size_t turns() const { return turns_; }
@@ -46,25 +47,39 @@ class Lookahead final : private Turns {
   // What StateMachine::read_encoded() will give at index(), if that is certain and no key is due.
   std::optional<Reply> read(std::string_view request, WallTime now);
 
+  // The keys that the entry taken last may have written, if it was run; each a name_in().
+  const std::vector<std::string>& written() const { return written_; }
+  // The machine that has the key as it will be at index(), expiry apart; null if that is uncertain.
+  const StateMachine* holder_of(std::string_view key) const;
+  // Whether this request, or a later one of its session, may be among the entries that `base` has
+  // not finished.
+  bool may_have_run(const RequestName& name) const;
+
  private:
-  // Nothing if it takes too long.
+  // Nothing if it takes too long, or is a script that meets an uncertain key.
   template <class Run>
   std::optional<Reply> attempt(Run&& run);
   void pause() override;
-  void worked_here(std::size_t units) override;
+  void note_unshared(std::size_t elements) override { unshared_ += elements; }
   void charge(std::size_t bytes);
-  void charge_unshared(const Footprint& footprint, std::size_t database);
+  void charge_unshared();
 
   std::optional<Reply> take_request(const RequestHead& head);
+  std::optional<Reply> run_on_copies(const RequestHead& head, const Footprint& footprint);
+  void admit(const CommandSpec& command, Args args) override;
+  void note_written(const Footprint& footprint);
   std::optional<Reply> open_session();
-  // Whether its session will let the request run. Notes the sequence number.
-  bool runs_in_session(const RequestHead& head);
+  // Whether its session will let the request run.
+  bool runs_in_session(const RequestHead& head) const;
+  void note_sequence(const RequestHead& head);
   bool is_certain(const Footprint& footprint) const;
   void make_uncertain(const Footprint& footprint);
   // False if a value is too large.
   bool copy(const Footprint& footprint);
   bool copy(std::string_view name);
+  bool copy_scripts();
 
+  const StateMachine& machine_;
   StateMachine::State& base_;
   StateMachine copies_;
   HashMap<std::string, bool> copied_;                // names, absent keys too
@@ -75,6 +90,9 @@ class Lookahead final : private Turns {
   std::size_t turns_ = 0;
   std::optional<std::size_t> last_turn_;  // of the running request
   std::size_t unshared_ = 0;              // elements that it has copied
+  std::size_t database_ = 0;              // that it uses
+  std::vector<std::string> written_;
+  bool has_scripts_ = false;
   bool ended_ = false;
 };
 

@@ -74,8 +74,9 @@ struct StateMachine::State {
   std::uint64_t announced = 0;
   std::optional<StateWriter> writer;
   std::optional<StateReader> reader;
-  KeyStatistics statistics;  // of the machine: outlives this state
-  Turns* turns = nullptr;    // of the entry being applied
+  KeyStatistics statistics;      // of the machine: outlives this state
+  Turns* turns = nullptr;        // of the entry being applied
+  ScriptGuard* guard = nullptr;  // of a lookahead's copies
 };
 
 }  // namespace synchrodb

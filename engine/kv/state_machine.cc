@@ -234,6 +234,7 @@ WriteContext StateMachine::State::writing(const RequestHead& head) {
   context.databases = &databases;
   context.published = &published;
   context.announced = &announced;
+  context.guard = guard;
   return context;
 }
 
@@ -429,6 +430,7 @@ Reply StateMachine::State::read(const Keyspace& keys, const RequestViews& reques
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
   context.turns = pauses;
+  context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;
   const Args all(request.arguments);

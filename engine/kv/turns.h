@@ -33,6 +33,8 @@ class Turns {
   // The same for work that others of the group may not have, such as copying what a snapshot
   // shares: nothing but pauses may depend on it.
   virtual void worked_here(std::size_t units) { worked(units); }
+  // So many elements of shared pieces were copied for a write. Never pauses.
+  virtual void note_unshared(std::size_t /*elements*/) {}
 
  protected:
   // About a millisecond, of lookups that wait for the memory.

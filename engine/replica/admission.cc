@@ -22,7 +22,7 @@ constexpr Duration kQueuePatience = milliseconds(400);
 void Replica::request(ClientRequest request, std::unique_ptr<Responder> responder) {
   responder->max_elements = request.max_elements;
   if (request.kind == ClientRequest::Kind::kWait && waits_asked_.size() < waits_.limit()) {
-    waits_asked_.emplace_back(visible(), Asked{std::move(request), std::move(responder)});
+    waits_asked_.push_back(Asked{std::move(request), std::move(responder)});
     input_.set();
     return;
   }
@@ -43,15 +43,7 @@ void Replica::take_requests(const Now& now) {
   handling_.swap(requests_);
   for (Asked& asked : handling_) handle(now, std::move(asked));
   handling_.clear();
-}
-
-// A wait looks at the applied keys, which must hold what its client has been told of.
-void Replica::take_waits(const Now& now) {
-  while (!waits_asked_.empty() && waits_asked_.front().first <= state_machine_.applied()) {
-    Asked asked = std::move(waits_asked_.front().second);
-    waits_asked_.pop_front();
-    wait_for_elements(now, std::move(asked));
-  }
+  for (Asked& asked : std::exchange(waits_asked_, {})) wait_for_elements(now, std::move(asked));
 }
 
 void Replica::handle(const Now& now, Asked asked) {
@@ -170,7 +162,7 @@ void Replica::wait_for_elements(const Now& now, Asked asked) {
   } else if (memory_is_full() && state_machine_.may_need_memory(payload)) {
     asked.responder->reply(refused(std::string(errors::kOutOfMemory), false));
   } else {
-    waits_.add(now, std::move(asked.request), std::move(asked.responder));
+    waits_.add(now, std::move(asked.request), std::move(asked.responder), visible());
   }
 }
 

@@ -21,20 +21,22 @@ std::uint64_t hash_of_reply(const Reply& reply) {
 
 EarlyReplies::EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
                            const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
-                           HeldReplies& held)
+                           Waits& waits, HeldReplies& held)
     : group_(group),
       observer_(observer),
       state_(state),
       queue_(queue),
       writes_(writes),
       reads_(reads),
+      waits_(waits),
       held_(held) {}
 
 void EarlyReplies::serve(Term term, WallTime now) {
   // One pause may fall into any command; only a long one has two.
   if (!std::exchange(paused_, true)) return;
   if (!lookahead_) {
-    const bool wanted = reads_.size() > 0 || (writes_.size() > 0 && !queue_.empty());
+    const bool wanted =
+        reads_.size() > 0 || !waits_.none() || (writes_.size() > 0 && !queue_.empty());
     if (!wanted || !Lookahead::possible(state_)) return;
     lookahead_.emplace(state_);
     term_ = term;
@@ -52,6 +54,7 @@ void EarlyReplies::serve(Term term, WallTime now) {
 void EarlyReplies::serve_write(const Entry& entry) {
   term_ = entry.term();
   std::optional<Reply> reply = lookahead_->take(entry);
+  for (const std::string& key : lookahead_->written()) waits_.note_written(key);
   const Proposed at{entry.term(), entry.index()};
   if (!reply || writes_.waiting_for(at) == nullptr) return;
   unconfirmed_.emplace(entry.index(), hash_of_reply(*reply));

@@ -14,6 +14,7 @@
 #include "engine/replica/apply_queue.h"
 #include "engine/replica/held_replies.h"
 #include "engine/replica/pending.h"
+#include "engine/replica/waits.h"
 
 namespace synchrodb {
 
@@ -21,7 +22,7 @@ class EarlyReplies {
  public:
   // All references outlive this.
   EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
+               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads, Waits& waits,
                HeldReplies& held);
 
   // In each pause of the state machine; `term` is of the entry that it has begun last. Never parks.
@@ -34,6 +35,8 @@ class EarlyReplies {
   // Of every applied entry. Asserts that an early reply was the same.
   void confirm(Index index, const Reply& reply);
 
+  // Null unless serve() has needed one since reset().
+  const Lookahead* lookahead() const { return lookahead_ ? &*lookahead_ : nullptr; }
   // The newest state that any client has been shown early.
   Index shown() const { return shown_; }
 
@@ -48,6 +51,7 @@ class EarlyReplies {
   const ApplyQueue& queue_;
   PendingWrites& writes_;
   PendingReads& reads_;
+  Waits& waits_;
   HeldReplies& held_;
 
   bool paused_ = false;  // before, since reset()

@@ -49,7 +49,6 @@ void Replica::prefetch(std::size_t count, PayloadOf payload_of) const {
 
 void Replica::apply_queued() {
   const std::uint64_t announced = state_machine_.announced();
-  state_machine_.listen(waits_.listener());
   std::size_t bytes = 0;
   for (std::size_t i = 0, count = to_apply_.size(); i < count; ++i) {
     if (i % StateMachine::kPrefetchedAtOnce == 0) {
@@ -82,6 +81,7 @@ void Replica::apply(const Entry& entry) {
   if (options_.max_memory_bytes > 0) memory_before_entry_ = state_machine_.memory_bytes();
   buggify_turns();
   early_replies_.reset();
+  state_machine_.listen(waits_.listener());
   begun_term_ = entry.term();
   Reply result = state_machine_.apply(entry, this);
   applied_term_ = entry.term();
@@ -151,6 +151,7 @@ bool Replica::awaits_stamp(PendingReads::Read& read) {
 
 void Replica::restore(const SnapshotMeta& meta) {
   early_replies_.reset();
+  state_machine_.listen(waits_.listener());
   const std::optional<SnapshotMeta> installed = snapshots_.restore(meta);
   if (!installed) return;
   applied_term_ = begun_term_ = installed->term;

@@ -20,7 +20,7 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
       large_writes_(*protocol_, writes_, options.part_bytes),
       waits_(*protocol_, state_machine_, writes_),
       held_replies_(env.clock, env.random),
-      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_,
+      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_, waits_,
                      held_replies_),
       snapshots_(env, group, options.snapshot, storage, writer, *protocol_, state_machine_, input_),
       stamps_(env, group, *protocol_, state_machine_) {
@@ -68,7 +68,6 @@ void Replica::run() {
   while (true) {
     const Now now = env_.clock.both();
     take_input(now);
-    take_waits(now);
     large_writes_.propose(now);
     waits_.serve(now, own_term_applied());
     if (now.mono >= deadline_) protocol_->timeout(now);
@@ -94,7 +93,7 @@ void Replica::run() {
 
 bool Replica::has_work_left() const {
   return !to_apply_.empty() || reads_.ready(state_machine_.applied()) > 0 ||
-         !waits_asked_.empty() || (waits_.has_work() && own_term_applied());
+         (waits_.has_work() && own_term_applied());
 }
 
 void Replica::drain(const Now& now) {
@@ -127,6 +126,10 @@ void Replica::serve_others(Duration after) {
   if (now.mono >= deadline_) protocol_->timeout(now);
   drain(now);
   early_replies_.serve(begun_term_, stamps_.time());
+  if (const Lookahead* ahead = early_replies_.lookahead(); ahead != nullptr && !waits_.none()) {
+    waits_.serve(now, own_term_applied(), ahead);
+    drain(now);
+  }
 }
 
 void Replica::take_input(const Now& now) {

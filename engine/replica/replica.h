@@ -140,7 +140,6 @@ class Replica final : public WriterClient, private Turns {
 
   // Requests: admission.cc.
   void take_requests(const Now& now);
-  void take_waits(const Now& now);
   void handle(const Now& now, Asked asked);
   bool memory_is_full() const;
   std::string_view held_back(const std::string& payload) const;
@@ -183,7 +182,7 @@ class Replica final : public WriterClient, private Turns {
   std::vector<NodeId> heard_;
   std::vector<Asked> requests_;
   std::vector<Asked> handling_;
-  std::deque<std::pair<Index, Asked>> waits_asked_;  // with what was visible when each came
+  std::vector<Asked> waits_asked_;
   struct Queued {
     Asked asked;
     Instant until;

@@ -46,7 +46,8 @@ std::size_t Waits::bytes_of(const Wait& wait) {
   return bytes;
 }
 
-void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder) {
+void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder,
+                Index seen) {
   const std::optional<Sought> sought = sought_by(request.payload);
   const std::optional<RequestName> name = name_of(request.payload);
   if (!sought || !name || request.payload.size() > kMaxWaitBytes)
@@ -54,13 +55,9 @@ void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder
   if (const auto known = named_.find(*name); known != named_.end()) {
     return replace(now, waits_.find(known->second), request.patience, std::move(responder));
   }
-  Wait wait{*name,
-            {},
-            sought->type,
-            sought->first,
-            {},
-            std::move(responder),
-            now.mono + request.patience};
+  Wait wait{
+      *name, {}, sought->type, sought->first, {}, std::move(responder), now.mono + request.patience,
+      seen};
   for (const std::string_view key : sought->keys) {
     wait.keys.push_back(name_in(sought->database, key));
   }
@@ -79,11 +76,15 @@ void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder
 // Whoever asked before has given up.
 void Waits::replace(const Now& now, Waiter wait, Duration patience,
                     std::unique_ptr<Responder> responder) {
-  if (!wait->second.proposed) ends_.erase({wait->second.until, wait->first});
-  wait->second.until = now.mono + patience;
-  if (!wait->second.proposed) ends_.insert({wait->second.until, wait->first});
+  set_end(wait, now.mono + patience);
   std::swap(wait->second.responder, responder);
   responder->reply(ClientReply{});
+}
+
+void Waits::set_end(Waiter wait, Instant until) {
+  if (!wait->second.proposed) ends_.erase({wait->second.until, wait->first});
+  wait->second.until = until;
+  if (!wait->second.proposed) ends_.insert({until, wait->first});
 }
 
 void Waits::enqueue(Waiter wait) {
@@ -152,6 +153,10 @@ void Waits::follow_moves(const Now& now) {
   ahead_.clear();
 }
 
+void Waits::note_written(const std::string& key) {
+  if (queues_.contains(key)) changed_.insert(key);
+}
+
 void Waits::on_changes(const EntryChanges& changes) {
   all_changed_ = all_changed_ || changes.too_many;
   for (const Change& change : changes.keys) {
@@ -186,7 +191,7 @@ std::size_t Waits::most_keys() const {
 
 // ---- who is served -----------------------------------------------------------------------------
 
-void Waits::serve(const Now& now, bool own_term) {
+void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
   retry_ = kNever;
   if (none() || protocol_.status().role != Role::kLeader) return leave_all();
   if (own_term) {
@@ -195,9 +200,9 @@ void Waits::serve(const Now& now, bool own_term) {
     }
     for (const RequestName& name : std::exchange(new_, {})) {
       const auto known = named_.find(name);
-      if (known != named_.end()) begin(now, waits_.find(known->second));
+      if (known != named_.end()) begin(now, waits_.find(known->second), ahead);
     }
-    for (const std::string& key : std::exchange(changed_, {})) serve_key(now, key);
+    for (const std::string& key : std::exchange(changed_, {})) serve_key(now, key, ahead);
     follow_moves(now);
   }
   while (!ends_.empty() && ends_.begin()->first <= now.mono) {
@@ -209,9 +214,25 @@ Instant Waits::deadline() const {
   return ends_.empty() ? retry_ : std::min(retry_, ends_.begin()->first);
 }
 
-void Waits::begin(const Now& now, Waiter waiter) {
+const StateMachine* Waits::holder_of(const std::string& key, const Lookahead* ahead) const {
+  return ahead != nullptr ? ahead->holder_of(key_of(key)) : &state_;
+}
+
+bool Waits::can_begin(const Wait& wait, const Lookahead* ahead) const {
+  if (ahead == nullptr) return state_.applied() >= wait.seen;
+  const auto is_known = [&](const std::string& key) { return holder_of(key, ahead) != nullptr; };
+  return ahead->index() >= wait.seen && !ahead->may_have_run(wait.name) &&
+         std::ranges::all_of(wait.keys, is_known);
+}
+
+void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
   Wait& wait = waiter->second;
   if (wait.proposed) return;
+  if (!can_begin(wait, ahead)) {
+    // It keeps its place, and does not time out before its keys have been looked at.
+    if (wait.until <= now.mono) set_end(waiter, now.mono + milliseconds(1));
+    return new_.push_back(wait.name);
+  }
   // Under an earlier leader, say, whose answer was lost.
   if (const EncodedReply* before = state_.reply_to(wait.name.session, wait.name.sequence)) {
     // Through the log, the session gives a large reply in turns.
@@ -222,9 +243,10 @@ void Waits::begin(const Now& now, Waiter waiter) {
   }
   bool other_type = false;
   for (const std::string& key : wait.keys) {
-    if (state_.elements_of(key_of(key), wait.type, database_of(key)) > 0) {
+    const StateMachine& holder = *holder_of(key, ahead);
+    if (holder.elements_of(key_of(key), wait.type, database_of(key)) > 0) {
       if (!defect(Defect::kElementBeforeWaitMissed)) changed_.insert(key);
-    } else if (state_.version_of(key_of(key), database_of(key)) != 0) {
+    } else if (holder.version_of(key_of(key), database_of(key)) != 0) {
       other_type = true;
     }
   }
@@ -238,11 +260,13 @@ void Waits::propose_when_there_is_room(const Now& now, Waiter wait) {
   if (!propose(now, wait)) new_.push_back(wait->second.name);
 }
 
-void Waits::serve_key(const Now& now, const std::string& key) {
+void Waits::serve_key(const Now& now, const std::string& key, const Lookahead* ahead) {
+  const StateMachine* holder = holder_of(key, ahead);
+  if (holder == nullptr) return note_written(key);  // for later
   for (const Type type : {Type::kList, Type::kSortedSet}) {
     const auto queue = queues_.find(key);
     if (queue == queues_.end()) return;
-    const std::size_t elements = state_.elements_of(key_of(key), type, database_of(key));
+    const std::size_t elements = holder->elements_of(key_of(key), type, database_of(key));
     const std::size_t proposed = queue->second.proposed;
     if (elements > proposed) propose_first(now, key, type, elements - proposed);
   }

@@ -28,6 +28,7 @@
 #include "consensus/protocol.h"
 #include "engine/env/transport.h"
 #include "engine/kv/changes.h"
+#include "engine/kv/lookahead.h"
 #include "engine/kv/state_machine.h"
 #include "engine/replica/pending.h"
 
@@ -55,8 +56,9 @@ class Waits final : public ChangeListener {
   // Who the state machine is to tell.
   ChangeListener* listener() { return none() ? next_ : this; }
 
-  // Of kind kWait. Whoever waits under this name already is replaced.
-  void add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder);
+  // Of kind kWait. Whoever waits under this name already is replaced. Its client may have been told
+  // of entries up to `seen`, so no older state is looked at for it.
+  void add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder, Index seen);
 
   // A key to which a write is about to add elements, and for which somebody waits.
   struct Awaited {
@@ -71,8 +73,10 @@ class Waits final : public ChangeListener {
 
   // Proposes the requests for which there is something, and answers those whose patience is over.
   // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
-  // ever have done.
-  void serve(const Now& now, bool own_term);
+  // ever have done. During a long command the keys are those of `ahead`.
+  void serve(const Now& now, bool own_term, const Lookahead* ahead = nullptr);
+  // A lookahead has written this key, a name_in().
+  void note_written(const std::string& key);
   // Whether it has something to do at once.
   bool has_work() const {
     return retry_ == kNever && (all_changed_ || !new_.empty() || !changed_.empty());
@@ -97,6 +101,7 @@ class Waits final : public ChangeListener {
     std::vector<std::string> keys;  // each with its database in front
     std::unique_ptr<Responder> responder;
     Instant until;
+    Index seen;
     bool proposed = false;
   };
   // Of one key.
@@ -124,9 +129,13 @@ class Waits final : public ChangeListener {
   void answer(Waiter wait, ClientReply reply);
   ClientReply nothing_yet() const;
 
-  void begin(const Now& now, Waiter wait);
+  void set_end(Waiter wait, Instant until);
+  // Null while the key depends on a long command.
+  const StateMachine* holder_of(const std::string& key, const Lookahead* ahead) const;
+  bool can_begin(const Wait& wait, const Lookahead* ahead) const;
+  void begin(const Now& now, Waiter wait, const Lookahead* ahead);
   void propose_when_there_is_room(const Now& now, Waiter wait);
-  void serve_key(const Now& now, const std::string& key);
+  void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
   void follow_moves(const Now& now);
   // The first of a queue, `count` of them at most.
   void propose_first(const Now& now, const std::string& key, Type type, std::size_t count);

@@ -190,6 +190,20 @@ class LongWork(ClientCase):
         self.assertGreater(served, 3)
         self.assertEqual(other.call("INCR", "count"), served + 1)
 
+    def test_a_job_queue_goes_on_during_a_long_command(self):
+        server = self.server()
+        slow, producer, worker = (server.client(timeout=120) for _ in range(3))
+        slow.send(encode("EVAL_RO", "for i = 1, 1e8 do end", 0))
+        enqueue = "redis.call('publish', 'news', ARGV[1]) return redis.call('rpush', 'jobs', ARGV[1])"
+        served = 0
+        while not select.select([slow.socket], [], [], 0)[0]:
+            served += 1
+            self.assertIsNone(worker.call("BLPOP", "jobs", 0.001))
+            worker.send(encode("BLPOP", "jobs", 0))
+            self.assertEqual(producer.call("EVAL", enqueue, 0, served), 1)
+            self.assertEqual(worker.reply(), [b"jobs", b"%d" % served])
+        self.assertGreater(served, 3)
+
     def test_a_follower_asks_only_once_for_a_slow_read(self):
         nodes = self.cluster(3, "--command-timeout-ms", "100000")
         leader = self.leader_of(nodes)

@@ -58,7 +58,7 @@ class WaitsTest : public ::testing::Test {
     asked.payload = encode(request);
     asked.waited = waited;
     asked.patience = patience;
-    waits_.add(now_, std::move(asked), std::make_unique<Answer>(*this, who));
+    waits_.add(now_, std::move(asked), std::make_unique<Answer>(*this, who), seen_);
     turn();
   }
   void write(const Argv& argv) {
@@ -111,6 +111,7 @@ class WaitsTest : public ::testing::Test {
   };
 
   Now now_{Instant{seconds(1000).ns}, {}};
+  Index seen_;  // by the clients that come
   Alone protocol_;
   testing::Machine machine_;
   PendingWrites writes_;
@@ -120,6 +121,15 @@ class WaitsTest : public ::testing::Test {
   std::map<std::size_t, std::string> answers_;
   std::map<std::size_t, bool> gone_;
 };
+
+TEST_F(WaitsTest, AWaitIsNotJudgedByAStateOlderThanItsClientHasSeen) {
+  write({"SET", "q", "a string"});
+  seen_ = Index{protocol_.last};
+  wait(0, {"BLPOP", "q", "0"}, {}, Duration{});
+  EXPECT_TRUE(answers_.empty());
+  commit_all();
+  EXPECT_NE(answers_[0].find("WRONGTYPE"), std::string::npos);
+}
 
 TEST_F(WaitsTest, WaitingWritesNothing) {
   wait(0, {"BLPOP", "q", "0"});

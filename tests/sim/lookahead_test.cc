@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "engine/kv/errors.h"
 #include "engine/kv/request_parts.h"
 #include "sim/random/streams.h"
 #include "sim/workload/any_write.h"
@@ -93,7 +94,8 @@ TEST_F(LookaheadTest, WhatDependsOnTheLongCommandWaits) {
     EXPECT_FALSE(take({"RPOPLPUSH", "long", "second"}));
     EXPECT_FALSE(take({"RENAME", "second", "third"}));
     EXPECT_FALSE(read({"LLEN", "third"}));
-    EXPECT_FALSE(take({"PUBLISH", "channel", "message"}));
+    EXPECT_TRUE(read({"SORT_RO", "other"}));
+    EXPECT_TRUE(take({"PUBLISH", "channel", "message"}));
     EXPECT_TRUE(take({"SET", "other", "v"}));
   });
 }
@@ -106,7 +108,8 @@ TEST_F(LookaheadTest, KeysThatTheLongCommandHasNotReachedWaitToo) {
 TEST_F(LookaheadTest, NothingIsCertainBehindWhatMayWriteAnyKey) {
   for (const std::string& payload :
        {encode_command({"FLUSHALL"}), encode_command({"SWAPDB", "0", "1"}),
-        encode_command({"EVAL", "redis.call('del', 'k')", "0"}),
+        encode_command({"EVAL", "pcall(redis.call, 'llen', 'long')", "0"}),
+        encode_command({"EVAL", "for i = 1, 1e6 do end", "0"}),
         encode_part({0, true, encode_command({"DEL", "k"})})}) {
     during_long_push([&] {
       EXPECT_TRUE(take({"INCR", "k"}));
@@ -115,6 +118,43 @@ TEST_F(LookaheadTest, NothingIsCertainBehindWhatMayWriteAnyKey) {
       EXPECT_FALSE(read({"GET", "k"}));
     });
   }
+}
+
+TEST_F(LookaheadTest, ScriptsAndFunctionsRunOnKeysThatTheyDoNotDeclare) {
+  machine.run({"MSET", "n", "5", "other", "v"});
+  const std::string sha = machine.run({"SCRIPT", "LOAD", "return redis.call('incr', 'n')"}).text();
+  machine.run({"FUNCTION", "LOAD",
+               "#!lua name=l\nredis.register_function('f', function() return redis.call('incr', "
+               "'n') end)"});
+  during_long_push([&] {
+    EXPECT_EQ(take({"EVALSHA", sha, "0"}), Reply::integer(6));
+    EXPECT_EQ(read({"EVAL_RO", "return redis.call('get', 'other')", "0"}), Reply::bulk("v"));
+    EXPECT_FALSE(read({"EVAL_RO", "return redis.pcall('llen', 'long')", "0"}));
+    EXPECT_EQ(take({"FCALL", "f", "0"}), Reply::integer(7));
+    EXPECT_TRUE(take({"SCRIPT", "FLUSH"}));
+    EXPECT_TRUE(take({"EVALSHA", sha, "0"}).value().has_error_code("NOSCRIPT"));
+  });
+}
+
+TEST_F(LookaheadTest, AScriptThatIsUndoneLeavesItsKeysAsTheyWere) {
+  machine.run({"SET", "n", "5"});
+  during_long_push([&] {
+    EXPECT_TRUE(take({"EVAL", "redis.call('incr', 'n') return string.rep('x', 2e9)", "0"}));
+    EXPECT_EQ(take({"INCR", "n"}), Reply::integer(6));
+  });
+}
+
+TEST_F(LookaheadTest, ABlockingPopFindsNothingUntilItTakesOnce) {
+  Request pop = one_command({"BLPOP", "q", "0"});
+  pop.session = machine.open_session();
+  pop.sequence = 1;
+  pop.waiting = Waiting::kAgain;
+  during_long_push([&] {
+    EXPECT_EQ(take_payload(encode(pop)), Reply::error(std::string(errors::kNothingYet)));
+    take({"RPUSH", "q", "a", "b"});
+    EXPECT_EQ(take_payload(encode(pop)), Reply::array({Reply::bulk("q"), Reply::bulk("a")}));
+    EXPECT_FALSE(take_payload(encode(pop)));
+  });
 }
 
 TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {

@@ -117,6 +117,9 @@ class ScriptRun final : public Turns {
 
   // No steps: a script's end is the same on every node.
   void worked_here(std::size_t units) override { give_turn(units); }
+  void note_unshared(std::size_t elements) override {
+    if (others_ != nullptr) others_->note_unshared(elements);
+  }
 
  protected:
   // Within a command.

@@ -1,6 +1,5 @@
 #include "engine/kv/scripts/script_cache.h"
 
-#include <iterator>
 #include <utility>
 
 #include "consensus/hash.h"
@@ -16,7 +15,7 @@ std::size_t size_of(const ScriptCache::Script& script) {
 }
 
 std::uint64_t hash_of(const ScriptCache::Script& script) {
-  return hash_mix(1, stable_hash(script.text));
+  return hash_mix(1, script.text_hash);
 }
 
 }  // namespace
@@ -44,13 +43,25 @@ std::shared_ptr<const ScriptCache::Script> ScriptCache::use_text(std::string_vie
 std::shared_ptr<const ScriptCache::Script> ScriptCache::add(std::string_view text) {
   std::string sha = sha_of(text);
   if (auto known = use(sha)) return known;
-  by_use_.push_back(std::make_shared<const Script>(Script{sha, std::string(text)}));
-  by_sha_.insert(std::move(sha), std::prev(by_use_.end()));
-  by_text_.insert(stable_hash(text), std::prev(by_use_.end()));
-  bytes_ += size_of(*by_use_.back());
-  digest_ += hash_of(*by_use_.back());
+  link(
+      std::make_shared<const Script>(Script{std::move(sha), std::string(text), stable_hash(text)}));
   while (by_use_.size() > kMostScripts || bytes_ > kMostBytes) remove_oldest();
   return by_use_.back();
+}
+
+void ScriptCache::link(std::shared_ptr<const Script> script) {
+  const auto place = by_use_.insert(by_use_.end(), std::move(script));
+  const Script& linked = **place;
+  by_sha_.insert(linked.sha, place);
+  by_text_.insert(linked.text_hash, place);
+  bytes_ += size_of(linked);
+  digest_ += hash_of(linked);
+}
+
+ScriptCache ScriptCache::copy() const {
+  ScriptCache other;
+  for (const std::shared_ptr<const Script>& script : by_use_) other.link(script);
+  return other;
 }
 
 void ScriptCache::remove_oldest() {
@@ -58,8 +69,8 @@ void ScriptCache::remove_oldest() {
   bytes_ -= size_of(oldest);
   digest_ -= hash_of(oldest);
   by_sha_.erase(oldest.sha);
-  const std::uint64_t hash = stable_hash(oldest.text);
-  if (*by_text_.find(hash) == by_use_.begin()) by_text_.erase(hash);
+  const auto* place = by_text_.find(oldest.text_hash);
+  if (place != nullptr && *place == by_use_.begin()) by_text_.erase(oldest.text_hash);
   by_use_.pop_front();
 }
 

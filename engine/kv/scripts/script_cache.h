@@ -25,6 +25,7 @@ class ScriptCache {
   struct Script {
     std::string sha;
     std::string text;
+    std::uint64_t text_hash = 0;
   };
   // In the order of their last use, shared with snapshots.
   using Kept = std::vector<std::shared_ptr<const Script>>;
@@ -41,6 +42,8 @@ class ScriptCache {
   // Keeps a script, and counts it as used.
   std::shared_ptr<const Script> add(std::string_view text);
   void clear();
+  // Shares the scripts themselves.
+  ScriptCache copy() const;
 
   Kept kept() const { return Kept(by_use_.begin(), by_use_.end()); }
   // 0 if there are none.
@@ -54,6 +57,7 @@ class ScriptCache {
   using Order = std::list<std::shared_ptr<const Script>>;
 
   std::shared_ptr<const Script> use(Order::iterator place);
+  void link(std::shared_ptr<const Script> script);
   void remove_oldest();
 
   Order by_use_;  // the one used last at the end

@@ -57,6 +57,7 @@ class WritingCommands final : public ScriptCommands {
     if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     WriteContext context = context_;
     context.turns = &turns;
     context.databases = nullptr;  // nor does it know what happens in another one
@@ -84,6 +85,7 @@ class ReadingCommands final : public ScriptCommands {
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (command->write != nullptr) return read_only();
+    if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     context_.turns = &turns;
     ++context_.entropy;
     return command->read(context_, argv);

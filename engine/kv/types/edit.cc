@@ -18,7 +18,10 @@ Value& CollectionEdit::write() {
   Collection* large = record_->value.large();
   if (large != nullptr && context_.turns != nullptr) {
     context_.turns->worked(kUnitsPerWrite);
-    if (const std::size_t copied = large->take_copied()) context_.turns->worked_here(copied / 2);
+    if (const std::size_t copied = large->take_copied()) {
+      context_.turns->note_unshared(copied);
+      context_.turns->worked_here(copied / 2);
+    }
   }
   return record_->value;
 }
