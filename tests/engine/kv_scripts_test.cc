@@ -402,6 +402,7 @@ TEST(KvScripts, WhileMemoryIsFullTheirFirstWriteMustNotNeedAny) {
     return machine.apply(request);
   };
   EXPECT_TRUE(ask("return redis.call('set', 'k', 1)").has_error_code("OOM"));
+  EXPECT_TRUE(ask("#!lua\nreturn 1").has_error_code("OOM"));
   EXPECT_EQ(ask("#!lua flags=allow-oom\nreturn redis.call('incr', 'k')"), Reply::integer(1));
   EXPECT_EQ(ask("if redis.call('get', 'lock') == 'mine' then return redis.call('del', 'lock') end"),
             Reply::integer(1));
@@ -411,6 +412,14 @@ TEST(KvScripts, WhileMemoryIsFullTheirFirstWriteMustNotNeedAny) {
   EXPECT_FALSE(machine.state().may_need_memory(payload));
   forbid_growth(payload);
   EXPECT_FALSE(decode(payload).value().may_grow);
+}
+
+TEST(KvScripts, ACommandTakesAsManyArgumentsAsUnpackGives) {
+  Machine machine = upgraded();
+  EXPECT_EQ(eval(machine,
+                 "local t = {} for i = 1, 7999 do t[i] = i end return redis.call('rpush', 'l', "
+                 "unpack(t))"),
+            Reply::integer(7999));
 }
 
 TEST(KvScripts, AreUnknownToOlderMembers) {

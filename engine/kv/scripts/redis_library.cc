@@ -218,6 +218,7 @@ bool call_command(lua_State* lua) {
     run.end(ScriptRun::End::kCancelled);  // see ScriptRun::look
   }
   run.work(lua, 0);
+  lua_settop(lua, 0);  // the arguments may have filled the stack
   push_reply(lua, reply);
   return reply.is_error();
 }

@@ -9,6 +9,7 @@
 #include "engine/kv/scripts/interpreter.h"
 #include "engine/kv/scripts/script_cache.h"
 #include "engine/kv/scripts/script_execution.h"
+#include "engine/kv/scripts/script_flags.h"
 #include "engine/kv/scripts/script_header.h"
 #include "engine/kv/scripts/sha.h"
 
@@ -25,7 +26,12 @@ Reply run(WriteContext& context, Args argv, const ScriptCache::Script& script) {
   const Result<ScriptHeader> header = read_header(script.text);
   if (!header) return Reply::error(header.error().message);
   call.text = header.value().body;
-  return run_script(context, call, header.value().flags);
+  const std::uint8_t flags = header.value().flags;
+  if (!context.may_grow && script.text.starts_with("#!") &&
+      (flags & (kNoWrites | kAllowOom)) == 0) {
+    return Reply::error(std::string(errors::kOutOfMemory));
+  }
+  return run_script(context, call, flags);
 }
 
 Reply run(const ReadContext& context, Args argv, std::string_view sha, std::string_view text) {
