@@ -28,13 +28,12 @@ ClientSessions::ClientSessions(std::size_t limit) : limit_(limit) {
 void ClientSessions::set_reply(Session& session, EncodedReply reply) {
   // A swap, since a string that is assigned a short one keeps its old buffer.
   session.reply.swap(reply);
-  session.reply_hash = stable_hash(session.reply.bytes());
   reply_bytes_ += session.reply.bytes().size();
 }
 
 void ClientSessions::rehash(Session& session) {
   digest_ -= session.hash;
-  std::uint64_t h = hash_mix(session.reply_hash, session.id.value);
+  std::uint64_t h = hash_mix(session.reply.hash(), session.id.value);
   h = hash_mix(h, session.sequence);
   session.hash = hash_mix(h, session.used.value);
   digest_ += session.hash;

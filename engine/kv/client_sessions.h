@@ -22,8 +22,7 @@ class ClientSessions {
     std::uint64_t sequence = 0;  // of the latest request; 0: none yet
     Index used;                  // the entry that used the session last
     EncodedReply reply;          // to the latest request
-    std::uint64_t reply_hash = 0;
-    std::uint64_t hash = 0;  // of all of the above: what the session adds to digest()
+    std::uint64_t hash = 0;      // of all of the above: what the session adds to digest()
   };
 
   explicit ClientSessions(std::size_t limit);

@@ -5,13 +5,21 @@
 #include <vector>
 
 #include "consensus/assert.h"
+#include "consensus/hash.h"
 #include "engine/kv/codec.h"
 #include "engine/kv/large_replies.h"
+#include "engine/kv/large_requests.h"
 
 namespace synchrodb {
 namespace {
 
 constexpr std::size_t kSharedReplyBytes = std::size_t{16} << 10;
+
+std::string text_in_turns(std::string_view bytes, Turns* turns) {
+  std::string text;
+  append_in_turns(bytes, text, turns);
+  return text;
+}
 
 void put_reply(const Reply& reply, std::string& out, Turns* turns) {
   if (turns != nullptr) turns->worked_here(1);
@@ -24,8 +32,8 @@ void put_reply(const Reply& reply, std::string& out, Turns* turns) {
     case Reply::Kind::kError:
     case Reply::Kind::kBulk:
     case Reply::Kind::kVerbatim:
-      if (turns != nullptr) turns->worked_here(reply.text().size() / Turns::kBytesPerUnit);
-      return put_string(reply.text(), out);
+      put_varint(reply.text().size(), out);
+      return append_in_turns(reply.text(), out, turns);
     case Reply::Kind::kInteger:
       return put_signed(reply.number(), out);
     case Reply::Kind::kBoolean:
@@ -84,11 +92,8 @@ Reply read_reply(ByteReader& in, int depth, std::size_t& room, Turns* turns) {
       return Reply::status(std::string(in.string()));
     case Reply::Kind::kError:
       return Reply::error(std::string(in.string()));
-    case Reply::Kind::kBulk: {
-      const std::string_view text = in.string();
-      if (turns != nullptr) turns->worked_here(text.size() / Turns::kBytesPerUnit);
-      return Reply::bulk(std::string(text));
-    }
+    case Reply::Kind::kBulk:
+      return Reply::bulk(text_in_turns(in.string(), turns));
     case Reply::Kind::kVerbatim:
       return Reply::verbatim(std::string(in.string()));
     case Reply::Kind::kInteger:
@@ -147,6 +152,8 @@ EncodedReply::EncodedReply(const Reply& reply, Turns* turns) {
   // A string that grows is copied in one turn.
   if (turns != nullptr) small_.reserve(encoded_size_bound(reply, *turns));
   put_reply(reply, small_, turns);
+  const auto hashed = [turns](std::size_t bytes) { turns->worked_here(Turns::units_of(bytes)); };
+  hash_ = turns != nullptr ? stable_hash_in_parts(small_, hashed) : stable_hash(small_);
   if (small_.size() >= kSharedReplyBytes) {
     large_ = std::make_shared<const std::string>(std::exchange(small_, {}));
   }

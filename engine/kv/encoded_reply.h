@@ -1,9 +1,11 @@
 // A reply at rest: the bytes of encode(), as a client session caches it.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "engine/kv/reply.h"
 #include "engine/kv/turns.h"
@@ -21,17 +23,21 @@ class EncodedReply {
 
   Reply decode(Turns* turns) const;
   std::string_view bytes() const { return large_ != nullptr ? *large_ : small_; }
+  // stable_hash() of the bytes.
+  std::uint64_t hash() const { return hash_; }
   // It is large enough to be shared by its copies, and to be decoded in turns.
   bool is_shared() const { return large_ != nullptr; }
   bool is_error() const { return static_cast<Reply::Kind>(bytes()[0]) == Reply::Kind::kError; }
   void swap(EncodedReply& other) noexcept {
     small_.swap(other.small_);
     large_.swap(other.large_);
+    std::swap(hash_, other.hash_);
   }
 
  private:
   std::string small_;
   std::shared_ptr<const std::string> large_;  // instead
+  std::uint64_t hash_ = 0;
 };
 
 }  // namespace synchrodb

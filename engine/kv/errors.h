@@ -13,7 +13,8 @@ namespace synchrodb::errors {
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 // Between nodes, in the place of a reply that does not fit a frame: to reads, and to writes, which
-// were executed. Only the first release does not ask for such replies in pieces.
+// were executed. Only the first release does not ask for such replies in pieces. The first also
+// answers a batch of reads beyond kMostReplyBytes, which is then asked for apart.
 inline constexpr std::string_view kReplyTooLarge =
     "ERR the reply is larger than what travels between nodes (64 MiB): ask for less at once, or "
     "ask the leader";

@@ -47,6 +47,13 @@ bool has_more_elements(const Reply& reply, std::size_t limit) {
   return !elements_fit(reply, limit);
 }
 
+std::size_t units_within(const Reply& reply) {
+  if (!reply.has_elements()) return bytes_of(reply) / Turns::kBytesPerUnit;
+  std::size_t units = 0;
+  for (const Reply& element : reply.elements()) units += 1 + units_within(element);
+  return units;
+}
+
 bool outweighs(const Reply& reply, std::size_t elements) {
   return !weight_fits(reply, elements);
 }

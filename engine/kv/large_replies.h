@@ -15,9 +15,11 @@ bool outweighs(const Reply& reply, std::size_t elements);
 
 inline constexpr std::size_t kSmallReplyElements = 4096;
 inline bool is_large(const Reply& reply) {
-  return reply.has_elements() && outweighs(reply, kSmallReplyElements);
+  return outweighs(reply, kSmallReplyElements);
 }
 
+// The work of making what the reply contains: its bytes, or its elements.
+std::size_t units_within(const Reply& reply);
 std::size_t bytes_of(const Reply& reply, Turns* turns);
 // Frees its elements; it is nil afterwards.
 void discard(Reply& reply, Turns* turns);

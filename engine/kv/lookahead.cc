@@ -18,14 +18,20 @@ constexpr std::size_t kUnitsOfARequest = 8;
 // The table of more functions is not copied in a turn.
 constexpr std::size_t kMostCopiedFunctions = 8192;
 
-std::size_t bytes_an_element(const Collection& collection) {
-  return collection.heap_bytes() / std::max<std::size_t>(collection.size(), 1);
-}
-
 // What a write to it copies at least: a large collection shares all other pieces.
 std::size_t bytes_to_write(const Value& value) {
   if (value.large() == nullptr) return value.heap_bytes();
-  return bytes_an_element(*value.large()) * std::min(value.size(), Collection::kMostPerPiece);
+  const std::size_t each = value.large()->bytes_per_element();
+  return each * std::min(value.size(), Collection::most_per_piece(each));
+}
+
+bool is_too_large_to_copy(const Databases& databases, const KeyRef& key) {
+  bool too_large = false;
+  databases.for_each([&](std::size_t, const Keyspace& keys) {
+    const Record* record = keys.find(key);
+    too_large |= record != nullptr && bytes_to_write(record->value) > Lookahead::kLargestCopy;
+  });
+  return too_large;
 }
 
 }  // namespace
@@ -80,7 +86,7 @@ void Lookahead::charge_unshared() {
     Record* record = copies_.state_->databases.at(database_).find(KeyRef(name.substr(1)));
     if (record == nullptr || record->value.large() == nullptr) continue;
     unshared_ += record->value.large()->take_copied();
-    element_bytes = std::max(element_bytes, bytes_an_element(*record->value.large()));
+    element_bytes = std::max(element_bytes, record->value.large()->bytes_per_element());
   }
   charge(unshared_ * element_bytes);
 }
@@ -91,6 +97,7 @@ std::optional<Reply> Lookahead::take(const Entry& entry) {
   SYNCHRODB_ASSERT(entry.index() == index().next(), "no entry is left out");
   StateMachine::State& state = *copies_.state_;
   written_.clear();
+  state.published.clear();
   state.applied = entry.index();
   state.advance_stamp(entry.written());
   worked(kUnitsOfARequest);
@@ -115,8 +122,9 @@ std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
   StateMachine::State& state = *copies_.state_;
   const Footprint footprint = footprint_of(state.views);
   std::optional<Reply> reply;
-  if (runs_in_session(head) && head.waiting != Waiting::kOver && is_certain(footprint) &&
-      copy(footprint)) {
+  if (head.waiting == Waiting::kOver) {
+    if (head.session && runs_in_session(head)) reply = Reply::nil_array();  // it has taken nothing
+  } else if (runs_in_session(head) && is_certain(footprint) && copy(footprint)) {
     reply = run_on_copies(head, footprint);
   }
   if (reply && head.session && state.goes_on_waiting(head, *reply)) {
@@ -133,7 +141,7 @@ std::optional<Reply> Lookahead::run_on_copies(const RequestHead& head, const Foo
   database_ = head.database;
   note_written(footprint);
   std::optional<Reply> reply = attempt([&] { return state.run(head); });
-  state.published.clear();  // subscribers hear of it when the entry is applied
+  state.databases.tidy(std::numeric_limits<std::size_t>::max());  // what it deleted is not counted
   charge(std::max(state.databases.memory_bytes(), before) - before);
   charge_unshared();
   return reply;
@@ -147,6 +155,10 @@ void Lookahead::admit(const CommandSpec& command, Args args) {
   last_turn_ = last_turn;
   if (!copied || turns_ > last_turn) throw Cancelled{};
   note_written(footprint);
+}
+
+bool Lookahead::published() const {
+  return !copies_.state_->published.empty();
 }
 
 void Lookahead::note_written(const Footprint& footprint) {
@@ -239,17 +251,16 @@ bool Lookahead::copy_scripts() {
 }
 
 bool Lookahead::copy(std::string_view name) {
-  if (!copied_.insert(std::string(name), true)) return true;
+  if (copied_.find(std::string(name)) != nullptr) return true;
   worked();
-  charge(kBytesOfACopy + name.size());
   const KeyRef key(name);
-  bool whole = true;
+  if (is_too_large_to_copy(base_.databases, key)) return false;
+  copied_.insert(std::string(name), true);
+  charge(kBytesOfACopy + name.size());
   std::as_const(base_.databases).for_each([&](std::size_t number, const Keyspace& keys) {
     const Record* record = keys.find(key);
     if (record == nullptr) return;
     const Value& value = record->value;
-    whole = whole && bytes_to_write(value) <= kLargestCopy;
-    if (!whole) return;
     // Of a large collection only the table of its pieces.
     charge(value.large() != nullptr ? value.size() / 16 : value.heap_bytes());
     Keyspace& copies = copies_.state_->databases.at(number);
@@ -257,8 +268,7 @@ bool Lookahead::copy(std::string_view name) {
     copies.insert(key, value, record->expiry_ms, record->version);
     copies.note_old(undo);
   });
-  if (!whole) uncertain_.insert(key.hash, true);
-  return whole;
+  return true;
 }
 
 }  // namespace synchrodb

@@ -49,6 +49,8 @@ class Lookahead final : private Turns, private ScriptGuard {
 
   // The keys that the entry taken last may have written, if it was run; each a name_in().
   const std::vector<std::string>& written() const { return written_; }
+  // Whether it published messages. Subscribers get them when it is applied.
+  bool published() const;
   // The machine that has the key as it will be at index(), expiry apart; null if that is uncertain.
   const StateMachine* holder_of(std::string_view key) const;
   // Whether this request, or a later one of its session, may be among the entries that `base` has

@@ -90,6 +90,15 @@ class Reply {
   Kind kind_ = Kind::kNil;
 };
 
+// Moves its arguments, which a list in braces would copy.
+template <class... Replies>
+std::vector<Reply> replies_of(Replies... each) {
+  std::vector<Reply> all;
+  all.reserve(sizeof...(each));
+  (all.push_back(std::move(each)), ...);
+  return all;
+}
+
 // Appends a compact, self-delimiting form: snapshots keep cached replies in it, and the client API
 // may carry replies in it.
 void encode(const Reply& reply, std::string& out);

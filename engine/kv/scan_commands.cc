@@ -46,7 +46,7 @@ Reply keys(const ReadContext& context, Args args) {
   context.keys.for_each([&](const Record& record) {
     context.step();
     if (!context.expired(record) && pattern.matches(record.key())) {
-      found.push_back(Reply::bulk(std::string(record.key())));
+      add_element(context.turns, found, bulk(record.key()));
     }
   });
   return Reply::array(std::move(found));
@@ -66,7 +66,7 @@ Reply scan(const ReadContext& context, Args args) {
         const bool asked =
             !options.type || equals_ignoring_case(*options.type, to_string(record.value.type()));
         if (asked && !context.expired(record) && options.matches(record.key())) {
-          found.push_back(Reply::bulk(std::string(record.key())));
+          add_element(context.turns, found, bulk(record.key()));
         }
         return ++visited < options.count;
       },

@@ -14,6 +14,7 @@
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/hash.h"
 #include "engine/kv/types/list.h"
+#include "engine/kv/types/replies.h"
 #include "engine/kv/types/set.h"
 #include "engine/kv/types/sorted_set.h"
 
@@ -100,7 +101,7 @@ std::vector<Element> elements_of(const ReadContext& context, const Value& value,
   std::vector<Element> elements;
   elements.reserve(value.size());
   const auto add = [&](std::string_view text) {
-    context.step();
+    if (context.turns != nullptr) context.turns->worked(Turns::units_of(text.size()));
     elements.push_back({std::string(text), 0, std::nullopt});
     return true;
   };
@@ -143,11 +144,10 @@ bool weigh(const ReadContext& context, const Sorting& sorting, std::vector<Eleme
 
 void sort(const ReadContext& context, const Sorting& sorting, std::vector<Element>& elements) {
   const auto less = [&](const Element& a, const Element& b) {
-    context.step();
     if (sorting.by_text) return a.name < b.name;
     return a.weight != b.weight ? a.weight < b.weight : a.text < b.text;
   };
-  std::stable_sort(elements.begin(), elements.end(), [&](const Element& a, const Element& b) {
+  stable_sort_in_turns(context.turns, elements, [&](const Element& a, const Element& b) {
     return sorting.descends ? less(b, a) : less(a, b);
   });
 }
@@ -159,12 +159,13 @@ std::vector<Reply> answer(const ReadContext& context, const Sorting& sorting,
   const std::int64_t end = sorting.count < 0 ? size : begin + std::min(sorting.count, size - begin);
   std::vector<Reply> found;
   for (std::int64_t i = begin; i < end; ++i) {
+    context.step();
     const std::string& text = elements[static_cast<std::size_t>(i)].text;
-    if (sorting.get.empty()) found.push_back(Reply::bulk(text));
+    if (sorting.get.empty()) add_element(context.turns, found, Reply::bulk(text));
     for (const std::string_view pattern : sorting.get) {
       context.step();
       std::optional<std::string> value = look_up(context, pattern, text);
-      found.push_back(value ? Reply::bulk(*std::move(value)) : Reply::nil());
+      add_element(context.turns, found, value ? Reply::bulk(*std::move(value)) : Reply::nil());
       if (!limit.add(found.back())) return {};
     }
   }
@@ -189,11 +190,13 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
   ReplyLimit limit(context.feature_level);
   if (sorting.sorted) {
     if (!weigh(context, sorting, elements, limit)) {
+      truncate_in_turns(context.turns, elements);
       return Reply::error("ERR One or more scores can't be converted into double");
     }
     if (!limit.exceeded()) sort(context, sorting, elements);
   }
   if (!limit.exceeded()) found = answer(context, sorting, elements, limit);
+  truncate_in_turns(context.turns, elements);
   if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
   return std::nullopt;
 }
@@ -219,6 +222,7 @@ Reply sort(WriteContext& context, Args args) {
     context.step();
     list::insert(kept, kept.size(), element.is_nil() ? "" : std::string_view(element.text()));
   }
+  truncate_in_turns(context.turns, found);
   return store_collection(context, *sorting.store, std::move(kept), EventClass::kList, "sortstore");
 }
 

@@ -14,6 +14,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/keys_ahead.h"
 #include "engine/kv/large_replies.h"
+#include "engine/kv/long_vectors.h"
 #include "engine/kv/machine_state.h"
 #include "engine/kv/reply_limit.h"
 
@@ -210,11 +211,14 @@ bool StateMachine::State::goes_on_waiting(const RequestHead& head, const Reply& 
 // Nobody has had the answer.
 Reply StateMachine::State::end_wait(const RequestHead& head, ClientSessions::Session& session) {
   Reply taken = session.reply.decode(turns);
-  const std::vector<std::string> back = giving_back(Args(views.arguments), taken);
+  std::vector<std::string> back = giving_back(Args(views.arguments), taken, turns);
   if (back.empty()) return taken;
-  const std::vector<std::string_view> words(back.begin(), back.end());
+  discard(taken, turns);
+  std::vector<std::string_view> words;
+  for (const std::string_view word : back) append_in_turns(turns, words, word);
   WriteContext context = writing(head);
   execute(context, Args(words));
+  truncate_in_turns(turns, back);
   sessions.record(session, head.sequence, EncodedReply(Reply::nil_array(), nullptr));
   return Reply::nil_array();
 }

@@ -16,8 +16,8 @@ class Turns {
  public:
   virtual ~Turns() = default;
 
-  // So many bytes of a value are copied and hashed in the time that a lookup takes.
-  static constexpr std::size_t kBytesPerUnit = 512;
+  // So many bytes of a value are copied into fresh memory in the time that a lookup takes.
+  static constexpr std::size_t kBytesPerUnit = 256;
   // Of visiting and copying a value or an element.
   static constexpr std::size_t units_of(std::size_t bytes) { return 1 + bytes / kBytesPerUnit; }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "consensus/hash.h"
 #include "engine/replica/client_replies.h"
 
 namespace synchrodb {
@@ -14,7 +13,7 @@ namespace {
 constexpr std::size_t kLargestEarlyRead = std::size_t{128} << 10;
 
 std::uint64_t hash_of_reply(const Reply& reply) {
-  return stable_hash(EncodedReply(reply, nullptr).bytes());
+  return EncodedReply(reply, nullptr).hash();
 }
 
 }  // namespace
@@ -57,6 +56,7 @@ void EarlyReplies::serve_write(const Entry& entry) {
   for (const std::string& key : lookahead_->written()) waits_.note_written(key);
   const Proposed at{entry.term(), entry.index()};
   if (!reply || writes_.waiting_for(at) == nullptr) return;
+  if (lookahead_->published()) published_ = entry.index();
   unconfirmed_.emplace(entry.index(), hash_of_reply(*reply));
   observer_.on_mark("a write was answered during a long command");
   send(*writes_.take(at), *std::move(reply));

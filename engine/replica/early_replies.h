@@ -39,6 +39,8 @@ class EarlyReplies {
   const Lookahead* lookahead() const { return lookahead_ ? &*lookahead_ : nullptr; }
   // The newest state that any client has been shown early.
   Index shown() const { return shown_; }
+  // The last entry with messages that was answered early.
+  Index published() const { return published_; }
 
  private:
   void serve_write(const Entry& entry);
@@ -58,6 +60,7 @@ class EarlyReplies {
   std::optional<Lookahead> lookahead_;
   Term term_;  // at the lookahead's index
   Index shown_;
+  Index published_;
   std::map<Index, std::uint64_t> unconfirmed_;  // hashes of replies
 };
 

@@ -14,7 +14,9 @@ void HeldReplies::send(Responder& responder, ClientReply answer, Turns* turns) {
   if (responder.max_elements == 0 || !outweighs(answer.reply, responder.max_elements)) {
     return responder.reply(std::move(answer));
   }
-  ClientReply first = piece(hold(EncodedReply(answer.reply, turns)), 0);
+  ClientReply first;  // unknown
+  if (bytes_ < most_bytes_ && responder.wanted())
+    first = piece(hold(EncodedReply(answer.reply, turns)), 0);
   first.term = answer.term;
   first.index = answer.index;
   responder.reply(std::move(first));
@@ -23,7 +25,6 @@ void HeldReplies::send(Responder& responder, ClientReply answer, Turns* turns) {
 
 std::uint64_t HeldReplies::hold(EncodedReply reply) {
   bytes_ += reply.bytes().size();
-  while (bytes_ > most_bytes_ && !held_.empty()) drop(held_.begin());
   // Random, so that a request from before a restart does not find somebody else's reply.
   held_.push_back({random_.next(), std::move(reply), kNever});
   return held_.back().id;

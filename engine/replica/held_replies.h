@@ -23,7 +23,8 @@ class HeldReplies {
   // A reply is dropped this long after a piece of it was last sent.
   static constexpr Duration kPatience = seconds(10);
 
-  // Beyond `most_bytes` the least recently used replies are dropped, except for the newest.
+  // While `most_bytes` are held, further large replies are withheld and their clients ask again.
+  // Dropping older ones instead might let no transfer finish.
   HeldReplies(Clock& clock, RandomStream& random, std::size_t most_bytes = kMostBytes)
       : clock_(clock), random_(random), most_bytes_(most_bytes) {}
 

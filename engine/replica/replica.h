@@ -105,6 +105,8 @@ class Replica final : public WriterClient, private Turns {
   Index completed() const { return protocol_->status().applied; }
   // No client of this node has seen a later state.
   Index visible() const { return std::max(state_machine_.applied(), early_replies_.shown()); }
+  // Once this is completed(), subscribers have every message that this node has acknowledged.
+  Index published() const { return early_replies_.published(); }
 
  private:
   struct Asked {

@@ -193,6 +193,7 @@ std::size_t Waits::most_keys() const {
 
 void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
   retry_ = kNever;
+  if (ahead == nullptr) resume_postponed();
   if (none() || protocol_.status().role != Role::kLeader) return leave_all();
   if (own_term) {
     if (std::exchange(all_changed_, false)) {
@@ -225,14 +226,26 @@ bool Waits::can_begin(const Wait& wait, const Lookahead* ahead) const {
          std::ranges::all_of(wait.keys, is_known);
 }
 
+// It keeps its place, and does not time out before its keys have been looked at.
+void Waits::postpone(Waiter wait) {
+  postponed_.emplace_back(wait->second.name, wait->second.until);
+  set_end(wait, kNever);
+}
+
+void Waits::resume_postponed() {
+  for (const auto& [name, until] : std::exchange(postponed_, {})) {
+    const auto known = named_.find(name);
+    if (known == named_.end()) continue;
+    const auto wait = waits_.find(known->second);
+    if (wait->second.until == kNever) set_end(wait, until);
+    new_.push_back(name);
+  }
+}
+
 void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
   Wait& wait = waiter->second;
   if (wait.proposed) return;
-  if (!can_begin(wait, ahead)) {
-    // It keeps its place, and does not time out before its keys have been looked at.
-    if (wait.until <= now.mono) set_end(waiter, now.mono + milliseconds(1));
-    return new_.push_back(wait.name);
-  }
+  if (!can_begin(wait, ahead)) return postpone(waiter);
   // Under an earlier leader, say, whose answer was lost.
   if (const EncodedReply* before = state_.reply_to(wait.name.session, wait.name.sequence)) {
     // Through the log, the session gives a large reply in turns.

@@ -79,7 +79,8 @@ class Waits final : public ChangeListener {
   void note_written(const std::string& key);
   // Whether it has something to do at once.
   bool has_work() const {
-    return retry_ == kNever && (all_changed_ || !new_.empty() || !changed_.empty());
+    return retry_ == kNever &&
+           (all_changed_ || !new_.empty() || !postponed_.empty() || !changed_.empty());
   }
   // When serve() is due even if nothing happens.
   Instant deadline() const;
@@ -133,6 +134,8 @@ class Waits final : public ChangeListener {
   // Null while the key depends on a long command.
   const StateMachine* holder_of(const std::string& key, const Lookahead* ahead) const;
   bool can_begin(const Wait& wait, const Lookahead* ahead) const;
+  void postpone(Waiter wait);
+  void resume_postponed();
   void begin(const Now& now, Waiter wait, const Lookahead* ahead);
   void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
@@ -157,6 +160,8 @@ class Waits final : public ChangeListener {
   std::vector<RequestName> new_;                      // nobody has looked for them yet
   std::set<std::string, std::less<>> changed_;        // keys that may have something
   std::vector<Awaited> ahead_;                        // what the last proposals are about to add
+  // New ones that await the end of a long command, each with the end of its patience.
+  std::vector<std::pair<RequestName, Instant>> postponed_;
   bool all_changed_ = false;
   Instant retry_ = kNever;  // the log had no room
 };

@@ -43,6 +43,7 @@ class Confirmations {
 template <Topic topic>
 Reply subscribe(Call& call) {
   constexpr std::string_view kVerbs[] = {"subscribe", "psubscribe", "ssubscribe"};
+  call.context.await_messages();
   Subscriber& subscriber = *call.client.subscriber;
   if (subscriber.names(topic).size() + call.size() - 1 > Subscriptions::kMostNames) {
     return errors::failed("a connection has at most " + std::to_string(Subscriptions::kMostNames) +
@@ -65,6 +66,7 @@ Reply subscribe(Call& call) {
 template <Topic topic>
 Reply unsubscribe(Call& call) {
   constexpr std::string_view kVerbs[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
+  call.context.await_messages();
   Subscriber& subscriber = *call.client.subscriber;
   Confirmations confirmations(call, kVerbs[static_cast<std::size_t>(topic)], topic);
   const auto leave = [&](const std::string& name) {
@@ -107,7 +109,7 @@ Reply patterns(Call& call) {
 }
 
 constexpr CommandGroup kGroup = CommandGroup::kPubSub;
-constexpr std::uint32_t kListens = kPubSub | kNoScript | kLoading | kStale | kNoMulti;
+constexpr std::uint32_t kListens = kPubSub | kNoScript | kLoading | kStale | kNoMulti | kMayPark;
 constexpr std::uint32_t kAsks = kPubSub | kLoading | kStale;
 
 constexpr ServerCommand kPubSubRows[] = {

@@ -178,6 +178,8 @@ class ServerContext {
   virtual std::optional<std::size_t> wait_for_members(ClientState& client, Index index,
                                                       std::size_t enough, Duration patience) = 0;
   virtual void sleep(ClientState& client, Duration duration) = 0;
+  // Returns once the messages that this node has acknowledged are with their subscribers.
+  virtual void await_messages() = 0;
   virtual Result<> save_snapshot() = 0;  // returns when it is on disk
 };
 

@@ -90,6 +90,11 @@ class Printer {
 
   void bulk(std::string_view bytes) {
     header('$', static_cast<std::int64_t>(bytes.size()));
+    for (; outlet_ != nullptr && bytes.size() > outlet_->piece;
+         bytes.remove_prefix(outlet_->piece)) {
+      put(bytes.substr(0, outlet_->piece));
+      outlet_->take();
+    }
     put(bytes);
     put(kLineEnd);
   }

@@ -20,7 +20,7 @@ void print(const Reply& reply, RespVersion version, std::string& out);
 
 // What takes a large reply away piece by piece.
 struct Outlet {
-  std::size_t piece = 0;       // bytes
+  std::size_t piece = 0;       // bytes, at least 1
   std::function<void()> take;  // empties the output; may park
 };
 // The same, but `out` is taken away each time that it has a piece, or more.

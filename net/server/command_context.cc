@@ -290,6 +290,15 @@ void CommandContext::sleep(ClientState& client, Duration duration) {
   while (monotonic_now() < deadline) wait.park(deadline);
 }
 
+void CommandContext::await_messages() {
+  const Replica* replica = parts_.replica();
+  if (replica == nullptr || replica->completed() >= replica->published()) return;
+  for (const Index wanted = replica->published(); replica->completed() < wanted;) {
+    sleep_until(parts_.loop, monotonic_now() + milliseconds(1));
+  }
+  sleep_until(parts_.loop, monotonic_now());  // in which they are written
+}
+
 Result<> CommandContext::save_snapshot() {
   Replica* replica = parts_.replica();
   if (replica == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};

@@ -51,6 +51,7 @@ class CommandContext final : public ServerContext {
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;
   void sleep(ClientState& client, Duration duration) override;
+  void await_messages() override;
   Result<> save_snapshot() override;
 
   // Called every so often: takes the rates of the last while, and notes who leads.

@@ -204,6 +204,19 @@ class LongWork(ClientCase):
             self.assertEqual(worker.reply(), [b"jobs", b"%d" % served])
         self.assertGreater(served, 3)
 
+    def test_a_message_during_a_long_command_reaches_who_had_subscribed(self):
+        server = self.server()
+        slow, publisher, early, late = (server.client(timeout=120) for _ in range(4))
+        early.call("SUBSCRIBE", "news")
+        slow.send(encode("EVAL_RO", "for i = 1, 1e8 do end", 0))
+        publisher.call("SET", "key", "by now the script runs")
+        self.assertEqual(publisher.call("PUBLISH", "news", "first"), 1)
+        late.send(encode("SUBSCRIBE", "news"))
+        self.assertEqual(early.call("UNSUBSCRIBE"), [b"message", b"news", b"first"])
+        self.assertEqual(late.reply(), [b"subscribe", b"news", 1])
+        publisher.call("PUBLISH", "news", "second")
+        self.assertEqual(late.reply(), [b"message", b"news", b"second"])
+
     def test_a_follower_asks_only_once_for_a_slow_read(self):
         nodes = self.cluster(3, "--command-timeout-ms", "100000")
         leader = self.leader_of(nodes)

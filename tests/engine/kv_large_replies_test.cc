@@ -5,18 +5,13 @@
 #include <utility>
 
 #include "engine/kv/client_sessions.h"
+#include "engine/kv/long_vectors.h"
+#include "tests/engine/support/pause_count.h"
 
 namespace synchrodb {
 namespace {
 
-class PauseCount final : public Turns {
- public:
-  std::size_t take() { return std::exchange(pauses_, 0); }
-
- private:
-  void pause() override { ++pauses_; }
-  std::size_t pauses_ = 0;
-};
+using testing::PauseCount;
 
 // As EXEC answers a transaction that has read a collection.
 Reply nested_reply(std::size_t elements) {
@@ -35,12 +30,35 @@ TEST(LargeReplies, EveryPassTakesTurns) {
   EXPECT_EQ(bytes_of(reply, &turns), 300'000U);
   EXPECT_GE(turns.take(), 10U);
   const EncodedReply encoded(reply, &turns);
+  EXPECT_EQ(encoded.hash(), EncodedReply(reply, nullptr).hash());
   EXPECT_GE(turns.take(), 10U);
   EXPECT_TRUE(encoded.decode(&turns) == reply);
   EXPECT_GE(turns.take(), 10U);
   discard(reply, &turns);
   EXPECT_GE(turns.take(), 10U);
   EXPECT_TRUE(reply.is_nil());
+}
+
+TEST(LargeReplies, OneLongStringTakesTurnsToo) {
+  const Reply reply = Reply::bulk(std::string(10'000'001, 'x'));
+  PauseCount turns;
+  const EncodedReply encoded(reply, &turns);
+  EXPECT_GE(turns.take(), 5U);
+  EXPECT_TRUE(encoded.decode(&turns) == reply);
+  EXPECT_GE(turns.take(), 5U);
+}
+
+TEST(LongVectors, SortingInTurnsIsStable) {
+  PauseCount turns;
+  std::vector<int> numbers;
+  for (int i = 0; i < 50'000; ++i) append_in_turns(&turns, numbers, i);
+  EXPECT_GT(turns.take(), 0U);
+  std::vector<int> expected = numbers;
+  const auto less = [](int a, int b) { return a % 97 < b % 97; };
+  std::stable_sort(expected.begin(), expected.end(), less);
+  stable_sort_in_turns(&turns, numbers, less);
+  EXPECT_TRUE(numbers == expected);
+  EXPECT_GE(turns.take(), 100U);
 }
 
 TEST(LargeReplies, ACachedOneIsSavedInPiecesWhileItsSessionGoesOn) {

@@ -23,7 +23,7 @@ class HeldRepliesTest : public ::testing::Test, private Clock, private Responder
   Instant time;
   sim::Streams streams{1};
   sim::Stream random = streams.stream("ids");
-  HeldReplies held{*this, random, 2 * kLarge + 100};
+  HeldReplies held{*this, random, 2 * kLarge};
 
  private:
   Instant now() override { return time; }
@@ -65,13 +65,12 @@ TEST_F(HeldRepliesTest, AReplyThatNobodyFetchesIsDropped) {
   EXPECT_TRUE(holds(fetched));
 }
 
-TEST_F(HeldRepliesTest, TheLeastRecentlyUsedMakesRoom) {
-  const std::uint64_t fetched = hold();
-  const std::uint64_t idle = hold();
-  EXPECT_TRUE(holds(fetched));
-  EXPECT_TRUE(holds(hold()));
-  EXPECT_FALSE(holds(idle));
-  EXPECT_TRUE(holds(fetched));
+TEST_F(HeldRepliesTest, WithoutRoomTransfersGoOnAndOthersAskAgain) {
+  const std::uint64_t first = hold();
+  const std::uint64_t second = hold();
+  EXPECT_EQ(send(Reply::bulk(std::string(kLarge, 'x'))).status, ClientReply::Status::kUnknown);
+  EXPECT_TRUE(holds(first));
+  EXPECT_TRUE(holds(second));
 }
 
 }  // namespace

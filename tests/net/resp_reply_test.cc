@@ -82,7 +82,7 @@ TEST(RespPrinter, AnOutletTakesTheSameBytesInPieces) {
                                             }});
   EXPECT_EQ(taken + out, whole);
   EXPECT_LT(out.size(), 20U);
-  EXPECT_LT(largest, 80U);
+  EXPECT_LT(largest, 50U);
 }
 
 TEST(RespPrinter, LineBreaksDoNotEscape) {

@@ -13,6 +13,11 @@ namespace synchrodb::rdb {
 // Before each element: long work takes turns.
 using Step = std::function<void()>;
 
+// For copying a string of this size.
+inline void step_over(std::size_t size, const Step& step) {
+  for (std::size_t left = Turns::units_of(size); left > 0; --left) step();
+}
+
 class Allowance {
  public:
   // Of all strings together, compressed or not.
@@ -27,7 +32,7 @@ class Allowance {
     const std::size_t cost = sizeof(std::string) + size;
     if (cost > left_) return false;
     left_ -= cost;
-    for (std::size_t done = 0; done <= size; done += Turns::kBytesPerUnit) step_();
+    step_over(size, step_);
     return true;
   }
 

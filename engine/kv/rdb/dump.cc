@@ -69,11 +69,11 @@ class Reader {
       case Form::kString:
         return Value(in_.string());
       case Form::kList:
-        return list(plain(1));
+        return plain(Type::kList);
       case Form::kSet:
-        return set(plain(1));
+        return plain(Type::kSet);
       case Form::kHash:
-        return hash(plain(2));
+        return plain(Type::kHash);
       case Form::kScoresAsText:
       case Form::kScores:
         return scores(form == Form::kScores);
@@ -106,11 +106,17 @@ class Reader {
     return std::nullopt;
   }
 
-  std::optional<Strings> plain(std::size_t each) {
-    const std::size_t count = in_.count();
-    Strings strings;
-    for (std::size_t i = 0; i < count * each && in_.ok(); ++i) strings.push_back(in_.string());
-    return strings;
+  Found plain(Type type) {
+    Value value = Value::empty(type);
+    for (std::size_t left = in_.count(); left > 0 && in_.ok(); --left) {
+      const std::string text = in_.string();
+      allowance_.step();
+      if (type == Type::kList) synchrodb::list::insert(value, value.size(), text);
+      if (type == Type::kSet && !synchrodb::set::add(value, text)) return std::nullopt;
+      if (type == Type::kHash && !synchrodb::hash::set(value, text, in_.string()))
+        return std::nullopt;
+    }
+    return value;
   }
 
   Found list(std::optional<Strings> strings) {
@@ -202,7 +208,7 @@ class Reader {
 
 void put_scores(const Value& value, const Step& step, std::string& out) {
   const auto put = [&](std::string_view member, double score) {
-    step();
+    step_over(member.size(), step);
     put_text(member, out);
     put_fixed64(std::bit_cast<std::uint64_t>(score), out);
   };
@@ -211,7 +217,7 @@ void put_scores(const Value& value, const Step& step, std::string& out) {
 
 void put_value(const Value& value, const Step& step, std::string& out) {
   const auto put = [&](std::string_view text) {
-    step();
+    step_over(text.size(), step);
     put_text(text, out);
     return true;
   };
@@ -233,7 +239,7 @@ void put_value(const Value& value, const Step& step, std::string& out) {
       begin(Form::kHash);
       return hash::for_each(value, [&](std::string_view field, std::string_view text) {
         put(field);
-        put_text(text, out);
+        put(text);
       });
     case Type::kSortedSet:
       begin(Form::kScores);
@@ -247,9 +253,10 @@ void put_value(const Value& value, const Step& step, std::string& out) {
 // CRC-64 by the polynomial of D. T. Jones, reflected.
 std::uint64_t checksum(std::string_view bytes, const Step& step) {
   boost::crc_optimal<64, 0xad93d23594c935a9, 0, 0, true, true> crc;
-  for (; !bytes.empty(); bytes.remove_prefix(std::min(bytes.size(), Turns::kBytesPerUnit))) {
+  constexpr std::size_t kBytesPerStep = 64;
+  for (; !bytes.empty(); bytes.remove_prefix(std::min(bytes.size(), kBytesPerStep))) {
     step();
-    crc.process_bytes(bytes.data(), std::min(bytes.size(), Turns::kBytesPerUnit));
+    crc.process_bytes(bytes.data(), std::min(bytes.size(), kBytesPerStep));
   }
   return crc.checksum();
 }
@@ -292,6 +299,8 @@ std::optional<std::string_view> without_end(std::string_view dump, const Step& s
 
 std::string dump(const Value& value, const Step& step) {
   std::string out;
+  // A string that grows is copied in one turn. Pages that stay untouched cost nothing.
+  if (value.large() != nullptr) out.reserve(2 * value.heap_bytes());
   put_value(value, step, out);
   put_end(value.type() == Type::kStream ? kWithStreams : kOldest, step, out);
   return out;

@@ -197,7 +197,8 @@ void put_stream(const Value& value, const Step& step, std::string& out) {
   put_length((all.entries().size() + kEntriesPerBlock - 1) / kEntriesPerBlock, out);
   std::vector<std::pair<StreamId, std::string_view>> entries;
   for_entries(all, {}, StreamId::most(), true, 0, [&](const StreamId& id, std::string_view fields) {
-    step();
+    step_over(4 * (fields.size() + Turns::kBytesPerUnit),
+              step);  // put_block() copies it four times
     entries.emplace_back(id, fields);
     if (entries.size() < kEntriesPerBlock) return;
     put_block(entries, out);

@@ -5,6 +5,7 @@
 // a piece, and no single change costs more than a piece does, however many elements there are.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -20,6 +21,12 @@ class Collection {
  public:
   // Copying one takes about 50 microseconds.
   static constexpr std::size_t kMostPerPiece = 1024;
+  // A piece that gets an element of this size is split above so many, which keeps it near 512 KiB.
+  static constexpr std::size_t most_per_piece(std::size_t element_bytes) {
+    constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
+    if (element_bytes <= kPieceBytes / kMostPerPiece) return kMostPerPiece;
+    return std::max<std::size_t>(kPieceBytes / element_bytes, 1);
+  }
 
   virtual ~Collection() = default;
 
@@ -29,6 +36,7 @@ class Collection {
   virtual std::size_t size() const = 0;
   // As if nothing were shared.
   virtual std::size_t heap_bytes() const = 0;
+  std::size_t bytes_per_element() const { return heap_bytes() / std::max<std::size_t>(size(), 1); }
   // Of the contents; kept by every change.
   virtual std::uint64_t hash() const = 0;
 

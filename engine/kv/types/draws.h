@@ -44,6 +44,8 @@ class Draws {
 template <class Step>
 std::vector<std::size_t> Draws::ranks(std::int64_t count, std::size_t size, Step&& step) {
   std::vector<std::size_t> chosen;
+  chosen.reserve(count < 0 ? static_cast<std::size_t>(-count)
+                           : std::min(static_cast<std::size_t>(count), size));
   if (count < 0) {
     for (; count < 0; ++count) {
       step();
@@ -68,7 +70,11 @@ std::vector<std::size_t> Draws::ranks(std::int64_t count, std::size_t size, Step
     step();
     if (!drawn.insert(below(top + 1)).second) drawn.insert(top);
   }
-  return {drawn.begin(), drawn.end()};
+  for (; !drawn.empty(); drawn.erase(drawn.begin())) {
+    step();
+    chosen.push_back(*drawn.begin());
+  }
+  return chosen;
 }
 
 // Calls visit(element) for the elements with these ranks, in the order of `ranks`.

@@ -5,6 +5,19 @@
 #include "consensus/defects.h"
 
 namespace synchrodb {
+namespace {
+
+void count_write_to(Collection& collection, Turns& turns) {
+  turns.worked(kUnitsPerWrite);
+  const std::size_t copied = collection.take_copied();
+  if (copied > 0) turns.note_unshared(copied);
+  // Beside its bytes, copying an element takes half as long as a lookup.
+  const std::size_t units =
+      copied / 2 + (1 + copied) * collection.bytes_per_element() / Turns::kBytesPerUnit;
+  if (units > 0) turns.worked_here(units);
+}
+
+}  // namespace
 
 Value& CollectionEdit::write() {
   if (!writing_) {
@@ -14,15 +27,8 @@ Value& CollectionEdit::write() {
     context_.keys.begin_change(*record_);
     writing_ = true;
   }
-  // Copying an element takes half as long as a lookup.
   Collection* large = record_->value.large();
-  if (large != nullptr && context_.turns != nullptr) {
-    context_.turns->worked(kUnitsPerWrite);
-    if (const std::size_t copied = large->take_copied()) {
-      context_.turns->note_unshared(copied);
-      context_.turns->worked_here(copied / 2);
-    }
-  }
+  if (large != nullptr && context_.turns != nullptr) count_write_to(*large, *context_.turns);
   return record_->value;
 }
 
@@ -63,12 +69,7 @@ Reply store_collection(WriteContext& context, std::string_view name, Value colle
 }
 
 void discard(const ReadContext& context, Value collection) {
-  Collection* large = collection.large();
-  for (bool more = large != nullptr; more;) {
-    std::size_t limit = Collection::kMostPerPiece;
-    more = !large->free_some(limit);
-    if (context.turns != nullptr) context.turns->worked_here(Collection::kMostPerPiece);
-  }
+  if (Collection* large = collection.large()) free_in_turns(context.turns, *large);
 }
 
 }  // namespace synchrodb

@@ -7,6 +7,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/geo_search.h"
+#include "engine/kv/types/replies.h"
 #include "engine/kv/types/sorted_set.h"
 
 namespace synchrodb::commands {
@@ -35,13 +36,14 @@ Reply place(const GeoFound& found, const GeoSearch& search) {
   return Reply::array(std::move(facts));
 }
 
-Reply store(WriteContext& context, const GeoSearch& search, const std::vector<GeoFound>& found,
+Reply store(WriteContext& context, const GeoSearch& search, std::vector<GeoFound> found,
             std::string_view event) {
   Value kept = Value::empty(Type::kSortedSet);
   for (const GeoFound& one : found) {
-    context.step();
+    count_write(context);
     sorted_set::set(kept, one.member, search.store_distance ? one.metres / search.unit : one.score);
   }
+  truncate_in_turns(context.turns, found);
   return store_collection(context, *search.store, std::move(kept), EventClass::kSortedSet, event);
 }
 
@@ -56,10 +58,14 @@ std::optional<Reply> look(const ReadContext& context, Args args, GeoFamily famil
   return std::nullopt;
 }
 
-Reply list(const GeoSearch& search, const std::vector<GeoFound>& found) {
+Reply list(const ReadContext& context, const GeoSearch& search, std::vector<GeoFound> found) {
   std::vector<Reply> places;
   places.reserve(found.size());
-  for (const GeoFound& one : found) places.push_back(place(one, search));
+  for (const GeoFound& one : found) {
+    context.step();
+    add_element(context.turns, places, place(one, search));
+  }
+  truncate_in_turns(context.turns, found);
   return Reply::array(std::move(places));
 }
 
@@ -67,7 +73,7 @@ Reply read_places(const ReadContext& context, Args args, GeoFamily family) {
   GeoSearch search;
   std::vector<GeoFound> found;
   if (auto error = look(context, args, family, false, search, found)) return std::move(*error);
-  return list(search, found);
+  return list(context, search, std::move(found));
 }
 
 Reply write_places(WriteContext& context, Args args, GeoFamily family) {
@@ -76,9 +82,9 @@ Reply write_places(WriteContext& context, Args args, GeoFamily family) {
   if (auto error = look(context.reading(), args, family, true, search, found)) {
     return std::move(*error);
   }
-  if (!search.store) return list(search, found);
+  if (!search.store) return list(context.reading(), search, std::move(found));
   const bool searches = family == GeoFamily::kSearchStore;
-  return store(context, search, found, searches ? "geosearchstore" : "georadiusstore");
+  return store(context, search, std::move(found), searches ? "geosearchstore" : "georadiusstore");
 }
 
 }  // namespace
@@ -99,6 +105,7 @@ Reply geoadd(WriteContext& context, Args args) {
   }
   if ((args.size() - at) % 3 != 0 || (only_new && only_old)) return errors::syntax();
   std::vector<std::string> numbers;
+  numbers.reserve(args.size() / 3);
   for (std::size_t i = at; i < args.size(); i += 3) {
     context.step();
     geo::Position position{};
@@ -131,8 +138,10 @@ Reply geohash(const ReadContext& context, Args args) {
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   std::vector<Reply> texts;
   for (const std::string_view member : args.subspan(2)) {
+    context.step();
     const auto position = position_of(record, member);
-    texts.push_back(position ? Reply::bulk(geo::text_of(*position)) : Reply::nil());
+    add_element(context.turns, texts,
+                position ? Reply::bulk(geo::text_of(*position)) : Reply::nil());
   }
   return Reply::array(std::move(texts));
 }
@@ -142,8 +151,9 @@ Reply geopos(const ReadContext& context, Args args) {
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   std::vector<Reply> positions;
   for (const std::string_view member : args.subspan(2)) {
+    context.step();
     const auto position = position_of(record, member);
-    positions.push_back(position ? coordinates(*position) : Reply::nil_array());
+    add_element(context.turns, positions, position ? coordinates(*position) : Reply::nil_array());
   }
   return Reply::array(std::move(positions));
 }

@@ -6,11 +6,15 @@
 
 #include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/long_vectors.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/types/sorted_set.h"
 
 namespace synchrodb {
 namespace {
+
+// Its trigonometry takes as long as several lookups (Turns).
+constexpr std::size_t kUnitsPerDistance = 4;
 
 std::optional<Reply> take_length(std::string_view text, const char* name, const char* sign,
                                  double& length) {
@@ -164,14 +168,14 @@ class Options {
   bool shaped_ = false;
 };
 
-void put_in_order(const GeoSearch& search, std::vector<GeoFound>& found) {
+void put_in_order(Turns* turns, const GeoSearch& search, std::vector<GeoFound>& found) {
   GeoSearch::Order order = search.order;
   if (search.count > 0 && order == GeoSearch::Order::kNone && !search.any) {
     order = GeoSearch::Order::kNearest;
   }
   if (order == GeoSearch::Order::kNone) return;
   const bool nearest = order == GeoSearch::Order::kNearest;
-  std::stable_sort(found.begin(), found.end(), [&](const GeoFound& a, const GeoFound& b) {
+  stable_sort_in_turns(turns, found, [&](const GeoFound& a, const GeoFound& b) {
     return nearest ? a.metres < b.metres : b.metres < a.metres;
   });
 }
@@ -232,21 +236,19 @@ std::vector<GeoFound> find_places(const ReadContext& context, const Value& set,
     const std::size_t first = sorted_set::rank_of(set, {static_cast<double>(cells.first), false});
     const std::size_t end = sorted_set::rank_of(set, {static_cast<double>(cells.end), false});
     const auto look = [&](std::string_view member, double score) {
-      context.step();
+      if (context.turns != nullptr) context.turns->worked(kUnitsPerDistance);
       const geo::Position position = geo::decode(geo::cell_of_score(score));
       double metres = 0;
       if (enough() || !search.shape.contains(position, metres)) return;
-      found.push_back({std::string(member), score, metres, position});
+      append_in_turns(context.turns, found, {std::string(member), score, metres, position});
     };
     constexpr std::size_t kRun = 100;
     for (std::size_t at = first; at < end && !enough(); at += kRun) {
       sorted_set::for_range(set, at, std::min(kRun, end - at), true, look);
     }
   }
-  put_in_order(search, found);
-  if (search.count > 0 && found.size() > search.count) {
-    found.erase(found.begin() + static_cast<std::ptrdiff_t>(search.count), found.end());
-  }
+  put_in_order(context.turns, search, found);
+  if (search.count > 0) truncate_in_turns(context.turns, found, search.count);
   return found;
 }
 

@@ -43,6 +43,7 @@ bool LargeHash::set(std::string_view field, std::string_view value) {
     found->second.assign(value);
     hash_ += hash_of_field(name.hash, value);
     string_bytes_ += heap_of(found->second);
+    fields_.rebalance(*found);
     return false;
   }
   if (old_ != nullptr) old_->push_back({.name = std::string(field), .present = false});

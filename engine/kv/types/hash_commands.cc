@@ -47,8 +47,8 @@ Reply all_of(const ReadContext& context, Args args, bool fields, bool values,
     found.reserve(hash::size(record->value) * (fields + values));
     hash::for_each(record->value, [&](std::string_view field, std::string_view value) {
       context.step();
-      if (fields) found.push_back(bulk(field));
-      if (values) found.push_back(bulk(value));
+      if (fields) add_element(context.turns, found, bulk(field));
+      if (values) add_element(context.turns, found, bulk(value));
     });
   }
   return make(std::move(found));
@@ -90,7 +90,7 @@ Reply hmget(const ReadContext& context, Args args) {
   ReplyLimit limit(context.feature_level);
   for (const std::string_view field : args.subspan(2)) {
     context.step();
-    values.push_back(bulk_or_nil(value_of(record, field)));
+    add_element(context.turns, values, bulk_or_nil(value_of(record, field)));
     if (!limit.add(values.back())) return Reply::error(std::string(errors::kReplyOverLimit));
   }
   return Reply::array(std::move(values));
@@ -197,7 +197,7 @@ Reply hrandfield(const ReadContext& context, Args args) {
   std::vector<Reply> found;
   ReplyLimit limit(context.feature_level);
   const auto add = [&](std::string_view text) {
-    if (!limit.exceeded()) limit.add(found.emplace_back(bulk(text)));
+    if (!limit.exceeded()) limit.add(add_element(context.turns, found, bulk(text)));
   };
   hash::for_ranks(record->value, ranks, [&](std::string_view field, std::string_view value) {
     if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
@@ -223,8 +223,8 @@ Reply hscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view field, std::string_view value) {
     context.step();
     if (!options.matches(field)) return;
-    found.push_back(bulk(field));
-    found.push_back(bulk(value));
+    add_element(context.turns, found, bulk(field));
+    add_element(context.turns, found, bulk(value));
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {

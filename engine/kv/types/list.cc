@@ -8,7 +8,6 @@
 namespace synchrodb {
 namespace {
 
-constexpr std::size_t kMost = Collection::kMostPerPiece;
 // What Redis' option list-max-listpack-size says by default.
 constexpr std::size_t kMostPackedBytes = 8192;
 
@@ -99,15 +98,17 @@ void LargeList::insert(std::size_t index, std::string_view element) {
   }
   part.size = strings.size();
   if (place.index == 0 || place.index + 1 == part.size) part.power *= kBase;
-  if (part.size > kMost) split(place.part);
+  split_if_full(place, element.size());
 }
 
 // What grows at an end leaves full pieces behind.
-void LargeList::split(std::size_t at) {
+void LargeList::split_if_full(const Place& place, std::size_t element_bytes) {
+  const std::size_t at = place.part;
+  if (parts_[at].size <= most_per_piece(element_bytes)) return;
   Strings& strings = own(parts_[at]);
-  std::size_t cut = kMost / 2;
-  if (at == 0) cut = 1;
-  if (at + 1 == parts_.size()) cut = kMost;
+  std::size_t cut = strings.size() / 2;
+  if (at == 0 && place.index == 0) cut = 1;
+  if (at + 1 == parts_.size() && place.index + 1 == strings.size()) cut = place.index;
   const auto middle = strings.begin() + static_cast<std::ptrdiff_t>(cut);
   auto upper = std::make_shared<Strings>(std::make_move_iterator(middle),
                                          std::make_move_iterator(strings.end()));
@@ -154,6 +155,7 @@ void LargeList::set(std::size_t index, std::string_view element) {
   string_bytes_ -= heap_of(old);
   old = std::string(element);
   string_bytes_ += heap_of(old);
+  split_if_full(place, element.size());
 }
 
 std::size_t LargeList::heap_bytes() const {

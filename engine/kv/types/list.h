@@ -70,7 +70,8 @@ class LargeList final : public Collection {
   void take_out(const Place& place);
   // After one or more of these.
   void close(std::size_t part);
-  void split(std::size_t part);
+  // At an element that has just been written.
+  void split_if_full(const Place& place, std::size_t element_bytes);
 
   std::vector<Part> parts_;  // none is empty
   std::size_t size_ = 0;

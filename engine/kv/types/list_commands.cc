@@ -86,7 +86,7 @@ std::vector<Reply> pop_elements(WriteContext& context, CollectionEdit& edit, std
     context.step();
     Value& list = edit.write();
     const std::size_t index = at_head ? 0 : list.size() - 1;
-    popped.push_back(bulk(list::at(list, index)));
+    add_element(context.turns, popped, bulk(list::at(list, index)));
     list::erase(list, index);
   }
   if (!popped.empty()) edit.tell(EventClass::kList, at_head ? "lpop" : "rpop");
@@ -140,7 +140,7 @@ Reply lrange(const ReadContext& context, Args args) {
   found.reserve(range.size());
   list::for_each_from(record->value, range.first, true, [&](std::string_view element) {
     context.step();
-    found.push_back(bulk(element));
+    add_element(context.turns, found, bulk(element));
     return found.size() < range.size();
   });
   return Reply::array(std::move(found));
@@ -192,7 +192,7 @@ Reply lrem(WriteContext& context, Args args) {
   std::size_t index = forwards ? 0 : edit.value()->size() - 1;
   list::for_each_from(*edit.value(), index, forwards, [&](std::string_view element) {
     context.step();
-    if (element == args[3]) gone.push_back(index);
+    if (element == args[3]) append_in_turns(context.turns, gone, index);
     index += forwards ? 1 : std::size_t{0} - 1;
     return gone.size() < most;
   });
@@ -219,15 +219,9 @@ Reply ltrim(WriteContext& context, Args args) {
     edit.remove();
     return Reply::ok();
   }
-  Value& list = edit.write();
-  for (std::size_t i = range.last + 1; i < size; ++i) {
-    context.step();
-    list::erase(list, list.size() - 1);
-  }
-  for (std::size_t i = 0; i < range.first; ++i) {
-    context.step();
-    list::erase(list, 0);
-  }
+  edit.write();  // even if all elements stay
+  for (std::size_t end = size; end > range.last + 1; --end) list::erase(edit.write(), end - 1);
+  for (std::size_t i = 0; i < range.first; ++i) list::erase(edit.write(), 0);
   return Reply::ok();
 }
 
@@ -246,7 +240,7 @@ Reply lpos(const ReadContext& context, Args args) {
     list::for_each_from(record->value, index, forwards, [&](std::string_view element) {
       context.step();
       if (element == args[2] && --to_skip < 0) {
-        found.push_back(Reply::integer(static_cast<std::int64_t>(index)));
+        add_element(context.turns, found, Reply::integer(static_cast<std::int64_t>(index)));
       }
       index += forwards ? 1 : std::size_t{0} - 1;
       return ++compared != search.most_compared && (wanted == 0 || found.size() < wanted);

@@ -56,7 +56,7 @@ Reply pop_many(WriteContext& context, Args args, std::optional<std::string_view>
     if (auto error = check_timeout(*timeout)) return std::move(*error);
   }
   return take_from_first(context, pops.keys, Type::kList, [&](CollectionEdit& edit) {
-    return std::vector{Reply::array(pop_elements(context, edit, pops.count, pops.first_end))};
+    return replies_of(Reply::array(pop_elements(context, edit, pops.count, pops.first_end)));
   });
 }
 

@@ -21,6 +21,7 @@ struct NameRef {
 
 struct Name {
   explicit Name(const NameRef& ref) : hash(ref.hash), name(ref.name) {}
+  std::size_t text_bytes() const { return name.size(); }
 
   std::uint64_t hash;
   std::string name;

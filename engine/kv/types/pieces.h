@@ -11,6 +11,7 @@
 #include <iterator>
 #include <memory>
 #include <numeric>
+#include <string>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -18,6 +19,20 @@
 #include "engine/kv/types/collection.h"
 
 namespace synchrodb {
+
+// The bytes of the strings in an element. Keys that hold one say so with text_bytes().
+template <class T>
+std::size_t text_bytes_in(const T& element) {
+  if constexpr (requires { element.second; }) {
+    return text_bytes_in(element.first) + text_bytes_in(element.second);
+  } else if constexpr (requires { element.text_bytes(); }) {
+    return element.text_bytes();
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    return element.size();
+  } else {
+    return 0;
+  }
+}
 
 template <class Tree>
 class Pieces {
@@ -84,6 +99,13 @@ class Pieces {
   Element* edit(const Key& key) {
     if (find(key) == nullptr) return nullptr;
     return &*own(part_of(key)).find(key);
+  }
+  // After an element from edit() has grown. Pointers to it die.
+  void rebalance(const Element& element) {
+    const std::size_t most = most_beside(element);
+    if (most == kMost) return;
+    const std::size_t part = part_of(key_of(element));
+    if (sizes_[part] > most) split(part, false);
   }
   // The first that is not less than the key.
   template <class Key>
@@ -162,8 +184,12 @@ class Pieces {
     sizes_[part] = static_cast<std::uint32_t>(parts_[part].tree->size());
     parts_[part].from = order_of(key_of(*parts_[part].tree->begin()));
   }
-  void split(std::size_t part);
-  void join(std::size_t part);
+  static std::size_t most_beside(const Element& element) {
+    return Collection::most_per_piece(text_bytes_in(element));
+  }
+  // `appended`: the last of all elements has just come.
+  void split(std::size_t part, bool appended);
+  void join(std::size_t part, std::size_t most);
 
   std::vector<Part> parts_;           // none is empty
   std::vector<std::uint32_t> sizes_;  // of each, side by side, to be summed for ranks
@@ -181,17 +207,18 @@ void Pieces<Tree>::insert(Element element) {
   }
   const std::size_t part = part_of(key_of(element));
   Tree& tree = own(part);
-  tree.insert(std::move(element));
+  const std::size_t most = most_beside(element);
+  const auto added = tree.insert(std::move(element)).first;
   measure(part);
-  if (tree.size() > kMost) split(part);
+  if (tree.size() > most) split(part, part + 1 == parts_.size() && std::next(added) == tree.end());
 }
 
 template <class Tree>
-void Pieces<Tree>::split(std::size_t part) {
+void Pieces<Tree>::split(std::size_t part, bool appended) {
   Tree& tree = own(part);
   // Where elements come in order, the last piece is left full.
-  const bool last = part + 1 == parts_.size();
-  const auto middle = last ? std::prev(tree.end()) : std::next(tree.begin(), kMost / 2);
+  const auto middle =
+      appended ? std::prev(tree.end()) : std::next(tree.begin(), offset(tree.size() / 2));
   auto upper = std::make_shared<Tree>(middle, tree.end());
   tree.erase(middle, tree.end());
   measure(part);
@@ -204,20 +231,25 @@ void Pieces<Tree>::erase(const Key& key) {
   --size_;
   const std::size_t part = part_of(key);
   Tree& tree = own(part);
-  tree.erase(tree.find(key));
+  const auto found = tree.find(key);
+  const std::size_t most = most_beside(*found);
+  tree.erase(found);
   if (tree.empty()) return erase_part(part);
   measure(part);
-  if (tree.size() < kMost / 4) join(part);
+  if (tree.size() < most / 4) join(part, most);
 }
 
 // With the smaller one of its neighbours, if the two make half a piece.
 template <class Tree>
-void Pieces<Tree>::join(std::size_t part) {
+void Pieces<Tree>::join(std::size_t part, std::size_t most) {
   const bool follows =
       part > 0 && (part + 1 == parts_.size() || sizes_[part - 1] < sizes_[part + 1]);
   const std::size_t lower = follows ? part - 1 : part;
-  if (lower + 1 >= parts_.size() || sizes_[lower] + sizes_[lower + 1] > kMost / 2) return;
+  if (lower + 1 >= parts_.size()) return;
+  const std::size_t together = sizes_[lower] + sizes_[lower + 1];
+  const auto too_wide = [&](const Element& element) { return together > most_beside(element); };
   const Tree& upper = *parts_[lower + 1].tree;
+  if (together > most / 2 || std::any_of(upper.begin(), upper.end(), too_wide)) return;
   own(lower).insert(upper.begin(), upper.end());
   erase_part(lower + 1);
   measure(lower);

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/kv/large_replies.h"
+#include "engine/kv/long_vectors.h"
 #include "engine/kv/reply.h"
 #include "engine/kv/turns.h"
 #include "engine/kv/types/value.h"
@@ -26,22 +28,13 @@ inline Reply size_of(const Value* collection) {
   return Reply::integer(collection != nullptr ? static_cast<std::int64_t>(collection->size()) : 0);
 }
 
-// push_back() for a reply that may have millions of elements: when the vector grows, they move in
-// turns. `turns` may be null.
-inline void add_element(Turns* turns, std::vector<Reply>& elements, Reply element) {
-  constexpr std::size_t kMovedAtOnce = 8192;
-  if (elements.size() == elements.capacity() && elements.size() > kMovedAtOnce &&
-      turns != nullptr) {
-    std::vector<Reply> larger;
-    larger.reserve(4 * elements.size());
-    for (Reply& each : elements) {
-      larger.push_back(std::move(each));
-      turns->worked_here(1);
-    }
-    for (; !elements.empty(); elements.pop_back()) turns->worked_here(1);
-    elements = std::move(larger);
-  }
-  elements.push_back(std::move(element));
+// push_back() for a reply that may have millions of elements, or wide ones: making the element
+// counts as work, and the vector grows in turns. `turns` may be null.
+inline const Reply& add_element(Turns* turns, std::vector<Reply>& elements, Reply element) {
+  const std::size_t units = turns != nullptr ? units_within(element) : 0;
+  if (units > 0) turns->worked_here(units);
+  append_in_turns(turns, elements, std::move(element));
+  return elements.back();
 }
 
 }  // namespace synchrodb::commands

@@ -29,7 +29,7 @@ std::vector<Reply> draw(const Value& set, std::int64_t count, std::uint64_t entr
   drawn.reserve(ranks.size());
   set::for_ranks(set, ranks, [&](std::string_view member) {
     if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
-    if (!limit.exceeded()) limit.add(drawn.emplace_back(bulk(member)));
+    if (!limit.exceeded()) limit.add(add_element(context.turns, drawn, bulk(member)));
   });
   return drawn;
 }
@@ -75,7 +75,7 @@ Reply smismember(const ReadContext& context, Args args) {
   found.reserve(args.size() - 2);
   for (const std::string_view member : args.subspan(2)) {
     context.step();
-    found.push_back(Reply::integer(holds_member(record, member)));
+    add_element(context.turns, found, Reply::integer(holds_member(record, member)));
   }
   return Reply::array(std::move(found));
 }
@@ -94,7 +94,7 @@ Reply smembers(const ReadContext& context, Args args) {
     members.reserve(record->value.size());
     set::for_each(record->value, [&](std::string_view member) {
       context.step();
-      members.push_back(bulk(member));
+      add_element(context.turns, members, bulk(member));
       return true;
     });
   }
@@ -169,7 +169,7 @@ Reply sscan(const ReadContext& context, Args args) {
   std::vector<Reply> found;
   const auto visit = [&](std::string_view member) {
     context.step();
-    if (options.matches(member)) found.push_back(bulk(member));
+    if (options.matches(member)) add_element(context.turns, found, bulk(member));
     return true;
   };
   std::uint64_t rest = 0;

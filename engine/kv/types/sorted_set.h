@@ -23,6 +23,8 @@
 namespace synchrodb {
 
 struct Scored {
+  std::size_t text_bytes() const { return member.size(); }
+
   double score;
   std::string member;
 };

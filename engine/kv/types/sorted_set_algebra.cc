@@ -41,9 +41,12 @@ struct Input {
       return set::for_each(*value, [&](std::string_view member) { return visit(member, 1.0); });
     }
     bool more = true;
-    sorted_set::for_range(
-        *value, 0, value->size(), true,
-        [&](std::string_view member, double score) { more = more && visit(member, score); });
+    const auto next = [&](std::string_view member, double score) {
+      more = more && visit(member, score);
+    };
+    for (std::size_t at = 0; more && at < value->size(); at += kShortVector) {
+      sorted_set::for_range(*value, at, std::min(kShortVector, value->size() - at), true, next);
+    }
   }
 };
 
@@ -143,6 +146,7 @@ void intersect_scores(const ReadContext& context, Algebra& algebra, Take&& take)
   sort_by_size(algebra.inputs);
   const Input& smallest = algebra.inputs[0];
   smallest.for_each([&](std::string_view member, double score) {
+    context.step();
     double sum = smallest.weighted(score);
     for (std::size_t i = 1; i < algebra.inputs.size(); ++i) {
       context.step();
@@ -209,8 +213,8 @@ Reply answer_algebra(const ReadContext& context, std::string_view name, Args arg
   std::vector<Reply> found;
   sorted_set::for_range(result, 0, result.size(), true, [&](std::string_view member, double score) {
     context.step();
-    found.push_back(bulk(member));
-    if (algebra.with_scores) found.push_back(Reply::real(score));
+    add_element(context.turns, found, bulk(member));
+    if (algebra.with_scores) add_element(context.turns, found, Reply::real(score));
   });
   discard(context, std::move(result));
   return algebra.with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));

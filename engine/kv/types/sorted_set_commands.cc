@@ -123,8 +123,8 @@ std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t 
   sorted_set::for_range(*edit.value(), least ? 0 : size - 1, most, least,
                         [&](std::string_view member, double score) {
                           context.step();
-                          popped.push_back(bulk(member));
-                          popped.push_back(Reply::real(score));
+                          add_element(context.turns, popped, bulk(member));
+                          add_element(context.turns, popped, Reply::real(score));
                         });
   for (std::size_t i = 0; i < popped.size(); i += 2) {
     context.step();
@@ -153,12 +153,14 @@ Reply pop_many_members(WriteContext& context, Args args, std::optional<std::stri
     if (auto error = check_timeout(*timeout)) return std::move(*error);
   }
   return take_from_first(context, pops.keys, Type::kSortedSet, [&](CollectionEdit& edit) {
-    const std::vector<Reply> popped = pop(context, edit, pops.count, pops.first_end);
+    std::vector<Reply> popped = pop(context, edit, pops.count, pops.first_end);
     std::vector<Reply> pairs;  // nested for RESP2, too
     for (std::size_t i = 0; i < popped.size(); i += 2) {
-      pairs.push_back(Reply::array({popped[i], popped[i + 1]}));
+      add_element(context.turns, pairs,
+                  Reply::array(replies_of(std::move(popped[i]), std::move(popped[i + 1]))));
     }
-    return std::vector{Reply::array(std::move(pairs))};
+    truncate_in_turns(context.turns, popped);
+    return replies_of(Reply::array(std::move(pairs)));
   });
 }
 
@@ -220,7 +222,7 @@ Reply zmscore(const ReadContext& context, Args args) {
   for (const std::string_view member : args.subspan(2)) {
     context.step();
     const auto score = record != nullptr ? sorted_set::score(record->value, member) : std::nullopt;
-    scores.push_back(score ? Reply::real(*score) : Reply::nil());
+    add_element(context.turns, scores, score ? Reply::real(*score) : Reply::nil());
   }
   return Reply::array(std::move(scores));
 }
@@ -271,8 +273,8 @@ Reply zrandmember(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view member, double score) {
     if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
     if (limit.exceeded()) return;
-    limit.add(found.emplace_back(bulk(member)));
-    if (with_scores) found.push_back(Reply::real(score));
+    limit.add(add_element(context.turns, found, bulk(member)));
+    if (with_scores) add_element(context.turns, found, Reply::real(score));
   };
   const std::vector<std::size_t> ranks =
       Draws(context.entropy).ranks(*count, record->value.size(), [&] { context.step(); });
@@ -295,8 +297,8 @@ Reply zscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view member, double score) {
     context.step();
     if (!options.matches(member)) return;
-    found.push_back(bulk(member));
-    found.push_back(Reply::bulk(format_double(score)));
+    add_element(context.turns, found, bulk(member));
+    add_element(context.turns, found, Reply::bulk(format_double(score)));
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {

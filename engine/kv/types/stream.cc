@@ -150,12 +150,10 @@ bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
   return true;
 }
 
-bool Stream::remove_group(std::string_view name) {
+std::shared_ptr<ConsumerGroup> Stream::take_group(std::string_view name) {
   const auto at = groups_.find(name);
-  if (at == groups_.end()) return false;
   count_group(*at, false);
-  groups_.erase(at);
-  return true;
+  return std::move(groups_.extract(at).mapped());
 }
 
 // ---- as a collection ---------------------------------------------------------------------------

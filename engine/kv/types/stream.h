@@ -47,7 +47,8 @@ class Stream final : public Collection {
   const ConsumerGroup* find_group(std::string_view name) const;
   // False: there is one already.
   bool add_group(std::string_view name, const StreamId& last_delivered, std::int64_t entries_read);
-  bool remove_group(std::string_view name);
+  // Removes a group that is there. Copies of the stream may share it.
+  std::shared_ptr<ConsumerGroup> take_group(std::string_view name);
   // Calls change(ConsumerGroup&) for a group that is there, and returns what that does.
   template <class Change>
   auto change_group(std::string_view name, Change&& change);

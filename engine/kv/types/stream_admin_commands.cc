@@ -8,6 +8,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/types/edit.h"
+#include "engine/kv/types/replies.h"
 #include "engine/kv/types/see_consumer.h"
 #include "engine/kv/types/stream.h"
 #include "engine/kv/types/stream_entries.h"
@@ -131,10 +132,14 @@ Reply change_consumers(WriteContext& context, CollectionEdit& edit, std::string_
       see_consumer(edit, group, args[4], context.now_ms);
       return Reply::integer(1);
     }
-    const auto pending = group.remove_consumer(args[4], [&] { context.step(); });
+    const auto pending = group.remove_consumer(args[4], [&] { count_write(context); });
     edit.tell(EventClass::kStream, "xgroup-delconsumer");
     return Reply::integer(static_cast<std::int64_t>(pending.value_or(0)));
   });
+}
+
+void free_group(const WriteContext& context, const std::shared_ptr<ConsumerGroup>& group) {
+  if (group.use_count() == 1) free_in_turns(context.turns, *group);
 }
 
 Reply set_group(CollectionEdit& edit, Args args, const GroupOptions& options, bool creates) {
@@ -228,9 +233,9 @@ Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, 
          ++at) {
       context.step();
       const PendingEntry& entry = group.pending().find(at->id)->second;
-      pending.push_back(
-          Reply::array({id_reply(at->id), Reply::integer(entry.delivered_ms),
-                        Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
+      add_element(context.turns, pending,
+                  Reply::array({id_reply(at->id), Reply::integer(entry.delivered_ms),
+                                Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
     }
     consumers.push_back(Facts()
                             .put("name", Reply::bulk(name))
@@ -249,9 +254,10 @@ Reply group_in_full(const ReadContext& context, const Stream& all, const std::st
        at != group.pending().end() && (most == 0 || pending.size() < most); ++at) {
     context.step();
     const PendingEntry& entry = at->second;
-    pending.push_back(Reply::array({id_reply(at->first), Reply::bulk(group.name_of(entry.consumer)),
-                                    Reply::integer(entry.delivered_ms),
-                                    Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
+    add_element(context.turns, pending,
+                Reply::array({id_reply(at->first), Reply::bulk(group.name_of(entry.consumer)),
+                              Reply::integer(entry.delivered_ms),
+                              Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
   }
   return Facts()
       .put("name", Reply::bulk(name))
@@ -269,7 +275,7 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
   for_entries(all, {}, StreamId::most(), true, most,
               [&](const StreamId& id, std::string_view fields) {
                 context.step();
-                entries.push_back(entry_reply(id, fields));
+                add_element(context.turns, entries, entry_reply(id, fields));
               });
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
@@ -347,7 +353,7 @@ Reply xgroup(WriteContext& context, Args args) {
   const bool exists = stream::of(*edit.value()).find_group(args[3]) != nullptr;
   if (subcommand == "destroy") {
     if (exists) {
-      stream::of(edit.write()).remove_group(args[3]);
+      free_group(context, stream::of(edit.write()).take_group(args[3]));
       edit.tell(EventClass::kStream, "xgroup-destroy");
     }
     return Reply::integer(exists ? 1 : 0);

@@ -7,6 +7,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/types/edit.h"
+#include "engine/kv/types/replies.h"
 #include "engine/kv/types/see_consumer.h"
 #include "engine/kv/types/stream.h"
 #include "engine/kv/types/stream_entries.h"
@@ -109,7 +110,7 @@ std::vector<Reply> claim_all(const WriteContext& context, const Stream& all, Con
       deliveries = static_cast<std::uint64_t>(*claim.deliveries);
     }
     group.give(id, {see(), *claim.delivered_ms, deliveries});
-    found.push_back(claimed(all, id, claim.only_ids));
+    add_element(context.turns, found, claimed(all, id, claim.only_ids));
   }
   return found;
 }
@@ -155,7 +156,7 @@ Reply claim_next(const WriteContext& context, const Stream& all, ConsumerGroup& 
   bool more = true;
   for (std::size_t looks = claim.count * kLooksEach;
        looks > 0 && found.size() + gone.size() < claim.count; --looks) {
-    context.step();
+    count_write(context);
     const auto at = group.pending().lower_bound(next);
     more = at != group.pending().end();
     if (!more) break;
@@ -163,17 +164,17 @@ Reply claim_next(const WriteContext& context, const Stream& all, ConsumerGroup& 
     next = id.next().value_or(StreamId::most());
     if (all.entries().find(id) == nullptr) {
       group.acknowledge(id);
-      gone.push_back(id_reply(id));
+      add_element(context.turns, gone, id_reply(id));
     } else if (idle_enough(entry, context.now_ms, claim.least_idle_ms)) {
       const std::uint64_t deliveries = entry.deliveries + (claim.only_ids ? 0 : 1);
       group.give(id, {see(), context.now_ms, deliveries});
-      found.push_back(claimed(all, id, claim.only_ids));
+      add_element(context.turns, found, claimed(all, id, claim.only_ids));
     }
   }
   const auto at = group.pending().lower_bound(next);
   const bool over = !more || at == group.pending().end();
-  return Reply::array({id_reply(over ? StreamId{} : at->first), Reply::array(std::move(found)),
-                       Reply::array(std::move(gone))});
+  return Reply::array(replies_of(id_reply(over ? StreamId{} : at->first),
+                                 Reply::array(std::move(found)), Reply::array(std::move(gone))));
 }
 
 }  // namespace

@@ -269,7 +269,8 @@ Reply xread(const ReadContext& context, Args args) {
     if (entries.empty()) continue;
     found.push_back(Reply::bulk(std::string(wanted.keys[i])));
     found.push_back(Reply::array(std::move(entries)));
-    if (!limit.add(found.back())) return Reply::error(std::string(errors::kReplyOverLimit));
+    if (!limit.add(bytes_of(found.back(), context.turns)))
+      return Reply::error(std::string(errors::kReplyOverLimit));
   }
   return found.empty() ? Reply::nil_array() : Reply::pair_map(std::move(found));
 }

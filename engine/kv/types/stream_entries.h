@@ -20,7 +20,7 @@ inline Reply entry_reply(const StreamId& id, std::string_view fields) {
   std::vector<Reply> strings;
   for (ByteReader in(fields); !in.at_end();)
     strings.push_back(Reply::bulk(std::string(in.string())));
-  return Reply::array({id_reply(id), Reply::array(std::move(strings))});
+  return Reply::array(replies_of(id_reply(id), Reply::array(std::move(strings))));
 }
 // Of one that may be gone.
 inline Reply entry_reply(const Stream& stream, const StreamId& id) {

@@ -7,6 +7,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/types/edit.h"
+#include "engine/kv/types/replies.h"
 #include "engine/kv/types/see_consumer.h"
 #include "engine/kv/types/stream.h"
 #include "engine/kv/types/stream_entries.h"
@@ -66,12 +67,13 @@ std::vector<Reply> read_again(const WriteContext& context, const CollectionEdit&
     if (!first) return found;
     for (auto at = group.owned().lower_bound(OwnedEntry{consumer, *first});
          at != group.owned().end() && at->consumer == consumer; ++at) {
-      ids.push_back(at->id);
+      context.step();
+      append_in_turns(context.turns, ids, at->id);
       if (ids.size() == wanted.count) break;
     }
     for (const StreamId& id : ids) {
       context.step();
-      found.push_back(entry_reply(all, id));
+      add_element(context.turns, found, entry_reply(all, id));
       if (all.entries().find(id) == nullptr) continue;  // there was nothing to deliver
       const std::uint64_t deliveries = group.pending().find(id)->second.deliveries;
       group.give(id, {consumer, context.now_ms, deliveries + 1});
@@ -89,8 +91,8 @@ std::vector<Reply> read_fresh(const WriteContext& context, const CollectionEdit&
     if (!first) return found;
     for_entries(all, *first, StreamId::most(), true, wanted.count,
                 [&](const StreamId& id, std::string_view fields) {
-                  context.step();
-                  found.push_back(entry_reply(id, fields));
+                  count_write(context);
+                  add_element(context.turns, found, entry_reply(id, fields));
                   group.entries_read = counted(all, group, id);
                   group.last_delivered = id;
                   if (!wanted.acknowledged) group.give(id, {consumer, context.now_ms, 1});
@@ -163,7 +165,8 @@ bool add_pending(const ReadContext& context, const ConsumerGroup& group, const P
   const std::int64_t idle =
       std::max<std::int64_t>(std::max(context.now_ms, context.clock_ms) - entry.delivered_ms, 0);
   if (range.least_idle_ms > 0 && idle < range.least_idle_ms) return true;
-  found.push_back(
+  add_element(
+      context.turns, found,
       Reply::array({id_reply(id), Reply::bulk(group.name_of(entry.consumer)), Reply::integer(idle),
                     Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
   return true;

@@ -1,63 +1,93 @@
-"""The longest wait for a PING while one node works on a collection of a million elements, beside redis.
-A node that does not answer PING sends no heartbeat either.
+"""The longest wait for a PING while one node works on a large collection, beside redis. A node that does
+not answer PING sends no heartbeat either.
 
 Usage: peers.py --collections [--only redis,synchrodb] [--dir DIR] [--server PATH] [--quick]
 """
 
 import tempfile
 import time
+from collections import namedtuple
 
 from large import Caller, LongestPause
 from long_commands import call_unread
 
-ELEMENTS = 1_000_000
-AT_ONCE = 500
+MILLION = 1_000_000
+WIDE = "x" * 10_000
+BATCHES = 2000  # in which a collection grows
 BACKGROUND_SECONDS = 0.7  # for what goes on after the reply
-# How to add, the arguments of element n, how to read all.
-TYPES = {
-    "hash": ("HSET", lambda n: (f"field:{n}", n), ("HGETALL", "big")),
-    "list": ("RPUSH", lambda n: (f"element:{n}",), ("LRANGE", "big", 0, -1)),
-    "set": ("SADD", lambda n: (f"member:{n}",), ("SMEMBERS", "big")),
-    "sorted set": ("ZADD", lambda n: (n, f"member:{n}"), ("ZRANGE", "big", 0, -1)),
+IN_THE_BACKGROUND = ("BGSAVE", "DEL", "PEXPIRE")
+
+# `element(n)` gives the arguments of `add`. The commands run in order, on `big` and on its copy `copy`.
+Kind = namedtuple("Kind", "count add element commands")
+KINDS = {
+    "hash": Kind(MILLION, "HSET", lambda n: (f"field:{n}", n), [
+        "HGETALL big", "HSCAN big 0 COUNT 1000000", "HRANDFIELD big 200000 WITHVALUES"]),
+    "list": Kind(MILLION, "RPUSH", lambda n: (f"element:{n}",), [
+        "LRANGE big 0 -1", "SORT big ALPHA", "LREM big 0 absent", "BLMPOP 0 1 copy LEFT COUNT 1000000"]),
+    "set": Kind(MILLION, "SADD", lambda n: (f"member:{n}",), [
+        "SMEMBERS big", "SINTER big copy", "SUNIONSTORE result big copy", "SPOP copy 1000000"]),
+    "sorted set": Kind(MILLION, "ZADD", lambda n: (n, f"member:{n}"), [
+        "ZRANGE big 0 -1", "ZUNION 2 big copy WITHSCORES", "ZINTERCARD 1 big", "ZRANGESTORE result big 0 -1",
+        "GEOSEARCH big FROMMEMBER member:0 BYRADIUS 1000 km ASC WITHDIST", "ZMPOP 1 copy MIN COUNT 1000000"]),
+    "stream": Kind(MILLION, "XADD", lambda n: ("*", "field", n), [
+        "XREAD STREAMS big 0", "XGROUP CREATE copy group 0", "XREADGROUP GROUP group one STREAMS copy >",
+        "XPENDING copy group - + 1000000", "XAUTOCLAIM copy group other 0 0 COUNT 1000000",
+        "XGROUP DESTROY copy group", "XTRIM copy MAXLEN 1"]),
+    "hash, 10 kB": Kind(10_000, "HSET", lambda n: (n, WIDE), ["HGETALL big", "HDEL copy 1 2 3 4 5 6 7 8"]),
+    "list, 10 kB": Kind(10_000, "RPUSH", lambda n: (WIDE,), ["LRANGE big 0 -1", "LPOP copy 10000"]),
 }
-STEPS = ("idle", "grow", "read", "copy", "save", "rename", "delete", "expire")
+FIRST = ["COPY big copy", "BGSAVE", "DUMP big"]
+LAST = ["RENAME big moved", "DEL copy result", "PEXPIRE moved 1"]
 
 
-def measure(port, count, add, element, read):
-    """Milliseconds for each step."""
-    growth = ((add, "big", *(word for n in range(begin, begin + AT_ONCE) for word in element(n)))
-              for begin in range(0, count, AT_ONCE))
-    work = ([], growth, [read], [("COPY", "big", "copy")], [("BGSAVE",)], [("RENAME", "copy", "moved")],
-            [("DEL", "moved")], [("PEXPIRE", "big", 1)])
-    waits = {}
+def grow(caller, kind, count):
+    size = max(count // BATCHES, 1)
+    for begin in range(0, count, size):
+        elements = [kind.element(n) for n in range(begin, begin + size)]
+        if kind.add == "XADD":  # takes one entry
+            caller.all([(kind.add, "big", *element) for element in elements])
+        else:
+            caller.call(kind.add, "big", *(word for element in elements for word in element))
+
+
+def execute(caller, command):
+    call_unread(caller, *command.split())
+    if command.startswith(IN_THE_BACKGROUND):
+        time.sleep(BACKGROUND_SECONDS)
+
+
+def longest_wait_ms(port, work, *arguments):
+    with LongestPause(port, [("PING",)]) as pause:
+        time.sleep(0.05)
+        work(*arguments)
+    return pause.seconds * 1e3
+
+
+def measure(port, kind, count):
+    """(step, milliseconds) for each."""
     with Caller(port) as caller:
-        for step, commands in zip(STEPS, work):
-            with LongestPause(port, ("PING",)) as pause:
-                time.sleep(0.05)
-                for command in commands:
-                    if step == "read":
-                        call_unread(caller, *command)
-                    else:
-                        caller.call(*command)
-                time.sleep(BACKGROUND_SECONDS)
-            waits[step] = pause.seconds * 1e3
-    return waits
+        yield "idle", longest_wait_ms(port, time.sleep, BACKGROUND_SECONDS)
+        yield "grow", longest_wait_ms(port, grow, caller, kind, count)
+        for command in FIRST + kind.commands + LAST:
+            yield command, longest_wait_ms(port, execute, caller, command)
 
 
 def run(systems, folder, quick, say):
     """The rows, each told to `say` as soon as it is known. Quick: a tenth of the elements."""
     rows = []
-    say(f"{'longest wait, ms':<18}{'system':<12}" + "".join(f"{step:>8}" for step in STEPS))
+    say(f"{'type':<14}{'system':<12}{'longest wait, ms':>16}  during")
     for system_class in systems:
         with tempfile.TemporaryDirectory(prefix="synchrodb-big-", dir=folder) as own:
             system = system_class(own)
             system.nodes = 1  # three would also wait for each other's cores
             try:
                 system.start()
-                for name, how in TYPES.items():
-                    waits = measure(system.ports[0], ELEMENTS // 10 if quick else ELEMENTS, *how)
+                for name, kind in KINDS.items():
+                    waits = {}
+                    for step, ms in measure(system.ports[0], kind, kind.count // (10 if quick else 1)):
+                        waits[step] = ms
+                        say(f"{name:<14}{system.name:<12}{ms:>16.1f}  {step}")
                     rows.append({"type": name, "system": system.name, "longest_wait_ms": waits})
-                    say(f"{name:<18}{system.name:<12}" + "".join(f"{ms:>8.1f}" for ms in waits.values()))
             finally:
                 system.stop()
     return rows

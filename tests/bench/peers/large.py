@@ -4,6 +4,7 @@ how long a restart takes afterwards.
 Usage: peers.py --large [--only redis,synchrodb] [--dir DIR] [--server PATH] [--quick]
 """
 
+import itertools
 import multiprocessing
 import socket
 import tempfile
@@ -88,10 +89,12 @@ def connections(caller, count):
 WORK = dict(zip(USUAL, (keys, values, connections, expiring, transaction)))
 
 
-def note_pauses(port, command, stopping, longest):
-    """In a process of its own: the longest that a command waits, in seconds."""
+def note_pauses(port, commands, stopping, longest):
+    """In a process of its own: the longest that one of the commands waits, in seconds."""
     with Caller(port) as caller:
-        while not stopping.is_set():
+        for command in itertools.cycle(commands):
+            if stopping.is_set():
+                return
             begin = time.monotonic()
             caller.call(*command)
             longest.value = max(longest.value, time.monotonic() - begin)
@@ -101,12 +104,12 @@ def note_pauses(port, command, stopping, longest):
 class LongestPause:
     """While it is entered; `seconds` afterwards."""
 
-    def __init__(self, port, command=("SET", "peers:pause", "1")):
+    def __init__(self, port, commands=(("SET", "peers:pause", "1"),)):
         context = multiprocessing.get_context("fork")
         self.stopping = context.Event()
         self.longest = context.Value("d", 0.0)
         self.process = context.Process(
-            target=note_pauses, args=(port, command, self.stopping, self.longest), daemon=True)
+            target=note_pauses, args=(port, commands, self.stopping, self.longest), daemon=True)
         self.failed = False
         self.seconds = 0.0
 

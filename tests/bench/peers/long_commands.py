@@ -14,6 +14,9 @@ MIB = 1 << 20
 KEYS = 3_000_000
 AT_ONCE = 10_000  # keys of an MSET while they are made
 END = b"the end of all replies"
+# What another client does meanwhile, in turn.
+OTHERS = [("SET", "other", 1), ("GET", "other"), ("EVAL", "return redis.call('rpush', KEYS[1], 1)", 1, "jobs"),
+          ("BLPOP", "jobs", 0.001), ("PUBLISH", "news", 1)]
 SETTLE_SECONDS = 15  # until unused memory has gone back to the system
 
 
@@ -46,6 +49,8 @@ def call_unread(caller, *words):
         got = caller.socket.recv(1 << 20)
         if not got:
             raise ConnectionError("the connection was closed")
+        if not tail and got.startswith(b"-"):
+            raise ServerError(got.partition(b"\r")[0][1:].decode(errors="replace"))
         tail = (tail + got)[-len(END) - 2:]
 
 
@@ -102,7 +107,7 @@ def measure(system, share):
     for what, work, number, settles in steps(share):
         begin = time.monotonic()
         lost = ""
-        with LongestPause(port) as pause:
+        with LongestPause(port, OTHERS) as pause:
             try:
                 with Caller(port) as caller:
                     begin = time.monotonic()
