@@ -3,12 +3,14 @@
 #include <gtest/gtest.h>
 
 #include "engine/replica/client_replies.h"
-#include "sim/random/streams.h"
 
 namespace synchrodb {
 namespace {
 
-class HeldRepliesTest : public ::testing::Test, private Clock, private Responder {
+class HeldRepliesTest : public ::testing::Test,
+                        private Clock,
+                        private RandomStream,
+                        private Responder {
  protected:
   static constexpr std::size_t kLarge = 3 * HeldReplies::kPieceBytes;
 
@@ -21,16 +23,16 @@ class HeldRepliesTest : public ::testing::Test, private Clock, private Responder
   bool holds(std::uint64_t id) { return held.piece(id, 1).status == ClientReply::Status::kOk; }
 
   Instant time;
-  sim::Streams streams{1};
-  sim::Stream random = streams.stream("ids");
-  HeldReplies held{*this, random, 2 * kLarge};
+  HeldReplies held{*this, *this, 2 * kLarge};
 
  private:
   Instant now() override { return time; }
   WallInterval wall_now() override { return {}; }
+  std::uint64_t next() override { return ++drawn_; }
   void reply(ClientReply reply) override { sent_ = std::move(reply); }
 
   ClientReply sent_;
+  std::uint64_t drawn_ = 0;
 };
 
 TEST_F(HeldRepliesTest, ASmallReplyOrOneWithoutALimitIsSentWhole) {
