@@ -208,9 +208,11 @@ void Replica::propose(const Now& now, Asked asked) {
     move_absolute_expiry(asked.request.payload, beyond);
   }
   std::optional<RequestName> name;
-  if (options_.repeated_writes_wait) name = name_of(asked.request.payload);
+  // Parts go a few at a time, so copies of them would queue up until nobody is answered in time.
+  const bool in_parts = goes_in_parts(asked.request.payload.size());
+  if (options_.repeated_writes_wait || in_parts) name = name_of(asked.request.payload);
   if (name && waits_already(*name, asked.responder)) return;
-  if (goes_in_parts(asked.request.payload.size())) {
+  if (in_parts) {
     large_writes_.add(now, std::move(asked.request.payload), std::move(asked.responder), name);
     return;
   }

@@ -39,7 +39,7 @@ struct ReplicaOptions {
   std::size_t max_pending_requests = 4096;
   // A write that its session asks for again while its entry is under way waits for that entry.
   // Otherwise it becomes another entry, which is applied without effect: where commits are slow,
-  // each repetition makes them slower.
+  // each repetition makes them slower. A write in parts always waits.
   bool repeated_writes_wait = false;
   // Above this, by StateMachine::memory_bytes(), a leader refuses requests with a command that may
   // need more: kRefused, with errors::kOutOfMemory as the reason. 0: no limit. What is in the log
@@ -94,6 +94,9 @@ class Replica final : public WriterClient, private Turns {
 
   // The time by which the group's keys expire, as far as this node knows.
   WallTime time() const { return stamps_.clock().read(env_.clock.now()); }
+  // The same as of its last turn: what reads and followers are told. Unlike time(), which the next
+  // turn may correct, it never falls while the node leads.
+  WallTime told_time() const { return stamps_.time(); }
   const GroupClock& clock() const { return stamps_.clock(); }
   const Protocol& protocol() const { return *protocol_; }
   const StateMachine& state_machine() const { return state_machine_; }

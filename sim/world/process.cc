@@ -52,6 +52,8 @@ void Process::start() {
   disk_.boot();
   transport_->open();
   world_.oracle.on_start(index_, id_);
+  // A fault that is under way strikes a new member of this machine too.
+  if (disk_.options().misdirect_ppm > 0) world_.oracle.on_damage(index_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
   if (world_.audience != nullptr) subscriber_ = &world_.audience->emplace_back(id_);
@@ -99,6 +101,7 @@ void Process::crash(bool power) {
   guest_.reset();
   env_.reset();
   paused_ = false;
+  transferring_ = false;
   if (clock_.stopped()) clock_.start();
   world_.oracle.on_stop(index_);
 }
@@ -170,8 +173,17 @@ void Process::on_trace(GroupId, const TraceEvent& event) {
   record(name_of(event.kind), "", event.term, event.index, event.peer, event.a);
   world_.oracle.on_trace(index_, *protocol(), event);
   mark_event(event);
+  note_transfer(event.kind);
   if (event.kind == TraceKind::kBecameLeader && on_leader) {
     world_.kernel.after(Duration{}, [this] { on_leader(*this); });
+  }
+}
+
+void Process::note_transfer(TraceKind kind) {
+  if (kind == TraceKind::kTransferStarted) transferring_ = true;
+  if (kind == TraceKind::kTransferAborted || kind == TraceKind::kSteppedDown) transferring_ = false;
+  if (kind == TraceKind::kBecameFollower && std::exchange(transferring_, false)) {
+    handed_over_ = world_.kernel.now();
   }
 }
 

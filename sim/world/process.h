@@ -77,6 +77,8 @@ class Process final : public Observer {
   bool paused() const { return paused_; }
   // For how long its monotonic clock has stood still while its node led, in all.
   Duration slept_leading() const { return slept_leading_; }
+  // When a leadership transfer last ended its node's term.
+  TrueTime handed_over() const { return handed_over_; }
   // How often the process was started.
   std::uint64_t life() const { return life_; }
   // The process ended itself: its disk failed, or what is on it cannot be used.
@@ -113,6 +115,7 @@ class Process final : public Observer {
 
  private:
   void on_trace(GroupId, const TraceEvent& event) override;
+  void note_transfer(TraceKind kind);
   void on_appended(GroupId, const std::vector<EntryRef>& entries) override;
   void on_applied(GroupId, const Entry& entry, std::uint64_t state) override;
   void on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t state) override;
@@ -163,6 +166,8 @@ class Process final : public Observer {
   bool paused_ = false;
   TrueTime paused_since_;
   Duration slept_leading_;
+  bool transferring_ = false;
+  TrueTime handed_over_;
   bool fatal_ = false;
   bool retired_ = false;
   std::string reason_;

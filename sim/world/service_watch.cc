@@ -24,21 +24,33 @@ std::string names_of(const std::vector<NodeId>& nodes) {
 }  // namespace
 
 ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
-                           Duration patience)
-    : cluster_(cluster), conditions_(conditions), workload_(workload), patience_(patience) {}
+                           Duration patience, bool log_leases)
+    : cluster_(cluster),
+      conditions_(conditions),
+      workload_(workload),
+      patience_(patience),
+      log_leases_(log_leases) {}
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
   for (const auto& [service, name] : kServices) {
     const std::optional<std::int64_t> asked = workload_.demand(service).unanswered_since();
     if (!asked || now.ns - std::max(*asked, told_.ns) < patience_.ns) continue;
-    const std::vector<NodeId> majority = majority_since(TrueTime{now.ns - patience_.ns});
-    if (majority.empty()) return std::nullopt;
+    const TrueTime before{now.ns - patience_.ns};
+    const std::vector<NodeId> majority = majority_since(before);
+    if (majority.empty() || (log_leases_ && handed_over_since(before))) return std::nullopt;
     told_ = now;
     return "no " + std::string(name) + " was served for " +
            std::to_string((now.ns - *asked) / 1'000'000) + " ms, although " + names_of(majority) +
            ", a majority, run undisturbed and reach each other";
   }
   return std::nullopt;
+}
+
+bool ServiceWatch::handed_over_since(TrueTime time) const {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].handed_over() > time) return true;
+  }
+  return false;
 }
 
 std::vector<NodeId> ServiceWatch::majority_since(TrueTime before) const {

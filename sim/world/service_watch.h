@@ -27,14 +27,17 @@ namespace synchrodb::sim {
 class ServiceWatch {
  public:
   // All must outlive the watch. `patience`: how long after such a majority came about.
+  // `log_leases`: a new leader waits out its predecessor's lease, so that time begins anew with
+  // each completed leadership transfer.
   ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
-               Duration patience);
+               Duration patience, bool log_leases);
 
   // After each Conditions::look(). What was owed and not served, once for each outage; nothing: all
   // is well.
   std::optional<std::string> look(TrueTime now);
 
  private:
+  bool handed_over_since(TrueTime time) const;
   // Voters of one configuration, more than half, that have been well and linked since `before`.
   std::vector<NodeId> majority_since(TrueTime before) const;
   bool extend(std::vector<std::uint32_t>& chosen, std::uint32_t next, TrueTime before) const;
@@ -43,6 +46,7 @@ class ServiceWatch {
   const Conditions& conditions_;
   const Workload& workload_;
   Duration patience_;
+  bool log_leases_;
   TrueTime told_;  // the last outage's end, as far as it is known
 };
 

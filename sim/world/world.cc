@@ -122,8 +122,9 @@ World::World(const Plan& plan, const RunOptions& options)
     watch_service();
   };
   if (script_ == nullptr) {
-    service_ =
-        std::make_unique<ServiceWatch>(*cluster_, *conditions_, workload_, liveness_budget());
+    const bool log_leases = node_options(plan_).raft.lease == LeaseKind::kLog;
+    service_ = std::make_unique<ServiceWatch>(*cluster_, *conditions_, workload_, liveness_budget(),
+                                              log_leases);
     nemesis_->on_last = [this](std::uint32_t machine) { end_early(machine); };
   }
   cluster_->on_ids_changed = [this] {
@@ -230,10 +231,7 @@ void World::watch_states() {
     const Replica* replica = process.replica();
     if (replica == nullptr) continue;
     const ProtocolStatus status = replica->protocol().status();
-    if (status.role == Role::kLeader) {
-      const WallTime time = replica->clock().read(process.clock().local_now());
-      oracle_.on_time_told(i, status.term, time);
-    }
+    if (status.role == Role::kLeader) oracle_.on_time_told(i, status.term, replica->told_time());
     if (!replica->mid_command()) oracle_.look_at(i, replica->state_machine());
   }
 }
