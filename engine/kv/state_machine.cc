@@ -29,9 +29,9 @@ constexpr std::size_t kMaxRemovalsPerEntry = 1000;
 
 constexpr std::size_t kPrefetchedAtOnce = StateMachine::kPrefetchedAtOnce;
 
-// The first two arguments of a request.
+// The first arguments of a request: as far as a script's first key.
 struct FirstArguments {
-  std::array<std::string_view, 2> arguments;
+  std::array<std::string_view, 4> arguments;
   std::size_t count = 0;
 
   void command(std::size_t) {}
@@ -45,8 +45,10 @@ struct FirstArguments {
 std::optional<std::string_view> first_key(Args args) {
   if (args.size() < 2) return std::nullopt;
   const CommandSpec* command = find_command(args[0]);
-  if (command == nullptr || command->first_key != 1) return std::nullopt;
-  return args[1];
+  if (command == nullptr) return std::nullopt;
+  if (command->first_key == 1) return args[1];
+  const bool script = command->group == CommandGroup::kScripting && command->key_count_at == 2;
+  return script && args.size() > 3 && args[2] != "0" ? std::optional(args[3]) : std::nullopt;
 }
 
 // The first keys of the next commands, whose lookups would otherwise wait for the memory one by

@@ -96,10 +96,13 @@ void visit_ranks(const Pieces<Tree>& pieces, std::span<const std::size_t> ranks,
 // Calls visit(place) likewise.
 template <class Visit>
 void visit_ranks(const Packed& packed, std::span<const std::size_t> ranks, Visit&& visit) {
-  std::vector<Packed::Place> places;
-  std::size_t passed = 0;
-  for (Packed::Place at = packed.begin(); at != packed.end(); at = packed.next(at)) {
-    if (passed++ % packed.strings_each() == 0) places.push_back(at);
+  if (ranks.empty()) return;
+  std::vector<Packed::Place> places(*std::ranges::max_element(ranks) + 1);
+  const std::size_t strings = packed.strings_each();
+  Packed::Place at = packed.begin();
+  for (Packed::Place& place : places) {
+    place = at;
+    for (std::size_t i = 0; i < strings; ++i) at = packed.next(at);
   }
   for (const std::size_t rank : ranks) visit(places[rank]);
 }

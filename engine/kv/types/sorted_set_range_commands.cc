@@ -87,6 +87,8 @@ Reply answer_range(const ReadContext& context, Args args, const RangeSyntax& syn
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   std::vector<Reply> found;
+  constexpr std::size_t kUsualRange = 16;
+  if (record != nullptr) found.reserve(kUsualRange);
   run(query, record != nullptr ? &record->value : nullptr,
       [&](std::string_view member, double score) {
         context.step();
