@@ -66,7 +66,7 @@ Reply restore(WriteContext& context, Args args) {
   if (*ttl < 0) return Reply::error("ERR Invalid TTL value, must be >= 0");
   rdb::Fault fault = rdb::Fault::kNone;
   std::optional<Value> value = rdb::restore(
-      args[3], [&] { count_write(context); }, fault);
+      args[3], [&] { count_bulk_write(context); }, fault);
   if (!value) {
     return Reply::error(fault == rdb::Fault::kNotADump
                             ? "ERR DUMP payload version or checksum are wrong"

@@ -22,7 +22,10 @@ constexpr std::size_t kMostCopiedFunctions = 8192;
 std::size_t bytes_to_write(const Value& value) {
   if (value.large() == nullptr) return value.heap_bytes();
   const std::size_t each = value.large()->bytes_per_element();
-  return each * std::min(value.size(), Collection::most_per_piece(each));
+  const std::size_t even = each * std::min(value.size(), Collection::most_per_piece(each));
+  // One huge element may hide in the average.
+  const std::size_t skewed = each * std::min(value.size(), Collection::kMostPerPiece);
+  return skewed > Lookahead::kMostBytes ? skewed : even;
 }
 
 bool is_too_large_to_copy(const Databases& databases, const KeyRef& key) {

@@ -74,6 +74,14 @@ void Undo::apply(std::uint64_t version, Turns* turns) {
   if (keys_->events() != nullptr) keys_->events()->shorten(events_);
 }
 
+void Undo::forget(Turns* turns) {
+  if (turns == nullptr) return;
+  for (Before& before : before_) {
+    for (; before.old != nullptr && !before.old->empty(); before.old->pop_back())
+      turns->worked_here(1);
+  }
+}
+
 void Undo::bring_back(Before& before, std::uint64_t version, Turns* turns) {
   const KeyRef key(before.record->key());
   Record* const now = keys_->find(key);

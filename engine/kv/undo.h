@@ -30,6 +30,9 @@ class Undo {
   // notes no more. Parks in `turns`, if there are any.
   void apply(std::uint64_t version, Turns* turns);
 
+  // Frees the old elements in turns; nothing can be brought back afterwards.
+  void forget(Turns* turns);
+
   // Of the keyspace, before it changes a key; null: there is none yet. `whole`: its value is going
   // to be another one, or to go.
   void keep(std::string_view key, Record* record, bool whole);

@@ -245,6 +245,9 @@ void Waits::resume_postponed() {
 void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
   Wait& wait = waiter->second;
   if (wait.proposed) return;
+  // The lookahead catches up within a few pauses.
+  if (ahead != nullptr && !ahead->ended() && ahead->index() < wait.seen && wait.until > now.mono)
+    return new_.push_back(wait.name);
   if (!can_begin(wait, ahead)) return postpone(waiter);
   // Under an earlier leader, say, whose answer was lost.
   if (const EncodedReply* before = state_.reply_to(wait.name.session, wait.name.sequence)) {

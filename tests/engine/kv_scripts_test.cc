@@ -422,6 +422,14 @@ TEST(KvScripts, ACommandTakesAsManyArgumentsAsUnpackGives) {
             Reply::integer(7999));
 }
 
+TEST(KvScripts, MayTrimAMillionElements) {
+  Machine machine = upgraded();
+  Argv push(100'002, "l");
+  push[0] = "RPUSH";
+  for (int i = 0; i < 11; ++i) machine.run(push);
+  EXPECT_EQ(eval(machine, "return redis.call('ltrim', 'l', 0, 0)"), Reply::ok());
+}
+
 TEST(KvScripts, AreUnknownToOlderMembers) {
   Machine machine;
   EXPECT_TRUE(eval(machine, "return 1").text().starts_with("ERR unknown command"));

@@ -117,6 +117,7 @@ Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t fla
     undo.apply(context.version, context.turns);
     context.published->resize(published);
   }
+  undo.forget(context.turns);
   return std::move(result.reply);
 }
 

@@ -5,21 +5,8 @@
 #include "consensus/defects.h"
 
 namespace synchrodb {
-namespace {
 
-void count_write_to(Collection& collection, Turns& turns) {
-  turns.worked(kUnitsPerWrite);
-  const std::size_t copied = collection.take_copied();
-  if (copied > 0) turns.note_unshared(copied);
-  // Beside its bytes, copying an element takes half as long as a lookup.
-  const std::size_t units =
-      copied / 2 + (1 + copied) * collection.bytes_per_element() / Turns::kBytesPerUnit;
-  if (units > 0) turns.worked_here(units);
-}
-
-}  // namespace
-
-Value& CollectionEdit::write() {
+Value& CollectionEdit::write(std::size_t units) {
   if (!writing_) {
     if (record_ == nullptr) {
       record_ = &context_.keys.insert(key_, Value::empty(type_), kNoExpiry, context_.version);
@@ -28,7 +15,12 @@ Value& CollectionEdit::write() {
     writing_ = true;
   }
   Collection* large = record_->value.large();
-  if (large != nullptr && context_.turns != nullptr) count_write_to(*large, *context_.turns);
+  if (large != nullptr && context_.turns != nullptr) {
+    const std::size_t bytes = large->bytes_per_element();
+    context_.turns->worked(units);
+    if (bytes >= Turns::kBytesPerUnit) context_.turns->worked_here(bytes / Turns::kBytesPerUnit);
+    count_copies(context_.turns, *large, bytes);
+  }
   return record_->value;
 }
 

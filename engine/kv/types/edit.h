@@ -15,6 +15,23 @@ void count_write(const Context& context) {
   if (context.turns != nullptr) context.turns->worked(kUnitsPerWrite);
 }
 
+// The same for pauses, but a script is charged one unit: it may trim or restore millions of
+// elements.
+inline void count_bulk_write(const WriteContext& context) {
+  context.step();
+  if (context.turns != nullptr) context.turns->worked_here(kUnitsPerWrite - 1);
+}
+
+// For what writes to a collection or a consumer group have copied of its shared pieces.
+template <class InPieces>
+void count_copies(Turns* turns, InPieces& pieces, std::size_t element_bytes = 0) {
+  const std::size_t copied = turns != nullptr ? pieces.take_copied() : 0;
+  if (copied == 0) return;
+  turns->note_unshared(copied);
+  // Beside its bytes, copying an element takes half as long as a lookup.
+  turns->worked_here(copied / 2 + copied * element_bytes / Turns::kBytesPerUnit);
+}
+
 class CollectionEdit {
  public:
   // At most one at a time for a key.
@@ -29,7 +46,8 @@ class CollectionEdit {
   // Null: there is no such key.
   const Value* value() const { return record_ != nullptr ? &record_->value : nullptr; }
   // To be changed. Whoever asks for it has a reason: from here on the key counts as written.
-  Value& write();
+  // `units`: what a script is charged for a write to a large collection.
+  Value& write(std::size_t units = kUnitsPerWrite);
   // What has happened to the key (WriteContext::tell); before the changes end.
   void tell(EventClass of, std::string_view event) const { context_.tell(of, event, key_.key); }
   // Deletes the key, which is there. Nothing may be asked afterwards.

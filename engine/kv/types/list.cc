@@ -4,6 +4,7 @@
 
 #include "consensus/hash.h"
 #include "engine/kv/memory.h"
+#include "engine/kv/turns.h"
 
 namespace synchrodb {
 namespace {
@@ -145,6 +146,21 @@ void LargeList::erase(std::size_t index) {
   part.hash = place.index == 0 ? (part.hash - hash) * kInverse : part.hash - hash * part.power;
 }
 
+void LargeList::erase_all(std::span<const std::size_t> indexes, Turns* turns) {
+  while (!indexes.empty()) {
+    const Place last = find(indexes.front());
+    const std::size_t begin = indexes.front() - last.index;  // of the piece
+    // It may be copied, and is hashed again.
+    if (turns != nullptr)
+      turns->worked_here(parts_[last.part].size * Turns::units_of(bytes_per_element()));
+    for (; !indexes.empty() && indexes.front() >= begin; indexes = indexes.subspan(1)) {
+      if (turns != nullptr) turns->worked();
+      take_out({last.part, indexes.front() - begin});
+    }
+    close(last.part);
+  }
+}
+
 void LargeList::set(std::size_t index, std::string_view element) {
   const Place place = find(index);
   Part& part = parts_[place.part];
@@ -219,6 +235,11 @@ void erase(Value& list, std::size_t index) {
   if (packed == nullptr) return list.as<LargeList>().erase(index);
   const Packed::Place at = place_at(*packed, index);
   packed->replace(at, packed->next(at), {});
+}
+
+void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns) {
+  if (list.packed() == nullptr) return list.as<LargeList>().erase_all(indexes, turns);
+  for (const std::size_t index : indexes) erase(list, index);
 }
 
 void set(Value& list, std::size_t index, std::string_view element) {

@@ -25,9 +25,8 @@ class LargeList final : public Collection {
   // Before the element at `index`, or at the end if that is size().
   void insert(std::size_t index, std::string_view element);
   void erase(std::size_t index);
-  // Erases those with these indexes, which descend; step() is called before each.
-  template <class Step>
-  void erase_all(std::span<const std::size_t> indexes, Step&& step);
+  // Erases those with these indexes, which descend. `turns` may be null.
+  void erase_all(std::span<const std::size_t> indexes, Turns* turns);
   void set(std::size_t index, std::string_view element);
   // Calls visit(element) from `first` on until it returns false.
   template <class Visit>
@@ -79,19 +78,6 @@ class LargeList final : public Collection {
   std::size_t string_bytes_ = 0;  // what strings take beyond their objects
 };
 
-template <class Step>
-void LargeList::erase_all(std::span<const std::size_t> indexes, Step&& step) {
-  std::size_t open = parts_.size();  // the piece that has been written to; none
-  for (const std::size_t index : indexes) {
-    step();
-    const Place place = find(index);
-    if (open != parts_.size() && open != place.part) close(open);
-    open = place.part;
-    take_out(place);
-  }
-  if (!indexes.empty()) close(open);
-}
-
 template <class Visit>
 void LargeList::for_each_from(std::size_t first, Visit&& visit) const {
   if (first >= size_) return;
@@ -121,11 +107,7 @@ namespace list {
 std::string_view at(const Value& list, std::size_t index);
 void insert(Value& list, std::size_t index, std::string_view element);
 void erase(Value& list, std::size_t index);
-template <class Step>
-void erase_all(Value& list, std::span<const std::size_t> indexes, Step&& step) {
-  if (list.packed() == nullptr) return list.as<LargeList>().erase_all(indexes, step);
-  for (const std::size_t index : indexes) erase(list, index);
-}
+void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns);
 void set(Value& list, std::size_t index, std::string_view element);
 
 // Calls visit(element) from `first` on, forwards or back, until it returns false.

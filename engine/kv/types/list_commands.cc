@@ -199,7 +199,7 @@ Reply lrem(WriteContext& context, Args args) {
   // From the end, so that the other indexes stay right.
   if (forwards) std::reverse(gone.begin(), gone.end());
   if (!gone.empty()) {
-    list::erase_all(edit.write(), gone, [&] { context.step(); });
+    list::erase_all(edit.write(), gone, context.turns);
     edit.tell(EventClass::kList, "lrem");
   }
   return Reply::integer(static_cast<std::int64_t>(gone.size()));
@@ -220,8 +220,8 @@ Reply ltrim(WriteContext& context, Args args) {
     return Reply::ok();
   }
   edit.write();  // even if all elements stay
-  for (std::size_t end = size; end > range.last + 1; --end) list::erase(edit.write(), end - 1);
-  for (std::size_t i = 0; i < range.first; ++i) list::erase(edit.write(), 0);
+  for (std::size_t end = size; end > range.last + 1; --end) list::erase(edit.write(1), end - 1);
+  for (std::size_t i = 0; i < range.first; ++i) list::erase(edit.write(1), 0);
   return Reply::ok();
 }
 

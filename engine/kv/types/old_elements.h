@@ -4,9 +4,9 @@
 // shared, would make each first change of a piece copy that piece.
 #pragma once
 
+#include <deque>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace synchrodb {
 
@@ -19,7 +19,8 @@ struct OldElement {
   std::string value = {};  // of a hash's field
   double score = 0;        // of a sorted set's member
 };
-using OldElements = std::vector<OldElement>;
+// No vector, which would move millions at once when it grows.
+using OldElements = std::deque<OldElement>;
 
 // Brings them back, the last one first. Parks in `turns`, if there are any.
 void bring_back(Value& collection, const OldElements& old, Turns* turns);

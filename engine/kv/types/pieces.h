@@ -217,10 +217,9 @@ template <class Tree>
 void Pieces<Tree>::split(std::size_t part, bool appended) {
   Tree& tree = own(part);
   // Where elements come in order, the last piece is left full.
-  const auto middle =
-      appended ? std::prev(tree.end()) : std::next(tree.begin(), offset(tree.size() / 2));
-  auto upper = std::make_shared<Tree>(middle, tree.end());
-  tree.erase(middle, tree.end());
+  const std::size_t kept = appended ? tree.size() - 1 : tree.size() / 2;
+  auto upper = std::make_shared<Tree>();
+  while (tree.size() > kept) upper->insert(upper->begin(), tree.extract(std::prev(tree.end())));
   measure(part);
   insert_part(part + 1, std::move(upper));
 }

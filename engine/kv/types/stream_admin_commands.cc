@@ -132,7 +132,10 @@ Reply change_consumers(WriteContext& context, CollectionEdit& edit, std::string_
       see_consumer(edit, group, args[4], context.now_ms);
       return Reply::integer(1);
     }
-    const auto pending = group.remove_consumer(args[4], [&] { count_write(context); });
+    const auto pending = group.remove_consumer(args[4], [&] {
+      count_bulk_write(context);
+      count_copies(context.turns, group);
+    });
     edit.tell(EventClass::kStream, "xgroup-delconsumer");
     return Reply::integer(static_cast<std::int64_t>(pending.value_or(0)));
   });
@@ -226,6 +229,7 @@ Reply brief(const Stream& all) {
 Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, std::size_t most) {
   std::vector<Reply> consumers;
   for (const auto& [name, consumer] : group.consumers()) {
+    context.step();
     std::vector<Reply> pending;
     for (auto at = group.owned().lower_bound(OwnedEntry{consumer.number, {}});
          at != group.owned().end() && at->consumer == consumer.number &&
@@ -305,17 +309,18 @@ Reply about_stream(const ReadContext& context, const Stream& all, Args args) {
   return full(context, all, static_cast<std::size_t>(count));
 }
 
-Reply about_groups(const Stream& all) {
+Reply about_groups(const ReadContext& context, const Stream& all) {
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
-    groups.push_back(Facts()
-                         .put("name", Reply::bulk(name))
-                         .put("consumers", group->consumers().size())
-                         .put("pending", group->pending().size())
-                         .put("last-delivered-id", id_reply(group->last_delivered))
-                         .put("entries-read", known_count(group->entries_read))
-                         .put("lag", lag_of(all, *group))
-                         .take());
+    add_element(context.turns, groups,
+                Facts()
+                    .put("name", Reply::bulk(name))
+                    .put("consumers", group->consumers().size())
+                    .put("pending", group->pending().size())
+                    .put("last-delivered-id", id_reply(group->last_delivered))
+                    .put("entries-read", known_count(group->entries_read))
+                    .put("lag", lag_of(all, *group))
+                    .take());
   }
   return Reply::array(std::move(groups));
 }
@@ -325,11 +330,12 @@ Reply about_consumers(const ReadContext& context, const ConsumerGroup& group) {
   for (const auto& [name, consumer] : group.consumers()) {
     const std::int64_t idle =
         std::max<std::int64_t>(std::max(context.now_ms, context.clock_ms) - consumer.seen_ms, 0);
-    consumers.push_back(Facts()
-                            .put("name", Reply::bulk(name))
-                            .put("pending", consumer.pending)
-                            .put("idle", Reply::integer(idle))
-                            .take());
+    add_element(context.turns, consumers,
+                Facts()
+                    .put("name", Reply::bulk(name))
+                    .put("pending", consumer.pending)
+                    .put("idle", Reply::integer(idle))
+                    .take());
   }
   return Reply::array(std::move(consumers));
 }
@@ -372,7 +378,7 @@ Reply xinfo(const ReadContext& context, Args args) {
   if (!suits(record, Type::kStream)) return errors::wrong_type();
   const Stream& all = stream::of(record->value);
   if (subcommand == "stream") return about_stream(context, all, args);
-  if (subcommand == "groups") return about_groups(all);
+  if (subcommand == "groups") return about_groups(context, all);
   const ConsumerGroup* group = all.find_group(args[3]);
   if (group == nullptr) return errors::no_group_of_key(args[2], args[3]);
   return about_consumers(context, *group);

@@ -94,7 +94,8 @@ std::vector<Reply> claim_all(const WriteContext& context, const Stream& all, Con
   std::vector<Reply> found;
   group.last_delivered = std::max(group.last_delivered, claim.last_id);
   for (const StreamId& id : claim.ids) {
-    context.step();
+    count_bulk_write(context);
+    count_copies(context.turns, group);
     if (all.entries().find(id) == nullptr) {
       group.acknowledge(id);  // nobody can work on it any more
       continue;
@@ -156,7 +157,7 @@ Reply claim_next(const WriteContext& context, const Stream& all, ConsumerGroup& 
   bool more = true;
   for (std::size_t looks = claim.count * kLooksEach;
        looks > 0 && found.size() + gone.size() < claim.count; --looks) {
-    count_write(context);
+    count_bulk_write(context);
     const auto at = group.pending().lower_bound(next);
     more = at != group.pending().end();
     if (!more) break;

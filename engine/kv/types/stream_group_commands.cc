@@ -73,6 +73,7 @@ std::vector<Reply> read_again(const WriteContext& context, const CollectionEdit&
     }
     for (const StreamId& id : ids) {
       context.step();
+      count_copies(context.turns, group);
       add_element(context.turns, found, entry_reply(all, id));
       if (all.entries().find(id) == nullptr) continue;  // there was nothing to deliver
       const std::uint64_t deliveries = group.pending().find(id)->second.deliveries;
@@ -91,7 +92,7 @@ std::vector<Reply> read_fresh(const WriteContext& context, const CollectionEdit&
     if (!first) return found;
     for_entries(all, *first, StreamId::most(), true, wanted.count,
                 [&](const StreamId& id, std::string_view fields) {
-                  count_write(context);
+                  count_bulk_write(context);
                   add_element(context.turns, found, entry_reply(id, fields));
                   group.entries_read = counted(all, group, id);
                   group.last_delivered = id;
@@ -140,20 +141,21 @@ std::optional<Reply> parse_pending(Args args, PendingRange& range) {
   return std::nullopt;
 }
 
-Reply summary(const ConsumerGroup& group) {
+Reply summary(const ReadContext& context, const ConsumerGroup& group) {
   const std::size_t count = group.pending().size();
   if (count == 0) {
     return Reply::array({Reply::integer(0), Reply::nil(), Reply::nil(), Reply::nil_array()});
   }
   std::vector<Reply> consumers;
   for (const auto& [name, consumer] : group.consumers()) {
+    context.step();
     if (consumer.pending == 0) continue;
-    consumers.push_back(
-        Reply::array({Reply::bulk(name), Reply::bulk(std::to_string(consumer.pending))}));
+    add_element(context.turns, consumers,
+                Reply::array({Reply::bulk(name), Reply::bulk(std::to_string(consumer.pending))}));
   }
-  return Reply::array(
-      {Reply::integer(static_cast<std::int64_t>(count)), id_reply(group.pending().begin()->first),
-       id_reply(group.pending().at_rank(count - 1)->first), Reply::array(std::move(consumers))});
+  return Reply::array(replies_of(
+      Reply::integer(static_cast<std::int64_t>(count)), id_reply(group.pending().begin()->first),
+      id_reply(group.pending().at_rank(count - 1)->first), Reply::array(std::move(consumers))));
 }
 
 // False: that is enough.
@@ -220,17 +222,22 @@ Reply xack(WriteContext& context, Args args) {
   if (stream::of(*edit.value()).find_group(args[2]) == nullptr) return Reply::integer(0);
   std::vector<StreamId> ids;
   for (const std::string_view text : args.subspan(3)) {
+    context.step();
     const auto id = parse_stream_id(text);
     if (!id) return errors::invalid_stream_id();
-    ids.push_back(*id);
+    append_in_turns(context.turns, ids, *id);
   }
   const ConsumerGroup& before = *stream::of(*edit.value()).find_group(args[2]);
-  const auto pending = [&](const StreamId& id) { return before.pending().find(id) != nullptr; };
+  const auto pending = [&](const StreamId& id) {
+    context.step();
+    return before.pending().find(id) != nullptr;
+  };
   if (std::none_of(ids.begin(), ids.end(), pending)) return Reply::integer(0);
   std::int64_t acknowledged = 0;
   stream::of(edit.write()).change_group(args[2], [&](ConsumerGroup& group) {
     for (const StreamId& id : ids) {
-      context.step();
+      count_bulk_write(context);
+      count_copies(context.turns, group);
       if (group.acknowledge(id)) ++acknowledged;
     }
   });
@@ -247,7 +254,7 @@ Reply xpending(const ReadContext& context, Args args) {
   const ConsumerGroup* group =
       record != nullptr ? stream::of(record->value).find_group(args[2]) : nullptr;
   if (group == nullptr) return errors::no_group(args[1], args[2]);
-  return args.size() == 3 ? summary(*group) : list_pending(context, *group, range);
+  return args.size() == 3 ? summary(context, *group) : list_pending(context, *group, range);
 }
 
 }  // namespace synchrodb::commands
