@@ -68,6 +68,15 @@ def test_every_command_knows_its_keys(cluster):
         assert own.command(words) == wanted
 
 
+@pytest.mark.parametrize("wanted", [
+    "EVAL script 2 p:a p:b c", "EVAL script 0 a", "EVAL script many a", "EVAL script",
+    "BLMPOP 1 2 p:a p:b LEFT", "ZUNIONSTORE p:c 2 p:a p:b WEIGHTS 1 2", "BLPOP p:a p:b 1",
+    "XREADGROUP GROUP g c COUNT 1 streams p:a p:b > >", "XREAD COUNT 1", "XGROUP CREATE p:a g 0"])
+def test_keys_whose_place_depends_on_other_words(cluster, wanted):
+    own = Keyspace("p:", cluster.nodes[1].call("COMMAND"))
+    assert own.command(tuple(wanted.replace("p:", "").split())) == tuple(wanted.split())
+
+
 def test_a_drifting_clock_on_real_servers():
     test = sdb.Test(nodes=1, time_limit=6, workload=workloads.register(rate=20),
                     nemesis=nemesis.clock(drift_ppm=300))

@@ -19,11 +19,31 @@ Word = str | bytes
 
 
 class _Places(NamedTuple):
-    """Where a command has its keys: as COMMAND says it."""
+    """Where a command has some of its keys: a key specification, as COMMAND says it."""
 
-    first: int
-    last: int
-    step: int
+    begin_search: dict[str, Any]
+    find_keys: dict[str, Any]
+
+    def among(self, words: tuple[Word, ...]) -> range:
+        """The positions of these keys; none where the server will refuse the command anyway."""
+        begin, find = self._begin(words), self.find_keys
+        if "keynumidx" in find:
+            at = begin + find["keynumidx"]
+            count = int(words[at]) if at < len(words) and _name(words[at]).isdecimal() else 0
+            first = begin + find["firstkey"]
+            return range(first, first + count * find["keystep"], find["keystep"])
+        if find["lastkey"] >= 0:
+            last = begin + find["lastkey"]
+        else:  # with a limit of 2, half of the remaining words are keys
+            last = begin + (len(words) - begin) // max(find["limit"], 1) + find["lastkey"]
+        return range(begin, last + 1, find["keystep"])
+
+    def _begin(self, words: tuple[Word, ...]) -> int:
+        if "index" in self.begin_search:
+            return self.begin_search["index"]
+        keyword = _name(self.begin_search["keyword"])
+        return next((at + 1 for at in range(self.begin_search["startfrom"], len(words))
+                     if _name(words[at]) == keyword), len(words))
 
 
 class Keyspace:
@@ -41,12 +61,9 @@ class Keyspace:
         name = _name(words[0])
         if name not in self._places and len(words) > 1:
             name = f"{name}|{_name(words[1])}"
-        places = self._places.get(name)
-        if places is None:
-            return words
-        last = places.last if places.last >= 0 else len(words) + places.last
-        keys = range(places.first, min(last, len(words) - 1) + 1, places.step)
-        return tuple(self._key(word) if at in keys else word for at, word in enumerate(words))
+        keys = [places.among(words) for places in self._places.get(name, ())]
+        return tuple(self._key(word) if any(at in some for some in keys) else word
+                     for at, word in enumerate(words))
 
     def call(self, call: Call) -> Call:
         """A workload's call with its keys prefixed.
@@ -67,9 +84,21 @@ def _name(word: Word) -> str:
     return (word.decode(errors="replace") if isinstance(word, bytes) else word).lower()
 
 
-def _places(described: Sequence[Any]) -> Iterator[tuple[str, _Places]]:
-    for name, _arity, _flags, first, last, step, *more in described:
-        if first > 0 and step > 0:
-            yield _name(name), _Places(first, last, step)
-        if len(more) > 3:  # categories, tips, key specifications, subcommands
+def _places(described: Sequence[Any]) -> Iterator[tuple[str, list[_Places]]]:
+    for name, _arity, flags, first, last, step, *more in described:
+        # `more`: categories, tips, key specifications, subcommands
+        if "movablekeys" in flags and len(more) > 2 and more[2]:
+            yield _name(name), [_specified(_fields(each)) for each in more[2]]
+        elif first > 0 and step > 0:
+            find = {"lastkey": last if last < 0 else last - first, "keystep": step, "limit": 0}
+            yield _name(name), [_Places({"index": first}, find)]
+        if len(more) > 3:
             yield from _places(more[3])
+
+
+def _specified(specification: dict[str, Any]) -> _Places:
+    return _Places(*(_fields(_fields(specification[part])["spec"]) for part in _Places._fields))
+
+
+def _fields(flat: Sequence[Any]) -> dict[str, Any]:
+    return dict(zip(flat[::2], flat[1::2], strict=True))
