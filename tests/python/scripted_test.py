@@ -9,6 +9,7 @@ import synchrodb as sdb
 from synchrodb import generators as gen
 from synchrodb import workloads
 from synchrodb.scripted import RunRandom, invariant, live_nemesis, simulate, state_at
+from synchrodb.workloads.commands import CommandWorkload
 
 WORKLOADS = sorted(workloads.ALL)
 
@@ -19,6 +20,8 @@ def plan_of(seed, time=20, **shape):
 
 def made(name, **arguments):
     scripted = {"scripted": True} if name in ("register", "cas-register") else {}
+    if issubclass(workloads.ALL[name], CommandWorkload):
+        arguments.setdefault("rate", 30)  # there are many of them, and their models are Python
     return workloads.ALL[name](**scripted, **arguments)
 
 

@@ -20,7 +20,8 @@ def store(tmp_path):
 @pytest.mark.parametrize("workload", [
     sdb.workloads.cas_register(), sdb.workloads.cas_register(scripted=True), sdb.workloads.bank(),
     sdb.workloads.list_append(), sdb.workloads.set(), sdb.workloads.multi_register(),
-    sdb.workloads.builtin("kv")], ids=lambda w: f"{w.name}-{type(w).__name__}")
+    sdb.workloads.streams(), sdb.workloads.builtin("kv")],
+    ids=lambda w: f"{w.name}-{type(w).__name__}")
 def test_a_run_comes_back_as_it_was(store, workload):
     run = TEST.replace(workload=workload).simulate(2, trace=True, messages=True, sample_every=0.5)
     again = store.save(run).load()

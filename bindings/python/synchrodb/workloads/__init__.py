@@ -24,9 +24,14 @@ from .base import (
     watch,
     write,
 )
+from .bitmaps import Bitmaps as bitmaps  # noqa: N813
 from .builtin import Builtin as builtin  # noqa: N813
 from .counter import Counter as counter  # noqa: N813
+from .geo import Geo as geo  # noqa: N813
+from .hashes import Hashes as hashes  # noqa: N813
+from .hyperloglogs import HyperLogLogs as hyperloglogs  # noqa: N813
 from .list_append import ListAppend as list_append  # noqa: N813
+from .lists import Lists as lists  # noqa: N813
 from .lock import Lock as lock  # noqa: N813
 from .monotonic import Monotonic as monotonic  # noqa: N813
 from .multi_register import MultiRegister as multi_register  # noqa: N813
@@ -34,17 +39,21 @@ from .queue import Queue as queue  # noqa: N813
 from .register import CasRegister as cas_register  # noqa: N813
 from .register import Register as register  # noqa: N813
 from .set import Set as set  # noqa: A001, N813
+from .sets import Sets as sets  # noqa: N813
+from .sorted_sets import SortedSets as sorted_sets  # noqa: N813
+from .streams import Streams as streams  # noqa: N813
 
 #: Every workload of the package, by its name.
 ALL = {
     cls.name: cls
-    for cls in (bank, cas_register, counter, list_append, lock, monotonic, multi_register, queue,
-                register, set)
+    for cls in (bank, bitmaps, cas_register, counter, geo, hashes, hyperloglogs, list_append, lists,
+                lock, monotonic, multi_register, queue, register, set, sets, sorted_sets, streams)
 }
 
 __all__ = [
-    "ALL", "Call", "ErrorReply", "Outcome", "Workload", "bank", "builtin", "cas_register",
-    "completed", "completed_read", "counter", "failed", "list_append", "lock", "monotonic",
-    "multi_register", "queue", "read", "register", "request", "set", "transaction", "unwatch",
+    "ALL", "Call", "ErrorReply", "Outcome", "Workload", "bank", "bitmaps", "builtin",
+    "cas_register", "completed", "completed_read", "counter", "failed", "geo", "hashes",
+    "hyperloglogs", "list_append", "lists", "lock", "monotonic", "multi_register", "queue", "read",
+    "register", "request", "set", "sets", "sorted_sets", "streams", "transaction", "unwatch",
     "watch", "write",
 ]

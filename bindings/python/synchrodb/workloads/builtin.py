@@ -15,8 +15,9 @@ class Builtin(Workload):
     every command that the checker knows), `"append"` (strings that only grow), `"counter"`,
     `"register"`, `"cas-register"`; for Redis' other types `"hashes"`, `"lists"`, `"sets"`,
     `"sorted-sets"`, `"streams"`, `"queues"` and `"pubsub"`, whose operations are counted but not
-    kept in `run.history`. `mix`: the weight of each kind of operation; kinds left out do
-    not occur. The simulator judges the history itself.
+    kept in `run.history` (`workloads.hashes()` and its relatives keep it, and run on real servers
+    too). `mix`: the weight of each kind of operation; kinds left out do not occur. The simulator
+    judges the history itself.
 
     >>> import synchrodb as sdb
     >>> test = sdb.Test(nodes=3, time_limit=10, workload=sdb.workloads.builtin("kv", keys=3))
