@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Job queues of Debian, unchanged: rq, Celery and Sidekiq work at one node while the leader is killed, and
-forget no job. Some jobs fail once, and are retried.
+"""Job queues of Debian, unchanged: rq, Celery and Sidekiq forget no job when the leader is killed, whether
+they are connected to another node or to the leader itself. Some jobs fail once, and are retried.
 
 usage: job_queues_test.py SERVER
 """
@@ -8,110 +8,195 @@ usage: job_queues_test.py SERVER
 import gc
 import json
 import os
+import runpy
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import redis
 import rq
 
+from balancer import Balancer
 from support import FAIL_OVER_SECONDS, ClusterTest, main
 
 HERE = Path(__file__).resolve().parent / "job_queues"
-sys.path.insert(0, str(HERE))
 JOBS = 40
 FAIL_ONCE = range(0, JOBS, 10)
 
 
+class Library:
+    """The producer's side of a job queue. Job N returns 2 N."""
+
+    database: int
+    worker: tuple[str, ...]  # the command; REDIS_URL says where it connects
+    threads = 1  # of the worker, that wait for jobs
+
+    def __init__(self, port: int) -> None:
+        self.connection = redis.Redis("127.0.0.1", port, self.database)
+        self.jobs: list[Any] = []
+
+    @classmethod
+    def url(cls, port: int) -> str:
+        return f"redis://127.0.0.1:{port}/{cls.database}"
+
+    def push(self, number: int) -> None:
+        raise NotImplementedError
+
+    def results(self) -> list[int | None]:
+        """Of each job that was pushed; None while it is not done."""
+        raise NotImplementedError
+
+    def attempts(self) -> list[int]:
+        """How often each job was begun."""
+        return [int(count or 0) for count in self.connection.hmget("attempts", range(JOBS))]
+
+    def close(self) -> None:
+        self.connection.connection_pool.disconnect()
+
+
+class Rq(Library):
+    database = 2
+    worker = ("sh", "-c", 'exec rq worker --url "$REDIS_URL" jobs')
+
+    def push(self, number: int) -> None:
+        queue = rq.Queue("jobs", connection=self.connection)
+        self.jobs.append(queue.enqueue("rq_jobs.double", number, number in FAIL_ONCE, retry=rq.Retry(max=1)))
+
+    def results(self) -> list[int | None]:
+        return [job.result if job.get_status(refresh=True) == "finished" else None for job in self.jobs]
+
+
+class Celery(Library):
+    database = 3
+    worker = (sys.executable, "-m", "celery", "--app", "celery_tasks", "worker", "--pool", "solo",
+              "--loglevel", "WARNING")
+
+    def __init__(self, port: int) -> None:
+        super().__init__(port)
+        os.environ["REDIS_URL"] = self.url(port)
+        self.tasks = runpy.run_path(str(HERE / "celery_tasks.py"))  # an app of its own for each test
+
+    def push(self, number: int) -> None:
+        self.jobs.append(self.tasks["app"].send_task("double", (number, number in FAIL_ONCE)))
+
+    def results(self) -> list[int | None]:
+        return [job.get(timeout=2 * FAIL_OVER_SECONDS) for job in self.jobs]
+
+    def close(self) -> None:
+        self.jobs.clear()
+        gc.collect()  # a result speaks to the cluster when it is freed
+        self.tasks["app"].close()
+        super().close()
+
+
+class Sidekiq(Library):
+    database = 4
+    threads = 3
+    worker = ("sidekiq", "--require", "./sidekiq_job.rb", "--concurrency", str(threads))
+
+    def push(self, number: int) -> None:
+        now = time.time()
+        job = {"class": "Double", "args": [number, number in FAIL_ONCE], "jid": f"{number:024x}",
+               "queue": "default", "retry": True, "created_at": now, "enqueued_at": now}
+        with self.connection.pipeline() as pipeline:  # as Sidekiq's own client does
+            pipeline.sadd("queues", "default").lpush("queue:default", json.dumps(job)).execute()
+        self.jobs.append(number)
+
+    def results(self) -> list[int | None]:
+        # Sidekiq puts a retry off by 15 seconds or more: make it due now.
+        for job in self.connection.zrangebyscore("retry", 1, "+inf"):
+            self.connection.zadd("retry", {job: 0}, xx=True)
+        return [None if done is None else int(done) for done in self.connection.hmget("done", self.jobs)]
+
+
 class JobQueues(ClusterTest):
-    def setUp(self):
-        super().setUp()
-        self.leader = self.cluster.leader()
-        self.at_work, self.asking = [port for node, port in enumerate(self.ports) if node != self.leader]
+    """All three libraries go through the same fail-over, since an election takes seconds."""
 
-    def start(self, *command, database):
-        """A worker that is connected to a node which stays."""
-        url = f"redis://127.0.0.1:{self.at_work}/{database}"
+    def start(self, producers: int, workers: int) -> None:
+        """Connects them to these ports."""
+        self.libraries = [library(producers) for library in (Rq, Celery, Sidekiq)]
+        for library in self.libraries:
+            self.addCleanup(library.close)
+            self.start_worker(library, workers)
+
+    def start_worker(self, library: Library, port: int) -> None:
         log = tempfile.TemporaryFile("w+")
-        worker = subprocess.Popen(command, cwd=HERE, stdout=log, stderr=subprocess.STDOUT,
-                                  env=os.environ | {"REDIS_URL": url, "PYTHONDONTWRITEBYTECODE": "1"})
+        environment = os.environ | {"REDIS_URL": library.url(port), "PYTHONDONTWRITEBYTECODE": "1"}
+        worker = subprocess.Popen(library.worker, cwd=HERE, stdout=log, stderr=subprocess.STDOUT, env=environment)
 
-        def stop():
+        def stop() -> None:
             worker.kill()
             worker.wait()
             log.seek(0)
             if self._outcome.result.failures or self._outcome.result.errors:
-                print(f"{command[0]} said:\n{log.read()}", file=sys.stderr)
+                print(f"{type(library).__name__} said:\n{log.read()}", file=sys.stderr)
             log.close()
 
         self.addCleanup(stop)
 
-    def push(self, push):
-        """JOBS times, and the leader dies meanwhile."""
-        pushed = []
-        for number in range(JOBS):
-            if number == JOBS // 2:
-                self.cluster.kill(self.leader)
-            pushed.append(push(number))
-        return pushed
+    def push(self, numbers: range) -> None:
+        for number in numbers:
+            for library in self.libraries:
+                library.push(number)
 
-    def wait_for(self, done):
+    def wait_for(self, condition: Callable[[], bool], what: str) -> None:
         deadline = time.monotonic() + 2 * FAIL_OVER_SECONDS
-        while not done():
-            self.assertLess(time.monotonic(), deadline, "jobs are not done")
+        while not condition():
+            self.assertLess(time.monotonic(), deadline, f"waited in vain until {what}")
             time.sleep(0.05)
 
-    def assert_retried(self, connection: redis.Redis) -> None:
-        attempts = {int(number): int(count) for number, count in connection.hgetall("attempts").items()}
-        self.assertEqual(attempts, {number: 2 if number in FAIL_ONCE else 1 for number in range(JOBS)})
+    def wait_until_idle(self, node: int) -> None:
+        """Until every thread of every worker is in a blocking pop at this node."""
+        def idle() -> bool:
+            blocked = [int(client["db"]) for client in observer.client_list() if "b" in client["flags"]]
+            return all(blocked.count(library.database) == library.threads for library in self.libraries)
 
-    def test_rq(self):
-        connection = redis.Redis(port=self.asking, db=2)
-        self.addCleanup(connection.close)
-        queue = rq.Queue("jobs", connection=connection)
-        self.start("rq", "worker", "--url", f"redis://127.0.0.1:{self.at_work}/2", "jobs", database=2)
-        jobs = self.push(lambda number: queue.enqueue("rq_jobs.double", number, number in FAIL_ONCE,
-                                                      retry=rq.Retry(max=1)))
-        self.wait_for(lambda: all(job.get_status(refresh=True) == "finished" for job in jobs))
-        self.assertEqual([job.result for job in jobs], [2 * number for number in range(JOBS)])
-        self.assert_retried(connection)
+        with redis.Redis("127.0.0.1", self.ports[node]) as observer:
+            self.wait_for(idle, "the workers wait for jobs")
 
-    def test_celery(self):
-        os.environ["REDIS_URL"] = f"redis://127.0.0.1:{self.asking}/3"
-        from celery_tasks import app, double
-        self.addCleanup(app.close)
-        self.addCleanup(gc.collect)  # a result speaks to the cluster when it is freed
-        self.start(sys.executable, "-m", "celery", "--app", "celery_tasks", "worker", "--pool", "solo",
-                   "--loglevel", "WARNING", database=3)
-        results = self.push(lambda number: double.delay(number, number in FAIL_ONCE))
-        self.assertEqual([result.get(timeout=2 * FAIL_OVER_SECONDS) for result in results],
-                         [2 * number for number in range(JOBS)])
+    def wait_until_done(self) -> None:
+        for library in self.libraries:
+            self.wait_for(lambda: None not in library.results(), f"{type(library).__name__}'s jobs are done")
 
-    def test_sidekiq(self):
-        connection = redis.Redis(port=self.asking, db=4, decode_responses=True)
-        self.addCleanup(connection.close)
-        self.start("sidekiq", "--require", "./sidekiq_job.rb", "--concurrency", "3", database=4)
+    def assert_each_job_succeeded_once(self) -> None:
+        self.wait_until_done()
+        for library in self.libraries:
+            with self.subTest(type(library).__name__):
+                self.assertEqual(library.results(), [2 * number for number in range(JOBS)])
+                self.assertEqual(library.attempts(), [2 if number in FAIL_ONCE else 1 for number in range(JOBS)])
 
-        def push(number):
-            now = time.time()
-            job = {"class": "Double", "args": [number, number in FAIL_ONCE], "jid": f"{number:024x}",
-                   "queue": "default", "retry": True, "created_at": now, "enqueued_at": now}
-            with connection.pipeline() as pipeline:  # as Sidekiq's own client does
-                pipeline.sadd("queues", "default").lpush("queue:default", json.dumps(job)).execute()
+    def test_connected_to_followers(self) -> None:
+        """The leader dies amid the work, and no connection breaks."""
+        leader = self.cluster.leader()
+        producers, workers = (node for node in range(3) if node != leader)
+        self.start(producers=self.ports[producers], workers=self.ports[workers])
+        self.wait_until_idle(workers)
+        self.push(range(JOBS // 2))
+        self.cluster.kill(leader)
+        self.push(range(JOBS // 2, JOBS))
+        self.assert_each_job_succeeded_once()
 
-        self.push(push)
+    def test_connected_to_the_leader(self) -> None:
+        """Every connection breaks, and the next jobs come while there is no leader.
 
-        def done() -> bool:
-            # Sidekiq puts a retry off by 15 seconds or more: make it due now.
-            for job in connection.zrangebyscore("retry", 1, "+inf"):
-                connection.zadd("retry", {job: 0}, xx=True)
-            return connection.hlen("done") == JOBS
-
-        self.wait_for(done)
-        self.assert_retried(connection)
-        self.assertEqual(connection.hgetall("done"), {str(number): str(2 * number) for number in range(JOBS)})
+        The workers are idle at that moment. These libraries pop a job before they note that they have
+        it, so with Redis, too, they lose one whose reply is under way when the server dies."""
+        leader = self.cluster.leader()
+        balancer = Balancer(self.ports, first=leader)
+        self.addCleanup(balancer.close)
+        self.start(producers=balancer.port, workers=balancer.port)
+        self.push(range(JOBS // 2))
+        self.wait_until_done()
+        self.wait_until_idle(leader)
+        self.cluster.kill(leader)
+        # redis-py replaces a connection that is closed, but does not repeat a command that it has sent.
+        balancer.wait_until_moved_on(FAIL_OVER_SECONDS)
+        self.push(range(JOBS // 2, JOBS))
+        self.assert_each_job_succeeded_once()
 
 
 if __name__ == "__main__":

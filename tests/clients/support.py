@@ -10,6 +10,8 @@ from pathlib import Path
 
 import redis
 
+from balancer import Balancer
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
 from servers import SynchroDb  # noqa: E402
 from wire import ServerError, resp_call  # noqa: E402, F401
@@ -113,8 +115,8 @@ def converse(cluster, command):
     """Runs a test that is another program; returns its exit code.
 
     The ports are in its environment. It asks on its standard output, a line with @ in front, and is
-    answered on its standard input, when it is done: leader, kill NODE, restart NODE, reset. What
-    else it says is for people.
+    answered on its standard input, when it is done: leader, kill NODE, restart NODE, reset, balancer
+    NODE (the port of a new one that prefers this node). What else it says is for people.
     """
     def reset():
         cluster.heal()
@@ -125,7 +127,8 @@ def converse(cluster, command):
         cluster.wait_until_node_serves(int(node))
 
     words = {"leader": cluster.leader, "kill": lambda node: cluster.kill(int(node)),
-             "restart": restart, "reset": reset}
+             "restart": restart, "reset": reset,
+             "balancer": lambda node: Balancer(cluster.ports, first=int(node)).port}
     environment = os.environ | {"CLUSTER_PORTS": ",".join(str(port) for port in cluster.ports)}
     program = subprocess.Popen(
         command, env=environment, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)

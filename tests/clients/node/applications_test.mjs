@@ -8,17 +8,32 @@ import Redlock from 'redlock';
 
 import {assert, check, cluster, finish, ports, sleep} from './harness.mjs';
 
-function connect(defer, node) {
-  const client = new Redis(ports[node], '127.0.0.1', {retryStrategy: () => 50, maxRetriesPerRequest: null});
+const connection = (port) => ({port, host: '127.0.0.1', maxRetriesPerRequest: null, retryStrategy: () => 50});
+
+function connectTo(defer, port) {
+  const client = new Redis(connection(port));
   client.on('error', () => {});  // it connects again by itself
   defer(() => client.disconnect());
   return client;
 }
 
+const connect = (defer, node) => connectTo(defer, ports[node]);
+
+async function sessionStore(defer, port) {
+  const client = createClient({url: `redis://127.0.0.1:${port}/1`});
+  client.on('error', () => {});  // it connects again by itself
+  defer(() => client.destroy());
+  return new RedisStore({client: await client.connect(), ttl: 1000});
+}
+
+async function doubleOrFailOnce(job) {
+  if (job.data.fails && job.attemptsMade === 0) throw new Error('once');
+  return 2 * job.data.n;
+}
+
 await check('BullMQ: jobs are queued, run and retried', async () => {
   const leader = await cluster.leader();
   const others = ports.filter((_, node) => node !== leader);
-  const connection = (port) => ({port, host: '127.0.0.1', maxRetriesPerRequest: null, retryStrategy: () => 50});
   const queue = new Queue('jobs', {connection: connection(others[0])});
   const events = new QueueEvents('jobs', {connection: connection(others[1])});
   const results = new Map();
@@ -29,11 +44,8 @@ await check('BullMQ: jobs are queued, run and retried', async () => {
     });
   });
   await events.waitUntilReady();
-  const work = async (job) => {
-    if (job.data.fails && job.attemptsMade === 0) throw new Error('once');
-    return 2 * job.data.n;
-  };
-  const workers = others.map((port) => new Worker('jobs', work, {connection: connection(port), concurrency: 4}));
+  const workers = others.map((port) =>
+    new Worker('jobs', doubleOrFailOnce, {connection: connection(port), concurrency: 4}));
   for (const one of [queue, events, ...workers]) one.on('error', () => {});
   const jobs = [];
   for (let n = 0; n < 100; ++n) {
@@ -122,12 +134,7 @@ await check('redlock: one at a time, and a lock that is lost is free again', asy
 
 await check('connect-redis: sessions are kept, and end', async (defer) => {
   const leader = await cluster.leader();
-  const stores = await Promise.all(ports.map(async (port) => {
-    const client = createClient({url: `redis://127.0.0.1:${port}/1`});
-    client.on('error', () => {});  // it connects again by itself
-    defer(() => client.destroy());
-    return new RedisStore({client: await client.connect(), ttl: 100});
-  }));
+  const stores = await Promise.all(ports.map((port) => sessionStore(defer, port)));
   const cookie = {originalMaxAge: null};
   await stores[leader].set('s1', {cookie, visits: 3});
   await cluster.kill(leader);
@@ -136,6 +143,83 @@ await check('connect-redis: sessions are kept, and end', async (defer) => {
   assert.deepEqual(await other.ids(), ['s1']);
   await other.destroy('s1');
   assert.equal(await one.get('s1'), null);
+});
+
+// ---- Connected to the leader itself, through a balancer. Each application is given `across(step)`,
+// which repeats a step before, while and after the leader is killed, and returns how often.
+
+// A job whose reply dies with the node is stalled, and runs again: at least once, as with Redis.
+async function jobsAtTheLeader(defer, port, across) {
+  const queue = new Queue('jobs', {connection: connection(port)});
+  const events = new QueueEvents('jobs', {connection: connection(port), lastEventId: '0-0'});
+  const worker = new Worker('jobs', doubleOrFailOnce, {
+    connection: connection(port), concurrency: 4, lockDuration: 2000, stalledInterval: 500, maxStalledCount: 100});
+  for (const one of [worker, events, queue]) {
+    one.on('error', () => {});
+    defer(() => one.close());
+  }
+  const results = new Map();
+  events.on('completed', ({jobId, returnvalue}) => results.set(jobId, Number(returnvalue)));
+  // ioredis sends again what was not answered; with an id of its own a job is still added once.
+  const count = await across((n) => queue.add('job', {n, fails: n % 10 === 0}, {attempts: 3, jobId: `job-${n}`}));
+  while (results.size < count) await sleep(20);
+  assert.deepEqual(results, new Map(Array.from({length: count}, (_, n) => [`job-${n}`, 2 * n])));
+  assert.equal(await queue.getCompletedCount(), count);
+}
+
+// A request that ioredis sends again may cost two points, but no point is given twice.
+async function limitAtTheLeader(defer, port, across) {
+  const limiter = new RateLimiterRedis({storeClient: connectTo(defer, port), points: 10, duration: 1000});
+  await limiter.consume('quiet', 9);
+  let consumed = 0;
+  const count = await across(async () => {
+    const [granted, result] = await limiter.consume('busy').then((yes) => [true, yes], (no) => [false, no]);
+    assert(result.consumedPoints > consumed, result);
+    consumed = result.consumedPoints;
+    assert.equal(granted, consumed <= 10);
+  });
+  assert(consumed <= count + 1, `${count} requests cost ${consumed} points`);
+  await limiter.consume('quiet');
+  await assert.rejects(limiter.consume('quiet'), {consumedPoints: 11});
+}
+
+async function lockAtTheLeader(defer, port, across) {
+  const TTL = 600_000;  // never runs out here
+  const [holder, rival] = [0, 1].map(() => new Redlock([connectTo(defer, port)], {retryCount: 0}));
+  const lock = await holder.lock('thing', TTL);
+  await across(() => assert.rejects(rival.lock('thing', TTL), {name: 'LockError'}));
+  await (await lock.extend(TTL)).unlock();
+  await (await rival.lock('thing', TTL)).unlock();
+}
+
+// node-redis rejects what was under way; every session that it acknowledged must be there.
+async function sessionsAtTheLeader(defer, port, across) {
+  const store = await sessionStore(defer, port);
+  const session = (visits) => ({cookie: {originalMaxAge: null}, visits});
+  const saved = [];
+  const count = await across((n) => store.set(`s${n}`, session(n)).then(() => saved.push(n), () => {}));
+  assert.equal(saved.at(-1), count - 1, 'it saves sessions again');
+  assert.deepEqual(await Promise.all(saved.map((n) => store.get(`s${n}`))), saved.map(session));
+}
+
+// All in one fail-over, since an election takes seconds.
+await check('all four lose nothing when the leader that they are connected to is killed', async (defer) => {
+  const STEPS = 20;  // at least, before the kill and after it
+  const applications = [jobsAtTheLeader, limitAtTheLeader, lockAtTheLeader, sessionsAtTheLeader];
+  const leader = await cluster.leader();
+  const port = await cluster.balancer(leader);
+  let busy = 0;
+  let killed = false;
+  async function across(step) {
+    let n = 0;
+    for (let after = 0; after < STEPS; after += killed) {
+      await step(n++);
+      if (n === STEPS && ++busy === applications.length) cluster.kill(leader).then(() => killed = true);
+      if (n > STEPS && busy < applications.length) await sleep(10);  // leaves the machine to the slowest
+    }
+    return n;
+  }
+  await Promise.all(applications.map((application) => application(defer, port, across)));
 });
 
 finish();

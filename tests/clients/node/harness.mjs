@@ -27,6 +27,8 @@ export const cluster = {
   kill: (node) => ask(`kill ${node}`),          // kill -9
   restart: (node) => ask(`restart ${node}`),    // returns when it serves
   reset: () => ask('reset'),                    // all nodes up, no keys
+  // A port that leads to this node while it lives, and then to the next.
+  balancer: async (node) => Number(await ask(`balancer ${node}`)),
 };
 
 let failed = 0;
