@@ -34,9 +34,10 @@ endif()
 # only: SYNCHRODB_ASSERT stays on in every build.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 # The standard library checks itself, and uninitialised stack bytes hold a pattern: one that
-# influences a run makes its digest differ from the release build's.
+# influences a run makes its digest differ from the release build's. g++ cannot inline at -Og what
+# xxHash forces it to.
 set(CMAKE_CXX_FLAGS_DEBUG
-    "-Og -g -D_GLIBCXX_ASSERTIONS -ftrivial-auto-var-init=pattern")
+    "-Og -g -D_GLIBCXX_ASSERTIONS -ftrivial-auto-var-init=pattern -DXXH_NO_INLINE_HINTS=1")
 
 find_program(CCACHE ccache)
 if(CCACHE)
