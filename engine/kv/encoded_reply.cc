@@ -148,7 +148,7 @@ Result<Reply> decode_reply(std::string_view bytes, Turns* turns) {
 }
 
 EncodedReply::EncodedReply(const Reply& reply, Turns* turns) {
-  if (!is_large(reply)) turns = nullptr;
+  if (!outweighs(reply, kSmallReplyElements)) turns = nullptr;
   // A string that grows is copied in one turn.
   if (turns != nullptr) small_.reserve(encoded_size_bound(reply, *turns));
   put_reply(reply, small_, turns);

@@ -15,7 +15,7 @@ bool outweighs(const Reply& reply, std::size_t elements);
 
 inline constexpr std::size_t kSmallReplyElements = 4096;
 inline bool is_large(const Reply& reply) {
-  return outweighs(reply, kSmallReplyElements);
+  return reply.has_elements() && has_more_elements(reply, kSmallReplyElements);
 }
 
 // The work of making what the reply contains: its bytes, or its elements.

@@ -430,6 +430,16 @@ TEST(KvScripts, MayTrimAMillionElements) {
   EXPECT_EQ(eval(machine, "return redis.call('ltrim', 'l', 0, 0)"), Reply::ok());
 }
 
+TEST(KvScripts, ReachEveryLibraryWithoutNamingIt) {
+  Machine machine = upgraded();
+  for (const std::string name : {"table", "math", "bit", "cjson", "cmsgpack", "struct"}) {
+    for (const std::string& way : Argv{name, "_G[ARGV[1]]", "loadstring('return ' .. ARGV[1])()"}) {
+      EXPECT_EQ(machine.run({"EVAL", "return type(" + way + ")", "0", name}), Reply::bulk("table"))
+          << way;
+    }
+  }
+}
+
 TEST(KvScripts, AreUnknownToOlderMembers) {
   Machine machine;
   EXPECT_TRUE(eval(machine, "return 1").text().starts_with("ERR unknown command"));

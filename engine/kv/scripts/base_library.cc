@@ -163,9 +163,7 @@ int seed_random(lua_State* lua) {
 
 void open_base(lua_State* lua) {
   open_library(lua, "", &luaopen_base);
-  open_library(lua, LUA_TABLIBNAME, &luaopen_table);
   open_library(lua, LUA_STRLIBNAME, &luaopen_string);
-  open_library(lua, LUA_MATHLIBNAME, &luaopen_math);
 
   // newproxy() gives objects whose finalizers Lua runs without a hook, for ever if they like.
   for (const char* name : {"dofile", "loadfile", "print", "newproxy", "getfenv", "setfenv"}) {
@@ -180,14 +178,23 @@ void open_base(lua_State* lua) {
   lua_pushcclosure(lua, &pairs, 1);
   lua_setglobal(lua, "pairs");
 
+  lua_getglobal(lua, LUA_STRLIBNAME);
+  remove(lua, -2, "dump");
+  lua_pop(lua, 1);
+}
+
+void open_table(lua_State* lua) {
+  open_library(lua, LUA_TABLIBNAME, &luaopen_table);
+}
+
+void open_math(lua_State* lua) {
+  open_library(lua, LUA_MATHLIBNAME, &luaopen_math);
   lua_getglobal(lua, LUA_MATHLIBNAME);
   lua_pushcfunction(lua, &random_number);
   lua_setfield(lua, -2, "random");
   lua_pushcfunction(lua, &seed_random);
   lua_setfield(lua, -2, "randomseed");
-  lua_getglobal(lua, LUA_STRLIBNAME);
-  remove(lua, -2, "dump");
-  lua_pop(lua, 2);
+  lua_pop(lua, 1);
 }
 
 }  // namespace synchrodb::scripts

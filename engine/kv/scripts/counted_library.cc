@@ -82,6 +82,7 @@ int counted_sort(lua_State* lua) {
 
 void count(lua_State* lua, const char* library, const char* name, lua_CFunction counted) {
   lua_getglobal(lua, library);
+  if (lua_isnil(lua, -1)) return lua_pop(lua, 1);  // optional_libraries.h
   lua_getfield(lua, -1, name);
   lua_pushcclosure(lua, counted, 1);
   lua_setfield(lua, -2, name);

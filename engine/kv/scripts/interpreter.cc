@@ -41,13 +41,16 @@ class OwnStack {
 };
 
 int prepare(lua_State* lua) {
+  const auto wanted = *static_cast<const scripts::LibrarySet*>(lua_touserdata(lua, 1));
   scripts::open_base(lua);
+  if ((wanted & scripts::kTable) != 0) scripts::open_table(lua);
+  if ((wanted & scripts::kMath) != 0) scripts::open_math(lua);
   scripts::open_patterns(lua);
   scripts::open_counted(lua);
-  scripts::open_bit(lua);
-  scripts::open_json(lua);
-  scripts::open_msgpack(lua);
-  scripts::open_struct(lua);
+  if ((wanted & scripts::kBit) != 0) scripts::open_bit(lua);
+  if ((wanted & scripts::kJson) != 0) scripts::open_json(lua);
+  if ((wanted & scripts::kMsgpack) != 0) scripts::open_msgpack(lua);
+  if ((wanted & scripts::kStruct) != 0) scripts::open_struct(lua);
   scripts::open_redis(lua);
   lua_gc(lua, LUA_GCCOLLECT, 0);
   return 0;
@@ -70,6 +73,12 @@ int load_script(lua_State* lua) {
     return raise_about(lua, "Error compiling script (new function): ", lua_tostring(lua, -1));
   }
   lua_rawseti(lua, LUA_REGISTRYINDEX, scripts::kLoaded);
+  // Their places are made once, or the table of globals might grow in every run.
+  for (const char* name : {"KEYS", "ARGV"}) {
+    lua_pushstring(lua, name);
+    lua_pushboolean(lua, 0);
+    lua_rawset(lua, LUA_GLOBALSINDEX);
+  }
   lua_gc(lua, LUA_GCCOLLECT, 0);
   return 0;
 }
@@ -167,10 +176,7 @@ Interpreter::Interpreter() {
   mprotect(stack_, kGuardBytes, PROT_NONE);
   lua_ = lua_newstate(&Arena::allocate, arena_.memory());
   SYNCHRODB_ASSERT(lua_ != nullptr, "an empty arena has room for an interpreter");
-  int failed = 0;
-  on_own_stack([&] { failed = lua_cpcall(lua_, &prepare, nullptr); });
-  SYNCHRODB_ASSERT(failed == 0, "the libraries of scripts load");
-  fresh_ = arena_.save();
+  bare_ = arena_.save();
 }
 
 // What is left of the interpreter is memory.
@@ -188,6 +194,16 @@ void Interpreter::on_own_stack(Work work) {
   std::move(other).resume();
 }
 
+void Interpreter::start_with(scripts::LibrarySet libraries) {
+  Arena::Image& fresh = fresh_[libraries];
+  if (!fresh.empty()) return arena_.load(fresh);
+  arena_.load(bare_);
+  int failed = 0;
+  on_own_stack([&] { failed = lua_cpcall(lua_, &prepare, &libraries); });
+  SYNCHRODB_ASSERT(failed == 0, "the libraries of scripts load");
+  fresh = arena_.save();
+}
+
 std::size_t Interpreter::Loaded::bytes() const {
   std::size_t bytes = text.size() + image.size();
   for (const LibraryFunction& function : functions) {
@@ -201,7 +217,7 @@ Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool l
   const auto refused = [](std::string why) { return Error{ErrorCode::kInvalid, std::move(why)}; };
   const std::string what = library ? "ERR the library" : "ERR the script";
   Loaded loaded{std::string(text), library, {}, {}, 0};
-  arena_.load(fresh_);
+  start_with(library ? scripts::kAllLibraries : scripts::libraries_named_in(text));
   int failed = 0;
   ScriptRun run(nullptr, nullptr, 0,
                 library ? ScriptRun::kMostStepsOfLoading : ScriptRun::kMostSteps);

@@ -6,6 +6,7 @@
 // finds its library as it was when it had been loaded.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <list>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "engine/kv/reply.h"
 #include "engine/kv/scripts/arena.h"
 #include "engine/kv/scripts/function_libraries.h"
+#include "engine/kv/scripts/optional_libraries.h"
 #include "engine/kv/scripts/run.h"
 #include "engine/kv/turns.h"
 
@@ -77,6 +79,7 @@ class Interpreter {
   // Leaves the interpreter with the script or library; the pointer lives until the next call.
   Result<const Loaded*> load(std::string_view text, bool library, Turns* turns);
   Result<Loaded> load_anew(std::string_view text, bool library);
+  void start_with(scripts::LibrarySet libraries);
   // On a stack that is large enough for Lua's recursions. `work` must not throw.
   template <class Work>
   void on_own_stack(Work work);
@@ -84,8 +87,9 @@ class Interpreter {
   Arena arena_;
   void* stack_;
   lua_State* lua_;
-  Arena::Image fresh_;
-  std::list<Loaded> loaded_;  // the one used last first
+  Arena::Image bare_;                                           // without any library
+  std::array<Arena::Image, scripts::kAllLibraries + 1> fresh_;  // by libraries; made when needed
+  std::list<Loaded> loaded_;                                    // the one used last first
   std::size_t loaded_bytes_ = 0;
 };
 

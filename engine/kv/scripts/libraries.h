@@ -14,7 +14,9 @@
 
 namespace synchrodb::scripts {
 
-void open_base(lua_State* lua);      // Lua's own, without what leads outside
+void open_base(lua_State* lua);  // Lua's own, without what leads outside
+void open_table(lua_State* lua);
+void open_math(lua_State* lua);
 void open_redis(lua_State* lua);     // redis.call() and the like
 void open_patterns(lua_State* lua);  // string.find() and its relatives
 void open_counted(lua_State* lua);   // table.sort() and others that take long, with their steps

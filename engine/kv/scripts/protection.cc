@@ -52,7 +52,7 @@ void protect_globals(lua_State* lua) {
   for (const char* name : {"string", "table", "math", "coroutine", "redis", "bit", "cjson",
                            "cmsgpack", "struct", "_G"}) {
     lua_getglobal(lua, name);
-    protect(lua, std::string_view(name) == "_G");
+    if (!lua_isnil(lua, -1)) protect(lua, std::string_view(name) == "_G");
     lua_pop(lua, 1);
   }
 }
