@@ -64,10 +64,17 @@ bool may_swarm(const PlanShape& shape, FaultKind kind) {
   });
 }
 
+const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
+  const std::span<const WorkloadSpec> table = workload_table();
+  const auto with_own_seeds = std::ranges::count(table, "", &WorkloadSpec::shares_seeds_of);
+  const WorkloadSpec& drawn = table[draw.below(static_cast<std::uint64_t>(with_own_seeds))];
+  const auto sharing = std::ranges::find(table, drawn.name, &WorkloadSpec::shares_seeds_of);
+  return sharing != table.end() && Draw(seed, "workload/shared").chance(1, 3) ? *sharing : drawn;
+}
+
 void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& workload) {
   Draw draw(seed, "workload");
-  const std::span<const WorkloadSpec> table = workload_table();
-  const WorkloadSpec& drawn = table[draw.below(table.size())];
+  const WorkloadSpec& drawn = draw_spec(seed, draw);
   const WorkloadSpec* named = find_workload(shape.workload);
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;

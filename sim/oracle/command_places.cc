@@ -20,14 +20,14 @@ void CommandPlaces::on_applied(const Entry& entry, const StateMachine& state) {
   if (places.size() < head->sequence) places.resize(head->sequence);
   Place& place = places[head->sequence - 1];
   if (place.index) return;
-  place = {entry.term(), entry.index(), state.feature_level(), reply->is_error(),
+  place = {entry.term(), entry.index(), state.feature_level(), *reply,
            head->waiting == Waiting::kOver};
 }
 
 std::optional<CommandPlaces::Place> CommandPlaces::find(SessionId session,
                                                         std::uint64_t sequence) const {
   const std::optional<Place> place = find_executed(session, sequence);
-  return place && !place->error ? place : std::nullopt;
+  return place && !place->reply.is_error() ? place : std::nullopt;
 }
 
 std::optional<CommandPlaces::Place> CommandPlaces::find_executed(SessionId session,

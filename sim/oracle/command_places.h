@@ -8,6 +8,7 @@
 
 #include "consensus/entry.h"
 #include "consensus/types.h"
+#include "engine/kv/encoded_reply.h"
 #include "engine/kv/state_machine.h"
 #include "sim/oracle/committed_requests.h"
 
@@ -21,7 +22,7 @@ class CommandPlaces {
     Term term;
     Index index;
     std::uint32_t feature_level = 0;  // in force there
-    bool error = false;               // it was answered with one
+    EncodedReply reply = {};          // what its session keeps for the client
     bool called_off = false;          // it is the end of a wait (Waiting::kOver)
   };
 

@@ -116,6 +116,15 @@ constexpr std::array kWorkloads{
     WorkloadSpec{"pubsub",
                  "a subscriber at every node hears each message once, in the order of the log",
                  kWithoutBlocking},
+    WorkloadSpec{"bitmaps", "bitmaps and bit fields, checked against a sequential model",
+                 kWithoutBlocking, "hashes"},
+    WorkloadSpec{"hyperloglogs", "the same for HyperLogLogs that are merged and counted",
+                 kWithoutBlocking, "sets"},
+    WorkloadSpec{"geo", "the same for places that are moved and searched for", kWithoutBlocking,
+                 "sorted-sets"},
+    WorkloadSpec{"stream-commands",
+                 "the same for streams, with trimming, consumer groups and claims",
+                 kWithoutBlocking, "streams"},
 };
 
 }  // namespace

@@ -17,6 +17,9 @@ struct WorkloadSpec {
   std::string_view name;
   std::string_view description;
   std::span<const OperationKind> operations;
+  // It gets a third of the seeds that draw this other workload, and none of its own: a type more
+  // takes no seeds from the workloads on consensus and sessions. These stand last in the table.
+  std::string_view shares_seeds_of = {};
 };
 
 // All workloads, in the order in which they are listed to people.

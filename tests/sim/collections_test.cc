@@ -31,11 +31,12 @@ TEST_P(SharedCollections, ShowWhatAClusterForgot) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Workloads, SharedCollections,
-                         ::testing::Values("hashes", "lists", "sets", "sorted-sets", "pubsub"));
+                         ::testing::Values("hashes", "lists", "sets", "sorted-sets", "bitmaps",
+                                           "hyperloglogs", "geo", "stream-commands", "pubsub"));
 
-// An element is in the list from index 3 to index 6. Nobody learns that it was pushed.
+// An element is in the list from index 3 to index 6.
 std::vector<PlacedWrite> push_and_pop() {
-  return {{Index{3}, {{"RPUSH", "k", "a"}}, std::nullopt}, {Index{7}, {{"LPOP", "k", "1"}}, "a "}};
+  return {{Index{3}, {{"RPUSH", "k", "a"}}, "1 "}, {Index{7}, {{"LPOP", "k", "1"}}, "a "}};
 }
 
 std::optional<std::string> seen_empty(std::uint64_t from, std::uint64_t to) {
@@ -58,6 +59,28 @@ TEST(Replay, AnElementIsPoppedOnce) {
   std::vector<PlacedWrite> writes = push_and_pop();
   writes.push_back({Index{8}, {{"BLPOP", "k", "1"}}, "k a "});
   EXPECT_THAT(replay(writes, {}), Optional(HasSubstr("lead to [ nil ]")));
+}
+
+std::optional<std::string> popped(const std::string& reply, const std::string& left) {
+  return replay({{Index{1}, {{"SADD", "k", "a", "b", "c"}}, "3 "},
+                 {Index{2}, {{"SCARD", "k"}, {"SPOP", "k", "2"}}, "3 " + reply}},
+                {{Index{2}, Index{2}, {"SMEMBERS", "k"}, left}});
+}
+
+TEST(Replay, SpopTakesAnyMembersButJustThose) {
+  EXPECT_EQ(popped("a b ", "c "), std::nullopt);
+  EXPECT_EQ(popped("c a ", "b "), std::nullopt);
+  EXPECT_THAT(popped("a b ", "a "), Optional(HasSubstr("lead to [ c ]")));
+  for (const char* wrong : {"a a ", "a d ", "a "}) {
+    EXPECT_THAT(popped(wrong, "c "), Optional(HasSubstr("any 2 of: a b c"))) << wrong;
+  }
+}
+
+TEST(Replay, BytesOfABitmapArePrintable) {
+  EXPECT_THAT(
+      replay({{Index{1}, {{"SETBIT", "k", "0", "1"}}, "0 "}},
+             {{Index{1}, Index{1}, {"GET", "k"}, flatten(Reply::bulk(" "))}}),
+      Optional(HasSubstr("returned [ \\x20 ], but the writes before it lead to [ \\x80 ]")));
 }
 
 // Messages "1", "2" and "3" are at these indexes. `heard`: what a node delivers; a dash is a gap.

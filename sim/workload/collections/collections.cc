@@ -100,8 +100,8 @@ std::optional<std::string> Collections::place(Write& write, const CommandPlaces&
   if (write.outcome == Outcome::Kind::kFailed) return executed("but reported as failed");
   if (at->index <= write.floor) return executed("which was committed before it was sent");
   if (answered && at->index > write.ceiling) return executed("after it had been acknowledged");
-  placed.push_back({at->index, std::move(request.commands), std::nullopt});
-  if (answered) placed.back().reply = std::move(write.reply);
+  placed.push_back({at->index, std::move(request.commands),
+                    answered ? std::move(write.reply) : flatten(at->reply.decode(nullptr))});
   return std::nullopt;
 }
 

@@ -1,4 +1,4 @@
-// Clients that share a few hashes, lists, sets, sorted sets or channels: single commands,
+// Clients that share a few keys of one type, or a few channels: single commands,
 // transactions and blocking pops. Every reply is checked against a sequential model (replay.h).
 #pragma once
 

@@ -29,7 +29,8 @@ class CommandDraw {
 
   // Fills in one of the patterns. K: a key; A: a key, now and then one of another type; M: a
   // member, field or element; N: a small number of either sign; C: a count; U: a text never drawn
-  // before.
+  // before; B: a bit; O: a bit's offset; E: an element of a HyperLogLog; P: a longitude; I: a
+  // stream id; W: a consumer.
   Argv draw(RandomStream& random, std::span<const std::string_view> patterns);
 
   std::uint32_t keys() const { return keys_; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "consensus/assert.h"
@@ -11,17 +13,6 @@ namespace {
 
 using Numbers = std::map<std::string, std::int64_t>;
 using Elements = std::vector<std::string>;
-
-constexpr const char* kNilLeaf = "nil ";
-constexpr const char* kWrongTypeLeaf = "WRONGTYPE ";
-
-std::string leaf(const std::string& text) {
-  return text + " ";
-}
-
-std::string leaf(std::int64_t number) {
-  return leaf(std::to_string(number));
-}
 
 std::string number_or_nil(const Numbers& numbers, const std::string& name) {
   return numbers.contains(name) ? leaf(numbers.at(name)) : kNilLeaf;
@@ -58,9 +49,27 @@ std::string on_hash(Numbers& fields, const Argv& argv) {
   return all;
 }
 
-std::string on_set(Numbers& members, const Argv& argv) {
+// Any `count` of the members, or all if they are fewer. `taken`: they are removed.
+std::string any_of(Numbers& members, std::size_t count, std::string_view observed, bool taken) {
+  Elements candidates;
+  for (const auto& member : members) candidates.push_back(member.first);
+  count = std::min(count, candidates.size());
+  const std::optional<Elements> chosen = chosen_among(candidates, count, observed);
+  std::string all = chosen ? "" : "any " + std::to_string(count) + " of: ";
+  for (const std::string& member : chosen.value_or(candidates)) {
+    all += leaf(member);
+    if (taken) members.erase(member);
+  }
+  return all;
+}
+
+std::string on_set(Numbers& members, const Argv& argv, std::string_view observed) {
   const std::string& name = argv[0];
   const std::int64_t size = std::ssize(members);
+  if (name == "SPOP" || name == "SRANDMEMBER") {
+    if (argv.size() == 2 && members.empty()) return kNilLeaf;
+    return any_of(members, argv.size() == 2 ? 1 : std::stoull(argv[2]), observed, name == "SPOP");
+  }
   if (name == "SCARD") return leaf(size);
   if (name == "SISMEMBER") return leaf(members.contains(argv[2]));
   if (name == "SREM") return erase_named(members, argv);
@@ -117,14 +126,40 @@ std::string on_sorted_set(Numbers& scores, const Argv& argv) {
   }
   if (name == "ZPOPMAX" || name == "ZREVRANGE") std::reverse(ranked.begin(), ranked.end());
   const bool counts = name.starts_with("ZREMRANGE");
+  const bool with_scores = name.starts_with("ZPOP") || argv.back() == "WITHSCORES";
   std::string selected;
   std::int64_t rank = 0;
   for (const auto& [score, member] : ranked) {
     if (!selects(argv, rank++, score, size)) continue;
-    selected += leaf(member) + leaf(score);
+    selected += leaf(member) + (with_scores ? leaf(score) : "");
     if (counts || name.starts_with("ZPOP")) scores.erase(member);
   }
   return counts ? leaf(size - std::ssize(scores)) : selected;
+}
+
+// Places lie in a row, a degree or 111 km apart; a member's score is the number of its place.
+// `search`: FROMLONLAT longitude latitude BYRADIUS radius km.
+Numbers nearby(Numbers places, std::span<const std::string> search) {
+  constexpr std::int64_t kKilometresApart = 111;
+  std::erase_if(places, [&](const auto& place) {
+    return std::abs(place.second - std::stoll(search[1])) * kKilometresApart >
+           std::stoll(search[4]);
+  });
+  return places;
+}
+
+std::string on_places(Numbers& places, const Argv& argv, std::string_view observed) {
+  if (argv[0] == "GEOPOS") {
+    return places.contains(argv[2]) ? leaf(places.at(argv[2])) + "0 " : kNilLeaf;
+  }
+  if (argv[0] == "GEOSEARCH") {
+    Numbers found = nearby(places, std::span(argv).subspan(2));
+    return any_of(found, found.size(), observed, false);
+  }
+  // GEOADD key [option] longitude latitude member is ZADD without the latitude.
+  Argv scored = argv;
+  scored.erase(scored.end() - 2);
+  return add_scores(places, scored);
 }
 
 std::string pop_end(Elements& list, bool left) {
@@ -196,31 +231,22 @@ std::string on_list(Elements& list, const Argv& argv) {
   return leaf(std::ssize(list));
 }
 
-}  // namespace
-
-std::string flatten(const Reply& reply) {
-  using Kind = Reply::Kind;
-  const Kind kind = reply.kind();
-  if (reply.is_nil()) return kNilLeaf;
-  if (reply.is_error()) return leaf(reply.text().substr(0, reply.text().find(' ')));
-  if (kind == Kind::kStatus || kind == Kind::kBulk) return leaf(reply.text());
-  if (kind == Kind::kInteger) return leaf(reply.number());
-  if (kind == Kind::kDouble) return leaf(static_cast<std::int64_t>(reply.real_number()));
-  const std::size_t width = kind == Kind::kMap ? 2 : 1;
-  Elements parts(reply.elements().size() / width);
-  for (std::size_t i = 0; i < reply.elements().size(); ++i) {
-    parts[i / width] += flatten(reply.elements()[i]);
-  }
-  if (kind == Kind::kMap || kind == Kind::kSet) std::sort(parts.begin(), parts.end());
-  std::string all;
-  for (const std::string& part : parts) all += part;
-  return all;
+// Value::type of the key that it works on; 0: any.
+char type_of_command(const std::string& name) {
+  if (name == "GET" || name == "STRLEN" || name.find("BIT") != name.npos) return 'B';
+  if (name.starts_with("GEO")) return 'Z';
+  if (name.starts_with("RP")) return 'L';
+  return std::string_view("HLSZX").find(name[0]) == name.npos ? '\0' : name[0];
 }
 
-std::string CollectionModel::execute(const Argv& argv) {
-  std::string reply = dispatch(argv);
+}  // namespace
+
+std::string CollectionModel::execute(const Argv& argv, std::string_view observed) {
+  std::string reply = dispatch(argv, observed);
   std::erase_if(values_, [](const auto& named) {
-    return named.second.members.empty() && named.second.list.empty();
+    const Value& value = named.second;
+    return value.members.empty() && value.list.empty() && value.bits.empty() &&
+           !value.stream.exists() && !value.lasts_empty;
   });
   return reply;
 }
@@ -233,19 +259,26 @@ CollectionModel::Value& CollectionModel::open(const std::string& key, char type)
   return values_.try_emplace(key, Value{type}).first->second;
 }
 
-std::string CollectionModel::dispatch(const Argv& argv) {
+std::string CollectionModel::dispatch(const Argv& argv, std::string_view observed) {
   const std::string& name = argv[0];
   if (name == "PUBLISH") return "0 ";
   if (name.ends_with("LMOVE")) return move_element(argv);
   if (name == "SMOVE") return move_member(argv);
+  if (name == "BITOP") return store_bitmap(argv);
+  if (name == "GEOSEARCHSTORE") return store_nearby(argv);
   if (name.ends_with("STORE")) return store(argv);
-  if (name[0] == 'B') return pop_first(argv);
-  const char type = name.starts_with("RP") ? 'L' : name[0];
-  if (type != 'H' && type != 'L' && type != 'S' && type != 'Z') return on_key(argv);
-  if (!suits(argv[1], type)) return kWrongTypeLeaf;
-  Value& value = open(argv[1], type);
+  if (name.starts_with("PF")) return on_hyperloglogs(argv);
+  if (name[0] == 'B' && name.find("POP") != name.npos) return pop_first(argv);
+  const char type = type_of_command(name);
+  if (type == 0) return on_key(argv);
+  const std::string& key = type == 'X' ? StreamModel::key_of(argv) : argv[1];
+  if (!suits(key, type)) return kWrongTypeLeaf;
+  Value& value = open(key, type);
   if (type == 'H') return on_hash(value.members, argv);
-  if (type == 'S') return on_set(value.members, argv);
+  if (type == 'S') return on_set(value.members, argv, observed);
+  if (type == 'B') return on_bitmap(value.bits, argv);
+  if (type == 'X') return value.stream.execute(argv);
+  if (name.starts_with("GEO")) return on_places(value.members, argv, observed);
   return type == 'Z' ? on_sorted_set(value.members, argv) : on_list(value.list, argv);
 }
 
@@ -266,7 +299,7 @@ std::string CollectionModel::on_key(const Argv& argv) {
 std::string CollectionModel::pop_first(const Argv& argv) {
   for (std::size_t i = 1; i + 1 < argv.size(); ++i) {
     if (!values_.contains(argv[i])) continue;
-    return leaf(argv[i]) + dispatch({argv[0].substr(1), argv[i], "1"});
+    return leaf(argv[i]) + dispatch({argv[0].substr(1), argv[i], "1"}, {});
   }
   return kNilLeaf;
 }
@@ -303,6 +336,40 @@ std::string CollectionModel::store(const Argv& argv) {
   }
   values_[argv[1]] = Value{type, result};
   return leaf(std::ssize(result));
+}
+
+// BITOP operation to one [other]
+std::string CollectionModel::store_bitmap(const Argv& argv) {
+  if (!suits(argv[3], 'B') || !suits(argv.back(), 'B')) return kWrongTypeLeaf;
+  Value result{'B'};
+  result.bits = combine_bitmaps(argv[1], open(argv[3], 'B').bits, open(argv.back(), 'B').bits);
+  values_[argv[2]] = result;
+  return on_bitmap(result.bits, {"STRLEN"});
+}
+
+std::string CollectionModel::store_nearby(const Argv& argv) {
+  if (!suits(argv[2], 'Z')) return kWrongTypeLeaf;
+  const Members result = nearby(open(argv[2], 'Z').members, std::span(argv).subspan(3));
+  values_[argv[1]] = Value{'Z', result};
+  return leaf(std::ssize(result));
+}
+
+// The elements that are drawn have a register each, and are so few that the estimate is exact.
+std::string CollectionModel::on_hyperloglogs(const Argv& argv) {
+  const std::string& name = argv[0];
+  const std::size_t keys_end = name == "PFADD" ? 2 : argv.size();
+  Members all;
+  for (std::size_t i = 1; i < keys_end; ++i) {
+    if (!suits(argv[i], 'P')) return kWrongTypeLeaf;
+    const Members& counted = open(argv[i], 'P').members;
+    all.insert(counted.begin(), counted.end());
+  }
+  if (name == "PFCOUNT") return leaf(std::ssize(all));
+  for (std::size_t i = keys_end; i < argv.size(); ++i) all[argv[i]] = 0;
+  Value& value = open(argv[1], 'P');
+  value.lasts_empty = true;
+  const bool grew = std::exchange(value.members, all) != all;
+  return name == "PFMERGE" ? "OK " : leaf(grew);
 }
 
 }  // namespace synchrodb::sim

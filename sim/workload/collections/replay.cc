@@ -36,16 +36,19 @@ std::optional<std::string> replay(const std::vector<PlacedWrite>& writes,
     };
     for (; next != reads.end() && precedes(next->from); ++next) open.push_back(&*next);
     for (const PlacedRead* read : std::exchange(open, {})) {
-      const std::string expected = model.execute(read->command);
+      const std::string expected = model.execute(read->command, read->reply);
       if (expected == read->reply) continue;
       if (precedes(read->to)) return wrong_reply({read->command}, read->to, read->reply, expected);
       open.push_back(read);
     }
     if (write == writes.end()) return std::nullopt;
     std::string expected;
-    for (const Argv& argv : write->commands) expected += model.execute(argv);
-    if (write->reply && *write->reply != expected) {
-      return wrong_reply(write->commands, write->index, *write->reply, expected);
+    const std::string_view reply = write->reply;
+    for (const Argv& argv : write->commands) {
+      expected += model.execute(argv, reply.substr(std::min(expected.size(), reply.size())));
+    }
+    if (reply != expected) {
+      return wrong_reply(write->commands, write->index, write->reply, expected);
     }
   }
 }

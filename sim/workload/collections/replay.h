@@ -17,8 +17,8 @@ namespace synchrodb::sim {
 
 struct PlacedWrite {
   Index index;
-  std::vector<Argv> commands;        // executed as one step
-  std::optional<std::string> reply;  // flattened; nothing if the client got none
+  std::vector<Argv> commands;  // executed as one step
+  std::string reply;           // flattened; its session's, if the client got none
 };
 
 // Must hold in some state from index `from` to index `to`.
