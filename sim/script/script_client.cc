@@ -41,6 +41,11 @@ void ScriptClient::ended() {
 }
 
 Outcome ScriptClient::perform(const ScriptCall& call) {
+  if (call.kind == ScriptCall::Kind::kRead || call.kind == ScriptCall::Kind::kWrite) {
+    const Step step = Session().handle(call.commands.front());
+    const auto* follows = std::get_if<FollowStep>(&step);
+    if (follows != nullptr) return follow(*follows, call.consistency);
+  }
   switch (call.kind) {
     case ScriptCall::Kind::kRead:
       return read(call);
@@ -56,12 +61,45 @@ Outcome ScriptClient::perform(const ScriptCall& call) {
     case ScriptCall::Kind::kRequest:
       return ask(call);
     case ScriptCall::Kind::kWrite:
+      return write(call);
     case ScriptCall::Kind::kTransaction:
       break;
   }
-  Outcome outcome = call.kind == ScriptCall::Kind::kWrite
-                        ? client_.write(call.commands.front())
-                        : client_.transaction(call.commands, std::exchange(watched_, {}));
+  return acknowledged(client_.transaction(call.commands, std::exchange(watched_, {})));
+}
+
+Outcome ScriptClient::write(const ScriptCall& call) {
+  Step step = Session().handle(call.commands.front());
+  auto* waits = std::get_if<WaitStep>(&step);
+  if (waits == nullptr) return acknowledged(client_.write(call.commands.front()));
+  Outcome outcome = client_.wait(waits->request, {waits->timeout});
+  return outcome.reply.is_nil() ? outcome : acknowledged(std::move(outcome));  // needs no entry
+}
+
+// XREAD and XREADGROUP with BLOCK. No node tells this client of changes, so it polls.
+Outcome ScriptClient::follow(const FollowStep& step, ReadConsistency consistency) {
+  constexpr Duration kPoll = milliseconds(20);
+  const Instant until = step.timeout == Duration{} ? kNever : clock_.now() + step.timeout;
+  ScriptCall once;
+  once.commands = step.request.commands;
+  once.consistency = consistency;
+  std::vector<std::string>& argv = once.commands.front();
+  for (std::size_t i = 0; i < step.keys.size() && !step.writes(); ++i) {
+    std::string& id = argv[argv.size() - step.keys.size() + i];
+    if (id != "$") continue;
+    Outcome last = client_.read({"XREVRANGE", step.keys[i], "+", "-", "COUNT", "1"}, consistency);
+    if (last.kind != Outcome::Kind::kOk || last.reply.is_error()) return last;
+    id = last.reply.elements().empty() ? "0-0" : last.reply.elements()[0].elements()[0].text();
+  }
+  while (true) {
+    Outcome outcome = step.writes() ? write(once) : read(once);
+    const bool nothing_yet = outcome.kind == Outcome::Kind::kOk && outcome.reply.is_nil();
+    if (!nothing_yet || clock_.now() >= until) return outcome;
+    sleep_until(fibers_, std::min(until, clock_.now() + kPoll));
+  }
+}
+
+Outcome ScriptClient::acknowledged(Outcome outcome) {
   if (outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error()) {
     world_.oracle.on_acknowledged(outcome.term, outcome.index);
   }

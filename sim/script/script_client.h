@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/client/client.h"
+#include "engine/session/session.h"
 #include "sim/clock/sim_clock.h"
 #include "sim/kernel/sim_fibers.h"
 #include "sim/network/network.h"
@@ -29,7 +30,10 @@ class ScriptClient {
  private:
   void ended();
   Outcome perform(const ScriptCall& call);
+  Outcome write(const ScriptCall& call);
   Outcome read(const ScriptCall& call);
+  Outcome follow(const FollowStep& step, ReadConsistency consistency);
+  Outcome acknowledged(Outcome outcome);
   Outcome watch(const std::vector<std::string>& keys);
   Outcome ask(const ScriptCall& call);
 

@@ -114,6 +114,20 @@ def test_a_simulated_run_is_ok_until_a_lost_write_is_planted(name: str) -> None:
         assert workload.checker().check(doctored).valid is valid
 
 
+@pytest.mark.parametrize("name", ["lists", "sorted-sets", "streams"])
+def test_blocking_commands_wait_in_the_simulator(name: str) -> None:
+    run = sdb.Test(nodes=3, time_limit=5, workload=workloads.ALL[name](block_ms=300)).simulate(seed=1)
+    assert run.verdict == "ok", run.detail
+    begun, waited = {}, {True: [], False: []}
+    for event in run.history:
+        if event["f"] == "block" and event["type"] == "invoke":
+            begun[event["process"]] = event["time"]
+        elif event["f"] == "block" and event["type"] == "ok":
+            waited[event["value"] is None].append((event["time"] - begun[event["process"]]) / 1e6)
+    assert min(waited[True]) >= 300  # timed out
+    assert any(50 < ms < 300 for ms in waited[False])  # woken by a write
+
+
 class PopsInTwoSteps(workloads.lists):
     """Looks at the head of a list and then removes it: two clients may get the same element."""
 

@@ -49,8 +49,7 @@ class CommandWorkload(Workload):
     as its value, and what was asked as ``asked``.
 
     ``keys``: how many pairs of keys are in use at a time. ``consistency``: of reads. ``block_ms``:
-    the timeout of blocking commands. Those wait on real servers; the simulator answers them at
-    once, as inside a transaction.
+    the timeout of blocking commands.
     """
 
     keys: int = 3
