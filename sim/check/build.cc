@@ -133,7 +133,9 @@ std::string HistoryBuilder::complete(const EventFields& event, const Edn& map, F
   open_.erase(open);
   Value result;
   const bool read = function == Function::kRead;
-  if (read && event.type == EventType::kOk && event.value != nullptr) {
+  if (read && event.type == EventType::kOk) {
+    // A recorder that leaves out empty fields may have meant nil, 0 or "".
+    if (event.value == nullptr) return "a read that succeeded needs a value; nil if there was none";
     result = to_value(history_, payload(*event.value));
   }
   const Edn* told = map.find("result");

@@ -127,6 +127,15 @@ std::optional<EventTime> parse_time(const Edn& form) {
   return parse_date(form.text);
 }
 
+// By Jepsen's name, or by one that other recorders give it.
+const Edn* find_time(const Edn& map) {
+  for (const std::string_view field :
+       {"time", "timestamp", "Time", "Timestamp", "ts", "time_ns", "time_us", "time_ms"}) {
+    if (const Edn* form = map.find(field)) return form;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::int64_t EventTime::as_ns(bool in_seconds) const {
@@ -196,14 +205,14 @@ std::string read_event_fields(const Edn& map, ProcessNames& processes, EventFiel
   if (!known) return "unknown :type " + printable(*type, kLongestShown);
   fields->type = *known;
   fields->function = word(map, "f");
-  if (const Edn* time = map.find("time")) fields->time = parse_time(*time);
+  if (const Edn* time = find_time(map)) fields->time = parse_time(*time);
   if (const Edn* index = map.find("index")) fields->index = parse_integer(*index);
   fields->value = map.find("value");
   return "";
 }
 
 std::string why_unreadable(const Edn& map, std::string_view field) {
-  const Edn* form = map.find(field);
+  const Edn* form = field == "time" ? find_time(map) : map.find(field);
   if (form == nullptr || form->is_nil()) return "";
   const bool word = form->kind == Edn::Kind::kString || form->kind == Edn::Kind::kOther;
   if (word && (form->text.empty() || form->text == "NaN" || form->text == "nan")) return "";

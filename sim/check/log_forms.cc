@@ -1,5 +1,7 @@
 #include "sim/check/log_forms.h"
 
+#include <absl/container/flat_hash_map.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -56,6 +58,38 @@ std::string_view damaged_event(std::string_view line) {
   return typed || (is_process(process) && (type.empty() || type[0] == ':')) ? line : "";
 }
 
+// The first date and time in the text, as "2024-05-01 12:30:00,250"; empty if there is none.
+std::string_view find_timestamp(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00 00:00:00,000";
+  const auto fits = [](char letter, char shape) {
+    return (letter >= '0' && letter <= '9') == (shape == '0');
+  };
+  const auto found = std::ranges::search(text, kShape, fits);
+  return {found.begin(), found.end()};
+}
+
+// Whether the lines of a log stand in the order of their timestamps. Threads race to write theirs,
+// so one event may be late; but a process stamps its next event after it has written the last.
+class TimestampOrder {
+ public:
+  // False: the event happened before lines that stand above its process's previous one.
+  bool admits(std::string_view process, std::string_view stamp) {
+    if (stamp.empty()) return true;
+    if (stamp < last_[process].stamp) *this = {};  // the clock was set back
+    const Last before = std::exchange(last_[process], {stamp, latest_});
+    latest_ = std::max(latest_, stamp);
+    return stamp >= before.latest_above;
+  }
+
+ private:
+  struct Last {
+    std::string_view stamp;
+    std::string_view latest_above;
+  };
+  absl::flat_hash_map<std::string_view, Last> last_;
+  std::string_view latest_;
+};
+
 class LogReader : public FormReader {
  public:
   LogReader(std::string_view text, std::size_t first_line)
@@ -73,6 +107,12 @@ class LogReader : public FormReader {
       if (!any_) bare_ = begin == 0;
       any_ = true;
       const std::string_view event = line.substr(begin);
+      if (!order_.admits(event.substr(0, event.find_first_of(" \t")),
+                         find_timestamp(line.substr(0, begin)))) {
+        return fail(line_,
+                    "the timestamps go back, as where several logs are joined: merge them "
+                    "in order of time");
+      }
       *place = {static_cast<std::size_t>(event.data() - text_.data()),
                 static_cast<std::uint32_t>(event.size()), line_};
       const std::string problem = read(event, map);
@@ -157,6 +197,7 @@ class LogReader : public FormReader {
   std::string_view text_;
   std::string_view rest_;
   std::uint32_t line_;
+  TimestampOrder order_;
   bool any_ = false;
   bool bare_ = false;       // the events stand alone, as in history.txt
   bool has_error_ = false;  // the event before ended with one

@@ -80,6 +80,40 @@ TEST(ReadTest, JepsenLogLines) {
   EXPECT_EQ(read.history[0].outcome, Outcome::kFail);
 }
 
+// Each event is its second of the day, and the rest of its line.
+std::string why_log_is_refused(const std::vector<std::string>& events) {
+  std::string text;
+  for (const std::string& event : events) {
+    text += "2020-01-01 10:00:0" + event.substr(0, 1) +
+            ",000{GMT}\tINFO\tjepsen.util:" + event.substr(1) + "\n";
+  }
+  return read_history(text).error;
+}
+
+TEST(ReadTest, JoinedLogsAreRefusedButARaceOrAClockStepIsNot) {
+  EXPECT_TRUE(why_log_is_refused({"4 1 :invoke :read nil", "5 1 :ok :read nil",
+                                  "0 0 :invoke :write 1", "1 0 :ok :write 1"})
+                  .starts_with("line 4: the timestamps go back"));
+  EXPECT_EQ(why_log_is_refused({"4 1 :invoke :read nil", "5 1 :ok :read nil",
+                                "0 0 :invoke :write 1", "5 0 :ok :write 1"}),
+            "");
+  EXPECT_EQ(why_log_is_refused({"4 1 :invoke :read nil", "5 0 :invoke :write 1",
+                                "0 1 :ok :read nil", "1 0 :ok :write 1"}),
+            "");
+}
+
+TEST(ReadTest, TheTimeMayHaveAnotherName) {
+  for (const std::string time : {"timestamp", "Time", "ts"}) {
+    const ReadResult read =
+        read_history("{:process 1 :type :invoke :f :read :" + time +
+                     " 4}\n{:process 1 :type :ok :f :read :value nil :" + time + " 5}\n" +
+                     "{:process 0 :type :invoke :f :write :value 1 :" + time +
+                     " 0}\n{:process 0 :type :ok :f :write :value 1 :" + time + " 1}\n");
+    ASSERT_EQ(read.error, "");
+    EXPECT_EQ(read.history[0].function, Function::kWrite) << time;
+  }
+}
+
 TEST(ReadTest, JsonLinesAndArrays) {
   const std::string lines =
       R"({"process":1,"type":"invoke","f":"append","key":"k","value":"x"})"
@@ -170,6 +204,8 @@ TEST(ReadTest, BadInputIsRefusedWithItsLine) {
        "line 2: process 1 invokes an operation while that of line 1 is open"},
       {"{:process 1, :type :invoke, :f :read}\n{:process 1, :type :ok, :f :write, :value 1}",
        "line 2: process 1 completes a write, but line 1 invoked a read"},
+      {"{:process 1, :type :invoke, :f :read}\n{:process 1, :type :ok, :f :read}",
+       "line 2: a read that succeeded needs a value"},
       {"{:process 1 :type}", "as many values as keys"},
       {"{:process \"abc", "not closed"},
       {"{:process \"a\\q\"}", "unknown escape"},
