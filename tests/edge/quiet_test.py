@@ -23,6 +23,14 @@ class Idle(Case):
 
 
 class Expiry(Case):
+    def test_time_in_a_script_that_reads_passes_while_nobody_writes(self):
+        client = self.server().client()
+        client.call("SET", "key", "value")
+        time.sleep(1.2)
+        before = time.time()
+        seconds, micros = client.call("EVAL_RO", "return redis.call('time')", 0)
+        self.assertGreater(int(seconds) + int(micros) / 1e6, before - 0.5)
+
     def test_keys_expire_by_themselves_and_through_a_fail_over(self):
         nodes = self.cluster(3)
         leader = self.leader_of(nodes)

@@ -81,7 +81,10 @@ class ReadingCommands final : public ScriptCommands {
   explicit ReadingCommands(const ReadContext& context) : context_(context) {}
 
   Reply call(Args argv, Turns& turns) override {
-    if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
+    if (equals_ignoring_case(argv[0], "time")) {
+      // The log's time stands still while nobody writes.
+      return time_of(std::max(context_.now_ms, context_.clock_ms));
+    }
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (command->write != nullptr) return read_only();
