@@ -6,6 +6,21 @@
 #include "net/tls/ending_stream.h"
 
 namespace synchrodb::net {
+namespace {
+
+bool is_numeric_host(const std::string& host) {
+  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+}
+
+constexpr auto kAdviseOnNames = [](kj::Exception&& exception) -> kj::Own<kj::AsyncIoStream> {
+  const std::string why = words_of(exception);
+  if (why.find("certificate") == why.npos) kj::throwFatalException(kj::mv(exception));
+  refuse(why +
+         " (certificates are checked against DNS names, not IP addresses: set "
+         "tls-peer-name to a name that those of all nodes carry)");
+};
+
+}  // namespace
 
 kj::Own<kj::AsyncIoStream> PeerDialer::dial(const std::string& address, Duration patience) const {
   return secure(connect(address, patience), address, patience);
@@ -33,6 +48,7 @@ kj::Own<kj::AsyncIoStream> PeerDialer::secure(kj::Own<kj::AsyncIoStream> plain,
     name = parsed.value().host;
   }
   auto secured = tls_->now().wrapClient(kj::mv(plain), kj::StringPtr(name.c_str(), name.size()));
+  if (name_.empty() && is_numeric_host(name)) secured = secured.catch_(kAdviseOnNames);
   return ends_with_notice(
       loop_.await(loop_.timer().timeoutAfter(patience.ns * kj::NANOSECONDS, kj::mv(secured))));
 }

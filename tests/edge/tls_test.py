@@ -292,6 +292,13 @@ class Peers(Tls):
         self.assertIn("no connection node=3", nodes[0].log())
         self.assertFalse(nodes[2].ready())
 
+    def test_peers_with_numeric_addresses_are_told_to_set_a_name(self):
+        ports = [free_ports(4) for _ in range(2)]
+        members = ",".join(f"{i + 1}=127.0.0.1:{ports[i][1]}" for i in range(2))
+        nodes = [Server(self, "--initial-cluster", members, "--tls-peers", "yes", *self.files(),
+                        node=i + 1, ports=ports[i]).start() for i in range(2)]
+        self.eventually(lambda: "set tls-peer-name" in nodes[0].log(), nodes[0].log)
+
     def test_a_certificate_for_another_name_is_not_believed(self):
         nodes = []
         with self.assertRaises(AssertionError):
