@@ -99,6 +99,8 @@ struct Outcome {
     # a session: send the same request once more. Without: read, and decide.
     unknown @2 :Text;
   }
+  # Of an `ok` from a node that does not lead: as Refusal.leader. Otherwise empty.
+  leader @3 :Text;
 }
 
 struct Refusal {

@@ -17,10 +17,21 @@ using Reason = Answer::Reason;
 // The name of a write; when it is let go of, its session is there for the next one.
 using Lease = std::shared_ptr<WriteName>;
 
+// Every node keeps a session's last answer. A session with a larger one does not lie idle.
+constexpr std::size_t kKeptAnswerBytes = std::size_t{64} << 10;
+
+// Closes the session. Nobody waits for that: a node does not cancel a call that it has got.
+void retire(WriteName& name, NodeLink::Connection& connection) {
+  auto request = connection.database.closeSessionRequest();
+  request.setSession(std::exchange(name, {}).session);
+  const auto dropped = request.send();
+}
+
 template <class A>
 struct Attempted {
   Attempt attempt;
   A answer;  // where the attempt was ok
+  bool large = false;
 };
 
 // A call, over all of its attempts.
@@ -52,6 +63,7 @@ kj::Promise<Attempted<A>> send(Request&& request, Read read) {
   return request.send().then([read](auto&& response) {
     Attempted<A> attempted{read_outcome(response.getOutcome()), A()};
     if (attempted.attempt.answer.ok()) attempted.answer = read(response);
+    attempted.large = response.totalSize().wordCount * sizeof(capnp::word) > kKeptAnswerBytes;
     static_cast<Answer&>(attempted.answer) = attempted.attempt.answer;
     return attempted;
   });
@@ -86,7 +98,7 @@ struct Database::State {
   kj::Promise<A> attempt(kj::Own<Call<A>> call, kj::Own<NodeLink::Connection> connection);
   template <class A>
   kj::Promise<A> take(kj::Own<Call<A>> call, Attempted<A> attempted,
-                      const NodeLink::Connection& connection);
+                      NodeLink::Connection& connection);
   template <class A>
   kj::Promise<A> again(kj::Own<Call<A>> call);
   template <class A>
@@ -175,6 +187,9 @@ kj::Promise<A> Database::State::pursue(kj::Own<Call<A>> call) {
     if (call->reason == Reason::kNone) call->reason = Reason::kNoConnection;
     return give_up(*call);
   }
+  if (auto connection = link.current(); connection.get() != nullptr) {
+    return kj::evalNow([&] { return attempt<A>(kj::mv(call), kj::mv(connection)); });
+  }
   // The link tries one node only; a call that waits for it may have given up meanwhile.
   auto connected = dialer.timer().timeoutAt(call->deadline, link.get());
   auto held = std::make_shared<kj::Own<Call<A>>>(kj::mv(call));
@@ -223,7 +238,7 @@ kj::Promise<A> Database::State::attempt(kj::Own<Call<A>> call,
 // A node has answered.
 template <class A>
 kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempted,
-                                     const NodeLink::Connection& connection) {
+                                     NodeLink::Connection& connection) {
   const Answer& answer = attempted.attempt.answer;
   const bool expired = attempted.attempt.session_expired;
   // Nobody knows what the session knew; but if nothing was sent before, nothing happened.
@@ -234,6 +249,10 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
     if (call->name != nullptr) *call->name = {};
     return finish(*call, std::move(attempted.answer));
   }
+  if (options.follow_leader && !attempted.attempt.leader.empty()) {
+    link.move_to(attempted.attempt.leader);
+  }
+  if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
   if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
   call->why = answer.why;
   call->reason = answer.reason;

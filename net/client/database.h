@@ -46,6 +46,9 @@ struct DatabaseOptions {
   kj::Duration pause = 20 * kj::MILLISECONDS;
   // Sessions kept for later writes; more are open while more writes are under way.
   std::size_t idle_sessions = 16;
+  // Calls go to the leader, if it is among the nodes under the address that the cluster knows it
+  // by. That saves a hop; stale reads then go there too.
+  bool follow_leader = false;
 };
 
 // How a call ended.

@@ -111,6 +111,7 @@ Attempt read_outcome(wire::Outcome::Reader outcome) {
   switch (outcome.which()) {
     case wire::Outcome::OK:
       attempt.answer.kind = Answer::Kind::kOk;
+      if (outcome.hasLeader()) attempt.leader = outcome.getLeader();
       return attempt;
     case wire::Outcome::NOT_EXECUTED: {
       const auto refusal = outcome.getNotExecuted();

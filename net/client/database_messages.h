@@ -37,6 +37,7 @@ wire::Consistency consistency_of(Freshness freshness);
 struct Attempt {
   Answer answer;
   bool session_expired = false;
+  std::string leader = {};  // if the node has forwarded the call
 };
 Answer::Reason reason_of(wire::Refusal::Reason reason);
 Attempt read_outcome(wire::Outcome::Reader outcome);

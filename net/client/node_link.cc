@@ -1,5 +1,6 @@
 #include "net/client/node_link.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "consensus/assert.h"
@@ -52,8 +53,26 @@ kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::get() {
   });
 }
 
-kj::Promise<void> NodeLink::connect() {
-  const Destination& node = nodes_[turn_ % nodes_.size()];
+kj::Own<NodeLink::Connection> NodeLink::current() {
+  return current_.get() != nullptr ? kj::addRef(*current_) : kj::Own<Connection>();
+}
+
+void NodeLink::move_to(const std::string& address) {
+  if (dialer_.timer().now() < next_move_) return;
+  next_move_ = dialer_.timer().now() + patience_;  // by then this attempt is over
+  const auto node = std::ranges::find(nodes_, address, &Destination::text);
+  const auto turn = static_cast<std::size_t>(node - nodes_.begin());
+  if (node == nodes_.end() || turn == turn_ % nodes_.size()) return;
+  moving_ = log_in(*node)
+                .then([this, turn](kj::Own<Connection> connection) {
+                  if (connecting_) return;
+                  turn_ = turn;
+                  current_ = kj::mv(connection);
+                })
+                .eagerlyEvaluate([](kj::Exception&&) {});  // forwarding goes on
+}
+
+kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::log_in(const Destination& node) {
   auto login = dialer_.connect(node).then([this](kj::Own<kj::AsyncIoStream> stream) {
     auto connection = kj::refcounted<Connection>(kj::mv(stream));
     auto request = connection->node().databaseRequest();
@@ -64,8 +83,11 @@ kj::Promise<void> NodeLink::connect() {
       return kj::mv(connection);
     });
   });
-  return dialer_.timer()
-      .timeoutAfter(patience_, kj::mv(login))
+  return dialer_.timer().timeoutAfter(patience_, kj::mv(login));
+}
+
+kj::Promise<void> NodeLink::connect() {
+  return log_in(nodes_[turn_ % nodes_.size()])
       .then(
           [this](kj::Own<Connection> connection) {
             connecting_ = false;

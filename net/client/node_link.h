@@ -33,6 +33,11 @@ class NodeLink {
   // A connection: the one there is, or one to the next node. Rejected if that node cannot be had;
   // the next call tries the next one.
   kj::Promise<kj::Own<Connection>> get();
+  // The connection there is; null if get() would have to make one.
+  kj::Own<Connection> current();
+  // If that is the address of another one of the nodes, connects to it in the background. Calls
+  // stay where they are until it has answered.
+  void move_to(const std::string& address);
   // This connection is of no use any more.
   void give_up(const Connection& connection);
   // Whether another node, or another attempt, may do better than the one that just failed like
@@ -40,6 +45,7 @@ class NodeLink {
   bool worth_another_attempt(const kj::Exception& exception) const;
 
  private:
+  kj::Promise<kj::Own<Connection>> log_in(const Destination& node);
   kj::Promise<void> connect();
 
   Dialer& dialer_;
@@ -51,6 +57,8 @@ class NodeLink {
   kj::Own<Connection> current_;  // null: none
   bool connecting_ = false;
   kj::ForkedPromise<void> connected_ = nullptr;
+  kj::TimePoint next_move_ = kj::origin<kj::TimePoint>();
+  kj::Promise<void> moving_ = nullptr;
 };
 
 }  // namespace synchrodb::net

@@ -37,6 +37,7 @@ DatabaseOptions database_options(const GrpcOptions& options) {
   database.call_timeout = options.limits.patience;
   // Each write under way has one; they are kept for the next.
   database.idle_sessions = options.limits.calls;
+  database.follow_leader = true;
   return database;
 }
 

@@ -68,6 +68,10 @@ class DatabaseService final : public wire::Database::Server {
 
  private:
   const DatabaseParts& parts() const { return host_.parts(); }
+  bool leads() const {
+    const Replica* replica = parts().replica();
+    return replica != nullptr && replica->protocol().status().role == Role::kLeader;
+  }
 
   void refuse(wire::Outcome::Builder out, Reason reason, const std::string& why) const;
   // Writes how a call ended into `out`; true: well, and `outcome.reply` is not an error.
@@ -120,6 +124,7 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
         return false;
       }
       out.setOk();
+      if (!leads()) out.setLeader(parts().leader_address());
       return true;
     case Outcome::Kind::kFailed:
       if (outcome.reply.is_error()) {  // to ask again would not help

@@ -42,6 +42,13 @@ class Collections(GrpcCase):
         request = v1.ReadRequest(operations=[operation(key, **what)])
         return self.database.Read(request, timeout=30).results[0]
 
+    def test_an_idle_session_does_not_keep_a_large_answer(self) -> None:
+        job = b"x" * (1 << 20)
+        self.write(b"jobs", list_push={"elements": [job]})
+        self.assertTrue(self.write(b"jobs", list_pop={"count": 1}).elements == [job])
+        self.eventually(lambda: self.node.metric("memory_bytes") < len(job), lambda: "it is kept")
+        self.assertEqual(self.write(b"jobs", list_push={"elements": [b"next"]}).size, 1)
+
     def test_hashes(self) -> None:
         name, born = {"name": b"name", "value": b"Ada"}, {"name": b"born", "value": b"1815"}
         done = self.write(b"h", hash_set={"fields": [name, born]})

@@ -8,7 +8,7 @@ import threading
 import time
 
 import grpc
-from grpc_support import GrpcCase, main, outcome_of, v1
+from grpc_support import Case, GrpcCase, GrpcServer, main, outcome_of, v1
 
 Code = grpc.StatusCode
 
@@ -323,6 +323,27 @@ class Unreachable(GrpcCase):
         finally:
             self.node.process.send_signal(18)
         self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"2"), timeout=30).applied)
+
+
+class Routing(Case):
+    def test_calls_move_to_the_leader_and_follow_it(self) -> None:
+        nodes = self.cluster(3)
+        first = self.leader_of(nodes)
+        followers = [node for node in nodes if node is not first]
+        database = GrpcServer(self, [node.rpc for node in (*followers, first)]).started().database()
+        database.Put(v1.PutRequest(key=b"key", value=b"value"), timeout=30)
+
+        def asked_node_leads():
+            """A stale read is answered by the node that the server is connected to."""
+            leader = self.leader_of(nodes)
+            before = leader.metric("key_hits_total")
+            database.Get(v1.GetRequest(key=b"key", consistency=v1.CONSISTENCY_STALE), timeout=30)
+            return leader.metric("key_hits_total") > before
+
+        self.eventually(asked_node_leads, lambda: "calls stay at a follower")
+        first.cli("cluster", "transfer-leader", nodes.index(followers[1]) + 1)
+        self.eventually(followers[1].leads, lambda: "the leadership is not transferred")
+        self.eventually(asked_node_leads, lambda: "calls stay at the old leader")
 
 
 class Operation(GrpcCase):
