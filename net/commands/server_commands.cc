@@ -193,10 +193,12 @@ void ServerCommands::tell_misses(const ClientState& client, const CommandSpec& c
   }
 }
 
-void ServerCommands::count_receivers(const std::vector<std::string>& argv, Reply& reply) {
+void ServerCommands::count_receivers(const std::vector<std::string>& argv, Index index,
+                                     Reply& reply) {
   const bool sharded = equals_ignoring_case(argv[0], "spublish");
   if (!sharded && !equals_ignoring_case(argv[0], "publish")) return;
   if (reply.kind() != Reply::Kind::kInteger) return;
+  context_.note_published(index);
   const std::size_t receivers = context_.subscriptions().receivers(argv[1], sharded);
   reply = Reply::integer(static_cast<std::int64_t>(receivers));
 }

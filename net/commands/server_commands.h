@@ -59,7 +59,8 @@ class ServerCommands {
   void completed(ClientState& client, const std::vector<std::string>& argv, Duration elapsed,
                  const Reply& reply);
   // Puts in what the log cannot know: to how many subscribers of this node PUBLISH spoke.
-  void count_receivers(const std::vector<std::string>& argv, Reply& reply);
+  // `index`: of the command's entry.
+  void count_receivers(const std::vector<std::string>& argv, Index index, Reply& reply);
 
   // Whether executing it may take its time: WAIT, DEBUG SLEEP, OBJECT, SAVE ...
   static bool may_park(const std::vector<std::string>& argv);

@@ -166,6 +166,9 @@ class ServerContext {
   virtual void set_active_expiry(bool enabled) = 0;
   virtual void release_memory() = 0;  // back to the system, as far as the allocator can
 
+  // A client's PUBLISH has been executed, by the entry at `index` or one before it.
+  virtual void note_published(Index index) = 0;
+
   // ---- May park.
   // A linearizable read of the state machine: what a client would get.
   virtual Reply read(const std::vector<std::string>& argv, std::uint8_t database) = 0;

@@ -64,7 +64,7 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
       parser_(limits_of(server.options_)),
       connection_(server.gateway_, client_.session, server.clock_,
                   [this](const std::vector<std::string>& argv, Duration took, Reply& reply) {
-                    server_.commands_.count_receivers(argv, reply);
+                    server_.commands_.count_receivers(argv, connection_.last_write(), reply);
                     server_.commands_.completed(client_, argv, took, reply);
                   }) {
   client_.fd = stream_->fd();

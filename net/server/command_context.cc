@@ -290,10 +290,19 @@ void CommandContext::sleep(ClientState& client, Duration duration) {
   while (monotonic_now() < deadline) wait.park(deadline);
 }
 
+void CommandContext::note_published(Index index) {
+  published_ = std::max(published_, index);
+}
+
 void CommandContext::await_messages() {
   const Replica* replica = parts_.replica();
-  if (replica == nullptr || replica->completed() >= replica->published()) return;
-  for (const Index wanted = replica->published(); replica->completed() < wanted;) {
+  if (replica == nullptr) return;
+  const Index wanted = std::max(published_, replica->published());
+  if (replica->completed() >= wanted) return;
+  // A node that is cut off may not get the entry for long.
+  const Instant deadline = monotonic_now() + seconds(5);
+  while (replica->completed() < wanted) {
+    if (replica->protocol().status().commit < wanted && monotonic_now() > deadline) return;
     sleep_until(parts_.loop, monotonic_now() + milliseconds(1));
   }
   sleep_until(parts_.loop, monotonic_now());  // in which they are written

@@ -51,6 +51,7 @@ class CommandContext final : public ServerContext {
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;
   void sleep(ClientState& client, Duration duration) override;
+  void note_published(Index index) override;
   void await_messages() override;
   Result<> save_snapshot() override;
 
@@ -66,6 +67,7 @@ class CommandContext final : public ServerContext {
   const ServerParts& parts_;
   ServerFacts facts_;
   NodeId last_leader_;
+  Index published_;         // a follower acknowledges what it has not applied yet
   KeyStatistics reset_at_;  // what CONFIG RESETSTAT found
   struct Sample {
     Instant at;

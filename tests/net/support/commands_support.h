@@ -96,6 +96,7 @@ class FakeContext : public ServerContext {
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;
   void sleep(ClientState& client, Duration duration) override;
+  void note_published(Index) override {}
   void await_messages() override {}
   Result<> save_snapshot() override { return outcome("save snapshot"); }
 
