@@ -9,6 +9,7 @@
 #include "engine/kv/awaited.h"
 #include "engine/kv/encoded_reply.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/large_replies.h"
 #include "engine/kv/large_requests.h"
 #include "engine/kv/reply_limit.h"
 
@@ -93,7 +94,26 @@ Outcome Client::execute(Request& request) {
     if (!defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
     outcome.kind = Outcome::Kind::kUnknown;
   }
+  release_large_reply(outcome);
   return outcome;
+}
+
+// Every replica keeps a session's last reply until its next request, which may never come. An empty
+// transaction takes the place of a large one. Nobody waits for it: if it is lost, the reply stays.
+void Client::release_large_reply(const Outcome& outcome) {
+  constexpr std::size_t kKeptBytes = std::size_t{16} << 10;
+  if (outcome.kind != Outcome::Kind::kOk || !session_ || !leader_) return;
+  if (!is_large(outcome.reply) && bytes_of(outcome.reply) <= kKeptBytes) return;
+  Request empty;
+  empty.transaction = true;
+  empty.session = session_;
+  empty.sequence = ++sequence_;
+  ClientRequest request;
+  request.kind = ClientRequest::Kind::kWrite;
+  request.group = options_.group;
+  request.payload = encode(empty);
+  transport_.call(leader_, std::move(request), clock_.now() + options_.call_timeout,
+                  [](const Result<ClientReply>&) {});
 }
 
 // ---- waiting -----------------------------------------------------------------------------------
@@ -107,7 +127,9 @@ Outcome Client::wait(Request& request, Patience patience) {
   do {
     answer = wait_once(request);
   } while (!answer && somebody_waits() && clock_.now() < until);
-  return answer ? *std::move(answer) : end_wait(request);
+  Outcome outcome = answer ? *std::move(answer) : end_wait(request);
+  release_large_reply(outcome);
+  return outcome;
 }
 
 bool Client::somebody_waits() {

@@ -128,6 +128,7 @@ class Client {
   // There is a session afterwards, or the outcome says why not.
   Outcome open_session(Instant deadline);
   Outcome submit(const Request& request, Instant deadline);
+  void release_large_reply(const Outcome& outcome);
   Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
   // A failure, if the request is larger than any may be.
   static std::optional<Outcome> too_large(const std::string& payload,

@@ -217,6 +217,20 @@ class LongWork(ClientCase):
         publisher.call("PUBLISH", "news", "second")
         self.assertEqual(late.reply(), [b"message", b"news", b"second"])
 
+    def test_a_follower_delivers_a_message_before_it_ends_a_subscription(self):
+        nodes = self.cluster(3)
+        leader = self.leader_of(nodes)
+        follower = next(node for node in nodes if node is not leader)
+        slow, publisher, subscriber = (node.client(timeout=120) for node in (leader, follower, follower))
+        for part in range(3):
+            slow.call("EVAL", "for i = 1, 1e5 do redis.call('zadd', 'big', i, ARGV[1] .. i) end", 0, f"{part}:")
+        slow.send(encode("ZUNIONSTORE", "copy", 2, "big", "big"))
+        while not select.select([slow.socket], [], [], 0.05)[0]:
+            subscriber.call("SUBSCRIBE", "news")
+            self.assertEqual(publisher.call("PUBLISH", "news", "text"), 1)
+            self.assertEqual(subscriber.call("UNSUBSCRIBE"), [b"message", b"news", b"text"])
+            self.assertEqual(subscriber.reply(), [b"unsubscribe", b"news", 0])
+
     def test_a_follower_asks_only_once_for_a_slow_read(self):
         nodes = self.cluster(3, "--command-timeout-ms", "100000")
         leader = self.leader_of(nodes)
@@ -303,6 +317,23 @@ class Memory(ClientCase):
             client.call("SET", "key", b"x" * (4 * MIB))
         self.eventually(lambda: server.resident_kib() < 200 * 1024,
                         lambda: f"{server.resident_kib()} KiB are resident")
+
+    def test_sessions_do_not_keep_large_replies(self):
+        nodes = self.cluster(3)
+        leader = self.leader_of(nodes)
+        workers = [node.client(timeout=60) for node in nodes for _ in range(3)]
+        for worker in workers:
+            worker.send(encode("BLPOP", "jobs", 0))
+        producer = leader.client(timeout=60)
+        for _ in workers:
+            producer.call("RPUSH", "jobs", b"x" * MIB)
+        for worker in workers:
+            self.assertEqual(len(worker.reply()[1]), MIB)
+        for node in nodes:
+            node.client().call("SET", "key", b"x" * MIB)
+            self.assertEqual(len(node.client().call("GETDEL", "key")), MIB)
+        self.eventually(lambda: leader.metric("memory_bytes") < MIB,
+                        lambda: f"an empty database holds {leader.metric('memory_bytes')} bytes")
 
     def test_flushall_gives_the_memory_back_to_an_idle_node(self):
         server = self.server()
