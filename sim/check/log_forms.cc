@@ -64,8 +64,8 @@ std::string_view find_timestamp(std::string_view text) {
   const auto fits = [](char letter, char shape) {
     return (letter >= '0' && letter <= '9') == (shape == '0');
   };
-  const auto found = std::ranges::search(text, kShape, fits);
-  return {found.begin(), found.end()};
+  const auto* found = std::search(text.begin(), text.end(), kShape.begin(), kShape.end(), fits);
+  return text.substr(static_cast<std::size_t>(found - text.begin()), kShape.size());
 }
 
 // Whether the lines of a log stand in the order of their timestamps. Threads race to write theirs,

@@ -104,11 +104,13 @@ TEST(ReadTest, JoinedLogsAreRefusedButARaceOrAClockStepIsNot) {
 
 TEST(ReadTest, TheTimeMayHaveAnotherName) {
   for (const std::string time : {"timestamp", "Time", "ts"}) {
-    const ReadResult read =
-        read_history("{:process 1 :type :invoke :f :read :" + time +
-                     " 4}\n{:process 1 :type :ok :f :read :value nil :" + time + " 5}\n" +
-                     "{:process 0 :type :invoke :f :write :value 1 :" + time +
-                     " 0}\n{:process 0 :type :ok :f :write :value 1 :" + time + " 1}\n");
+    std::string text =
+        "{:process 1 :type :invoke :f :read :@ 4}\n"
+        "{:process 1 :type :ok :f :read :value nil :@ 5}\n"
+        "{:process 0 :type :invoke :f :write :value 1 :@ 0}\n"
+        "{:process 0 :type :ok :f :write :value 1 :@ 1}\n";
+    while (text.find('@') != text.npos) text.replace(text.find('@'), 1, time);
+    const ReadResult read = read_history(text);
     ASSERT_EQ(read.error, "");
     EXPECT_EQ(read.history[0].function, Function::kWrite) << time;
   }
