@@ -44,6 +44,8 @@ void append_in_turns(Turns* turns, std::vector<T>& elements, T element) {
 template <class T, class Less>
 void stable_sort_in_turns(Turns* turns, std::vector<T>& elements, Less less) {
   if (turns == nullptr) return std::stable_sort(elements.begin(), elements.end(), less);
+  // Of a step that misses the cache for two elements, or for one and a fresh page.
+  constexpr std::size_t kUnitsOfScattered = 3;
   std::vector<T*> order;
   order.reserve(elements.size());
   for (T& each : elements) {
@@ -52,13 +54,13 @@ void stable_sort_in_turns(Turns* turns, std::vector<T>& elements, Less less) {
     order.push_back(&each);
   }
   std::sort(order.begin(), order.end(), [&](const T* a, const T* b) {
-    turns->worked_here(1);
+    turns->worked_here(kUnitsOfScattered);
     return a < b ? !less(*b, *a) : less(*a, *b);
   });
   std::vector<T> sorted;
   sorted.reserve(elements.size());
   for (T* each : order) {
-    turns->worked_here(1);
+    turns->worked_here(kUnitsOfScattered);
     sorted.push_back(std::move(*each));
   }
   truncate_in_turns(turns, elements);

@@ -32,8 +32,8 @@ class Draws {
   static constexpr std::size_t kUnits = 64;
 
   // Ranks of elements as Redis' commands choose them of `size`: `count` different ones, or all, in
-  // ascending order; or, if it is negative, -count independent ones. step() is called for each
-  // draw.
+  // ascending order; or, if it is negative, -count independent ones. step() is called at least
+  // once for each draw.
   template <class Step>
   std::vector<std::size_t> ranks(std::int64_t count, std::size_t size, Step&& step);
 
@@ -67,7 +67,8 @@ std::vector<std::size_t> Draws::ranks(std::int64_t count, std::size_t size, Step
   // As many draws as numbers (Floyd's algorithm).
   std::set<std::size_t> drawn;
   for (std::size_t top = size - left; top < size; ++top) {
-    step();
+    // An insertion misses the cache on several levels of the tree.
+    for (int i = 0; i < 3; ++i) step();
     if (!drawn.insert(below(top + 1)).second) drawn.insert(top);
   }
   for (; !drawn.empty(); drawn.erase(drawn.begin())) {
