@@ -34,6 +34,7 @@ import servers
 import table
 from drive import Cell, Driver
 from processes import PeerError, find_binary
+from wire import resp_call
 
 MEASUREMENTS = ("load", "types", "failover", "idle")
 OK, FAILED, BAD_INPUT = 0, 1, 2
@@ -102,8 +103,12 @@ class Run:
         for pipeline in self.options.pipelines:
             for operation in ("set", "get", *redis_types.COMMANDS):
                 cell = Cell("redis-benchmark", operation, table.CLIENTS, pipeline)
-                if len(self.cells[system.name, cell]) <= number:
-                    self.cells[system.name, cell].append(self.driver.measure(system, cell))
+                if len(self.cells[system.name, cell]) > number:
+                    continue
+                if operation not in redis_types.READS:
+                    # Or the last command would pay for snapshots of all that the others wrote.
+                    resp_call(system.ports[system.leader()], "FLUSHALL", timeout=60)
+                self.cells[system.name, cell].append(self.driver.measure(system, cell))
 
     def _say(self, words):
         print(words, file=sys.stderr, flush=True)
