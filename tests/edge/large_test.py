@@ -225,7 +225,9 @@ class LongWork(ClientCase):
         for part in range(3):
             slow.call("EVAL", "for i = 1, 1e5 do redis.call('zadd', 'big', i, ARGV[1] .. i) end", 0, f"{part}:")
         slow.send(encode("ZUNIONSTORE", "copy", 2, "big", "big"))
-        while not select.select([slow.socket], [], [], 0.05)[0]:
+        over = False
+        while not over:
+            over = bool(select.select([slow.socket], [], [], 0.05)[0])
             subscriber.call("SUBSCRIBE", "news")
             self.assertEqual(publisher.call("PUBLISH", "news", "text"), 1)
             self.assertEqual(subscriber.call("UNSUBSCRIBE"), [b"message", b"news", b"text"])
