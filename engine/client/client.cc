@@ -167,8 +167,9 @@ std::optional<Outcome> Client::judge_wait(Request& request, Outcome outcome) {
     const bool refused = outcome.reply.is_error();
     if (!wait.uncertain) {
       // Whoever waits already outlasts the time without a leader.
-      const bool goes_on = !refused && wait.accepted && clock_.now() < wait.until;
-      return goes_on ? std::nullopt : std::optional(std::move(outcome));
+      const bool goes_on = wait.accepted && clock_.now() < wait.until;
+      if (refused || !(goes_on || wait.left)) return outcome;
+      return std::nullopt;
     }
     if (!refused) return std::nullopt;
     wait.left = true;
@@ -361,10 +362,11 @@ Outcome Client::call(const ClientRequest& request, Repeat repeat, Instant deadli
       const NodeId hint = answer.value().leader;
       const bool useful = hint && hint != node && (first || leader_ != hint);
       leader_ = hint == node ? NodeId{} : hint;
-      if (useful) continue;
+      if (useful && (!waits || somebody_waits())) continue;
     }
     if (maybe_executed && repeat == Repeat::kNotAtAll) break;
-    if (waits && wait_->left) break;
+    // The news that the client has left may have come with the answer, and does not come again.
+    if (waits && !somebody_waits()) break;
     // What may have been executed must be asked for until that is certain.
     const bool out_of_patience =
         outcome.overloaded && clock_.now() - overloaded_since >= options_.overload_patience;

@@ -381,6 +381,18 @@ TEST_F(WaitingClient, GivesBackWhatComesWhenNobodyWaitsAnyMore) {
   EXPECT_EQ(tries(), (std::vector{Waiting::kFirst, Waiting::kAgain, Waiting::kOver}));
 }
 
+// As when a leader hands over and shuts down.
+TEST_F(WaitingClient, DoesNotWaitAtTheNextLeaderForAClientThatLeftWithTheRedirect) {
+  nodes_.then(Status::kNotLeader, 7);
+  then_nothing_yet();
+  Patience patience;
+  patience.goes_on = [&] { return nodes_.payloads.size() < 2; };
+  const Outcome outcome = client_.wait(request_, patience);
+  EXPECT_EQ(outcome.kind, Outcome::Kind::kOk);
+  EXPECT_EQ(outcome.reply, Reply::nil_array());
+  EXPECT_EQ(tries(), std::vector{Waiting::kFirst});
+}
+
 TEST_F(WaitingClient, LooksForElementsInItsOwnDatabase) {
   request_.database = 3;
   then_nothing_yet();
