@@ -12,6 +12,13 @@
 #include "net/server/allocator.h"
 #include "net/server/server.h"
 
+// Read by jemalloc when the program starts. What has not been used for some seconds goes back to
+// the system by a thread of its own, however idle the program is. No huge pages are asked for: in a
+// virtual machine the first touch of one can take 4 ms. That thread merges free slabs under a lock
+// that the loop needs, which took up to 50 ms after a large collection: larger slabs are fewer.
+extern "C" const char* malloc_conf;
+const char* malloc_conf = "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16";
+
 int main(int argc, char** argv) {
   using namespace synchrodb::net;
   free_large_blocks_lazily();

@@ -11,13 +11,6 @@
 extern "C" int mallctl(const char* name, void* old_value, std::size_t* old_length, void* new_value,
                        std::size_t new_length) __attribute__((weak));
 
-// Read by jemalloc when the program starts. What has not been used for some seconds goes back to
-// the system by a thread of its own, however idle the program is. No huge pages are asked for: in a
-// virtual machine the first touch of one can take 4 ms. That thread merges free slabs under a lock
-// that the loop needs, which took up to 50 ms after a large collection: larger slabs are fewer.
-extern "C" const char* malloc_conf;
-const char* malloc_conf = "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16";
-
 namespace synchrodb::net {
 namespace {
 
