@@ -300,7 +300,8 @@ void CommandContext::await_messages() {
   const Index wanted = std::max(published_, replica->published());
   if (replica->completed() >= wanted) return;
   // A node that is cut off may not get the entry for long.
-  const Instant deadline = monotonic_now() + seconds(5);
+  const Instant deadline =
+      monotonic_now() + milliseconds(parts_.options().requests.command_timeout_ms);
   while (replica->completed() < wanted) {
     if (replica->protocol().status().commit < wanted && monotonic_now() > deadline) return;
     sleep_until(parts_.loop, monotonic_now() + milliseconds(1));
