@@ -68,6 +68,7 @@ const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
   const std::span<const WorkloadSpec> table = workload_table();
   const auto with_own_seeds = std::ranges::count(table, "", &WorkloadSpec::shares_seeds_of);
   const WorkloadSpec& drawn = table[draw.below(static_cast<std::uint64_t>(with_own_seeds))];
+  SYNCHRODB_ASSERT(drawn.shares_seeds_of.empty(), "workloads with seeds of their own come first");
   const auto sharing = std::ranges::find(table, drawn.name, &WorkloadSpec::shares_seeds_of);
   return sharing != table.end() && Draw(seed, "workload/shared").chance(1, 3) ? *sharing : drawn;
 }
