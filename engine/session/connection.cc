@@ -31,6 +31,11 @@ Reply failure(const Outcome& outcome) {
   if (!outcome.why.empty()) {
     return Reply::error("TRYAGAIN " + outcome.why + "; nothing was executed");
   }
+  if (outcome.kind == Outcome::Kind::kUnknown) {
+    return Reply::error(
+        "CLUSTERDOWN The cluster is down, or the read takes longer than command-timeout-ms; "
+        "nothing was changed");
+  }
   return Reply::error("CLUSTERDOWN The cluster is down: no leader in time; nothing was executed");
 }
 

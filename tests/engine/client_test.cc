@@ -255,6 +255,17 @@ TEST_F(ClientTest, AConnectionAnswersNothingAfterAWriteOfUnknownOutcome) {
   EXPECT_EQ(connection.take_replies(), std::vector<Reply>{Reply::status("PONG")});
 }
 
+TEST_F(ClientTest, AReadThatTimesOutNamesTheTimeout) {
+  nodes_.then_nothing();
+  Gateway gateway = make_gateway();
+  Session session;
+  Connection connection(gateway, session, time_, [](const auto&, Duration, Reply&) {});
+  connection.add({"GET", "k"});
+  connection.finish();
+  EXPECT_TRUE(connection.last_reply().has_error_code("CLUSTERDOWN"));
+  EXPECT_NE(connection.last_reply().text().find("command-timeout-ms"), std::string::npos);
+}
+
 TEST_F(ClientTest, WhatNotEveryNodeKnowsIsNotSentToALeaderWhoMightNotKnowIt) {
   Gateway gateway = make_gateway();
   nodes_.then(Status::kOk);
