@@ -37,4 +37,10 @@ WallInterval RealClock::wall_now() {
   return {reading + Duration{-error.ns}, reading + error, error_.synchronised};
 }
 
+Duration thread_cpu_time() {
+  timespec time{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return Duration{std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec};
+}
+
 }  // namespace synchrodb::net

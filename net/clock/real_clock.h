@@ -25,4 +25,7 @@ class RealClock final : public Clock {
   ClockError error_;
 };
 
+// The CPU time that the calling thread has used. A system call.
+Duration thread_cpu_time();
+
 }  // namespace synchrodb::net

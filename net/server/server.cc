@@ -131,7 +131,8 @@ class Server {
   kj::ForkedPromise<void> composed_ = nullptr;  // there is somebody to serve at the doors
   kj::Own<kj::PromiseFulfiller<void>> when_composed_;
   std::optional<Event> addresses_changed_;
-  int looks_without_leader_ = 0;  // in a row
+  std::optional<Duration> cpu_after_turn_;  // while the latency monitor is on
+  int looks_without_leader_ = 0;            // in a row
   bool shutting_down_ = false;
   int exit_code_ = 0;
 };
@@ -464,9 +465,15 @@ void Server::note_turn(Duration took) {
   turns.busy = turns.busy + took;
   turns.longest = std::max(turns.longest, took);
   LatencyMonitor& latency = commands_->latency_monitor();
-  if (latency.is_spike(took)) {
-    latency.add("event-loop", took, context_->wall_us() / 1'000'000);
-  }
+  if (latency.threshold_ms() == 0) return cpu_after_turn_.reset();
+  // CPU time tells the node's own work from a busy machine. It includes the RPC callbacks that ran
+  // while the loop waited for this turn.
+  const Duration cpu_now = thread_cpu_time();
+  const Duration cpu = cpu_now - std::exchange(cpu_after_turn_, cpu_now).value_or(cpu_now);
+  if (!latency.is_spike(std::max(took, cpu))) return;
+  const std::int64_t wall_seconds = context_->wall_us() / 1'000'000;
+  latency.add("event-loop", took, wall_seconds);
+  latency.add("event-loop-cpu", cpu, wall_seconds);
 }
 
 void Server::keep_house() {

@@ -1,5 +1,6 @@
 """How much clients may have, all together and each, and what is counted of it."""
 
+import signal
 import socket
 import struct
 import subprocess
@@ -175,6 +176,19 @@ class Observed(ClientCase):
         longest = server.metric("loop_longest_turn_seconds")
         self.assertGreater(longest, 0.001)
         self.assertGreater(server.metric("loop_busy_seconds_total"), longest)
+
+    def test_a_stopped_process_takes_no_cpu_time_of_its_loop(self):
+        server = self.server("--latency-monitor-threshold", "1")
+        client = server.client()
+        client.call("SET", "large", "x" * 20_000_000)
+        self.assertIn(b"event-loop-cpu", [event[0] for event in client.call("LATENCY", "LATEST")])
+        client.call("CONFIG", "SET", "latency-monitor-threshold", "300")
+        client.call("LATENCY", "RESET")
+        server.process.send_signal(signal.SIGSTOP)
+        time.sleep(0.5)
+        server.process.send_signal(signal.SIGCONT)
+        client.call("PING")
+        self.assertEqual(client.call("LATENCY", "HISTORY", "event-loop-cpu"), [])
 
 
 class Overload(ClientCase):

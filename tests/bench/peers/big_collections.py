@@ -7,6 +7,7 @@ Usage: peers.py --collections [--only redis,synchrodb] [--dir DIR] [--server PAT
 import tempfile
 import time
 from collections import namedtuple
+from functools import partial
 
 from large import Caller, LongestPause
 from long_commands import call_unread
@@ -56,20 +57,26 @@ def execute(caller, command):
         time.sleep(BACKGROUND_SECONDS)
 
 
-def longest_wait_ms(port, work, *arguments):
+def steps(caller, kind, count):
+    """(name, work) for each, to be done in this order."""
+    yield "idle", partial(time.sleep, BACKGROUND_SECONDS)
+    yield "grow", partial(grow, caller, kind, count)
+    for command in FIRST + kind.commands + LAST:
+        yield command, partial(execute, caller, command)
+
+
+def longest_wait_ms(port, work):
     with LongestPause(port, [("PING",)]) as pause:
         time.sleep(0.05)
-        work(*arguments)
+        work()
     return pause.seconds * 1e3
 
 
 def measure(port, kind, count):
     """(step, milliseconds) for each."""
     with Caller(port) as caller:
-        yield "idle", longest_wait_ms(port, time.sleep, BACKGROUND_SECONDS)
-        yield "grow", longest_wait_ms(port, grow, caller, kind, count)
-        for command in FIRST + kind.commands + LAST:
-            yield command, longest_wait_ms(port, execute, caller, command)
+        for step, work in steps(caller, kind, count):
+            yield step, longest_wait_ms(port, work)
 
 
 def run(systems, folder, quick, say):

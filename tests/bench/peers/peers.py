@@ -28,6 +28,7 @@ import drive
 import failover
 import large
 import long_commands
+import loop_turns
 import memory
 import redis_types
 import servers
@@ -208,6 +209,9 @@ def parse_options(arguments):
                         help="instead: resident memory for a million small keys of each type, beside redis")
     parser.add_argument("--collections", action="store_true",
                         help="instead: how long a node is deaf while it works on a large collection")
+    parser.add_argument("--turns", action="store_true",
+                        help="instead: the CPU time of the longest turn of a leader's and a follower's "
+                             "loop during the same work")
     parser.add_argument("--json", action="store_true", help="one JSON object instead of tables")
     parser.add_argument("--only", type=_choice_of(*servers.SYSTEMS), default=list(servers.SYSTEMS),
                         metavar="SYSTEM,…", help=", ".join(servers.SYSTEMS))
@@ -264,7 +268,7 @@ def raise_descriptor_limit():
 
 
 def compare_large(options):
-    """--large, --long, --memory and --collections; the exit code."""
+    """--large, --long, --memory, --collections and --turns; the exit code."""
     if options.server:
         servers.SynchroDb.program = os.path.abspath(options.server)
     only = [name for name in options.only if name in ("redis", "synchrodb")]
@@ -281,6 +285,7 @@ def compare_large(options):
         commands = long_commands.run(systems, options.dir, options.quick, say) if long else []
         resident = memory.run(systems, options.dir, options.quick, say) if options.memory else []
         deaf = big_collections.run(systems, options.dir, options.quick, say) if options.collections else []
+        turns = loop_turns.run(options.dir, options.quick, say) if options.turns else []
     except PeerError as error:
         print(f"peers: {error}", file=sys.stderr)
         return FAILED
@@ -289,7 +294,7 @@ def compare_large(options):
         return 128 + signal.SIGINT
     if options.json:
         print(json.dumps({"processors": os.cpu_count(), "times": times, "rows": rows,
-                          "commands": commands, "memory": resident, "collections": deaf}))
+                          "commands": commands, "memory": resident, "collections": deaf, "turns": turns}))
     return OK
 
 
@@ -299,7 +304,7 @@ def main(arguments):
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
     raise_descriptor_limit()
-    if options.large or options.long or options.memory or options.collections:
+    if options.large or options.long or options.memory or options.collections or options.turns:
         return compare_large(options)
     try:
         run = prepare(options)
