@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import synchrodb as sdb
-from synchrodb.processes import Process, wait_until
+from synchrodb.processes import Process, quiet_ports, wait_until
 
 QUICK = {"election_timeout_ms": 400, "wal_segment_mb": 1}
 
@@ -233,3 +233,16 @@ def test_a_process_that_was_never_started():
     process = Process(["true"], "/nowhere")
     assert process.exit_code is None and not process.running
     process.kill()
+
+
+def test_two_programs_do_not_get_the_same_port_while_no_server_holds_it():
+    # Chance alone would give them some twenty in common.
+    other = subprocess.Popen(
+        [sys.executable, "-c", "from synchrodb.processes import quiet_ports\n"
+                               "print(*quiet_ports(600), flush=True); input()"],
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    theirs = set(map(int, other.stdout.readline().split()))
+    ours = set(quiet_ports(600))
+    other.communicate("\n")
+    assert len(theirs) == len(ours) == 600
+    assert not theirs & ours

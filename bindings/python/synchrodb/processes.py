@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import ctypes
 import errno
+import fcntl
+import functools
 import os
 import random
 import signal
 import socket
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -22,9 +25,30 @@ _given: set[int] = set()
 _starter: tuple[int, ThreadPoolExecutor] | None = None
 
 
+@functools.cache
+def _port_locks() -> int | None:
+    """The descriptor of an empty file that all programs of this user share; None if there is none."""
+    path = Path(tempfile.gettempdir()) / f"synchrodb-ports-{os.getuid()}.lock"
+    try:
+        return os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+    except OSError:
+        return None
+
+
+def _reserve(port: int) -> bool:
+    """Locks the byte of that number until this process ends. False: another process has it."""
+    locks = _port_locks()
+    try:
+        if locks is not None:
+            fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+    except OSError as error:
+        return error.errno not in (errno.EACCES, errno.EAGAIN)
+    return True
+
+
 def quiet_ports(count: int) -> list[int]:
-    """Free ports of the loopback, none twice in a process: a server that has not started yet does
-    not hold its own.
+    """Free ports of the loopback, none twice in a process and none that another process got here:
+    a server does not hold its own before it starts, or while it is killed.
 
     They lie outside the range from which the kernel takes those of outgoing connections. Inside it,
     the port of a dead server may be taken before the server comes back; or one that tries to reach
@@ -39,7 +63,7 @@ def quiet_ports(count: int) -> list[int]:
     try:
         while len(held) < count:
             port = draw.randrange(max(1024, lowest - 20_000), lowest)
-            if port in held or port in _given:
+            if port in held or port in _given or not _reserve(port):
                 continue
             candidate = socket.socket()
             try:
