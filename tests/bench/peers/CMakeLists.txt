@@ -2,7 +2,7 @@
 # tested all the same.
 find_package(Threads REQUIRED)
 file(GLOB load_sources CONFIGURE_DEPENDS load/*.cc)
-list(FILTER load_sources EXCLUDE REGEX "(_test|/load|/etcd_load|/synchrodb_grpc_load|/grpc_absent)\\.cc$")
+list(FILTER load_sources EXCLUDE REGEX "(_test|/load|/capnp_load|/etcd_load|/synchrodb_grpc_load|/grpc_absent)\\.cc$")
 add_library(synchrodb_load STATIC ${load_sources})
 target_link_libraries(synchrodb_load PUBLIC synchrodb_consensus nlohmann_json::nlohmann_json
                                             Threads::Threads)
@@ -15,8 +15,8 @@ else()
   target_sources(synchrodb_load PRIVATE load/grpc_absent.cc)
 endif()
 
-add_executable(synchrodb-load load/load.cc)
-target_link_libraries(synchrodb-load PRIVATE synchrodb_load CLI11::CLI11)
+add_executable(synchrodb-load load/load.cc load/capnp_load.cc)
+target_link_libraries(synchrodb-load PRIVATE synchrodb_load synchrodb_net CLI11::CLI11)
 
 file(GLOB test_sources CONFIGURE_DEPENDS load/*_test.cc)
 add_executable(test_load ${test_sources})
@@ -24,5 +24,6 @@ target_link_libraries(test_load PRIVATE synchrodb_load GTest::gtest GTest::gmock
                                         rapidcheck)
 gtest_discover_tests(test_load DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 120 LABELS unit)
 
-python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>)
+python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>
+            $<TARGET_FILE:synchrodb-server>)
 python_test(peers.unit peers_test.py)

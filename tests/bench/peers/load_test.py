@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""synchrodb-load against a real redis-server and, where it and gRPC are installed, a real etcd.
+"""synchrodb-load against a real redis-server, our own nodes and, where it and gRPC are installed, a real etcd.
 
-usage: load_test.py SYNCHRODB_LOAD [unittest options]
+usage: load_test.py SYNCHRODB_LOAD SERVER [unittest options]
 """
 
 import json
@@ -14,7 +14,7 @@ import threading
 import unittest
 
 from processes import free_ports
-from servers import Etcd, UnsyncedRedis
+from servers import Etcd, SynchroDb, SynchroDbCapnp, UnsyncedRedis
 from wire import resp_call
 
 LOAD = None
@@ -205,12 +205,8 @@ def etcd_is_possible():
     return "without gRPC" not in finished.stderr
 
 
-class EtcdLoad(Case):
-    @classmethod
-    def setUpClass(cls):
-        if not etcd_is_possible():
-            raise unittest.SkipTest("etcd or gRPC is not installed (.ci/setup peers)")
-        cls.start(Etcd)
+class RpcLoad:
+    """The tests of every load that is sent by RPC."""
 
     def test_fill_get_and_mixed(self):
         report = self.load("fill", "--key-space", 101, "--connections", 4, "--pipeline", 4)
@@ -225,13 +221,28 @@ class EtcdLoad(Case):
 
     def test_nobody_there(self):
         endpoint = f"127.0.0.1:{free_ports(1)[0]}"
-        finished = run_load("etcd", "--endpoint", endpoint, "--timeout", 0.3)
+        finished = run_load(self.system.protocol, "--endpoint", endpoint, "--timeout", 0.3)
         self.assertEqual((finished.returncode, finished.stdout), (ERRORS, ""))
         self.assertIn(endpoint, finished.stderr)
 
 
+class EtcdLoad(RpcLoad, Case):
+    @classmethod
+    def setUpClass(cls):
+        if not etcd_is_possible():
+            raise unittest.SkipTest("etcd or gRPC is not installed (.ci/setup peers)")
+        cls.start(Etcd)
+
+
+class CapnpLoad(RpcLoad, Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.start(SynchroDbCapnp)
+
+
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
+    if len(sys.argv) < 3:
         sys.exit(__doc__)
     LOAD = sys.argv.pop(1)
+    SynchroDb.program = sys.argv.pop(1)
     unittest.main()

@@ -203,13 +203,28 @@ class SynchroDbGrpc(SynchroDb):
         return 0
 
 
+class SynchroDbCapnp(SynchroDb):
+    """The same nodes, whose RPC ports clients talk to."""
+
+    name = protocol = "synchrodb-capnp"
+    has_fail_over = False
+
+    def start(self) -> None:
+        super().start()
+        self.ports = [self.rpc_ports[super().leader()]]
+
+    def leader(self) -> int:
+        return 0
+
+
 def synchrodb_command(binary, node_id, port, rpc_port, http_port, cluster):
     """How a node of ours is started; see synchrodb-server --help."""
     return [binary, "--node-id", node_id, "--dir", "data", "--port", port, "--rpc-port", rpc_port,
             "--http-port", http_port, "--initial-cluster", cluster]
 
 
-SYSTEMS = {system.name: system for system in (Redis, UnsyncedRedis, Etcd, SynchroDb, SynchroDbGrpc)}
+SYSTEMS = {system.name: system
+           for system in (Redis, UnsyncedRedis, Etcd, SynchroDb, SynchroDbGrpc, SynchroDbCapnp)}
 
 
 def chosen(names):

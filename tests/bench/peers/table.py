@@ -8,6 +8,7 @@ from drive import Cell, Figures
 
 OURS = "synchrodb"
 OURS_BY_GRPC = "synchrodb-grpc"
+OURS_BY_CAPNP = "synchrodb-capnp"
 CLIENTS = 50  # of the targets
 TYPES_SHARE = 0.9  # of the ratio to Redis that strings have
 
@@ -97,7 +98,7 @@ def targets(middle, failover, idle):
 
 
 def grpc_targets(middle):
-    """The same calls by the same protocol."""
+    """The same calls by the same protocol, and what the gRPC server adds to the nodes' own."""
     writes, reads = (Cell("load", operation, CLIENTS, 1) for operation in ("set", "get"))
     return [
         Target("writes by gRPC, by etcd's", ratio(middle, OURS_BY_GRPC, "etcd", writes), 3, True, "x"),
@@ -105,6 +106,10 @@ def grpc_targets(middle):
                ratio(middle, OURS_BY_GRPC, "etcd", writes, "p99"), 0.5, False, "x"),
         Target("linearizable reads by gRPC, by etcd's",
                ratio(middle, OURS_BY_GRPC, "etcd", reads), 3, True, "x"),
+        Target("p50 of writes by gRPC, by Cap'n Proto's",
+               ratio(middle, OURS_BY_GRPC, OURS_BY_CAPNP, writes, "p50"), 1.5, False, "x"),
+        Target("p50 of reads by gRPC, by Cap'n Proto's",
+               ratio(middle, OURS_BY_GRPC, OURS_BY_CAPNP, reads, "p50"), 1.5, False, "x"),
     ]
 
 
@@ -146,7 +151,7 @@ def load_lines(middle):
     rows = [("what", "driver", "system", "ops/s", "by redis", "by etcd", "p50 ms", "p99 ms",
              "p99.9 ms", "CPU s/1000", "errors")]
     order = {name: i for i, name in enumerate(
-        (OURS, OURS_BY_GRPC, "redis", "redis-unsynced", "etcd"))}
+        (OURS, OURS_BY_GRPC, OURS_BY_CAPNP, "redis", "redis-unsynced", "etcd"))}
     operations = ("set", "get", *redis_types.COMMANDS)
     keys = sorted(middle, key=lambda key: (
         operations.index(key[1].operation), key[1].pipeline, key[1].clients, key[1].driver, order[key[0]]))

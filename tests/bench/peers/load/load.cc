@@ -1,4 +1,4 @@
-// synchrodb-load: a closed-loop load on servers of the Redis protocol, etcd and synchrodb-grpc.
+// synchrodb-load: a closed-loop load on servers of the Redis protocol, etcd and the typed API.
 #include <sys/resource.h>
 
 #include <CLI/CLI.hpp>
@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/bench/peers/load/capnp_load.h"
 #include "tests/bench/peers/load/etcd_load.h"
 #include "tests/bench/peers/load/options.h"
 #include "tests/bench/peers/load/report.h"
@@ -147,6 +148,7 @@ int main(int argc, char** argv) {
   add_command(app, "resp", "any server of the Redis protocol", run_resp, exit_code);
   add_command(app, "etcd", "etcd, by gRPC", run_etcd, exit_code);
   add_command(app, "synchrodb-grpc", "synchrodb-grpc, by gRPC", run_synchrodb_grpc, exit_code);
+  add_command(app, "synchrodb-capnp", "a node's RPC port, by Cap'n Proto", run_capnp, exit_code);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
