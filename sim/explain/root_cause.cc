@@ -58,26 +58,27 @@ std::size_t written(const Happenings& run, std::uint64_t index, std::size_t unti
   return commit;
 }
 
-// A run goes on after a contradiction that its plan tolerates.
-bool executed_again(const Happenings& run, std::string_view property) {
-  return property == "executed-again" ||
-         std::any_of(run.all.begin(), run.all.end(), [](const Happening& each) {
-           return is(each, "tolerated") && std::string_view(each.note) == "executed-again";
-         });
-}
-
-std::optional<EventPair> two_entries(const Happenings& run) {
+// Clients ask again every day: only the repetition that the oracle convicts has done harm. A run
+// goes on after a contradiction that its plan tolerates.
+std::size_t convicted_repetition(const Happenings& run, std::string_view property) {
+  bool convicted = false;
   for (std::size_t i = run.all.size(); i-- > 0;) {
     const Happening& each = run.all[i];
-    if (!is(each, "repetition")) continue;
-    const std::size_t first = written(run, each.extra, i);
-    const std::size_t second = written(run, each.index, i);
-    if (first == kNone || second == kNone) return std::nullopt;
-    return EventPair{"two entries that carry one request, at index " + std::to_string(each.extra) +
-                         " and index " + std::to_string(each.index),
-                     first, second};
+    if (convicted && is(each, "repetition")) return i;
+    convicted = convicted || (is(each, "violation") && property == "executed-again") ||
+                (is(each, "tolerated") && std::string_view(each.note) == "executed-again");
   }
-  return std::nullopt;
+  return kNone;
+}
+
+std::optional<EventPair> two_entries(const Happenings& run, std::size_t repetition) {
+  const Happening& again = run.all[repetition];
+  const std::size_t first = written(run, again.extra, repetition);
+  const std::size_t second = written(run, again.index, repetition);
+  if (first == kNone || second == kNone) return std::nullopt;
+  return EventPair{"two entries that carry one request, at index " + std::to_string(again.extra) +
+                       " and index " + std::to_string(again.index),
+                   first, second};
 }
 
 std::optional<EventPair> two_leaders(const Happenings& run) {
@@ -96,9 +97,8 @@ std::optional<EventPair> two_leaders(const Happenings& run) {
 
 std::optional<EventPair> root_cause(const Happenings& run, const std::string& property) {
   if (std::optional<EventPair> votes = two_votes(run)) return votes;
-  // Clients ask again every day; only what is executed again does harm.
-  if (executed_again(run, property)) return two_entries(run);
-  return two_leaders(run);
+  const std::size_t repetition = convicted_repetition(run, property);
+  return repetition != kNone ? two_entries(run, repetition) : two_leaders(run);
 }
 
 }  // namespace synchrodb::sim

@@ -64,10 +64,12 @@ class Oracle {
   void on_read(Index floor, Index seen);
   void on_applied(std::uint32_t node, const Entry& entry, std::uint64_t state);
   void on_restored(std::uint32_t node, const SnapshotMeta& meta, std::uint64_t state);
-  // After on_applied() of the same entry: what the node's state machine holds. Returns where the
-  // request of the entry stands already, if this is a repetition that nobody has applied before.
-  std::optional<Index> on_executed(std::uint32_t node, const Entry& entry,
-                                   const StateMachine& machine);
+  // After on_applied() of the same entry: what the node's state machine holds. If the entry's
+  // request stands in the log already, `repeats` is told where: at the first node that applies the
+  // entry, and right before any node is convicted of executing it.
+  void on_executed(
+      std::uint32_t node, const Entry& entry, const StateMachine& machine,
+      const std::function<void(Index before)>& repeats = [](Index) {});
   void on_snapshot_taken(std::uint32_t node, const SnapshotMeta& meta);
   // Between two entries, now and then.
   void look_at(std::uint32_t node, const StateMachine& machine);
@@ -171,7 +173,7 @@ class Oracle {
   void check_session(std::uint32_t node, const StateMachine& machine,
                      const SessionLedger::Known& known);
   void check_sessions(std::uint32_t node, const StateMachine& machine);
-  void check_without_effect(std::uint32_t node, const Entry& entry, const StateMachine& machine);
+  void convict_of_effect(std::uint32_t node, const Entry& entry);
   void check_refused(std::uint32_t node, const Entry& entry, const StateMachine& machine);
   bool had_effect(std::uint32_t node, const Entry& entry, const StateMachine& machine);
   void note_held(const Protocol& leader, Index committed);

@@ -28,11 +28,11 @@ std::string request_text(const SessionLedger::Known& known, std::uint64_t sequen
 
 }  // namespace
 
-std::optional<Index> Oracle::on_executed(std::uint32_t node, const Entry& entry,
-                                         const StateMachine& machine) {
+void Oracle::on_executed(std::uint32_t node, const Entry& entry, const StateMachine& machine,
+                         const std::function<void(Index before)>& repeats) {
   const Index index = entry.index();
   // What is out of order on_applied() has judged.
-  if (index > committed() || index.value > stamps_.size() + 1) return std::nullopt;
+  if (index > committed() || index.value > stamps_.size() + 1) return;
   const bool fresh = index.value == stamps_.size() + 1;
   if (fresh) {
     stamps_.push_back(machine.stamp());
@@ -45,7 +45,9 @@ std::optional<Index> Oracle::on_executed(std::uint32_t node, const Entry& entry,
   }
   const SessionLedger::Use& use = sessions_.use_at(index);
   if (use.known.session) check_session(node, machine, use.known);
-  if (use.before || use.stranger) check_without_effect(node, entry, machine);
+  const bool guilty = (use.before || use.stranger) && had_effect(node, entry, machine);
+  if (use.before && (fresh || guilty)) repeats(use.before);
+  if (guilty) convict_of_effect(node, entry);
   const EncodedReply* reply = machine.reply_to(use.known.session, use.known.sequence);
   if (reply != nullptr && reply->is_error()) check_refused(node, entry, machine);
   NodeState& n = state(node);
@@ -53,7 +55,6 @@ std::optional<Index> Oracle::on_executed(std::uint32_t node, const Entry& entry,
   n.keys = machine.key_count();
   n.expired = machine.key_statistics().expired;
   n.executed = index;
-  return fresh && use.before ? std::optional(use.before) : std::nullopt;
 }
 
 void Oracle::check_session(std::uint32_t node, const StateMachine& machine,
@@ -95,9 +96,7 @@ void Oracle::check_refused(std::uint32_t node, const Entry& entry, const StateMa
 
 // The request stands in the log already, or its session is forgotten and with it whether it does:
 // this entry must write and delete nothing.
-void Oracle::check_without_effect(std::uint32_t node, const Entry& entry,
-                                  const StateMachine& machine) {
-  if (!had_effect(node, entry, machine)) return;
+void Oracle::convict_of_effect(std::uint32_t node, const Entry& entry) {
   RequestHead head;
   RequestViews views;
   read_request(sessions_.request_at(entry), head, views);

@@ -197,9 +197,9 @@ void Process::on_applied(GroupId, const Entry& entry, std::uint64_t state) {
   SOMETIMES(part && part->last && part->offset > 0, "a request took effect at its last part");
   world_.kernel.feed(DigestKind::kWorld, entry.digest(), state);
   world_.oracle.on_applied(index_, entry, state);
-  if (const auto before = world_.oracle.on_executed(index_, entry, replica()->state_machine())) {
-    record("repetition", "", entry.term(), entry.index(), {}, before->value);
-  }
+  world_.oracle.on_executed(index_, entry, replica()->state_machine(), [&](Index before) {
+    record("repetition", "", entry.term(), entry.index(), {}, before.value);
+  });
   world_.requests->on_applied(entry);
   world_.places.on_applied(entry, replica()->state_machine());
   if (subscriber_ != nullptr) subscriber_->on_applied(entry.index());
