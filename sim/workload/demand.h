@@ -10,6 +10,9 @@ namespace synchrodb::sim {
 
 class Demand {
  public:
+  // Whoever asks again within this time has not stopped asking.
+  static constexpr Duration kPause = seconds(2);
+
   // Times are true time in nanoseconds. A client begins to ask, and has an answer or gives up.
   void begin(std::int64_t now) {
     if (asking_++ == 0 && now - quiet_since_ > kPause.ns) since_ = now;
@@ -32,8 +35,6 @@ class Demand {
   }
 
  private:
-  static constexpr Duration kPause = seconds(2);
-
   std::uint32_t asking_ = 0;
   std::int64_t quiet_since_ = -kPause.ns - 1;
   std::int64_t since_ = 0;

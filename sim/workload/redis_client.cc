@@ -28,7 +28,7 @@ RedisClient::RedisClient(Clock& clock, Fibers& fibers, Transport& transport, Ran
 RedisClient::~RedisClient() = default;
 
 void RedisClient::connect() {
-  const NodeId node = nodes_[random_.below(nodes_.size())];
+  node_ = nodes_[random_.below(nodes_.size())];
   GatewayOptions options;
   options.group = options_.group;
   options.command_timeout = options_.call_timeout;
@@ -37,7 +37,7 @@ void RedisClient::connect() {
   connection_.reset();
   // The node knows whom to ask: it answers with the leader's name.
   gateway_ = std::make_unique<Gateway>(
-      clock_, fibers_, transport_, random_, node, [] { return NodeId{}; }, options);
+      clock_, fibers_, transport_, random_, node_, [] { return NodeId{}; }, options);
   session_.reset();
   connection_ = std::make_unique<Connection>(
       *gateway_, session_, clock_, [](const std::vector<std::string>&, Duration, Reply&) {});
@@ -61,6 +61,15 @@ std::vector<Reply> RedisClient::send(std::vector<std::vector<std::string>> comma
                                      ReadConsistency consistency) {
   if (connection_ == nullptr) connect();
   connection_->set_consistency(consistency);
+  sending_ = true;
+  std::vector<Reply> replies = exchange(std::move(commands));
+  sending_ = false;
+  answered_ = connection_ != nullptr;
+  return replies;
+}
+
+// Drops the connection unless the node has served all of them.
+std::vector<Reply> RedisClient::exchange(std::vector<std::vector<std::string>> commands) {
   // At a node that is down, each part of a long pipeline would take a timeout of its own.
   const Instant gives_up = clock_.now() + seconds(10);
   for (std::vector<std::string>& argv : commands) {

@@ -37,8 +37,14 @@ class RedisClient {
 
   void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
 
+  // The node whose replies it awaits now; 0: none.
+  NodeId awaited() const { return sending_ ? node_ : NodeId{}; }
+  // Whether all of the last commands had a reply, and none said that its node cannot serve.
+  bool answered() const { return answered_; }
+
  private:
   void connect();
+  std::vector<Reply> exchange(std::vector<std::vector<std::string>> commands);
 
   Clock& clock_;
   Fibers& fibers_;
@@ -49,6 +55,9 @@ class RedisClient {
   std::unique_ptr<Gateway> gateway_;  // of the node that it is connected to
   Session session_;
   std::unique_ptr<Connection> connection_;  // null: to be made
+  NodeId node_;
+  bool sending_ = false;
+  bool answered_ = false;
 };
 
 }  // namespace synchrodb::sim

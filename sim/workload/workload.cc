@@ -196,7 +196,6 @@ Service Workload::service_of(Kind kind) {
   }
 }
 
-// Whoever is connected to one node is owed nothing while that one cannot serve: no demand.
 bool Workload::ended(Transactions::End end, Service service) {
   const bool ok = end == Transactions::End::kOk;
   const bool unknown = end == Transactions::End::kUnknown;
@@ -205,16 +204,24 @@ bool Workload::ended(Transactions::End end, Service service) {
   return !unknown;
 }
 
+bool Workload::step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
+                              Kind kind) {
+  const Service service = service_of(kind);
+  ConnectedDemand& demand = connected_demands_[static_cast<std::size_t>(service)];
+  if (kind != Kind::kTake) demand.begin(connection);  // a worker may wait for ever
+  const Transactions::End end =
+      transactions_ != nullptr
+          ? transactions_->perform(connection, random, process, transaction_of(kind))
+          : workers_->perform(connection, random, process, work_kind_of(kind));
+  demand.end(connection, now_());
+  return ended(end, service);
+}
+
 bool Workload::step(Client& client, RedisClient& connection, RandomStream& random,
                     std::int32_t process) {
   const Kind kind = pick(random);
-  if (transactions_ != nullptr) {
-    return ended(transactions_->perform(connection, random, process, transaction_of(kind)),
-                 service_of(kind));
-  }
-  if (workers_ != nullptr) {
-    return ended(workers_->perform(connection, random, process, work_kind_of(kind)),
-                 service_of(kind));
+  if (transactions_ != nullptr || workers_ != nullptr) {
+    return step_connected(connection, random, process, kind);
   }
   Demand& demand = demands_[static_cast<std::size_t>(service_of(kind))];
   if (own_keys_ != nullptr) {

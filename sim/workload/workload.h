@@ -15,6 +15,7 @@
 #include "sim/oracle/command_places.h"
 #include "sim/plan.h"
 #include "sim/workload/collections/collections.h"
+#include "sim/workload/connected_demand.h"
 #include "sim/workload/demand.h"
 #include "sim/workload/expiry_watch.h"
 #include "sim/workload/operation_count.h"
@@ -88,6 +89,10 @@ class Workload {
   const Demand& demand(Service service) const {
     return demands_[static_cast<std::size_t>(service)];
   }
+  // Of those who are connected to one node.
+  const ConnectedDemand& connected_demand(Service service) const {
+    return connected_demands_[static_cast<std::size_t>(service)];
+  }
   // Whether somebody has asked for one of the services in vain since `time` or longer.
   bool asked_in_vain_since(std::int64_t time) const;
 
@@ -157,6 +162,8 @@ class Workload {
              std::vector<std::string> argv);
   // On keys of their own, which the history does not know.
   bool set_expiring(Client& client, RandomStream& random, bool at_once);
+  bool step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
+                      Kind kind);
   bool look_at_expiring(Client& client, RandomStream& random, bool time_left);
   check::Value result_of(check::Function function, const Reply& reply);
   check::Value value_of(const Key& key, const Reply& reply);
@@ -186,6 +193,7 @@ class Workload {
   std::unique_ptr<Workers> workers_;
   std::unique_ptr<Collections> collections_;
   std::array<Demand, static_cast<std::size_t>(Service::kCount)> demands_;
+  std::array<ConnectedDemand, static_cast<std::size_t>(Service::kCount)> connected_demands_;
 };
 
 }  // namespace synchrodb::sim

@@ -52,14 +52,11 @@ Reach reach_of(FaultKind kind) {
       return Reach::kVictims;
     case FaultKind::kClog:
     case FaultKind::kMessageTypeLoss:
-    case FaultKind::kClockOffset:
-    case FaultKind::kClockStep:
-    case FaultKind::kClockStrobe:
-    case FaultKind::kClockFreeze:
-    case FaultKind::kPauseClockStopped:
     case FaultKind::kClockBoundViolated:
       return Reach::kAll;
-    default:  // partitions, what only a crash brings out, and what is seen of the processes
+    // Partitions, what only a crash brings out, and what is seen of the processes. Wrong wall
+    // clocks too: a new leader waits for two leases at most.
+    default:
       return Reach::kNobody;
   }
 }
@@ -71,11 +68,6 @@ bool outlasts_itself(FaultKind kind) {
     case FaultKind::kMisdirectedWrite:
     case FaultKind::kLyingSync:
     case FaultKind::kWipedUnderOldName:
-    case FaultKind::kClockOffset:
-    case FaultKind::kClockStep:
-    case FaultKind::kClockStrobe:
-    case FaultKind::kClockFreeze:
-    case FaultKind::kPauseClockStopped:
     case FaultKind::kClockBoundViolated:
       return true;
     default:

@@ -33,7 +33,7 @@ ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
   for (const auto& [service, name] : kServices) {
-    const std::optional<std::int64_t> asked = workload_.demand(service).unanswered_since();
+    const std::optional<std::int64_t> asked = unanswered_since(service, now);
     if (!asked || now.ns - std::max(*asked, told_.ns) < patience_.ns) continue;
     const TrueTime before{now.ns - patience_.ns};
     const std::vector<NodeId> majority = majority_since(before);
@@ -46,6 +46,36 @@ std::optional<std::string> ServiceWatch::look(TrueTime now) {
   return std::nullopt;
 }
 
+std::optional<std::int64_t> ServiceWatch::unanswered_since(Service service, TrueTime now) {
+  if (const auto since = workload_.demand(service).unanswered_since()) return since;
+  const ConnectedDemand& demand = workload_.connected_demand(service);
+  if (now.ns - demand.last_answer() < Demand::kPause.ns) return std::nullopt;
+  if (!demand.asks_at([&](NodeId node) { return could_serve(node, now); })) return std::nullopt;
+  Asking& asking = connected_[static_cast<std::size_t>(service)];
+  if (now - asking.last > Demand::kPause) asking.first = now;
+  asking.last = now;
+  return std::max(asking.first.ns, demand.last_answer());
+}
+
+// A node forwards to the leader, so one that is cut off from it has nothing to offer.
+bool ServiceWatch::could_serve(NodeId node, TrueTime now) const {
+  const TrueTime before{now.ns - Demand::kPause.ns};
+  const Process* process = cluster_.find(node);
+  if (process == nullptr) return false;
+  const std::uint32_t machine = process->index();
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].leads() && conditions_.linked_since(machine, i) > before) return false;
+  }
+  std::vector<std::uint32_t> chosen{machine};
+  return may_begin_majority(machine, before) && extend(chosen, 0, before);
+}
+
+bool ServiceWatch::may_begin_majority(std::uint32_t machine, TrueTime before) const {
+  const Configuration& members = conditions_.configuration(machine);
+  return conditions_.well_since(machine) <= before && !members.joint() &&
+         members.is_voter(cluster_[machine].id());
+}
+
 bool ServiceWatch::handed_over_since(TrueTime time) const {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     if (cluster_[i].handed_over() > time) return true;
@@ -55,9 +85,7 @@ bool ServiceWatch::handed_over_since(TrueTime time) const {
 
 std::vector<NodeId> ServiceWatch::majority_since(TrueTime before) const {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
-    const Configuration& members = conditions_.configuration(i);
-    if (conditions_.well_since(i) > before || members.joint()) continue;
-    if (!members.is_voter(cluster_[i].id())) continue;
+    if (!may_begin_majority(i, before)) continue;
     std::vector<std::uint32_t> chosen{i};
     if (!extend(chosen, i + 1, before)) continue;
     std::vector<NodeId> majority;
@@ -76,7 +104,7 @@ bool ServiceWatch::extend(std::vector<std::uint32_t>& chosen, std::uint32_t next
     const bool fits = conditions_.well_since(i) <= before && members.is_voter(cluster_[i].id()) &&
                       conditions_.configuration(i) == members &&
                       std::all_of(chosen.begin(), chosen.end(), [&](std::uint32_t other) {
-                        return conditions_.linked_since(i, other) <= before;
+                        return i != other && conditions_.linked_since(i, other) <= before;
                       });
     if (!fits) continue;
     chosen.push_back(i);

@@ -4,15 +4,16 @@
 // Owed to whoever asks is an answer once some majority of the voters has, for so long,
 //   - run without a pause, on sound disks and at their usual speed,
 //   - held the same configuration, which is not a joint one,
-//   - reached each other in both directions over links with their usual delay,
-// while no wall clock had been set wrong (a lease of an earlier leader may then last for minutes).
-// Each kind of operation is owed for itself, where clients ask for it without long pauses. What
-// befalls the voters outside of the majority does not matter.
+//   - reached each other in both directions over links with their usual delay.
+// Writes, reads and lease reads are owed each for itself, where clients ask for them without long
+// pauses. What befalls the voters outside of the majority does not matter. A client that is
+// connected to one node counts as asking while that node is of the majority and reaches the leader.
 //
 // Whoever lets nothing resign that has lost its quorum (option check-quorum 0) or lets the others
 // depose leaders at will (pre-vote 0) cannot promise this; the swarm tolerates it in such runs.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -37,6 +38,16 @@ class ServiceWatch {
   std::optional<std::string> look(TrueTime now);
 
  private:
+  // The looks, in a row but for short pauses, at which a connected client asked in vain.
+  struct Asking {
+    TrueTime first;
+    TrueTime last;
+  };
+
+  // True time in nanoseconds; nothing: nobody asks in vain.
+  std::optional<std::int64_t> unanswered_since(Service service, TrueTime now);
+  bool could_serve(NodeId node, TrueTime now) const;
+  bool may_begin_majority(std::uint32_t machine, TrueTime before) const;
   bool handed_over_since(TrueTime time) const;
   // Voters of one configuration, more than half, that have been well and linked since `before`.
   std::vector<NodeId> majority_since(TrueTime before) const;
@@ -47,6 +58,7 @@ class ServiceWatch {
   const Workload& workload_;
   Duration patience_;
   bool log_leases_;
+  std::array<Asking, static_cast<std::size_t>(Service::kCount)> connected_{};
   TrueTime told_;  // the last outage's end, as far as it is known
 };
 

@@ -69,6 +69,33 @@ TEST(ServiceWatch, ALeaderThatNeverResignsIsConvicted) {
   EXPECT_GT(convicted, 0);
 }
 
+std::string violated_by_deaf_leader(Plan plan, std::int64_t check_quorum) {
+  plan.options["check-quorum"] = check_quorum;
+  const RunResult result = run(plan);
+  return result.verdict == Verdict::kOk ? "" : result.violated;
+}
+
+TEST(ServiceWatch, ClientsThatAreConnectedToOneNodeAreOwedServiceToo) {
+  for (const WorkloadPlan& workload :
+       {WorkloadPlan{"list-append", 6, 10'000, 2, {{"multi", 1}, {"mget", 1}}},
+        WorkloadPlan{"rw-register", 6, 10'000, 2, {{"watch", 1}, {"mget", 1}}},
+        WorkloadPlan{"queues", 6, 10'000, 2, {{"push", 2}, {"take", 1}}},
+        WorkloadPlan{"streams", 6, 10'000, 2, {{"add-job", 2}, {"do-job", 1}}}}) {
+    Plan plan = deaf_leader();
+    plan.workload = workload;
+    EXPECT_EQ(violated_by_deaf_leader(plan, 0), "majority-not-served") << workload.name;
+    EXPECT_EQ(violated_by_deaf_leader(plan, 1), "") << workload.name;
+  }
+}
+
+TEST(ServiceWatch, AWrongWallClockExcusesNothing) {
+  Plan plan = deaf_leader();
+  plan.faults.insert(plan.faults.begin(),
+                     {"clock-offset", seconds(2), seconds(30), {}, "all", {{"offset-ms", 60'000}}});
+  EXPECT_EQ(violated_by_deaf_leader(plan, 0), "majority-not-served");
+  EXPECT_EQ(violated_by_deaf_leader(plan, 1), "");
+}
+
 TEST(ServiceWatch, NothingIsOwedWhereNoMajorityCanTalk) {
   Plan plan = calm(5);
   for (const std::uint32_t node : {0U, 1U, 2U}) {

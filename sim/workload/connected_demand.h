@@ -1,0 +1,40 @@
+// Whether clients that are connected to one node get what they ask for, for one kind of operation.
+//
+// They are owed nothing while their node cannot serve, which only the world knows: so this tells
+// where they ask, and does not add up for how long (Demand).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "sim/workload/redis_client.h"
+
+namespace synchrodb::sim {
+
+class ConnectedDemand {
+ public:
+  // Around an operation, which may send several times. Times are true time in nanoseconds.
+  void begin(const RedisClient& client) { asking_.push_back(&client); }
+  void end(const RedisClient& client, std::int64_t now) {
+    std::erase(asking_, &client);
+    if (client.answered()) last_answer_ = now;
+  }
+
+  // Any answer counts, such as a transaction that WATCH has aborted.
+  std::int64_t last_answer() const { return last_answer_; }
+
+  // Whether a client awaits the answer of a node of which `holds` is true.
+  template <class Predicate>
+  bool asks_at(Predicate holds) const {
+    return std::any_of(asking_.begin(), asking_.end(), [&](const RedisClient* client) {
+      return client->awaited() && holds(client->awaited());
+    });
+  }
+
+ private:
+  std::vector<const RedisClient*> asking_;
+  std::int64_t last_answer_ = 0;
+};
+
+}  // namespace synchrodb::sim
