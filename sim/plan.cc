@@ -22,10 +22,10 @@ namespace {
 constexpr std::array<std::string_view, 3> kStrategies{"fifo", "random", "pct"};
 constexpr std::array<std::string_view, 8> kTargets{"leader",   "follower", "followers", "random",
                                                    "minority", "majority", "all",       "there"};
-constexpr std::array<std::string_view, 11> kMoments{
+constexpr std::array<std::string_view, 12> kMoments{
     "became-candidate", "became-leader",      "vote-granted",     "configuration",
     "snapshot-taken",   "snapshot-installed", "transfer-started", "stepped-down",
-    "truncated",        "recovered",          "snapshot-piece"};
+    "truncated",        "recovered",          "snapshot-piece",   "sync-started"};
 constexpr std::int64_t kMaxWeight = 1'000'000;
 constexpr std::int64_t kMillion = 1'000'000;
 

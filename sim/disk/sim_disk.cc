@@ -127,7 +127,16 @@ bool SimDisk::strikes(FaultKind kind, std::uint64_t ppm, unsigned& forced, Strea
     return false;
   }
   counters_.apply(kind);
+  if (on_fault) on_fault(kind);
   return true;
+}
+
+Error SimDisk::no_space() {
+  counters_.offer(FaultKind::kDiskFull);
+  counters_.apply(FaultKind::kDiskFull);
+  counters_.strike(FaultKind::kDiskFull);
+  if (on_fault) on_fault(FaultKind::kDiskFull);
+  return Error{ErrorCode::kNoSpace, "no space left on the disk"};
 }
 
 // ---- Names.
@@ -230,11 +239,8 @@ Result<> SimDisk::write(const std::shared_ptr<Inode>& inode, std::uint64_t offse
   }
   const std::uint64_t end = offset + bytes.size();
   if (end > inode->size() && bytes_used() + (end - inode->size()) > options_.capacity) {
-    counters_.offer(FaultKind::kDiskFull);
-    counters_.apply(FaultKind::kDiskFull);
-    counters_.strike(FaultKind::kDiskFull);
     write_failed_ = true;
-    return Error{ErrorCode::kNoSpace, "no space left on the disk"};
+    return no_space();
   }
   feed(kWrite, hash_mix(inode->number() ^ (offset << 8), bytes.size()));
   const std::uint64_t write = next_write_++;
@@ -304,6 +310,7 @@ Result<std::string> SimDisk::read(const Inode& inode, std::uint64_t offset, std:
 Result<> SimDisk::sync(const Inode& inode) {
   // What is written while this waits is not covered.
   const std::uint64_t before = next_write_;
+  if (on_sync_started) on_sync_started();
   delay(options_.sync, sync_latency_);
   if (before_sync) before_sync();
   feed(kSync, inode.number());
@@ -329,10 +336,7 @@ Result<> SimDisk::resize(const std::shared_ptr<Inode>& inode, std::uint64_t size
   delay(options_.write, write_latency_);
   if (size == inode->size()) return {};
   if (size > inode->size() && bytes_used() + (size - inode->size()) > options_.capacity) {
-    counters_.offer(FaultKind::kDiskFull);
-    counters_.apply(FaultKind::kDiskFull);
-    counters_.strike(FaultKind::kDiskFull);
-    return Error{ErrorCode::kNoSpace, "no space left on the disk"};
+    return no_space();
   }
   feed(kResize, hash_mix(inode->number(), size));
   const std::uint64_t write = next_write_++;

@@ -132,6 +132,9 @@ class SimDisk final : public Disk {
   bool write_failed() const { return write_failed_; }
   // Called when a sync is about to take effect; must not park.
   std::function<void()> before_sync;
+  // Called when a sync begins, and when an operation meets with a fault; must not park.
+  std::function<void()> on_sync_started;
+  std::function<void(FaultKind)> on_fault;
 
   // Sector writes that a crash could lose now.
   std::size_t unsynced() const { return undo_.size(); }
@@ -183,6 +186,7 @@ class SimDisk final : public Disk {
   void check_attached(std::uint64_t incarnation) const;
   // Waits as long as the operation takes.
   void delay(const Latency& latency, Stream& stream);
+  Error no_space();
   bool strikes(FaultKind kind, std::uint64_t ppm, unsigned& forced, Stream& stream);
 
   Result<> write(const std::shared_ptr<Inode>& inode, std::uint64_t offset, std::string_view bytes);

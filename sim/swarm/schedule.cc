@@ -208,7 +208,9 @@ class Scheduler {
     const bool whole = action.at + action.lasting >= plan_.faulty_time;
     if (!moments_.chance(1, 8) || whole) return;
     const std::span<const std::string_view> moments = moment_table();
-    action.on = moments[moments_.below(moments.size())];
+    // The last one, a sync, comes within milliseconds: it has runs of its own.
+    action.on = moments[moments_.below(moments.size() - 1)];
+    if (Draw(seed_, "moments/sync").chance(1, 8)) action.on = moments.back();
     if (!action.target.empty() && action.target != "all" && moments_.coin()) {
       action.target = "there";
     }

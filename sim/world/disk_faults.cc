@@ -36,17 +36,8 @@ void Nemesis::begin_disk(Active& active) {
       default:
         return;
     }
-    if (active.kind == FaultKind::kSyncFailure || active.kind == FaultKind::kDiskFull) {
-      world_.oracle.on_failing_disk(victim);
-    }
-    if (active.kind == FaultKind::kDiskError) world_.oracle.on_unreadable_disk(victim);
     if (active.kind == FaultKind::kMisdirectedWrite || active.kind == FaultKind::kLyingSync) {
       damaged_ = true;
-      if (active.kind == FaultKind::kLyingSync) {
-        world_.oracle.on_lying_disk(victim);
-      } else {
-        world_.oracle.on_damage(victim);
-      }
     }
   }
 }

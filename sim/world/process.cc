@@ -38,7 +38,25 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
     if (!audit_) return;
     audit_->before_sync(disk_, world_.oracle.disk_struck(index_), kGroup, id_, world_.kernel.now());
   };
+  disk_.on_sync_started = [this] {
+    if (on_event) on_event(*this, "sync-started");
+  };
+  disk_.on_fault = [this](FaultKind kind) { note_disk_fault(kind); };
   disk_.detach();
+}
+
+// A fault excuses something once an operation has met with it, and not before.
+void Process::note_disk_fault(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kDiskError:
+      return world_.oracle.on_unreadable_disk(index_);
+    case FaultKind::kMisdirectedWrite:
+      return world_.oracle.on_damage(index_);
+    case FaultKind::kLyingSync:
+      return world_.oracle.on_lying_disk(index_);
+    default:
+      return world_.oracle.on_failing_disk(index_);
+  }
 }
 
 Process::~Process() {
@@ -52,8 +70,6 @@ void Process::start() {
   disk_.boot();
   transport_->open();
   world_.oracle.on_start(index_, id_);
-  // A fault that is under way strikes a new member of this machine too.
-  if (disk_.options().misdirect_ppm > 0) world_.oracle.on_damage(index_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
   if (world_.audience != nullptr) subscriber_ = &world_.audience->emplace_back(id_);

@@ -127,6 +127,7 @@ class Process final : public Observer {
   void on_mark(const char* mark) override;
 
   void start_guest();
+  void note_disk_fault(FaultKind kind);
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
               NodeId peer = {}, std::uint64_t extra = 0);

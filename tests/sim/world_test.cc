@@ -269,6 +269,22 @@ TEST(World, ARunMayEndRightAfterARareEvent) {
   EXPECT_GT(run(plan).virtual_seconds, 27);
 }
 
+TEST(World, AFaultMayStrikeWhileASyncIsUnderWay) {
+  Plan plan;
+  plan.time = seconds(10);
+  plan.faulty_time = seconds(6);
+  plan.workload.mix = default_mix(plan.workload.name);
+  plan.faults = {{"lost-writes", seconds(2), seconds(3), {}, "all", {{"ppm", 1'000'000}}},
+                 {"crash", seconds(3), {}, {}, "there", {}, "sync-started"}};
+  ASSERT_TRUE(validate(plan)) << validate(plan).error().message;
+  for (std::uint64_t key = 0; key < 8; ++key) {
+    plan.noise_key = key;
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
+    EXPECT_TRUE(reached(result, "a crash lost unsynced writes")) << key;
+  }
+}
+
 TEST(World, SeveralVotersAreReplacedInOneChange) {
   Plan plan;
   plan.time = seconds(20);
