@@ -4,11 +4,13 @@
 
 #include "engine/kv/command_table.h"
 #include "engine/kv/request_reader.h"
+#include "engine/kv/types/stream_read.h"
 
 namespace synchrodb {
 namespace {
 
 Type type_of(CommandGroup group) {
+  if (group == CommandGroup::kStream) return Type::kStream;
   return group == CommandGroup::kList ? Type::kList : Type::kSortedSet;
 }
 
@@ -17,6 +19,7 @@ std::optional<Offer> offer_of(Args args) {
   if (command == nullptr || !command->accepts(args.size()) || !command->has(kDenyOom)) {
     return std::nullopt;
   }
+  if (command->name == "xadd") return Offer{args[1], Type::kStream, 1};
   const bool list = command->group == CommandGroup::kList;
   if ((!list && command->group != CommandGroup::kSortedSet) || command->first_key != 1) {
     return std::nullopt;
@@ -31,6 +34,10 @@ std::optional<Offer> offer_of(Args args) {
 
 }  // namespace
 
+bool may_wait_to_take(const CommandSpec& command) {
+  return command.has(kBlocking) || command.name == "xreadgroup";
+}
+
 std::optional<Sought> sought_by(std::string_view payload) {
   RequestHead head;
   RequestViews views;
@@ -38,10 +45,15 @@ std::optional<Sought> sought_by(std::string_view payload) {
   if (head.waiting != Waiting::kFirst && head.waiting != Waiting::kAgain) return std::nullopt;
   const Args args(views.arguments);
   const CommandSpec* command = find_command(args[0]);
-  if (command == nullptr || !command->has(kBlocking) || !command->accepts(args.size())) {
+  if (command == nullptr || !may_wait_to_take(*command) || !command->accepts(args.size())) {
     return std::nullopt;
   }
   Sought sought{head.database, type_of(command->group), {}, head.waiting == Waiting::kFirst};
+  if (sought.type == Type::kStream) {
+    StreamReading reading;
+    if (parse_reading(args, true, reading)) return std::nullopt;
+    sought.group = reading.group;
+  }
   for (const std::size_t at : key_positions(*command, args)) {
     sought.keys.push_back(args[at]);
     if (command->has(kDenyOom)) break;  // the other key is where the element goes

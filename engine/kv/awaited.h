@@ -13,6 +13,12 @@
 
 namespace synchrodb {
 
+struct CommandSpec;
+
+// Whether a request with this command may be one that waits: the blocking pops and moves, and
+// XREADGROUP. If they answer nil, they have changed nothing.
+bool may_wait_to_take(const CommandSpec& command);
+
 // The keys that a request waits for, and what they must hold. The views live as long as the
 // payload.
 struct Sought {
@@ -20,6 +26,7 @@ struct Sought {
   Type type = Type::kList;
   std::vector<std::string_view> keys;  // each once
   bool first = true;                   // Waiting::kFirst
+  std::string_view group = {};         // of XREADGROUP
 };
 // Nothing: it is no request that waits.
 std::optional<Sought> sought_by(std::string_view payload);

@@ -9,6 +9,7 @@
 #include "consensus/assert.h"
 #include "consensus/defects.h"
 #include "consensus/hash.h"
+#include "engine/kv/awaited.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/given_back.h"
 #include "engine/kv/handlers.h"
@@ -17,6 +18,7 @@
 #include "engine/kv/long_vectors.h"
 #include "engine/kv/machine_state.h"
 #include "engine/kv/reply_limit.h"
+#include "engine/kv/types/stream.h"
 
 namespace synchrodb {
 namespace {
@@ -207,7 +209,7 @@ Reply StateMachine::State::apply_in_session(const RequestHead& head) {
 bool StateMachine::State::goes_on_waiting(const RequestHead& head, const Reply& reply) const {
   if (head.waiting != Waiting::kFirst && head.waiting != Waiting::kAgain) return false;
   const CommandSpec* command = known_command(views.arguments[0]);
-  return command != nullptr && command->has(kBlocking) && reply.is_nil();
+  return command != nullptr && may_wait_to_take(*command) && reply.is_nil();
 }
 
 // Nobody has had the answer.
@@ -508,6 +510,25 @@ std::size_t StateMachine::elements_of(std::string_view key, Type type, std::size
   const ReadContext context{std::as_const(state_->databases).at(database), state_->now_ms(), 0};
   const Record* record = context.peek(key);
   return record != nullptr && record->value.type() == type ? record->value.size() : 0;
+}
+
+std::optional<std::size_t> StateMachine::undelivered_of(std::string_view key,
+                                                        std::string_view group, std::size_t most,
+                                                        std::size_t database) const {
+  const ReadContext context{std::as_const(state_->databases).at(database), state_->now_ms(), 0};
+  const Record* record = context.peek(key);
+  if (record == nullptr || record->value.type() != Type::kStream) return std::nullopt;
+  const Stream& all = stream::of(record->value);
+  const ConsumerGroup* found = all.find_group(group);
+  if (found == nullptr) return std::nullopt;
+  const std::optional<StreamId> first = found->last_delivered.next();
+  if (!first) return 0;
+  std::size_t count = 0;
+  for (auto at = all.entries().lower_bound(*first); at != all.entries().end() && count < most;
+       ++at) {
+    ++count;
+  }
+  return count;
 }
 
 std::size_t StateMachine::key_count() const {

@@ -110,6 +110,10 @@ class StateMachine {
 
   // Of a collection; 0 unless the key holds one of this type.
   std::size_t elements_of(std::string_view key, Type type, std::size_t database = 0) const;
+  // The entries of a stream that a consumer group has not been given yet, counted up to `most`.
+  // Nothing: there is no such stream or group.
+  std::optional<std::size_t> undelivered_of(std::string_view key, std::string_view group,
+                                            std::size_t most, std::size_t database = 0) const;
 
   std::size_t key_count() const;  // of all databases
   struct DatabaseFacts {

@@ -14,6 +14,9 @@ namespace {
 
 // Of an entry that writes more, all who wait look for themselves.
 constexpr std::size_t kMostChangedKeys = 10'000;
+// Those who waited at the last leader are back within this time: a client's longest back-off, and a
+// few round trips. Otherwise the first to return would be served, not the longest waiting.
+constexpr Duration kReturnTime = milliseconds(250);
 
 // Of a name_in().
 std::size_t database_of(const std::string& name) {
@@ -42,7 +45,8 @@ class Waits::Attempt final : public Responder {
 std::size_t Waits::bytes_of(const Wait& wait) {
   constexpr std::size_t kPlace = 256;  // in the maps and sets, with the key's name
   std::size_t bytes = sizeof(Wait) + kPlace + wait.payload.size();
-  for (const std::string& key : wait.keys) bytes += kPlace + 2 * key.size();
+  for (const std::string& key : wait.keys)
+    bytes += kPlace + 2 * key.size() + wait.want.group.size();
   return bytes;
 }
 
@@ -55,9 +59,14 @@ void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder
   if (const auto known = named_.find(*name); known != named_.end()) {
     return replace(now, waits_.find(known->second), request.patience, std::move(responder));
   }
-  Wait wait{
-      *name, {}, sought->type, sought->first, {}, std::move(responder), now.mono + request.patience,
-      seen};
+  Wait wait{.name = *name,
+            .payload = {},
+            .want = {sought->type, std::string(sought->group)},
+            .first = sought->first,
+            .keys = {},
+            .responder = std::move(responder),
+            .until = now.mono + request.patience,
+            .seen = seen};
   for (const std::string_view key : sought->keys) {
     wait.keys.push_back(name_in(sought->database, key));
   }
@@ -89,7 +98,7 @@ void Waits::set_end(Waiter wait, Instant until) {
 
 void Waits::enqueue(Waiter wait) {
   for (const std::string& key : wait->second.keys) {
-    queues_[key].of(wait->second.type).insert(wait->first);
+    queues_[key][wait->second.want].places.insert(wait->first);
   }
   ends_.insert({wait->second.until, wait->first});
 }
@@ -97,7 +106,9 @@ void Waits::enqueue(Waiter wait) {
 void Waits::dequeue(Waiter wait) {
   for (const std::string& key : wait->second.keys) {
     const auto queue = queues_.find(key);
-    queue->second.of(wait->second.type).erase(wait->first);
+    const auto line = queue->second.find(wait->second.want);
+    line->second.places.erase(wait->first);
+    if (line->second.places.empty() && line->second.proposed == 0) queue->second.erase(line);
     if (queue->second.empty()) queues_.erase(queue);
   }
   ends_.erase({wait->second.until, wait->first});
@@ -137,6 +148,8 @@ std::vector<Waits::Awaited> Waits::awaited_from(std::string_view payload) {
 }
 
 void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
+  note_leadership(now);
+  if (now.mono < serves_from_) return;
   ahead_ = std::move(awaited);
   follow_moves(now);
 }
@@ -145,10 +158,12 @@ void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
 void Waits::follow_moves(const Now& now) {
   for (std::size_t i = 0; i < ahead_.size(); ++i) {
     const Awaited next = ahead_[i];
-    const auto queue = queues_.find(next.key);
-    // Whoever is proposed already may find nothing, and would be overtaken.
-    if (queue == queues_.end() || queue->second.proposed > 0) continue;
-    propose_first(now, next.key, next.type, next.elements);
+    for (const Want& want : wants_of(next.key)) {
+      const Line* line = find_line(next.key, want);
+      // Whoever is proposed already may find nothing, and would be overtaken.
+      if (want.type != next.type || line == nullptr || line->proposed > 0) continue;
+      propose_first(now, next.key, want, next.elements);
+    }
   }
   ahead_.clear();
 }
@@ -158,10 +173,11 @@ void Waits::note_written(const std::string& key) {
 }
 
 void Waits::on_changes(const EntryChanges& changes) {
-  all_changed_ = all_changed_ || changes.too_many;
+  // A key that is gone is news to those who read for a consumer group.
+  all_changed_ = all_changed_ || changes.too_many || changes.cleared;
   for (const Change& change : changes.keys) {
     std::string key = name_in(changes.database, change.key);
-    if (change.record != nullptr && queues_.contains(key)) changed_.insert(std::move(key));
+    if (queues_.contains(key)) changed_.insert(std::move(key));
   }
   if (next_ == nullptr) return;
   if (changes.keys.size() <= next_->most_keys()) return next_->on_changes(changes);
@@ -191,8 +207,15 @@ std::size_t Waits::most_keys() const {
 
 // ---- who is served -----------------------------------------------------------------------------
 
+void Waits::note_leadership(const Now& now) {
+  const ProtocolStatus status = protocol_.status();
+  if (status.role != Role::kLeader || std::exchange(led_, status.term) == status.term) return;
+  if (status.term > Term{1}) serves_from_ = now.mono + kReturnTime;
+}
+
 void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
   retry_ = kNever;
+  note_leadership(now);
   if (ahead == nullptr) resume_postponed();
   if (none() || protocol_.status().role != Role::kLeader) return leave_all();
   if (own_term) {
@@ -203,7 +226,11 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
       const auto known = named_.find(name);
       if (known != named_.end()) begin(now, waits_.find(known->second), ahead);
     }
-    for (const std::string& key : std::exchange(changed_, {})) serve_key(now, key, ahead);
+    if (now.mono >= serves_from_) {
+      for (const std::string& key : std::exchange(changed_, {})) serve_key(now, key, ahead);
+    } else if (!changed_.empty()) {
+      retry_ = std::min(retry_, serves_from_);
+    }
     follow_moves(now);
   }
   while (!ends_.empty() && ends_.begin()->first <= now.mono) {
@@ -260,9 +287,10 @@ void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
   bool other_type = false;
   for (const std::string& key : wait.keys) {
     const StateMachine& holder = *holder_of(key, ahead);
-    if (holder.elements_of(key_of(key), wait.type, database_of(key)) > 0) {
+    if (answers_for(holder, key, wait.want, 1) > 0) {
       if (!defect(Defect::kElementBeforeWaitMissed)) changed_.insert(key);
-    } else if (holder.version_of(key_of(key), database_of(key)) != 0) {
+    } else if (wait.want.type != Type::kStream &&
+               holder.version_of(key_of(key), database_of(key)) != 0) {
       other_type = true;
     }
   }
@@ -279,20 +307,44 @@ void Waits::propose_when_there_is_room(const Now& now, Waiter wait) {
 void Waits::serve_key(const Now& now, const std::string& key, const Lookahead* ahead) {
   const StateMachine* holder = holder_of(key, ahead);
   if (holder == nullptr) return note_written(key);  // for later
-  for (const Type type : {Type::kList, Type::kSortedSet}) {
-    const auto queue = queues_.find(key);
-    if (queue == queues_.end()) return;
-    const std::size_t elements = holder->elements_of(key_of(key), type, database_of(key));
-    const std::size_t proposed = queue->second.proposed;
-    if (elements > proposed) propose_first(now, key, type, elements - proposed);
+  for (const Want& want : wants_of(key)) {
+    const Line* line = find_line(key, want);
+    if (line == nullptr) continue;
+    const std::size_t answers =
+        answers_for(*holder, key, want, line->places.size() + line->proposed);
+    if (answers > line->proposed) propose_first(now, key, want, answers - line->proposed);
   }
 }
 
-void Waits::propose_first(const Now& now, const std::string& key, Type type, std::size_t count) {
+std::vector<Waits::Want> Waits::wants_of(const std::string& key) const {
+  std::vector<Want> wants;
+  const auto queue = queues_.find(key);
+  if (queue == queues_.end()) return wants;
+  for (const auto& [want, line] : queue->second) wants.push_back(want);
+  return wants;
+}
+
+Waits::Line* Waits::find_line(const std::string& key, const Want& want) {
+  const auto queue = queues_.find(key);
+  if (queue == queues_.end()) return nullptr;
+  const auto line = queue->second.find(want);
+  return line != queue->second.end() ? &line->second : nullptr;
+}
+
+std::size_t Waits::answers_for(const StateMachine& holder, const std::string& key, const Want& want,
+                               std::size_t most) {
+  if (want.type != Type::kStream)
+    return holder.elements_of(key_of(key), want.type, database_of(key));
+  // That their stream or group is gone is an answer for all.
+  return holder.undelivered_of(key_of(key), want.group, most, database_of(key)).value_or(most);
+}
+
+void Waits::propose_first(const Now& now, const std::string& key, const Want& want,
+                          std::size_t count) {
   while (count > 0) {
-    const auto queue = queues_.find(key);
-    if (queue == queues_.end() || queue->second.of(type).empty()) return;
-    const auto first = waits_.find(*queue->second.of(type).begin());
+    const Line* line = find_line(key, want);
+    if (line == nullptr || line->places.empty()) return;
+    const auto first = waits_.find(*line->places.begin());
     if (!first->second.responder->wanted()) {
       answer(first, ClientReply{});
     } else if (propose(now, first)) {
@@ -313,7 +365,7 @@ bool Waits::propose(const Now& now, Waiter waiter) {
     changed_.insert(wait.keys.begin(), wait.keys.end());
     return false;
   }
-  for (const std::string& key : wait.keys) ++queues_[key].proposed;
+  for (const std::string& key : wait.keys) ++queues_[key][wait.want].proposed;
   dequeue(waiter);
   wait.proposed = true;
   writes_.add(*at, std::make_unique<Attempt>(*this, wait));
@@ -329,7 +381,7 @@ void Waits::on_attempt(const RequestName& name, ClientReply reply) {
   wait.proposed = false;
   enqueue(waiter);
   for (const std::string& key : wait.keys) {
-    --queues_[key].proposed;
+    --queues_[key][wait.want].proposed;
     changed_.insert(key);  // there may be more, for others
   }
   const bool waits_on = reply.status == ClientReply::Status::kOk && reply.reply.is_error() &&

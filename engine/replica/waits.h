@@ -5,14 +5,14 @@
 // (RequestName), it takes something once or finds nothing. So waiting costs no write, a wait ends
 // with whoever asks (a node that dies takes none of the elements that come later), and a fail-over
 // loses neither: whoever waits asks the next leader under the same name, says how long it has
-// waited already, and has its place in the queue again.
+// waited already, and has its place in the queue again. A new leader serves nobody for a moment, in
+// which they come back.
 //
 // A write that says itself what it adds is followed in the log, without anything in between, by the
 // requests that wait for it: they have their elements with its commit, before anybody else sees
 // them. What that does not foresee is found when the write has been applied, one commit later.
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -94,10 +94,16 @@ class Waits final : public ChangeListener {
     std::uint64_t number = 0;
     auto operator<=>(const Place&) const = default;
   };
+  // Whoever wants the same of a key stands in one line.
+  struct Want {
+    Type type;
+    std::string group;  // of a stream, whose entries each consumer group gets once
+    auto operator<=>(const Want&) const = default;
+  };
   struct Wait {
     RequestName name;
     std::string payload;
-    Type type;
+    Want want;
     bool first;                     // never tried
     std::vector<std::string> keys;  // each with its database in front
     std::unique_ptr<Responder> responder;
@@ -105,14 +111,11 @@ class Waits final : public ChangeListener {
     Index seen;
     bool proposed = false;
   };
-  // Of one key.
-  struct Queue {
-    std::set<Place>& of(Type type) { return places[type == Type::kList ? 0 : 1]; }
-    bool empty() const { return proposed == 0 && places[0].empty() && places[1].empty(); }
-
-    std::array<std::set<Place>, 2> places;  // of those who are not proposed
-    std::size_t proposed = 0;               // the others
+  struct Line {
+    std::set<Place> places;    // of those who are not proposed
+    std::size_t proposed = 0;  // the others
   };
+  using Queue = std::map<Want, Line>;  // of one key
   using Waiter = std::map<Place, Wait>::iterator;
 
   void on_changes(const EntryChanges& changes) override;
@@ -130,6 +133,7 @@ class Waits final : public ChangeListener {
   void answer(Waiter wait, ClientReply reply);
   ClientReply nothing_yet() const;
 
+  void note_leadership(const Now& now);
   void set_end(Waiter wait, Instant until);
   // Null while the key depends on a long command.
   const StateMachine* holder_of(const std::string& key, const Lookahead* ahead) const;
@@ -140,8 +144,14 @@ class Waits final : public ChangeListener {
   void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
   void follow_moves(const Now& now);
-  // The first of a queue, `count` of them at most.
-  void propose_first(const Now& now, const std::string& key, Type type, std::size_t count);
+  // A copy, since whoever is served leaves the queue.
+  std::vector<Want> wants_of(const std::string& key) const;
+  Line* find_line(const std::string& key, const Want& want);
+  // For how many of a line there is an answer, counted up to `most` at least.
+  static std::size_t answers_for(const StateMachine& holder, const std::string& key,
+                                 const Want& want, std::size_t most);
+  // The first of a line, `count` of them at most.
+  void propose_first(const Now& now, const std::string& key, const Want& want, std::size_t count);
   bool propose(const Now& now, Waiter wait);
   void on_attempt(const RequestName& name, ClientReply reply);
   void leave_all();
@@ -163,7 +173,9 @@ class Waits final : public ChangeListener {
   // New ones that await the end of a long command, each with the end of its patience.
   std::vector<std::pair<RequestName, Instant>> postponed_;
   bool all_changed_ = false;
-  Instant retry_ = kNever;  // the log had no room
+  Instant retry_ = kNever;  // the log had no room, or it was too early
+  Term led_;                // the last term in which this node was seen to lead
+  Instant serves_from_;     // in that term
 };
 
 }  // namespace synchrodb

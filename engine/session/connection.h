@@ -66,8 +66,9 @@ class Connection {
   void transaction(Request request);
   void wait(WaitStep step);
   void follow(FollowStep step);
-  bool await_entries(const FollowStep& step, Event& news, Instant until);
-  bool group_has_more(const FollowStep& step);
+  Reply read_when_there_is_more(FollowStep& step, Instant until);
+  Reply take_for_group(const FollowStep& step, Instant until, std::size_t place);
+  bool await_news(Event& news, Instant until);
   Reply vanished(const FollowStep& step, Reply error);
   std::optional<Reply> fix_ends(FollowStep& step);
   void watch(const WatchStep& step);

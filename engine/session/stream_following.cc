@@ -29,66 +29,62 @@ void Connection::follow(FollowStep step) {
   const std::size_t place = replies_.size();
   replies_.emplace_back();
   const Instant until = step.timeout == Duration{} ? kNever : clock_.now() + step.timeout;
+  Reply reply =
+      step.writes() ? take_for_group(step, until, place) : read_when_there_is_more(step, until);
+  if (lost_) return;
+  completed_(step.request.commands.front(), Duration{}, reply);
+  put_reply(place, std::move(reply));
+}
+
+// XREAD takes nothing from anybody, so it waits at its own node.
+Reply Connection::read_when_there_is_more(FollowStep& step, Instant until) {
   const std::shared_ptr<Event> news =
       patience_.news != nullptr ? patience_.news : gateway_.make_event();
   // Before the first look: what changes after it sets the event.
   const KeyNews::Watch watch(gateway_.key_news(), step.request.database, step.keys, news);
-  std::optional<Reply> reply = fix_ends(step);
-  for (bool first = true; !reply; first = false) {
-    Request request = step.request;
-    if (tracks()) track(request);
-    Reply found = step.writes() ? write(request, place) : read(encode(request), consistency_);
-    if (!first && found.is_error()) found = vanished(step, std::move(found));
-    if (lost_) return;
-    const bool over = !found.is_nil() || clock_.now() >= until;
-    if (!over && tracks()) tracking_->settle();  // there may be no reply for long
-    if (over || !await_entries(step, *news, until)) reply = std::move(found);
+  if (std::optional<Reply> error = fix_ends(step)) return *std::move(error);
+  for (bool first = true;; first = false) {
+    if (tracks()) track(step.request);
+    Reply found = read(encode(step.request), consistency_);
+    // There may be a stream again.
+    if (!first && found.has_error_code("WRONGTYPE")) found = Reply::nil_array();
+    if (!found.is_nil() || clock_.now() >= until) return found;
+    if (tracks()) tracking_->settle();  // there may be no reply for long
+    if (!await_news(*news, until)) return found;
   }
-  completed_(step.request.commands.front(), Duration{}, *reply);
-  put_reply(place, *std::move(reply));
 }
 
 // True: it is time to ask again. False: nobody waits for the answer any more.
-bool Connection::await_entries(const FollowStep& step, Event& news, Instant until) {
+bool Connection::await_news(Event& news, Instant until) {
   const Duration look = gateway_.key_news() != nullptr ? kLookAtStreams : kLookWithoutNews;
-  Instant next = std::min(until, clock_.now() + look);
+  const Instant next = std::min(until, clock_.now() + look);
   while (true) {
     const bool asks = patience_.look > Duration{};
     const bool told = news.wait(asks ? std::min(next, clock_.now() + patience_.look) : next);
     if (patience_.goes_on && !patience_.goes_on()) return false;
-    if (clock_.now() >= until) return true;
-    if (!told && clock_.now() < next) continue;
-    if (!step.writes() || group_has_more(step)) return true;
-    next = std::min(until, clock_.now() + look);
+    if (told || clock_.now() >= next) return true;
   }
 }
 
-// As this node knows it. To ask the group itself takes an entry of the log, and at each change all
-// of its readers are told.
-bool Connection::group_has_more(const FollowStep& step) {
-  const auto ask = [&](std::vector<std::string> argv) {
-    return gateway_
-        .read(encode(one_command(std::move(argv), step.request.database)), ReadConsistency::kStale)
-        .reply;
-  };
-  return std::any_of(step.keys.begin(), step.keys.end(), [&](const std::string& key) {
-    const Reply groups = ask({"XINFO", "GROUPS", key});
-    if (groups.kind() != Reply::Kind::kArray) return true;  // it is gone: the group will say so
-    for (const Reply& group : groups.elements()) {
-      if (field_of(group, "name") != step.group) continue;
-      const std::string& last = field_of(group, "last-delivered-id");
-      return !ask({"XREAD", "COUNT", "1", "STREAMS", key, last}).is_nil();
-    }
-    return true;
-  });
+// The consumers of a group wait in one queue, at the leader. The first try does not: its errors
+// are mistakes of the command, and later ones mean that something has vanished.
+Reply Connection::take_for_group(const FollowStep& step, Instant until, std::size_t place) {
+  Request request = step.request;
+  Reply found = write(request, place);
+  const Instant now = clock_.now();
+  if (lost_ || !found.is_nil() || now >= until) return found;
+  if (tracks()) tracking_->settle();  // there may be no reply for long
+  Patience patience = patience_;
+  patience.timeout = until == kNever ? Duration{} : until - now;
+  request = step.request;
+  found = settled(gateway_.wait(request, std::move(patience)), place);
+  if (found.is_error()) return vanished(step, std::move(found));
+  return found;
 }
 
-// The stream was there when the wait began. Whoever reads for a group is told that it is gone;
-// others wait on, since there may be another one.
+// The stream and the group were there when the wait began.
 Reply Connection::vanished(const FollowStep& step, Reply error) {
-  const bool other_type = error.has_error_code("WRONGTYPE");
-  if (!step.writes()) return other_type ? Reply::nil_array() : std::move(error);
-  if (!other_type && !error.has_error_code("NOGROUP")) return error;
+  if (!error.has_error_code("WRONGTYPE") && !error.has_error_code("NOGROUP")) return error;
   for (const std::string& key : step.keys) {
     const Reply type =
         read(encode(one_command({"TYPE", key}, step.request.database)), consistency_);
@@ -103,7 +99,7 @@ Reply Connection::vanished(const FollowStep& step, Reply error) {
 std::optional<Reply> Connection::fix_ends(FollowStep& step) {
   std::vector<std::string>& argv = step.request.commands.front();
   const std::size_t first = argv.size() - step.keys.size();
-  for (std::size_t i = 0; i < step.keys.size() && !step.writes(); ++i) {
+  for (std::size_t i = 0; i < step.keys.size(); ++i) {
     std::string& id = argv[first + i];
     if (id != "$") continue;
     const Reply facts =

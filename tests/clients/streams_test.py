@@ -34,6 +34,28 @@ class Streams(RedisPyTest):
         self.assertLess(time.monotonic() - begin, FAIL_OVER_SECONDS / 2, "they were told, and did not look by chance")
         self.assertEqual(heard, {node: [["s", [(entry, {"new": "2"})]]] for node in range(3)})
 
+    def test_the_consumer_that_has_waited_longest_is_served_first_at_whichever_node(self):
+        leader = self.cluster.leader()
+        writer = self.connect(leader)
+        writer.xgroup_create("s", "g", mkstream=True)
+        nodes = [(leader + step) % 3 for step in (1, 2, 0, 2, 1, 0)]
+        got = {}
+
+        def read(place):
+            reply = self.connect(nodes[place]).xreadgroup("g", f"c{place}", {"s": ">"}, count=1, block=0)
+            got[place] = reply[0][1][0][0]
+
+        threads = [threading.Thread(target=read, args=(place,)) for place in range(len(nodes))]
+        for place, thread in enumerate(threads):
+            thread.start()
+            while sum(self.connect(node).info("clients")["blocked_clients"] for node in range(3)) <= place:
+                time.sleep(0.01)
+            self.settled_offset(writer)  # its first try has been answered
+        added = [writer.xadd("s", {"n": number}) for number in range(len(nodes))]
+        for thread in threads:
+            thread.join()
+        self.assertEqual(got, dict(enumerate(added)))
+
     def test_nobody_waits_longer_than_he_says(self):
         client = self.connect(self.follower())
         begin = time.monotonic()

@@ -28,11 +28,13 @@ class Alone final : public testing::PuppetProtocol {
   ProtocolStatus status() const override {
     ProtocolStatus status;
     status.role = role;
+    status.term = term;
     status.leader = role == Role::kLeader ? NodeId{1} : NodeId{2};
     return status;
   }
 
   Role role = Role::kLeader;
+  Term term{1};
   bool full = false;
   std::uint64_t last = 0;
   std::deque<std::string> log;  // not applied yet
@@ -222,6 +224,68 @@ TEST_F(WaitsTest, ADeposedLeaderSendsThemOnButForThoseWhoAreInTheLog) {
   EXPECT_EQ(answers_, (std::map<std::size_t, std::string>{{1, "not leader"}}));
   commit();  // by the next leader
   EXPECT_EQ(answers_[0], R"(["q", "a"])");
+}
+
+TEST_F(WaitsTest, ANewLeaderLetsThoseWhoWaitedComeBackBeforeItServes) {
+  protocol_.term = Term{2};
+  wait(1, {"BLPOP", "q", "0"}, seconds(1));
+  write({"RPUSH", "q", "a"});
+  commit_all();
+  EXPECT_FALSE(waits_.has_work());
+  now_.mono = now_.mono + milliseconds(100);
+  wait(0, {"BLPOP", "q", "0"}, seconds(2));
+  EXPECT_TRUE(protocol_.log.empty());
+  now_.mono = waits_.deadline();
+  turn();
+  commit_all();
+  EXPECT_EQ(answers_, (std::map<std::size_t, std::string>{{0, R"(["q", "a"])"}}));
+}
+
+class GroupWaitsTest : public WaitsTest {
+ protected:
+  GroupWaitsTest() {
+    machine_.run({"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"});
+    machine_.run({"XGROUP", "CREATE", "s", "h", "$"});
+    protocol_.last = machine_.state().applied().value;
+  }
+
+  void read(std::size_t who, const char* group, Duration waited = {}) {
+    wait(who, {"XREADGROUP", "GROUP", group, "c", "COUNT", "1", "BLOCK", "0", "STREAMS", "s", ">"},
+         waited);
+  }
+  bool got(std::size_t who, std::string_view text) const {
+    return answers_.contains(who) && answers_.at(who).find(text) != std::string::npos;
+  }
+};
+
+TEST_F(GroupWaitsTest, AnEntryGoesToTheLongestWaitingConsumerOfEachGroup) {
+  read(0, "g", seconds(1));
+  read(1, "g", seconds(2));
+  read(2, "h");
+  EXPECT_TRUE(protocol_.log.empty());
+  write({"XADD", "s", "1-1", "f", "v"});
+  commit();
+  EXPECT_TRUE(got(1, "1-1") && got(2, "1-1"));
+  EXPECT_EQ(answers_.size(), 2U);
+  EXPECT_TRUE(protocol_.log.empty());
+  write({"EVAL", "redis.call('XADD', 's', '2-1', 'f', 'v')", "0"});
+  commit_all();
+  EXPECT_TRUE(got(0, "2-1"));
+  expect_idle();
+}
+
+TEST_F(GroupWaitsTest, ConsumersLearnThatTheirGroupOrStreamIsGone) {
+  read(0, "g");
+  read(1, "g");
+  read(2, "h");
+  write({"XGROUP", "DESTROY", "s", "g"});
+  commit_all();
+  EXPECT_TRUE(got(0, "NOGROUP") && got(1, "NOGROUP"));
+  EXPECT_FALSE(answers_.contains(2));
+  write({"FLUSHALL"});
+  commit_all();
+  EXPECT_TRUE(got(2, "NOGROUP"));
+  expect_idle();
 }
 
 // An answer was lost with the leader that gave it.
