@@ -105,10 +105,12 @@ std::vector<Element> elements_of(const ReadContext& context, const Value& value,
     elements.push_back({std::string(text), 0, std::nullopt});
     return true;
   };
-  if (value.type() == Type::kList) list::for_each_from(value, 0, true, add);
+  const bool backwards = !sorting.sorted && sorting.descends;
+  if (value.type() == Type::kList) {
+    list::for_each_from(value, backwards ? value.size() - 1 : 0, !backwards, add);
+  }
   if (value.type() == Type::kSet) set::for_each(value, add);
   if (value.type() == Type::kSortedSet) {
-    const bool backwards = !sorting.sorted && sorting.descends;
     sorted_set::for_range(value, backwards ? value.size() - 1 : 0, value.size(), !backwards,
                           [&](std::string_view member, double) { add(member); });
   }

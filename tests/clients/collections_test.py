@@ -51,6 +51,21 @@ class Collections(RedisPyTest):
         for node in range(3):
             self.check(node)
 
+    def test_a_list_that_is_not_sorted_is_read_backwards_by_desc(self):
+        client = self.connect(self.follower())
+        for count in (3, LARGE):
+            client.rpush(f"list{count}", *range(count))
+            self.assertEqual(client.sort(f"list{count}", by="nosort", desc=True, start=1, num=2),
+                             [str(count - 2), str(count - 3)])
+
+    def test_the_bound_of_a_range_may_overflow_as_a_score_may_not(self):
+        client = self.connect(self.follower())
+        client.zadd("scores", {"low": 0, "high": "inf"})
+        self.assertEqual(client.zrangebyscore("scores", " 1", "1e400"), ["high"])
+        for command in (("ZADD", "scores", "1e400", "a"), ("ZCOUNT", "scores", "1x", 2), ("ZCOUNT", "scores", 0, "nan")):
+            with self.assertRaisesRegex(redis.ResponseError, "float"):
+                client.execute_command(*command)
+
     def test_what_is_taken_at_random_is_gone_everywhere(self):
         client = self.connect(0)
         client.sadd("lots", *range(1000))
