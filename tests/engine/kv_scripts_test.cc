@@ -114,6 +114,7 @@ INSTANTIATE_TEST_SUITE_P(
         "return string.match(string.rep('(', 1e5), '%b()')",
         "return string.gsub(string.rep('a', 1e6), '', string.rep('x', 1e6))",
         "local s = string.rep('x', 1e6) while true do s:upper() end",
+        "local s = string.rep(' ', 2e7) .. 'x' while true do tonumber(s) end",
         "local s = string.rep('x', 3e7) local t = s .. 'a' local u = s .. 'b' while true do local "
         "_ = t < u end",
         "local t = {} for i = 1, 1e5 do t[i] = i end while true do table.concat(t) end",

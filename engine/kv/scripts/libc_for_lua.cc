@@ -36,7 +36,10 @@ locale_t plain_locale() {
 
 double scripts::read_number(const char* text, char** end) {
   const double value = strtod_l(text, end, plain_locale());
-  count_bytes(static_cast<std::size_t>(*end - text));
+  // Digits and blanks are passed one by one, also the blanks around what turns out to be no number.
+  constexpr std::size_t kSlowerThanCopying = 16;
+  const auto passed = static_cast<std::size_t>(*end - text) + std::strspn(*end, " \t\n\v\f\r");
+  count_bytes(passed * kSlowerThanCopying);
   return value;
 }
 
