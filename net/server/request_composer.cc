@@ -1,5 +1,7 @@
 #include "net/server/request_composer.h"
 
+#include <fmt/format.h>
+
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -56,7 +58,7 @@ std::uint32_t RequestComposer::limit(std::uint32_t asked, std::uint32_t unless_s
 
 std::string RequestComposer::real(double number, std::string_view what) {
   if (std::isnan(number)) fail(std::string(what) + ": it is not a number");
-  return format_double(number);
+  return fmt::format("{}", number);  // the shortest: HINCRBYFLOAT would keep 0.10000000000000001
 }
 
 void RequestComposer::get(const std::string& key) {

@@ -58,8 +58,8 @@ class Collections(GrpcCase):
         self.assertEqual(got.record.version, done.record.version)
         self.assertEqual(pairs(self.write(b"h", hash_increment={"name": b"born", "by": 37}).fields),
                          [(b"born", b"1852")])
-        self.assertEqual(pairs(self.write(b"h", hash_increment={"name": b"x", "by_real": 0.5}).fields),
-                         [(b"x", b"0.5")])
+        self.assertEqual(pairs(self.write(b"h", hash_increment={"name": b"x", "by_real": 0.1}).fields),
+                         [(b"x", b"0.1")])
         self.assertEqual(self.write(b"h", hash_delete={"names": [b"x", b"y"]}).changed, 1)
         self.assertEqual(dict(pairs(self.read(b"h", hash_page={}).fields)),
                          {b"name": b"Ada", b"born": b"1852"})
