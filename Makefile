@@ -13,6 +13,7 @@ SIM_DEV := build/dev/bin/synchrodb-sim
 SEEDS ?= 0..10000
 SECONDS ?= 600
 MINUTES ?= 30
+ENTRIES ?= 2
 NODES ?= 3
 PORT ?= 7001
 DEMO_SEEDS ?= 0..300
@@ -127,6 +128,11 @@ tuned-sim: setup-build ## A profile-guided build of the simulator, for campaigns
 .PHONY: defects
 defects: defects-sim-build ## Table: each deliberate defect, and the seed that finds it
 	@tests/defects/defects.py table --defects $(SIM_DEFECTS) --jobs $(JOBS)
+
+.PHONY: small-worlds
+small-worlds: setup ## Every state of three nodes with a few entries: make small-worlds [ENTRIES=3]
+	$(call built,release,test_consensus)
+	@SYNCHRODB_SMALL_WORLD_ENTRIES=$(ENTRIES) build/release/bin/test_consensus --gtest_filter='SmallWorld*'
 
 .PHONY: experiments
 experiments: build defects-sim-build ## Questions and answers, minutes: make experiments [ARGS=--quick] (results in build/experiments/)
