@@ -206,12 +206,20 @@ class CampaignRun {
       if (Result<> kept = keep(row.value(), answer.line); !kept) return kept;
     }
     if (!lives) return lose(worker, /*hangs=*/false);
-    const std::chrono::duration<double> silent = Clock::now() - worker.busy_since();
-    if (!worker.pending().empty() && silent.count() > options_.watchdog_seconds) {
+    if (!worker.pending().empty() && silent_seconds(worker) > options_.watchdog_seconds) {
       lives = false;
       return lose(worker, /*hangs=*/true);
     }
     return {};
+  }
+
+  // Counted anew once the campaign goes on after it was suspended, as by Ctrl-Z: its workers were,
+  // too.
+  double silent_seconds(const WorkerProcess& worker) {
+    constexpr std::chrono::seconds kSuspended(2);
+    const Clock::time_point now = Clock::now();
+    if (now - std::exchange(last_look_, now) > kSuspended) resumed_ = now;
+    return std::chrono::duration<double>(now - std::max(worker.busy_since(), resumed_)).count();
   }
 
   // A worker is gone: the seed that it was at has failed, the others go to somebody else.
@@ -276,6 +284,8 @@ class CampaignRun {
   std::deque<std::uint64_t> again_;  // taken back from workers that died
   std::uint64_t next_;
   std::vector<std::unique_ptr<WorkerProcess>> workers_;
+  Clock::time_point last_look_;  // at a worker's silence
+  Clock::time_point resumed_;
   bool stopping_ = false;
 };
 

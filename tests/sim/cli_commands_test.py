@@ -269,6 +269,18 @@ class Campaign(CliTest):
         self.refused("made with other flags", "campaign", "--seeds", "0..4", "--time", "3s",
                      "--out", out, "--resume")
 
+    def test_ctrl_z_for_longer_than_the_watchdog_convicts_no_seed(self):
+        process = subprocess.Popen(
+            [SIM, "campaign", "--seeds", "0..40", "--jobs", "2", "--watchdog", "5", "--json", "--quiet",
+             "--workload", "register", "--faults", "none", "--time", "60s", "--rate", "100", "--clients", "5"],
+            stdout=subprocess.PIPE, text=True, start_new_session=True)
+        process.stdout.readline()
+        os.killpg(process.pid, signal.SIGSTOP)
+        time.sleep(5.5)
+        os.killpg(process.pid, signal.SIGCONT)
+        stdout, _ = process.communicate(timeout=120)
+        self.assertEqual(process.returncode, 0, stdout[-1000:])
+
     def test_ctrl_c_keeps_what_was_done_and_says_how_to_resume(self):
         out = self.path("rows.jsonl")
         # As from a terminal: the whole group gets the signal.
