@@ -42,13 +42,11 @@ struct WaitStep {
   Duration timeout;  // zero: without end
 };
 
-// XREAD or XREADGROUP with BLOCK: to be asked again whenever one of the keys has changed, until
-// there is something.
+// XREAD or XREADGROUP with BLOCK: if it finds nothing, it waits until one of the streams has more.
 struct FollowStep {
   Request request;
   std::vector<std::string> keys;
-  std::string group;  // of XREADGROUP
-  Duration timeout;   // zero: without end
+  Duration timeout;  // zero: without end
 
   bool writes() const { return find_command(request.commands.front().front())->has(kWrite); }
 };

@@ -6,7 +6,6 @@
 #include <limits>
 #include <utility>
 
-#include "engine/kv/numbers.h"
 #include "net/server/database_requests.h"
 
 namespace synchrodb::net {

@@ -95,7 +95,7 @@ void Oracle::check_refused(std::uint32_t node, const Entry& entry, const StateMa
 }
 
 // The request stands in the log already, or its session is forgotten and with it whether it does:
-// this entry must write and delete nothing.
+// this entry had to write and delete nothing.
 void Oracle::convict_of_effect(std::uint32_t node, const Entry& entry) {
   RequestHead head;
   RequestViews views;
