@@ -14,17 +14,25 @@ namespace {
 
 constexpr std::size_t kMaxLongDoubleChars = 5 * 1024;
 
+// All of a text of bounded length, unless that is NaN. Sets errno as `parse` does.
 template <class Number>
-std::optional<Number> parse_with(Number (*parse)(const char*, char**), std::string_view text) {
-  if (text.empty() || text.size() >= kMaxLongDoubleChars) return std::nullopt;
-  if (std::isspace(static_cast<unsigned char>(text.front())) != 0) return std::nullopt;
+std::optional<Number> parse_whole(Number (*parse)(const char*, char**), std::string_view text) {
+  if (text.size() >= kMaxLongDoubleChars) return std::nullopt;
   const std::string terminated(text);
   char* end = nullptr;
   errno = 0;
   const Number value = parse(terminated.c_str(), &end);
-  if (end != terminated.c_str() + terminated.size()) return std::nullopt;
-  if (errno == ERANGE && (std::isinf(value) || value == 0)) return std::nullopt;
-  if (std::isnan(value)) return std::nullopt;
+  if (end != terminated.c_str() + terminated.size() || std::isnan(value)) return std::nullopt;
+  return value;
+}
+
+template <class Number>
+std::optional<Number> parse_with(Number (*parse)(const char*, char**), std::string_view text) {
+  if (text.empty() || std::isspace(static_cast<unsigned char>(text.front())) != 0) {
+    return std::nullopt;
+  }
+  const std::optional<Number> value = parse_whole(parse, text);
+  if (value && errno == ERANGE && (std::isinf(*value) || *value == 0)) return std::nullopt;
   return value;
 }
 
@@ -47,6 +55,10 @@ std::optional<long double> parse_long_double(std::string_view text) {
 
 std::optional<double> parse_double(std::string_view text) {
   return parse_with(&std::strtod, text);
+}
+
+std::optional<double> parse_score_bound(std::string_view text) {
+  return parse_whole(&std::strtod, text);
 }
 
 std::string format_double(double value) {

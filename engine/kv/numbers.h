@@ -19,6 +19,10 @@ std::optional<long double> parse_long_double(std::string_view text);
 // The same for a double, as Redis reads scores.
 std::optional<double> parse_double(std::string_view text);
 
+// As Redis reads the bounds of a range of scores, more leniently: nothing is zero, blanks may come
+// first, and what is too large is infinite.
+std::optional<double> parse_score_bound(std::string_view text);
+
 // "%.17g", as Redis 7.0 writes scores.
 std::string format_double(double value);
 

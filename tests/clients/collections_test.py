@@ -62,7 +62,8 @@ class Collections(RedisPyTest):
         client = self.connect(self.follower())
         client.zadd("scores", {"low": 0, "high": "inf"})
         self.assertEqual(client.zrangebyscore("scores", " 1", "1e400"), ["high"])
-        for command in (("ZADD", "scores", "1e400", "a"), ("ZCOUNT", "scores", "1x", 2), ("ZCOUNT", "scores", 0, "nan")):
+        for command in (("ZADD", "scores", "1e400", "a"), ("ZCOUNT", "scores", "1x", 2),
+                        ("ZCOUNT", "scores", 0, "nan"), ("ZCOUNT", "scores", 0, "1" * 6000)):
             with self.assertRaisesRegex(redis.ResponseError, "float"):
                 client.execute_command(*command)
 

@@ -1,31 +1,16 @@
 #include "engine/kv/types/sorted_set_ranges.h"
 
-#include <cmath>
-#include <cstdlib>
-#include <string>
-
 #include "engine/kv/errors.h"
 #include "engine/kv/numbers.h"
 
 namespace synchrodb {
 namespace {
 
-// As Redis reads a bound, more leniently than a score: nothing is zero, blanks may precede it, and
-// what is too large is infinite.
-std::optional<double> parse_bound(std::string_view text) {
-  if (const std::optional<double> score = parse_double(text)) return score;
-  const std::string terminated(text);
-  char* end = nullptr;
-  const double bound = std::strtod(terminated.c_str(), &end);
-  if (*end != '\0' || std::isnan(bound)) return std::nullopt;
-  return bound;
-}
-
 // "1.5", or "(1.5" without what is equal.
 bool parse_score_cut(std::string_view text, bool is_start, ScoreCut& cut) {
   const bool excluded = text.starts_with('(');
   if (excluded) text.remove_prefix(1);
-  const auto score = parse_bound(text);
+  const auto score = parse_score_bound(text);
   if (!score) return false;
   cut = {*score, excluded == is_start};
   return true;
