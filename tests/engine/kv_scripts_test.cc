@@ -91,6 +91,19 @@ TEST(KvScripts, TimeIsTheStamp) {
 // ---- bounds
 // --------------------------------------------------------------------------------------
 
+TEST(KvScripts, ConvertingALongStringToANumberCountsItsLength) {
+  Interpreter interpreter;
+  const auto converted = [&](const std::string& text, int times) {
+    const std::string loop =
+        " for i = 1, " + std::to_string(times) + " do tonumber(s) end return 1";
+    return run_alone(interpreter, "local s = " + text + loop).reply;
+  };
+  for (const char* text : {"string.rep('1', 1e5)", "string.rep(' ', 1e5) .. 'x'"}) {
+    EXPECT_EQ(converted(text, 10), Reply::integer(1)) << text;
+    EXPECT_TRUE(converted(text, 100).is_error()) << text;
+  }
+}
+
 class HostileScript : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(HostileScript, Ends) {
@@ -114,7 +127,6 @@ INSTANTIATE_TEST_SUITE_P(
         "return string.match(string.rep('(', 1e5), '%b()')",
         "return string.gsub(string.rep('a', 1e6), '', string.rep('x', 1e6))",
         "local s = string.rep('x', 1e6) while true do s:upper() end",
-        "local s = string.rep(' ', 2e7) .. 'x' while true do tonumber(s) end",
         "local s = string.rep('x', 3e7) local t = s .. 'a' local u = s .. 'b' while true do local "
         "_ = t < u end",
         "local t = {} for i = 1, 1e5 do t[i] = i end while true do table.concat(t) end",
