@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 
 from big_collections import KINDS, Kind, steps
 from large import Caller
+from processes import PeerError
 from servers import SynchroDb
 
 ROUNDS = 3
@@ -66,6 +67,8 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
                     say(f"{name:<14}{spaced(leader):>12}{spaced(followers):>16}  {step}")
         finally:
             system.stop()
+    if not any(any(row["leader_ms"] + row["followers_ms"]) for row in rows):
+        raise PeerError("no node reported a turn of a millisecond: does this server know event-loop-cpu?")
     say(summary(rows))
     return rows
 
