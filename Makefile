@@ -130,7 +130,7 @@ defects: defects-sim-build ## Table: each deliberate defect, and the seed that f
 	@tests/defects/defects.py table --defects $(SIM_DEFECTS) --jobs $(JOBS)
 
 .PHONY: small-worlds
-small-worlds: setup ## Every state of three nodes with a few entries: make small-worlds [ENTRIES=3]
+small-worlds: setup ## Every state of three nodes with a few entries: make small-worlds [ENTRIES=2]
 	$(call built,release,test_consensus)
 	@SYNCHRODB_SMALL_WORLD_ENTRIES=$(ENTRIES) build/release/bin/test_consensus --gtest_filter='SmallWorld*'
 
