@@ -106,7 +106,7 @@ DirectoryDisk::~DirectoryDisk() {
   }
 }
 
-DiskLane& DirectoryDisk::lane_of(std::string_view name) {
+WorkerThread& DirectoryDisk::lane_of(std::string_view name) {
   return is_bulk(name) ? bulk_ : log_;
 }
 
@@ -117,10 +117,15 @@ Error DirectoryDisk::error(std::string_view operation, std::string_view name, in
 
 Result<std::unique_ptr<File>> DirectoryDisk::open(std::string_view name, Mode mode) {
   if (Result<> r = check_file_name(name); !r) return r.error();
-  DiskLane& lane = lane_of(name);
+  WorkerThread& lane = lane_of(name);
   Opened opened;
   const std::string path(name);
-  run_on_lane(loop_, lane, [&] { opened = open_file(directory_.get(), path, mode); });
+  loop_.beside(lane, [&] {
+    reclaimer_.with_room([&] {
+      opened = open_file(directory_.get(), path, mode);
+      return opened.error;
+    });
+  });
   if (opened.error != 0) return error("opening", name, opened.error);
   if (!S_ISREG(opened.status.st_mode)) {
     return Error{ErrorCode::kInvalid, path + " in " + folder_ + " is not a regular file"};
@@ -128,7 +133,7 @@ Result<std::unique_ptr<File>> DirectoryDisk::open(std::string_view name, Mode mo
   const InodeNumber number = opened.status.st_ino;
   std::unique_ptr<OpenFile>& file = files_[number];
   if (file == nullptr) {
-    file = std::make_unique<OpenFile>(loop_, lane, OpenFile::Identity{folder_, path},
+    file = std::make_unique<OpenFile>(loop_, lane, reclaimer_, OpenFile::Identity{folder_, path},
                                       std::move(opened.fd),
                                       static_cast<std::uint64_t>(opened.status.st_size));
   }
@@ -156,7 +161,7 @@ void DirectoryDisk::forget(InodeNumber number) {
 Result<std::vector<std::string>> DirectoryDisk::list() {
   std::vector<std::string> names;
   int failure = 0;
-  run_on_lane(loop_, log_, [&] { failure = list_files(directory_.get(), names); });
+  loop_.beside(log_, [&] { failure = list_files(directory_.get(), names); });
   if (failure != 0) return error("listing", "the files", failure);
   std::sort(names.begin(), names.end());
   return names;
@@ -170,14 +175,14 @@ Result<> DirectoryDisk::rename(std::string_view from, std::string_view to) {
   InodeNumber moved = 0;
   InodeNumber replaced = 0;
   int failure = 0;
-  run_on_lane(loop_, lane_of(from), [&] {
+  loop_.beside(lane_of(from), [&] {
     const int directory = directory_.get();
     moved = inode_of(directory, source);
     replaced = inode_of(directory, target);
     // As in remove().
-    const int held = ::openat(directory, target.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    Descriptor held(::openat(directory, target.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     if (::renameat(directory, source.c_str(), directory, target.c_str()) != 0) failure = errno;
-    if (held >= 0) reclaimer_.post([held] { ::close(held); });
+    reclaimer_.close(std::move(held));
   });
   if (failure != 0) return error("renaming", source + " to " + target, failure);
   if (replaced != moved) forget(replaced);
@@ -190,13 +195,12 @@ Result<> DirectoryDisk::remove(std::string_view name) {
   const std::string path(name);
   InodeNumber removed = 0;
   int failure = 0;
-  run_on_lane(loop_, lane_of(name), [&] {
+  loop_.beside(lane_of(name), [&] {
     removed = inode_of(directory_.get(), path);
-    // To free a large file takes as long as a hundred syncs, and the log would wait. While it is
-    // held open only its name goes; the last close does the rest.
-    const int held = ::openat(directory_.get(), path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    // While the file is held open only its name goes, so the log does not wait for its blocks.
+    Descriptor held(::openat(directory_.get(), path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     if (::unlinkat(directory_.get(), path.c_str(), 0) != 0) failure = errno;
-    if (held >= 0) reclaimer_.post([held] { ::close(held); });
+    reclaimer_.close(std::move(held));
   });
   if (failure != 0) return error("removal", name, failure);
   forget(removed);
@@ -209,7 +213,7 @@ Result<> DirectoryDisk::sync_directory() {
                  "sync refused after an earlier failure: " + directory_failed_->message};
   }
   int failure = 0;
-  run_on_lane(loop_, log_, [&] { failure = synchronise_directory(directory_.get()); });
+  loop_.beside(log_, [&] { failure = synchronise_directory(directory_.get()); });
   if (failure == 0) return {};
   directory_failed_ = error("sync", "the file names", failure);
   return *directory_failed_;

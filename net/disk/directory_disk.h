@@ -17,7 +17,8 @@ namespace synchrodb::net {
 // Calls come from the loop's fibers and park: every system call is made on one of two threads
 // beside the loop, so that a slow disk stalls nothing but those who wait for it. One thread is for
 // snapshots (is_bulk), the other for the log and all else: a snapshot of gigabytes does not keep
-// the log's next sync waiting.
+// the log's next sync waiting. A third thread frees the blocks of removed files, and only a call
+// that finds the disk full waits for it.
 //
 // Errors name the operation, the file, the folder and what the system said. After a failed sync
 // every later write, sync, truncation or preallocation of that file fails too, through whichever
@@ -47,7 +48,7 @@ class DirectoryDisk final : public Disk {
 
   DirectoryDisk(Loop& loop, std::string folder, Descriptor directory, Descriptor lock);
 
-  DiskLane& lane_of(std::string_view name);
+  WorkerThread& lane_of(std::string_view name);
   void release(InodeNumber number);
   // The file has lost its name.
   void forget(InodeNumber number);
@@ -57,9 +58,9 @@ class DirectoryDisk final : public Disk {
   std::string folder_;
   Descriptor lock_;
   Descriptor directory_;
-  DiskLane log_{"disk-log"};
-  DiskLane bulk_{"disk-bulk"};
-  WorkerThread reclaimer_{"disk-reclaim"};  // frees the blocks of removed files
+  Reclaimer reclaimer_;  // outlives the lanes, which use it
+  WorkerThread log_{"disk-log"};
+  WorkerThread bulk_{"disk-bulk"};
   // What is open or must stay so. By inode: a name may change, and a number cannot be used anew
   // while we hold a descriptor of it.
   std::map<InodeNumber, std::unique_ptr<OpenFile>> files_;

@@ -26,14 +26,6 @@ class OnExit {
 
 }  // namespace
 
-void run_on_lane(Loop& loop, DiskLane& lane, const std::function<void()>& work) {
-  std::vector<Descriptor> closing = std::exchange(lane.closing, {});
-  loop.beside(lane.thread, [&] {
-    closing.clear();
-    work();
-  });
-}
-
 // What goes to the lane's thread, and what comes back.
 struct OpenFile::Job {
   const char* operation;
@@ -43,9 +35,9 @@ struct OpenFile::Job {
   int error = 0;
   std::int64_t size = -1;  // after an error
 
-  void perform(int fd, const std::function<int(int)>& work) {
+  void perform(int fd, Reclaimer& reclaimer, const std::function<int(int)>& work) {
     for (const Piece& piece : pieces) {
-      flush_error = write_fully(fd, piece.offset, piece.bytes);
+      flush_error = reclaimer.with_room([&] { return write_fully(fd, piece.offset, piece.bytes); });
       if (flush_error != 0) break;
     }
     if (flush_error == 0) error = work(fd);
@@ -60,7 +52,7 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
   {
     // Also when the fiber is cancelled meanwhile: the work is done all the same.
     const OnExit settled([&] { settle(job); });
-    run_on_lane(loop_, lane_, [&] { job.perform(fd_.get(), work); });
+    loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
   }
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
@@ -84,8 +76,9 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
   if (bytes.empty()) return {};
   const std::uint64_t end = offset + bytes.size();
   if (buffered_ + bytes.size() > kMostBuffered) {
-    Result<> written =
-        run("write", OnFailure::kReport, [&](int fd) { return write_in_bulk(fd, offset, bytes); });
+    Result<> written = run("write", OnFailure::kReport, [&](int fd) {
+      return reclaimer_.with_room([&] { return write_in_bulk(fd, offset, bytes); });
+    });
     if (!written) return written;
   } else {
     buffer(offset, bytes);
@@ -141,8 +134,9 @@ Result<> OpenFile::preallocate(std::uint64_t size) {
   if (failed_) return refusal("preallocation");
   if (size > kLargest) return error("preallocation", EFBIG);
   if (size == 0) return {};
-  Result<> done =
-      run("preallocation", OnFailure::kReport, [&](int fd) { return reserve(fd, size); });
+  Result<> done = run("preallocation", OnFailure::kReport, [&](int fd) {
+    return reclaimer_.with_room([&] { return reserve(fd, size); });
+  });
   if (done) size_ = std::max(size_, size);
   return done;
 }

@@ -10,20 +10,10 @@
 
 #include "engine/env/result.h"
 #include "net/disk/posix_file.h"
+#include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {
-
-// A thread beside the loop, and what it should do when it next has something to do.
-struct DiskLane {
-  explicit DiskLane(const std::string& name) : thread(name) {}
-
-  WorkerThread thread;
-  std::vector<Descriptor> closing;  // the last close of a removed file frees its blocks: it blocks
-};
-
-// Runs `work` on the lane's thread and parks meanwhile; `work` runs even if the fiber is cancelled.
-void run_on_lane(Loop& loop, DiskLane& lane, const std::function<void()>& work);
 
 // Small writes are kept in memory until the next call that needs the disk (or until there are
 // kMostBuffered bytes of them), and go there together with it: a batch of the log and its sync are
@@ -40,8 +30,15 @@ class OpenFile {
     std::string name;  // the last known one, for messages
   };
 
-  OpenFile(Loop& loop, DiskLane& lane, Identity identity, Descriptor fd, std::uint64_t size)
-      : loop_(loop), lane_(lane), identity_(std::move(identity)), fd_(std::move(fd)), size_(size) {}
+  // `lane`: the thread that makes this file's system calls.
+  OpenFile(Loop& loop, WorkerThread& lane, Reclaimer& reclaimer, Identity identity, Descriptor fd,
+           std::uint64_t size)
+      : loop_(loop),
+        lane_(lane),
+        reclaimer_(reclaimer),
+        identity_(std::move(identity)),
+        fd_(std::move(fd)),
+        size_(size) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes);
   Result<std::string> read(std::uint64_t offset, std::size_t length);
@@ -55,8 +52,8 @@ class OpenFile {
   bool must_stay() const { return !pieces_.empty() || failed_; }
   // Blocks: writes what waits. At the end of the process, when nobody can be told of an error.
   void write_out();
-  // The lane closes the descriptor when it has something to do. Nothing may follow.
-  void retire() { lane_.closing.push_back(std::move(fd_)); }
+  // Has the descriptor closed. Nothing may follow.
+  void retire() { reclaimer_.close(std::move(fd_)); }
 
   std::size_t handles = 0;
   bool removed = false;
@@ -78,7 +75,8 @@ class OpenFile {
   Error refusal(const char* operation) const;
 
   Loop& loop_;
-  DiskLane& lane_;
+  WorkerThread& lane_;
+  Reclaimer& reclaimer_;
   Identity identity_;
   Descriptor fd_;
   std::uint64_t size_;

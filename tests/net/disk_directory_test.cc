@@ -174,6 +174,27 @@ TEST(DirectoryDisk, AFullDiskIsNoSpaceAndHarmsNothingElse) {
   });
 }
 
+// Only one of the files fits. The log and the snapshots take turns, since each has its own thread.
+TEST(DirectoryDisk, TheSpaceOfARemovedFileIsFreeAtOnce) {
+  TemporaryFolder place;
+  Mounted mounted(place.path());
+  if (!mounted) GTEST_SKIP() << "mounting is not permitted here";
+  on_loop([&](Loop& loop) {
+    auto disk = DirectoryDisk::open(loop, place.path()).value();
+    const std::string bytes(200'000, 'x');
+    for (int round = 0; round < 400; ++round) {
+      const char* const name = round % 4 < 2 ? "wal-1" : "saving-1";
+      auto file = open(*disk, name);
+      ASSERT_TRUE(round % 3 == 0 ? file->preallocate(bytes.size()) : file->write(0, bytes))
+          << round;
+      ASSERT_TRUE(file->sync()) << round;
+      // Removed while it is open, or after it was closed.
+      if (round % 5 < 2) file.reset();
+      ASSERT_TRUE(disk->remove(name));
+    }
+  });
+}
+
 TEST(DirectoryDisk, ALimitOfTheProcessIsNoSpace) {
   TemporaryFolder place;
   EXPECT_EQ(in_child([&] {
