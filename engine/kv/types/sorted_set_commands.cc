@@ -115,20 +115,31 @@ Reply rank(const ReadContext& context, Args args, bool reverse) {
   return Reply::integer(static_cast<std::int64_t>(found));
 }
 
-// Members and scores in turn, the outermost first.
-std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t count, bool least) {
+enum class Layout : std::uint8_t { kFlat, kNested };
+
+// Members and scores, the outermost first: in turn, or an array for each pair.
+std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t count, bool least,
+                       Layout layout = Layout::kFlat) {
+  const bool nested = layout == Layout::kNested;
   std::vector<Reply> popped;
   const std::size_t size = edit.value()->size();
   const std::size_t most = std::min(size, count);
-  sorted_set::for_range(*edit.value(), least ? 0 : size - 1, most, least,
-                        [&](std::string_view member, double score) {
-                          context.step();
-                          add_element(context.turns, popped, bulk(member));
-                          add_element(context.turns, popped, Reply::real(score));
-                        });
-  for (std::size_t i = 0; i < popped.size(); i += 2) {
+  popped.reserve(nested ? most : 2 * most);
+  const auto add = [&](std::string_view member, double score) {
     context.step();
-    sorted_set::remove(edit.write(), popped[i].text());
+    if (nested) {
+      add_element(context.turns, popped,
+                  Reply::array(replies_of(bulk(member), Reply::real(score))));
+    } else {
+      add_element(context.turns, popped, bulk(member));
+      add_element(context.turns, popped, Reply::real(score));
+    }
+  };
+  sorted_set::for_range(*edit.value(), least ? 0 : size - 1, most, least, add);
+  for (std::size_t i = 0; i < most; ++i) {
+    context.step();
+    const Reply& member = nested ? popped[i].elements()[0] : popped[2 * i];
+    sorted_set::remove(edit.write(), member.text());
   }
   if (!popped.empty()) edit.tell(EventClass::kSortedSet, least ? "zpopmin" : "zpopmax");
   return popped;
@@ -153,14 +164,9 @@ Reply pop_many_members(WriteContext& context, Args args, std::optional<std::stri
     if (auto error = check_timeout(*timeout)) return std::move(*error);
   }
   return take_from_first(context, pops.keys, Type::kSortedSet, [&](CollectionEdit& edit) {
-    std::vector<Reply> popped = pop(context, edit, pops.count, pops.first_end);
-    std::vector<Reply> pairs;  // nested for RESP2, too
-    for (std::size_t i = 0; i < popped.size(); i += 2) {
-      add_element(context.turns, pairs,
-                  Reply::array(replies_of(std::move(popped[i]), std::move(popped[i + 1]))));
-    }
-    truncate_in_turns(context.turns, popped);
-    return replies_of(Reply::array(std::move(pairs)));
+    // Nested for RESP2, too.
+    return replies_of(
+        Reply::array(pop(context, edit, pops.count, pops.first_end, Layout::kNested)));
   });
 }
 
