@@ -1,5 +1,6 @@
 #include "engine/kv/keyspace.h"
 
+#include <absl/container/inlined_vector.h>
 #include <algorithm>
 #include <utility>
 
@@ -81,11 +82,19 @@ void Keyspace::prefetch(std::span<const KeyRef> keys) const {
   for (const KeyRef& key : keys) {
     if (const SlotTable* table = table_of(key)) __builtin_prefetch(table);
   }
-  for (const auto stage :
-       {&SlotTable::prefetch_cell, &SlotTable::prefetch_record, &SlotTable::prefetch_value}) {
+  for (const auto stage : {&SlotTable::prefetch_cell, &SlotTable::prefetch_record}) {
     for (const KeyRef& key : keys) {
       if (const SlotTable* table = table_of(key)) (table->*stage)(key.hash);
     }
+  }
+  absl::InlinedVector<const Collection*, 32> collections;
+  for (const KeyRef& key : keys) {
+    const SlotTable* table = table_of(key);
+    const Collection* large = table != nullptr ? table->prefetch_value(key.hash) : nullptr;
+    if (large != nullptr) collections.push_back(large);
+  }
+  for (int stage = 0; stage < Collection::kPrefetchStages; ++stage) {
+    for (const Collection* large : collections) large->prefetch(stage);
   }
 }
 

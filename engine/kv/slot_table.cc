@@ -5,6 +5,7 @@
 
 #include "consensus/assert.h"
 #include "engine/kv/memory.h"
+#include "engine/kv/prefetch.h"
 
 namespace synchrodb {
 namespace {
@@ -69,11 +70,20 @@ void SlotTable::prefetch_record(std::uint64_t hash) const {
   __builtin_prefetch(cell->record.get() + 1);  // the key
 }
 
-void SlotTable::prefetch_value(std::uint64_t hash) const {
+const Collection* SlotTable::prefetch_value(std::uint64_t hash) const {
+  constexpr std::size_t kMostOfPacked = 512;
+  constexpr std::size_t kUsualCollection = 192;
   const Cell* cell = likely_cell(hash);
-  if (cell == nullptr) return;
+  if (cell == nullptr) return nullptr;
   const Value& value = cell->record->value;
-  if (value.is_text()) __builtin_prefetch(value.text().data());
+  if (value.is_text()) {
+    __builtin_prefetch(value.text().data());
+  } else if (const Packed* packed = value.packed()) {
+    prefetch_bytes(packed->bytes().data(), std::min(packed->bytes().size(), kMostOfPacked));
+  } else {
+    prefetch_bytes(value.large(), kUsualCollection);
+  }
+  return value.large();
 }
 
 Record* SlotTable::insert(std::uint64_t hash, std::unique_ptr<Record> record) {

@@ -25,7 +25,8 @@ class SlotTable {
   // which must have come before the next is asked for. They are for many keys at once, in step.
   void prefetch_cell(std::uint64_t hash) const;
   void prefetch_record(std::uint64_t hash) const;
-  void prefetch_value(std::uint64_t hash) const;
+  // Returns the value if it is a large collection, which has further stages.
+  const Collection* prefetch_value(std::uint64_t hash) const;
   // The key must be absent.
   Record* insert(std::uint64_t hash, std::unique_ptr<Record> record);
   // The key must be present. Gives the record back.

@@ -52,6 +52,11 @@ class Collection {
   virtual bool notes_old() const { return false; }
   void note_old(OldElements* old) { old_ = old; }
 
+  // Asks the memory for what a command is likely to touch. Each stage, from 0 on, follows the
+  // pointers that the one before has asked for.
+  static constexpr int kPrefetchStages = 3;
+  virtual void prefetch(int stage) const = 0;
+
   // How many elements writes have copied, because their pieces were shared, since the last call.
   virtual std::size_t take_copied() { return 0; }
 

@@ -4,6 +4,7 @@
 
 #include "consensus/hash.h"
 #include "engine/kv/memory.h"
+#include "engine/kv/prefetch.h"
 #include "engine/kv/turns.h"
 
 namespace synchrodb {
@@ -203,6 +204,18 @@ bool LargeList::restore_one(ByteReader& in) {
   const std::string_view element = in.string();
   if (in.ok()) insert(size_, element);
   return in.ok();
+}
+
+// Of the two ends.
+void LargeList::prefetch(int stage) const {
+  if (parts_.empty()) return;
+  for (const Part* part : {&parts_.front(), &parts_.back()}) {
+    if (stage == 0) prefetch_bytes(part, sizeof(Part));
+    if (stage == 1) prefetch_bytes(part->strings.get(), sizeof(Strings));
+  }
+  if (stage < 2) return;
+  __builtin_prefetch(&parts_.front().strings->front());
+  __builtin_prefetch(&parts_.back().strings->back());
 }
 
 bool LargeList::free_some(std::size_t& limit) {

@@ -42,6 +42,7 @@ class LargeList final : public Collection {
   std::uint64_t hash() const override;
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
+  void prefetch(int stage) const override;
   std::size_t take_copied() override { return std::exchange(copied_, 0); }
   bool free_some(std::size_t& limit) override;
 

@@ -6,6 +6,7 @@
 // order_of(a) <= order_of(b). The right piece is found by it.
 #pragma once
 
+#include <absl/container/inlined_vector.h>
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
@@ -14,8 +15,8 @@
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <vector>
 
+#include "engine/kv/prefetch.h"
 #include "engine/kv/types/collection.h"
 
 namespace synchrodb {
@@ -139,7 +140,8 @@ class Pieces {
   template <class Key>
   void erase(const Key& key);
 
-  // As Collection::take_copied and free_some.
+  // As Collection::prefetch, take_copied and free_some.
+  void prefetch(int stage) const;
   std::size_t take_copied() { return std::exchange(copied_, 0); }
   bool free_some(std::size_t& limit);
 
@@ -191,8 +193,9 @@ class Pieces {
   void split(std::size_t part, bool appended);
   void join(std::size_t part, std::size_t most);
 
-  std::vector<Part> parts_;           // none is empty
-  std::vector<std::uint32_t> sizes_;  // of each, side by side, to be summed for ranks
+  // Most collections are one piece, which takes no block of its own to find.
+  absl::InlinedVector<Part, 1> parts_;           // none is empty
+  absl::InlinedVector<std::uint32_t, 4> sizes_;  // of each, side by side, to be summed for ranks
   std::size_t size_ = 0;
   std::size_t copied_ = 0;
 };
@@ -252,6 +255,19 @@ void Pieces<Tree>::join(std::size_t part, std::size_t most) {
   own(lower).insert(upper.begin(), upper.end());
   erase_part(lower + 1);
   measure(lower);
+}
+
+// Of the last piece, where a stream grows. A tree shows no nodes but its outermost leaves, and the
+// way to the first one leads through the root.
+template <class Tree>
+[[gnu::always_inline]] inline void Pieces<Tree>::prefetch(int stage) const {
+  if (parts_.empty()) return;
+  const Tree* tree = parts_.back().tree.get();
+  if (stage == 0) {
+    prefetch_bytes(tree, sizeof(Tree));
+  } else {
+    prefetch_bytes(stage == 1 ? &*tree->begin() : &*tree->rbegin(), 2 * sizeof(Element));
+  }
 }
 
 template <class Tree>

@@ -37,6 +37,7 @@ class LargeSet final : public Collection {
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
   bool notes_old() const override { return true; }
+  void prefetch(int stage) const override { members_.prefetch(stage); }
   std::size_t take_copied() override { return members_.take_copied(); }
   bool free_some(std::size_t& limit) override { return members_.free_some(limit); }
 

@@ -92,6 +92,10 @@ class LargeSortedSet final : public Collection {
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
   bool notes_old() const override { return true; }
+  void prefetch(int stage) const override {
+    scores_.prefetch(stage);
+    order_.prefetch(stage);
+  }
   std::size_t take_copied() override { return scores_.take_copied() + order_.take_copied(); }
   bool free_some(std::size_t& limit) override {
     return scores_.free_some(limit) && order_.free_some(limit);

@@ -67,6 +67,7 @@ class Stream final : public Collection {
   std::uint64_t hash() const override;
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
+  void prefetch(int stage) const override { entries_.prefetch(stage); }
   std::size_t take_copied() override {
     return entries_.take_copied() + std::exchange(copied_in_groups_, 0);
   }
