@@ -141,6 +141,7 @@ void Raft::reply_conflict(NodeId to, const AppendRequest& request) {
     reply.hint_index = std::max(log_.last_at_most(request.prev_index.previous(), request.prev_term),
                                 std::min(commit_, log_.last()));
   }
+  if (defect(Defect::kConflictRestartsLog)) reply.hint_index = {};
   reply.hint_term = log_.term_at(reply.hint_index).value_or(Term{});
   send_when_durable(to, {}, reply);
 }

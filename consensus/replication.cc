@@ -150,6 +150,7 @@ void Raft::on_conflict(Progress& peer, const AppendReply& reply) {
   }
   Index agrees = std::min(reply.hint_index, reply.index.previous());
   if (agrees >= log_.base()) agrees = log_.last_at_most(agrees, reply.hint_term);
+  if (defect(Defect::kConflictHintIgnored)) agrees = {};
   peer.probe_from(agrees.next());
 }
 

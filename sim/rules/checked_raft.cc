@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "consensus/invariants.h"
+#include "sim/rules/catch_up_rules.h"
 #include "sim/rules/election_rules.h"
 #include "sim/rules/read_rules.h"
 #include "sim/rules/replication_rules.h"
@@ -25,6 +26,7 @@ class CheckedRaft final : public Protocol {
         durability_(durability),
         elections_(*raft_, broken, now),
         replication_(*raft_, broken),
+        catch_up_(*raft_, broken),
         reads_(*raft_, broken) {
     durability_.check_started(*raft_);
   }
@@ -35,7 +37,9 @@ class CheckedRaft final : public Protocol {
     step.message = &message;
     if (const auto* request = step.received<AppendRequest>())
       step.conflicts = conflicts_with(raft_->log(), *request);
+    catch_up_.before(from, message);
     raft_->step(now, from, message);
+    catch_up_.after(from, message);
     check(step);
   }
   void timeout(const Now& now) override {
@@ -79,6 +83,7 @@ class CheckedRaft final : public Protocol {
     durability_.check(*raft_, effects);
     for (const OutgoingMessage& out : effects.send) check_sent(out.message, {});
     for (const GatedMessage& out : effects.gated) check_sent(out.message, out.after);
+    catch_up_.check(effects);
     reads_.check(now, effects);
     elections_.check_timer(now.mono, effects.deadline);
     if (const InvariantResult wrong = invariants_.check(*raft_)) {
@@ -125,6 +130,7 @@ class CheckedRaft final : public Protocol {
   DurabilityRules& durability_;
   ElectionRules elections_;
   ReplicationRules replication_;
+  CatchUpRules catch_up_;
   ReadRules reads_;
   NodeInvariants invariants_;
 };

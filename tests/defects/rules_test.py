@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The rules of sim/rules/ convict a defect in runs without faults, where it does no harm.
+"""The rules of sim/rules/ convict a defect in runs in which it does no harm.
 
 usage: rules_test.py SIM_WITH_DEFECTS
 """
@@ -8,6 +8,8 @@ import json
 import subprocess
 import sys
 import unittest
+
+from defects import rows
 
 SIM = sys.argv.pop(1)
 BREACHES = {
@@ -38,6 +40,14 @@ class Rules(unittest.TestCase):
                 row = sim("run", "--defect", defect)
                 self.assertEqual(row["violated"], "protocol-rule")
                 self.assertIn(words, row["detail"])
+
+    def test_a_needless_transfer_of_the_log_is_named(self):
+        for defect, words in (("conflict-restarts-log", "asks again for what follows index 0"),
+                              ("conflict-hint-ignored", "whose log agrees up to index")):
+            with self.subTest(defect):
+                campaign = rows([SIM, "campaign", "--json", "--quiet", "--seeds", "0..12", "--jobs", "1",
+                                 "--time", "15s", "--defect", defect])
+                self.assertTrue(any(words in row.get("detail", "") for row in campaign))
 
     def test_the_story_ends_at_the_breach(self):
         chain = sim("explain", "--quiet", "--defect", "vote-not-persisted")["chain"]
