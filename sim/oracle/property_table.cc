@@ -54,7 +54,8 @@ constexpr std::array kProperties{
     PropertySpec{"acknowledged-write-lost",
                  "an acknowledged write is, and stays, in the committed log"},
     PropertySpec{"majority-not-served",
-                 "writes, reads and lease reads are each served again within 10 s, or 20 election "
+                 "writes, reads, lease reads and every kind of operation are each served again "
+                 "within 10 s, or 20 election "
                  "timeouts if that is longer, once a majority of the voters runs undisturbed and "
                  "its members reach each other, whatever befalls the others"},
     PropertySpec{"follower-stands-still",

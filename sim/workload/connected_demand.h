@@ -1,4 +1,4 @@
-// Whether clients that are connected to one node get what they ask for, for one kind of operation.
+// Whether clients that are connected to one node get what they ask for, for one service.
 //
 // They are owed nothing while their node cannot serve, which only the world knows: so this tells
 // where they ask, and does not add up for how long (Demand).

@@ -1,6 +1,7 @@
-// Whether clients get what they ask for, for one kind of operation.
+// Whether clients get what they ask for, for one service.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -22,15 +23,12 @@ class Demand {
     quiet_since_ = now;
   }
   // Somebody was served, whether counted by begin() or not.
-  void served(std::int64_t now) {
-    since_ = now;
-    ++answers_;
-  }
-  std::uint64_t answers() const { return answers_; }
+  void served(std::int64_t now) { since_ = now; }
 
-  // Since when clients have asked in vain, without a pause worth the name; nothing: nobody asks.
-  std::optional<std::int64_t> unanswered_since() const {
-    if (asking_ == 0) return std::nullopt;
+  // Since when clients have asked in vain, without a pause worth the name; nothing: nobody asks,
+  // and nobody has failed after `lately`. A refusal may be too quick to be seen under way.
+  std::optional<std::int64_t> unanswered_since(std::int64_t lately) const {
+    if (asking_ == 0 && quiet_since_ <= std::max(lately, since_)) return std::nullopt;
     return since_;
   }
 
@@ -38,7 +36,6 @@ class Demand {
   std::uint32_t asking_ = 0;
   std::int64_t quiet_since_ = -kPause.ns - 1;
   std::int64_t since_ = 0;
-  std::uint64_t answers_ = 0;
 };
 
 }  // namespace synchrodb::sim

@@ -119,7 +119,8 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
       expiry_(witnesses_.clock_errors) {
   for (const auto& [kind, weight] : plan.mix) {
     if (weight <= 0) continue;
-    mix_.push_back(Weighted{kind_of(kind), static_cast<std::uint64_t>(weight)});
+    mix_.push_back(Weighted{kind_of(kind), static_cast<std::uint64_t>(weight), services_.size()});
+    services_.push_back({"operation \"" + kind + "\"", Service::kFailuresOfAKind});
     total_weight_ += static_cast<std::uint64_t>(weight);
   }
   SYNCHRODB_ASSERT(total_weight_ > 0, "a plan's mix has at least one kind of operation");
@@ -175,7 +176,7 @@ Workload::Kind Workload::pick(RandomStream& random) const {
   return mix_.back().kind;
 }
 
-Service Workload::service_of(Kind kind) {
+Workload::Access Workload::access_of(Kind kind) {
   switch (kind) {
     case Kind::kRead:
     case Kind::kTimeLeft:
@@ -185,36 +186,48 @@ Service Workload::service_of(Kind kind) {
     case Kind::kScan:
     case Kind::kLookAtWork:
     case Kind::kQuery:
-      return Service::kRead;
+      return Access::kRead;
     case Kind::kLeaseRead:
     case Kind::kByLease:
     case Kind::kLookByLease:
     case Kind::kLeaseQuery:
-      return Service::kLeaseRead;
+      return Access::kLeaseRead;
     default:
-      return Service::kWrite;
+      return Access::kWrite;
   }
 }
 
-bool Workload::ended(Transactions::End end, Service service) {
-  const bool ok = end == Transactions::End::kOk;
-  const bool unknown = end == Transactions::End::kUnknown;
-  ++(ok ? count_.ok : unknown ? count_.info : count_.fail);  // transactions count theirs
-  if (ok) demands_[static_cast<std::size_t>(service)].served(now_());
-  return !unknown;
+template <class Visit>
+void Workload::for_services_of(Kind kind, Visit visit) {
+  visit(services_[static_cast<std::size_t>(access_of(kind))]);
+  for (const Weighted& choice : mix_) {
+    if (choice.kind == kind) visit(services_[choice.service]);
+  }
+}
+
+Workload::End Workload::counted(End end) {
+  ++(end == End::kOk ? count_.ok : end == End::kUnknown ? count_.info : count_.fail);
+  return end;
+}
+
+bool Workload::ended(End end, Kind kind) {
+  for_services_of(kind, [&](Service& service) {
+    service.failures = end == End::kOk ? 0 : service.failures + 1;
+    if (end == End::kOk) service.any_node.served(now_());
+  });
+  return end != End::kUnknown;
 }
 
 bool Workload::step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
                               Kind kind) {
-  const Service service = service_of(kind);
-  ConnectedDemand& demand = connected_demands_[static_cast<std::size_t>(service)];
-  if (kind != Kind::kTake) demand.begin(connection);  // a worker may wait for ever
-  const Transactions::End end =
-      transactions_ != nullptr
-          ? transactions_->perform(connection, random, process, transaction_of(kind))
-          : workers_->perform(connection, random, process, work_kind_of(kind));
-  demand.end(connection, now_());
-  return ended(end, service);
+  if (kind != Kind::kTake) {  // a worker may wait for ever
+    for_services_of(kind, [&](Service& service) { service.connected.begin(connection); });
+  }
+  const End end = transactions_ != nullptr
+                      ? transactions_->perform(connection, random, process, transaction_of(kind))
+                      : counted(workers_->perform(connection, random, process, work_kind_of(kind)));
+  for_services_of(kind, [&](Service& service) { service.connected.end(connection, now_()); });
+  return ended(end, kind);
 }
 
 bool Workload::step(Client& client, RedisClient& connection, RandomStream& random,
@@ -223,31 +236,16 @@ bool Workload::step(Client& client, RedisClient& connection, RandomStream& rando
   if (transactions_ != nullptr || workers_ != nullptr) {
     return step_connected(connection, random, process, kind);
   }
-  Demand& demand = demands_[static_cast<std::size_t>(service_of(kind))];
-  if (own_keys_ != nullptr) {
-    const bool any_node = kind != Kind::kGuard;
-    if (any_node) demand.begin(now_());
-    const OwnKeys::End end =
-        own_keys_->perform(client, &connection, random, process, own_kind_of(kind));
-    if (any_node) demand.end(now_());
-    return ended(end, service_of(kind));
-  }
-  if (collections_ != nullptr) {
-    demand.begin(now_());
-    const Collections::End end = collections_->perform(client, random, collection_kind_of(kind));
-    demand.end(now_());
-    return ended(end, service_of(kind));
-  }
-  Key& key = keys_[random.below(keys_.size())];
-  demand.begin(now_());
-  const bool goes_on = perform(client, random, process, key, kind);
-  demand.end(now_());
-  return goes_on;
+  const bool any_node = kind != Kind::kGuard;
+  if (any_node) for_services_of(kind, [&](Service& service) { service.any_node.begin(now_()); });
+  const End end = perform(client, &connection, random, process, kind);
+  if (any_node) for_services_of(kind, [&](Service& service) { service.any_node.end(now_()); });
+  return ended(end, kind);
 }
 
 bool Workload::asked_in_vain_since(std::int64_t time) const {
-  return std::any_of(demands_.begin(), demands_.end(), [time](const Demand& demand) {
-    const std::optional<std::int64_t> since = demand.unanswered_since();
+  return std::any_of(services_.begin(), services_.end(), [&](const Service& service) {
+    const std::optional<std::int64_t> since = service.any_node.unanswered_since(now_());
     return since && *since <= time;
   });
 }
@@ -257,63 +255,46 @@ bool Workload::asked_in_vain_since(std::int64_t time) const {
 bool Workload::step_of(const OperationKind& kind, Client& client, RandomStream& random,
                        std::int32_t process, bool& served) {
   const Kind wanted = kind_of(std::string(kind.name));
-  const Service service = service_of(wanted);
-  const Demand& demand = demands_[static_cast<std::size_t>(service)];
-  const std::uint64_t before = demand.answers();
-  bool goes_on = true;
-  if (own_keys_ != nullptr) {
-    goes_on =
-        ended(own_keys_->perform(client, nullptr, random, process, own_kind_of(wanted)), service);
-  } else if (workers_ != nullptr) {
-    goes_on = ended(workers_->perform(client, random, process, work_kind_of(wanted)), service);
-  } else if (collections_ != nullptr) {
-    goes_on = ended(collections_->perform(client, random, collection_kind_of(wanted)), service);
-  } else if (transactions_ == nullptr) {
-    goes_on = perform(client, random, process, keys_[random.below(keys_.size())], wanted);
-  } else if (service == Service::kWrite) {
-    goes_on = ended(transactions_->write(client, random, process), service);
-  } else {
-    const ReadConsistency how =
-        service == Service::kLeaseRead ? ReadConsistency::kLease : ReadConsistency::kLinearizable;
-    ended(transactions_->read(client, random, process, how), service);
-  }
-  served = demand.answers() > before;
-  return goes_on;
+  const End end = perform(client, nullptr, random, process, wanted);
+  served = end == End::kOk;
+  return ended(end, wanted);
 }
 
 void Workload::read_step(Client& client, RandomStream& random, std::int32_t process) {
   const bool trusting = std::any_of(mix_.begin(), mix_.end(), [](const Weighted& choice) {
-    return service_of(choice.kind) == Service::kLeaseRead;
+    return access_of(choice.kind) == Access::kLeaseRead;
   });
-  const ReadConsistency how = trusting ? ReadConsistency::kLease : ReadConsistency::kLinearizable;
-  const Service service = trusting ? Service::kLeaseRead : Service::kRead;
-  if (transactions_ != nullptr) {
-    ended(transactions_->read(client, random, process, how), service);
-    return;
-  }
-  if (workers_ != nullptr) {
-    ended(workers_->perform(client, random, process, Workers::Kind::kLook), service);
-    return;
-  }
-  if (collections_ != nullptr) {
-    const Kind query = trusting ? Kind::kLeaseQuery : Kind::kQuery;
-    ended(collections_->perform(client, random, collection_kind_of(query)), service);
-    return;
-  }
+  Kind kind = trusting ? Kind::kLeaseRead : Kind::kRead;
+  if (workers_ != nullptr) kind = Kind::kLookAtWork;
+  if (collections_ != nullptr) kind = trusting ? Kind::kLeaseQuery : Kind::kQuery;
   if (own_keys_ != nullptr) {
-    // Nobody else writes what it could read.
-    const bool writes = random.chance(1, 4);
-    const Kind look = trusting ? Kind::kLookByLease : Kind::kLook;
-    ended(own_keys_->perform(client, nullptr, random, process,
-                             own_kind_of(writes ? Kind::kStore : look)),
-          writes ? Service::kWrite : service);
-    return;
+    kind = trusting ? Kind::kLookByLease : Kind::kLook;
+    if (random.chance(1, 4)) kind = Kind::kStore;  // nobody else writes what it could read
   }
-  read(client, process, keys_[random.below(keys_.size())], how);
+  ended(perform(client, nullptr, random, process, kind), kind);
 }
 
-bool Workload::perform(Client& client, RandomStream& random, std::int32_t process, Key& key,
-                       Kind kind) {
+Workload::End Workload::perform(Client& client, RedisClient* connection, RandomStream& random,
+                                std::int32_t process, Kind kind) {
+  if (own_keys_ != nullptr) {
+    return counted(own_keys_->perform(client, connection, random, process, own_kind_of(kind)));
+  }
+  if (workers_ != nullptr)
+    return counted(workers_->perform(client, random, process, work_kind_of(kind)));
+  if (collections_ != nullptr)
+    return counted(collections_->perform(client, random, collection_kind_of(kind)));
+  if (transactions_ == nullptr) {
+    return perform_on(keys_[random.below(keys_.size())], client, random, process, kind);
+  }
+  const Access access = access_of(kind);
+  if (access == Access::kWrite) return transactions_->write(client, random, process);
+  return transactions_->read(
+      client, random, process,
+      access == Access::kLeaseRead ? ReadConsistency::kLease : ReadConsistency::kLinearizable);
+}
+
+Workload::End Workload::perform_on(Key& key, Client& client, RandomStream& random,
+                                   std::int32_t process, Kind kind) {
   // A counter takes no strings and a string no increments.
   if (model_ == check::Model::kKeyValue) {
     if (key.numeric && (kind == Kind::kAppend || kind == Kind::kWrite)) kind = Kind::kIncrement;
@@ -373,11 +354,11 @@ bool Workload::perform(Client& client, RandomStream& random, std::int32_t proces
     default:
       SYNCHRODB_ASSERT(false, "transactions are performed elsewhere");
   }
-  return true;
+  return End::kFailed;
 }
 
 // By SET, or by PEXPIRE of a key that is there.
-bool Workload::set_expiring(Client& client, RandomStream& random, bool at_once) {
+Workload::End Workload::set_expiring(Client& client, RandomStream& random, bool at_once) {
   ExpiryWatch::Key key = expiry_.draw(random);
   const std::string ttl = std::to_string(key.ttl_ms);
   if (!at_once) client.write({"SET", key.name, "v"});
@@ -386,17 +367,14 @@ bool Workload::set_expiring(Client& client, RandomStream& random, bool at_once) 
                                   : client.write({"PEXPIRE", key.name, ttl});
   key.answered = now_();
   const bool ok = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
-  const bool unknown = outcome.kind == Outcome::Kind::kUnknown;
-  ++(ok ? count_.ok : unknown ? count_.info : count_.fail);
-  if (!ok) return !unknown;
-  demands_[static_cast<std::size_t>(Service::kWrite)].served(key.answered);
+  if (!ok) return counted(outcome.kind == Outcome::Kind::kUnknown ? End::kUnknown : End::kFailed);
   witnesses_.acknowledged(outcome.term, outcome.index);
   expiry_.served(key.answered);
   if (at_once || outcome.reply.number() == 1) expiry_.set(std::move(key), 2 * keys_.size());
-  return true;
+  return counted(End::kOk);
 }
 
-bool Workload::look_at_expiring(Client& client, RandomStream& random, bool time_left) {
+Workload::End Workload::look_at_expiring(Client& client, RandomStream& random, bool time_left) {
   const ExpiryWatch::Key* chosen = expiry_.choose(random);
   const std::string name = chosen != nullptr ? chosen->name : "none";
   ExpiryWatch::Reading reading;
@@ -406,14 +384,12 @@ bool Workload::look_at_expiring(Client& client, RandomStream& random, bool time_
       client.read({time_left ? "PTTL" : "GET", name}, ReadConsistency::kLinearizable);
   reading.answered = now_();
   const bool ok = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
-  ++(ok ? count_.ok : count_.fail);
-  if (!ok) return true;
-  demands_[static_cast<std::size_t>(Service::kRead)].served(reading.answered);
+  if (!ok) return counted(End::kFailed);
   witnesses_.read(floor, outcome.index);
   reading.gone = time_left ? outcome.reply.number() == -2 : outcome.reply.is_nil();
   if (time_left) reading.left_ms = outcome.reply.number();
   expiry_.saw(name, reading);
-  return true;
+  return counted(End::kOk);
 }
 
 check::Value Workload::value_of(const Key& key, const Reply& reply) {
@@ -422,7 +398,8 @@ check::Value Workload::value_of(const Key& key, const Reply& reply) {
   return history_.text(reply.text());
 }
 
-bool Workload::read(Client& client, std::int32_t process, Key& key, ReadConsistency consistency) {
+Workload::End Workload::read(Client& client, std::int32_t process, Key& key,
+                             ReadConsistency consistency) {
   check::Invocation what;
   what.process = process;
   what.key = key.id;
@@ -432,12 +409,8 @@ bool Workload::read(Client& client, std::int32_t process, Key& key, ReadConsiste
   const Outcome outcome = client.read({"GET", key.name}, consistency);
   if (outcome.kind != Outcome::Kind::kOk || outcome.reply.is_error()) {
     history_.complete(id, check::Outcome::kRefused, {}, now_());
-    ++count_.fail;
-    return true;
+    return counted(End::kFailed);
   }
-  const bool by_lease = consistency == ReadConsistency::kLease;
-  demands_[static_cast<std::size_t>(by_lease ? Service::kLeaseRead : Service::kRead)].served(
-      now_());
   witnesses_.read(floor, outcome.index);
   SOMETIMES(now_() - history_[id].invoke_time > 1'000'000'000, "a read took longer than a second");
   SOMETIMES(outcome.index.value > floor.value + 20, "a read saw far more than it had to");
@@ -447,8 +420,7 @@ bool Workload::read(Client& client, std::int32_t process, Key& key, ReadConsiste
   witness.term = outcome.term.value;
   witness.read_index = outcome.index.value;
   history_.complete(id, check::Outcome::kOk, value, now_(), witness);
-  ++count_.ok;
-  return true;
+  return counted(End::kOk);
 }
 
 check::Value Workload::result_of(Function function, const Reply& reply) {
@@ -460,28 +432,25 @@ check::Value Workload::result_of(Function function, const Reply& reply) {
   return {};
 }
 
-bool Workload::write(Client& client, std::int32_t process, const Key&, check::Invocation what,
-                     std::vector<std::string> argv) {
+Workload::End Workload::write(Client& client, std::int32_t process, const Key&,
+                              check::Invocation what, std::vector<std::string> argv) {
   what.process = process;
   const check::OperationId id = history_.invoke(what, now_());
   const Outcome outcome = client.write(std::move(argv));
   if (outcome.session) sent_writes_.push_back({id, outcome.session, outcome.sequence});
   if (outcome.kind == Outcome::Kind::kUnknown) {
     history_.complete(id, check::Outcome::kInfo, {}, now_());
-    ++count_.info;
     SOMETIMES(true, "a write's outcome was unknown");
-    return false;
+    return counted(End::kUnknown);
   }
   if (outcome.kind == Outcome::Kind::kFailed || outcome.reply.is_error()) {
     SOMETIMES(outcome.reply.has_error_code(errors::kHeldBack),
               "a command was held back until every node was upgraded");
     SOMETIMES(outcome.kind == Outcome::Kind::kFailed, "a write was certainly not executed");
     history_.complete(id, check::Outcome::kRefused, {}, now_());
-    ++count_.fail;
-    return true;
+    return counted(End::kFailed);
   }
   SOMETIMES(now_() - history_[id].invoke_time > 1'000'000'000, "a write took longer than a second");
-  demands_[static_cast<std::size_t>(Service::kWrite)].served(now_());
   witnesses_.acknowledged(outcome.term, outcome.index);
   SOMETIMES(what.function == Function::kCas && outcome.reply.is_nil(),
             "a compare-and-set found another value");
@@ -489,7 +458,7 @@ bool Workload::write(Client& client, std::int32_t process, const Key&, check::In
   history_.complete(id, refused_cas ? check::Outcome::kFail : check::Outcome::kOk,
                     result_of(what.function, outcome.reply), now_());
   ++(refused_cas ? count_.fail : count_.ok);
-  return true;
+  return End::kOk;  // it was served all the same
 }
 
 void Workload::locate_writes(const CommandPlaces& places) {
@@ -504,18 +473,12 @@ void Workload::locate_writes(const CommandPlaces& places) {
 }
 
 bool Workload::read_all(Client& client, std::int32_t process) {
-  const auto served = [this](Transactions::End end) {
-    ended(end, Service::kRead);
-    return end == Transactions::End::kOk;
-  };
-  if (transactions_ != nullptr) return served(transactions_->read_all(client, process));
-  if (own_keys_ != nullptr) return served(own_keys_->read_all(client));
-  if (workers_ != nullptr) return served(workers_->read_all(client));
-  if (collections_ != nullptr) return served(collections_->read_all(client));
+  if (transactions_ != nullptr) return transactions_->read_all(client, process) == End::kOk;
+  if (own_keys_ != nullptr) return counted(own_keys_->read_all(client)) == End::kOk;
+  if (workers_ != nullptr) return counted(workers_->read_all(client)) == End::kOk;
+  if (collections_ != nullptr) return counted(collections_->read_all(client)) == End::kOk;
   for (Key& key : keys_) {
-    const std::uint64_t before = count_.ok;
-    read(client, process, key, ReadConsistency::kLinearizable);
-    if (count_.ok == before) return false;
+    if (read(client, process, key, ReadConsistency::kLinearizable) != End::kOk) return false;
   }
   return true;
 }

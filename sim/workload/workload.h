@@ -1,7 +1,6 @@
 // What simulated clients do: operations on a few keys, recorded as a history for the checkers.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -15,20 +14,16 @@
 #include "sim/oracle/command_places.h"
 #include "sim/plan.h"
 #include "sim/workload/collections/collections.h"
-#include "sim/workload/connected_demand.h"
-#include "sim/workload/demand.h"
 #include "sim/workload/expiry_watch.h"
 #include "sim/workload/operation_count.h"
 #include "sim/workload/own_keys.h"
 #include "sim/workload/redis_client.h"
+#include "sim/workload/service.h"
 #include "sim/workload/transactions.h"
 #include "sim/workload/workers.h"
 #include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
-
-// What a cluster does for its clients, each for itself.
-enum class Service : std::uint8_t { kWrite, kRead, kLeaseRead, kCount };
 
 class Workload {
  public:
@@ -85,18 +80,15 @@ class Workload {
   const check::TransactionHistory* transactions() const {
     return transactions_ == nullptr ? nullptr : &transactions_->history();
   }
-  // Of the clients of step(), who ask every node for what they want.
-  const Demand& demand(Service service) const {
-    return demands_[static_cast<std::size_t>(service)];
-  }
-  // Of those who are connected to one node.
-  const ConnectedDemand& connected_demand(Service service) const {
-    return connected_demands_[static_cast<std::size_t>(service)];
-  }
+  // What the clients of step() ask for: writes, reads and lease reads, then each kind of the mix.
+  std::span<const Service> services() const { return services_; }
   // Whether somebody has asked for one of the services in vain since `time` or longer.
   bool asked_in_vain_since(std::int64_t time) const;
 
  private:
+  using End = Transactions::End;
+  // In the order of services().
+  enum class Access : std::uint8_t { kWrite, kRead, kLeaseRead };
   enum class Kind : std::uint8_t {
     kRead,
     kLeaseRead,
@@ -135,6 +127,7 @@ class Workload {
   struct Weighted {
     Kind kind;
     std::uint64_t weight;
+    std::size_t service;
   };
   struct Key {
     std::string name;
@@ -143,28 +136,36 @@ class Workload {
     std::int64_t last_seen = 0;  // a value that a CAS may well expect
   };
   static Kind kind_of(const std::string& name);
-  static Service service_of(Kind kind);
+  static Access access_of(Kind kind);
+  // Calls visit(Service&) for those that an operation of this kind belongs to.
+  template <class Visit>
+  void for_services_of(Kind kind, Visit visit);
   // The text that is written for a number: digits, then dots up to value_bytes_.
   std::string text_of(std::int64_t value) const;
   // For a register.
   std::int64_t draw_value(RandomStream& random);
 
   Kind pick(RandomStream& random) const;
-  bool perform(Client& client, RandomStream& random, std::int32_t process, Key& key, Kind kind);
+  // Through the library; `connection`, which may be null, is for what needs one.
+  End perform(Client& client, RedisClient* connection, RandomStream& random, std::int32_t process,
+              Kind kind);
+  End perform_on(Key& key, Client& client, RandomStream& random, std::int32_t process, Kind kind);
   static Transactions::Kind transaction_of(Kind kind);
   static OwnKeys::Kind own_kind_of(Kind kind);
   static Workers::Kind work_kind_of(Kind kind);
   static Collections::Kind collection_kind_of(Kind kind);
-  // Counts it. True if it is certain how it ended.
-  bool ended(Transactions::End end, Service service);
-  bool read(Client& client, std::int32_t process, Key& key, ReadConsistency consistency);
-  bool write(Client& client, std::int32_t process, const Key& key, check::Invocation invocation,
-             std::vector<std::string> argv);
+  // Adds it to count().
+  End counted(End end);
+  // Tells its services. True if it is certain how it ended.
+  bool ended(End end, Kind kind);
+  End read(Client& client, std::int32_t process, Key& key, ReadConsistency consistency);
+  End write(Client& client, std::int32_t process, const Key& key, check::Invocation invocation,
+            std::vector<std::string> argv);
   // On keys of their own, which the history does not know.
-  bool set_expiring(Client& client, RandomStream& random, bool at_once);
+  End set_expiring(Client& client, RandomStream& random, bool at_once);
   bool step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
                       Kind kind);
-  bool look_at_expiring(Client& client, RandomStream& random, bool time_left);
+  End look_at_expiring(Client& client, RandomStream& random, bool time_left);
   check::Value result_of(check::Function function, const Reply& reply);
   check::Value value_of(const Key& key, const Reply& reply);
 
@@ -192,8 +193,7 @@ class Workload {
   std::unique_ptr<OwnKeys> own_keys_;
   std::unique_ptr<Workers> workers_;
   std::unique_ptr<Collections> collections_;
-  std::array<Demand, static_cast<std::size_t>(Service::kCount)> demands_;
-  std::array<ConnectedDemand, static_cast<std::size_t>(Service::kCount)> connected_demands_;
+  std::vector<Service> services_{{"write"}, {"read"}, {"lease read"}};
 };
 
 }  // namespace synchrodb::sim

@@ -1,16 +1,10 @@
 #include "sim/world/service_watch.h"
 
 #include <algorithm>
-#include <array>
+#include <utility>
 
 namespace synchrodb::sim {
 namespace {
-
-constexpr std::array<std::pair<Service, const char*>, 3> kServices{{
-    {Service::kWrite, "write"},
-    {Service::kRead, "read"},
-    {Service::kLeaseRead, "lease read"},
-}};
 
 std::string names_of(const std::vector<NodeId>& nodes) {
   std::string names;
@@ -29,29 +23,33 @@ ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const
       conditions_(conditions),
       workload_(workload),
       patience_(patience),
-      log_leases_(log_leases) {}
+      log_leases_(log_leases),
+      connected_(workload.services().size()) {}
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
-  for (const auto& [service, name] : kServices) {
-    const std::optional<std::int64_t> asked = unanswered_since(service, now);
+  const TrueTime lately = std::exchange(looked_, now);
+  for (std::size_t i = 0; i < connected_.size(); ++i) {
+    const Service& service = workload_.services()[i];
+    const std::optional<std::int64_t> asked = unanswered_since(service, connected_[i], lately, now);
     if (!asked || now.ns - std::max(*asked, told_.ns) < patience_.ns) continue;
+    if (service.failures < service.least_failures) continue;
     const TrueTime before{now.ns - patience_.ns};
     const std::vector<NodeId> majority = majority_since(before);
     if (majority.empty() || (log_leases_ && handed_over_since(before))) return std::nullopt;
     told_ = now;
-    return "no " + std::string(name) + " was served for " +
+    return "no " + service.name + " was served for " +
            std::to_string((now.ns - *asked) / 1'000'000) + " ms, although " + names_of(majority) +
            ", a majority, run undisturbed and reach each other";
   }
   return std::nullopt;
 }
 
-std::optional<std::int64_t> ServiceWatch::unanswered_since(Service service, TrueTime now) {
-  if (const auto since = workload_.demand(service).unanswered_since()) return since;
-  const ConnectedDemand& demand = workload_.connected_demand(service);
+std::optional<std::int64_t> ServiceWatch::unanswered_since(const Service& service, Asking& asking,
+                                                           TrueTime lately, TrueTime now) const {
+  if (const auto since = service.any_node.unanswered_since(lately.ns)) return since;
+  const ConnectedDemand& demand = service.connected;
   if (now.ns - demand.last_answer() < Demand::kPause.ns) return std::nullopt;
   if (!demand.asks_at([&](NodeId node) { return could_serve(node, now); })) return std::nullopt;
-  Asking& asking = connected_[static_cast<std::size_t>(service)];
   if (now - asking.last > Demand::kPause) asking.first = now;
   asking.last = now;
   return std::max(asking.first.ns, demand.last_answer());

@@ -5,15 +5,15 @@
 //   - run without a pause, on sound disks and at their usual speed,
 //   - held the same configuration, which is not a joint one,
 //   - reached each other in both directions over links with their usual delay.
-// Writes, reads and lease reads are owed each for itself, where clients ask for them without long
-// pauses. What befalls the voters outside of the majority does not matter. A client that is
-// connected to one node counts as asking while that node is of the majority and reaches the leader.
+// Writes, reads, lease reads and every kind of operation are owed each for itself, where clients
+// ask for them without long pauses. What befalls the voters outside of the majority does not
+// matter. A client that is connected to one node counts as asking while that node is of the
+// majority and reaches the leader.
 //
 // Whoever lets nothing resign that has lost its quorum (option check-quorum 0) or lets the others
 // depose leaders at will (pre-vote 0) cannot promise this; the swarm tolerates it in such runs.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -45,7 +45,8 @@ class ServiceWatch {
   };
 
   // True time in nanoseconds; nothing: nobody asks in vain.
-  std::optional<std::int64_t> unanswered_since(Service service, TrueTime now);
+  std::optional<std::int64_t> unanswered_since(const Service& service, Asking& asking,
+                                               TrueTime lately, TrueTime now) const;
   bool could_serve(NodeId node, TrueTime now) const;
   bool may_begin_majority(std::uint32_t machine, TrueTime before) const;
   bool handed_over_since(TrueTime time) const;
@@ -58,7 +59,8 @@ class ServiceWatch {
   const Workload& workload_;
   Duration patience_;
   bool log_leases_;
-  std::array<Asking, static_cast<std::size_t>(Service::kCount)> connected_{};
+  std::vector<Asking> connected_;  // for each service
+  TrueTime looked_;
   TrueTime told_;  // the last outage's end, as far as it is known
 };
 

@@ -88,6 +88,18 @@ TEST(ServiceWatch, ClientsThatAreConnectedToOneNodeAreOwedServiceToo) {
   }
 }
 
+// With its memory full a node refuses to append, but it goes on deleting: some write is always
+// served.
+TEST(ServiceWatch, EachKindOfOperationIsOwedForItself) {
+  Plan plan = calm(3);
+  plan.workload = {"append", 4, 40'000, 3, {{"get", 1}, {"append", 1}, {"delete", 1}}};
+  EXPECT_EQ(run(plan).verdict, Verdict::kOk);
+  plan.buggify["replica.memory-full"] = 1'000'000;
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.violated, "majority-not-served");
+  EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
+}
+
 TEST(ServiceWatch, AWrongWallClockExcusesNothing) {
   Plan plan = deaf_leader();
   plan.faults.insert(plan.faults.begin(),
