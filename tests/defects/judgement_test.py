@@ -29,6 +29,31 @@ class RootCause(unittest.TestCase):
             self.assertEqual(json.loads(told.stdout)["root_cause"],
                              f"two entries that carry one request, at index {first} and index {second}")
 
+    def test_two_leaders_are_traced_to_the_voter_that_forgot_its_vote(self):
+        # Slow links make two candidates likely, and the first voter restarts between their requests.
+        defect = "vote-not-persisted"
+        plan = {
+            "version": 1, "nodes": 3, "time": "8s", "faulty_time": "6s", "defect": defect,
+            "options": {"pre-vote": 0, "check-quorum": 0, "lease": 0, "election-timeout-ms": 300,
+                        "election-spread-ms": 100},
+            "workload": {"name": "register", "clients": 1, "milli_rate": 1000, "keys": 1, "mix": {"read": 1}},
+            "faults": [
+                {"fault": "delay", "at": "0s", "parameters": {"min-us": 20_000, "mean-us": 60_000}},
+                {"fault": "crash", "at": "1ms", "on": "vote-granted", "target": "there",
+                 "parameters": {"down-ms": 1, "while-writing-percent": 0, "later-us": 5000}}],
+            "tolerated": ["promise-broken"]}
+        for key in range(100):
+            plan["noise_key"] = key
+            row = run(DEFECTS, plan, defect, 0)
+            if row["violated"] == "election-safety":
+                break
+        self.assertEqual(row["violated"], "election-safety")
+        one, other, term = re.search(r"both (n\d) and (n\d) lead term (\d+)", row["detail"]).groups()
+        (voter,) = {"n1", "n2", "n3"} - {one, other}
+        told = subprocess.run([DEFECTS, "explain", "--plan", "-", "--json"], capture_output=True,
+                              input=json.dumps(plan), text=True, check=True)
+        self.assertEqual(json.loads(told.stdout)["root_cause"], f"two votes of {voter} in term {term}")
+
 
 class Excuses(unittest.TestCase):
     def test_a_disk_fault_that_no_operation_meets_excuses_nothing(self):
