@@ -85,6 +85,13 @@ constexpr std::array kOptions{
                "a node computes for so long for each byte of log that it applies or sends, and of "
                "snapshots that it makes or sends; meanwhile it does nothing else"},
     OptionSpec{
+        "work-ns-per-unit", "ns", 0, 0, 1'000'000'000,
+        "the same for each unit of a command's work: a key or an element that it visits, 256 "
+        "bytes that it copies, 32 steps of a script"},
+    OptionSpec{"long-command-ms", "ms", 0, 0, 5'000,
+               "while faults last, one write in 500 computes for so long without a pause, on every "
+               "node that applies it"},
+    OptionSpec{
         "client-silence-ms", "ms", 0, 0, 600'000,
         "all clients fall silent together for so long, then ask twice as much for as long; 0: "
         "they never do"},

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <utility>
 
 namespace synchrodb {
 
@@ -23,6 +24,7 @@ class Turns {
 
   // `units`: one for each key that is looked up or visited.
   void worked(std::size_t units = 1) {
+    untaken_ += units;
     done_ += units;
     if (done_ < kWorkPerTurn) [[likely]] {
       return;
@@ -43,8 +45,14 @@ class Turns {
   // Others have their turn. Parks.
   virtual void pause() = 0;
 
+  // The units since the last call.
+  std::size_t take_work() { return std::exchange(untaken_, 0); }
+  // The next pause comes after so many units.
+  void pause_after(std::size_t units) { done_ = kWorkPerTurn - units; }
+
  private:
-  std::size_t done_ = 0;
+  std::size_t done_ = 0;  // in this turn
+  std::size_t untaken_ = 0;
 };
 
 }  // namespace synchrodb

@@ -22,13 +22,18 @@ void Replica::run_state_machine() {
   if (snapshots_.installing()) buggify_turns();  // as a long read would
   serve_ready_reads();
   early_replies_.reset();
+  report_work();
 }
 
 // The next command pauses within its first steps, as otherwise only one of thousands of keys does.
 void Replica::buggify_turns() {
   if (!env_.buggify.buggify("replica.long-commands")) return;
-  worked(kWorkPerTurn);
-  worked(kWorkPerTurn - 1 - state_machine_.applied().value % 3);
+  pause();
+  pause_after(1 + state_machine_.applied().value % 3);
+}
+
+void Replica::report_work() {
+  if (const std::size_t units = take_work(); units > 0) env_.observer.on_worked(group_, units);
 }
 
 // `payload_of` gives the payload of each of `count`, or nothing for what cannot be prefetched.

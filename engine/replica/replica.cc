@@ -105,6 +105,7 @@ void Replica::drain(const Now& now) {
 }
 
 void Replica::pause() {
+  report_work();
   mid_command_ = true;
   if (env_.buggify.buggify("replica.long-commands")) {
     // Now and then long enough for others' requests to arrive and commit.

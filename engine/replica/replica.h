@@ -160,6 +160,7 @@ class Replica final : public WriterClient, private Turns {
   // The state machine: execution.cc. Most of these may pause.
   void run_state_machine();
   void buggify_turns();
+  void report_work();
   template <class PayloadOf>
   void prefetch(std::size_t count, PayloadOf payload_of) const;
   void apply_queued();

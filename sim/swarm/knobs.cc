@@ -88,6 +88,13 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
   }
   Draw work = stream(seed, "work");
   if (work.chance(1, 6)) options["work-ns-per-byte"] = work.pick<std::int64_t>({20, 100, 400});
+  Draw units = stream(seed, "work-units");
+  if (units.chance(1, 8))
+    options["work-ns-per-unit"] = units.pick<std::int64_t>({250, 4'000, 30'000});
+  Draw long_command = stream(seed, "long-command");
+  if (long_command.chance(1, 12)) {
+    options["long-command-ms"] = long_command.pick<std::int64_t>({300, 1'000, 2'500});
+  }
   Draw silence = stream(seed, "client-silence");
   if (silence.chance(1, 8)) {
     options["client-silence-ms"] = silence.pick<std::int64_t>({300, 1'000, 4'000});

@@ -12,6 +12,7 @@ void World::start_healing() {
   ok_when_healed_ = count().ok;
   if (script_ != nullptr) calls_when_healed_ = script_->calls();
   nemesis_->heal();
+  surroundings_.work.long_command = {};
   if (option_value(plan_, "end-in-outage") != 0) lose_power();
   if (const std::int64_t percent = option_value(plan_, "rate-after-faults-percent");
       percent < 100) {

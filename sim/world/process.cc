@@ -20,7 +20,7 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
       disk_(world.kernel, world.streams, index, world.counters, disk),
       fibers_(world.kernel, owner_, clock_),
       buggify_(world.buggify, world.streams, index, world.counters),
-      work_(world.kernel, owner_, world.work_a_byte),
+      work_(world.kernel, owner_, world.work),
       random_(world.streams.stream("raft", index)),
       broken_([this](const std::string& what) {
         world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
@@ -219,7 +219,11 @@ void Process::on_applied(GroupId, const Entry& entry, std::uint64_t state) {
   world_.requests->on_applied(entry);
   world_.places.on_applied(entry, replica()->state_machine());
   if (subscriber_ != nullptr) subscriber_->on_applied(entry.index());
-  work_.charge(entry.size());
+  work_.charge_applied(entry);
+}
+
+void Process::on_worked(GroupId, std::size_t units) {
+  work_.charge_units(units);
 }
 
 void Process::on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t state) {
@@ -249,7 +253,7 @@ void Process::on_snapshot_taken(GroupId, const SnapshotMeta& meta, std::size_t b
   SOMETIMES(leads(), "a leader made a snapshot");
   record("snapshot-taken", "", meta.term, meta.index, {}, bytes);
   world_.oracle.on_snapshot_taken(index_, meta);
-  work_.charge(bytes);
+  work_.charge_bytes(bytes);
 }
 
 void Process::on_storage_fault(GroupId, const StorageFault& fault) {

@@ -44,8 +44,7 @@ struct Surroundings {
   Trace& trace;
   // What machines run instead of the engine's node; null: that.
   Behaviour* behaviour = nullptr;
-  // What a byte of a node's work costs (Work).
-  Duration work_a_byte;
+  WorkCosts work;
   // Gets a subscriber for each life of a process; null: nobody subscribes.
   Audience* audience = nullptr;
   RequestRules* requests = nullptr;
@@ -79,6 +78,7 @@ class Process final : public Observer {
   Duration slept_leading() const { return slept_leading_; }
   // When a leadership transfer last ended its node's term.
   TrueTime handed_over() const { return handed_over_; }
+  TrueTime long_command_ends() const { return work_.long_command_ends(); }
   // How often the process was started.
   std::uint64_t life() const { return life_; }
   // The process ended itself: its disk failed, or what is on it cannot be used.
@@ -118,6 +118,7 @@ class Process final : public Observer {
   void note_transfer(TraceKind kind);
   void on_appended(GroupId, const std::vector<EntryRef>& entries) override;
   void on_applied(GroupId, const Entry& entry, std::uint64_t state) override;
+  void on_worked(GroupId, std::size_t units) override;
   void on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t state) override;
   void on_durable(GroupId, Index last, Term last_term) override;
   void on_recovered(GroupId, const DurableState& durable) override;

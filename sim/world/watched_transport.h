@@ -26,7 +26,7 @@ class WatchedTransport final : public Transport, private PeerHandler {
 
   bool send(PeerMessage message) override {
     oracle_.on_sent(node_, message.to, message.message);
-    work_.charge(message.message);
+    work_.charge_sent(message.message);
     return transport_.send(std::move(message));
   }
   void call(NodeId to, ClientRequest request, Instant deadline, Done done) override {

@@ -1,7 +1,8 @@
 // What a node's work costs it: virtual time in which it does nothing else.
 //
-// On real machines a node that applies or sends a large entry answers nobody meanwhile, and its
-// followers may think that it has died. Here code takes no time, unless it is charged for.
+// On real machines a node that applies a large entry, or computes for a command, answers nobody
+// meanwhile, and its followers may think that it has died. Here code takes no time, unless it is
+// charged for.
 #pragma once
 
 #include <cstddef>
@@ -12,33 +13,57 @@
 
 namespace synchrodb::sim {
 
+struct WorkCosts {
+  Duration byte;          // of log that is applied or sent, of snapshots that are made or sent
+  Duration unit;          // of a command's work, as engine/kv/turns.h counts it
+  Duration long_command;  // of one command in Work::kLongOneIn
+};
+
 class Work {
  public:
-  // The kernel must outlive this.
-  Work(Kernel& kernel, Owner owner, Duration a_byte)
-      : kernel_(kernel), owner_(owner), a_byte_(a_byte) {}
+  static constexpr std::uint64_t kLongOneIn = 500;
 
-  void charge(std::size_t bytes) {
-    if (a_byte_.ns == 0) return;
-    kernel_.occupy(owner_, a_byte_ * static_cast<std::int64_t>(bytes));
+  // The kernel and the costs must outlive this.
+  Work(Kernel& kernel, Owner owner, const WorkCosts& costs)
+      : kernel_(kernel), owner_(owner), costs_(costs) {}
+
+  void charge_bytes(std::size_t bytes) { charge(costs_.byte, bytes); }
+  void charge_units(std::size_t units) { charge(costs_.unit, units); }
+
+  // The same entries are long on every node. They do not add up, so that a node which replays its
+  // log comes back.
+  void charge_applied(const Entry& entry) {
+    charge_bytes(entry.size());
+    if (costs_.long_command.ns == 0 || entry.kind() != EntryKind::kCommand) return;
+    if (entry.digest() % kLongOneIn != 0 || long_command_ends_ > kernel_.now()) return;
+    kernel_.occupy(owner_, costs_.long_command);
+    long_command_ends_ = kernel_.now() + costs_.long_command;
   }
 
   // What is encoded and copied to send it: entries and pieces of snapshots.
-  void charge(const Message& message) {
-    if (a_byte_.ns == 0) return;
+  void charge_sent(const Message& message) {
+    if (costs_.byte.ns == 0) return;
     std::size_t bytes = 0;
     if (const auto* append = std::get_if<AppendRequest>(&message)) {
       for (const EntryRef& entry : append->entries) bytes += entry->size();
     } else if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) {
       if (chunk->data != nullptr) bytes = chunk->data->size();
     }
-    if (bytes > 0) charge(bytes);
+    if (bytes > 0) charge_bytes(bytes);
   }
 
+  // Of the latest one.
+  TrueTime long_command_ends() const { return long_command_ends_; }
+
  private:
+  void charge(Duration each, std::size_t count) {
+    if (each.ns > 0) kernel_.occupy(owner_, each * static_cast<std::int64_t>(count));
+  }
+
   Kernel& kernel_;
   Owner owner_;
-  Duration a_byte_;
+  const WorkCosts& costs_;
+  TrueTime long_command_ends_;
 };
 
 }  // namespace synchrodb::sim

@@ -50,8 +50,10 @@ bool options_differ_from_standard(const Plan& plan) {
   });
 }
 
-Duration work_a_byte(const Plan& plan) {
-  return Duration{option_value(plan, "work-ns-per-byte")};
+WorkCosts work_costs(const Plan& plan) {
+  return {Duration{option_value(plan, "work-ns-per-byte")},
+          Duration{option_value(plan, "work-ns-per-unit")},
+          milliseconds(option_value(plan, "long-command-ms"))};
 }
 
 std::vector<NodeId> client_endpoints(const Plan& plan) {
@@ -74,7 +76,7 @@ World::World(const Plan& plan, const RunOptions& options)
       trace_(options.trace, options.trace_lines),
       oracle_([this](Violation v) { contradicted(v); }),
       surroundings_{kernel_, network_, streams_, counters_,         buggify_,
-                    oracle_, places_,  trace_,   options.behaviour, work_a_byte(plan)},
+                    oracle_, places_,  trace_,   options.behaviour, work_costs(plan)},
       workload_(
           plan.workload,
           Workload::Values{static_cast<std::size_t>(option_value(plan, "value-bytes")),

@@ -346,6 +346,8 @@ TEST(Swarm, SituationsComeOftenEnough) {
     count("one or two clients", plan.workload.clients < 3);
     count("sessions are forgotten", option_value(plan, "max-sessions") <= plan.workload.clients);
     count("work takes time", drawn("work-ns-per-byte"));
+    count("commands take time", drawn("work-ns-per-unit"));
+    count("some commands are long", drawn("long-command-ms"));
     count("a fault waits for a moment", any_fault(plan, awaits_moment));
     count("the run ends after a rare event", drawn("end-after-ms"));
     count("the leader is far", any_fault(plan, far_leader));
@@ -355,7 +357,7 @@ TEST(Swarm, SituationsComeOftenEnough) {
     count("elections are quicker than usual", drawn("election-spread-ms"));
     count("a node comes back to a log that is gone", drawn("snapshot-growth-percent"));
   }
-  EXPECT_EQ(seen.size(), 17U);
+  EXPECT_EQ(seen.size(), 19U);
   for (const auto& [situation, count] : seen) EXPECT_GE(count, kSeeds / 50) << situation;
 }
 

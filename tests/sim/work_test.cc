@@ -47,14 +47,14 @@ TEST(Occupy, AKilledOwnerLeavesItsWorkBehind) {
 }
 
 // How often somebody was elected while clients worked and nothing else was wrong.
-int elections(std::int64_t value_bytes, std::int64_t work_ns) {
+int elections(const WorkloadPlan& workload, std::map<std::string, std::int64_t> costs) {
   Plan plan;
   plan.noise_key = 3;
   plan.nodes = 3;
   plan.time = seconds(20);
   plan.faulty_time = seconds(15);
-  plan.workload = {"register", 2, 1'000, 1, {{"read", 1}, {"write", 1}}};
-  plan.options = {{"value-bytes", value_bytes}, {"work-ns-per-byte", work_ns}};
+  plan.workload = workload;
+  plan.options = std::move(costs);
   int count = 0;
   RunOptions options;
   options.trace_lines = [&](const TraceLine& line) {
@@ -66,9 +66,25 @@ int elections(std::int64_t value_bytes, std::int64_t work_ns) {
 }
 
 TEST(Work, LongWorkCostsTheLeadership) {
-  EXPECT_EQ(elections(500'000, 0), 1);
-  EXPECT_EQ(elections(100, 2'000), 1);
-  EXPECT_GT(elections(500'000, 2'000), 1);
+  const WorkloadPlan writes{"register", 2, 1'000, 1, {{"read", 1}, {"write", 1}}};
+  EXPECT_EQ(elections(writes, {{"value-bytes", 500'000}}), 1);
+  EXPECT_EQ(elections(writes, {{"value-bytes", 100}, {"work-ns-per-byte", 2'000}}), 1);
+  EXPECT_GT(elections(writes, {{"value-bytes", 500'000}, {"work-ns-per-byte", 2'000}}), 1);
+}
+
+// Reads leave nothing in the log, so only what they compute can cost anything.
+TEST(Work, WhatCommandsComputeCostsTheLeadership) {
+  for (const WorkloadPlan& workload : {WorkloadPlan{"list-append", 2, 2'000, 2, {{"script", 1}}},
+                                       WorkloadPlan{"list-append", 2, 2'000, 2, {{"mget", 1}}}}) {
+    EXPECT_EQ(elections(workload, {{"work-ns-per-unit", 250}}), 1);
+    EXPECT_GT(elections(workload, {{"work-ns-per-unit", 1'000'000'000}}), 1);
+  }
+}
+
+TEST(Work, ACommandOfTwoSecondsCostsTheLeadership) {
+  const WorkloadPlan writes{"register", 8, 200'000, 8, {{"write", 1}}};
+  EXPECT_EQ(elections(writes, {{"long-command-ms", 20}}), 1);
+  EXPECT_GT(elections(writes, {{"long-command-ms", 2'000}}), 1);
 }
 
 }  // namespace
