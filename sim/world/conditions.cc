@@ -1,6 +1,5 @@
 #include "sim/world/conditions.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace synchrodb::sim {
@@ -28,7 +27,6 @@ void Conditions::look_at_machines(TrueTime now) {
       machine.life = process.life();
       if (protocol != nullptr) machine.configuration = protocol->configuration();
     }
-    machine.well_since = std::max(machine.well_since, std::min(now, process.long_command_ends()));
   }
 }
 

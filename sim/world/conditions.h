@@ -20,8 +20,8 @@ class Conditions {
   // To be called whenever a fault begins or ends, and now and then.
   void look(TrueTime now);
 
-  // Since when it has run without a pause or a long command, on a sound disk, at its usual speed,
-  // with a whole log and with this configuration.
+  // Since when it has run without a pause, on a sound disk, at its usual speed, with a whole log
+  // and with this configuration.
   TrueTime well_since(std::uint32_t machine) const { return machines_[machine].well_since; }
   const Configuration& configuration(std::uint32_t machine) const {
     return machines_[machine].configuration;

@@ -72,7 +72,7 @@ TEST(Work, LongWorkCostsTheLeadership) {
   EXPECT_GT(elections(writes, {{"value-bytes", 500'000}, {"work-ns-per-byte", 2'000}}), 1);
 }
 
-// Reads leave nothing in the log, so only what they compute can cost anything.
+// Neither a short script nor a read is free.
 TEST(Work, WhatCommandsComputeCostsTheLeadership) {
   for (const WorkloadPlan& workload : {WorkloadPlan{"list-append", 2, 2'000, 2, {{"script", 1}}},
                                        WorkloadPlan{"list-append", 2, 2'000, 2, {{"mget", 1}}}}) {

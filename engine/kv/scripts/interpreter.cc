@@ -286,6 +286,7 @@ ScriptResult Interpreter::run(const ScriptCall& call, ScriptCommands& commands, 
   ScriptRun run(turns, &commands, call.seed, call.most_steps);
   on_own_stack([&] { failed = lua_cpcall(lua_, &execute, &execution); });
   if (run.ended() == ScriptRun::End::kCancelled) throw Cancelled{};
+  run.finish();
   if (run.ended() != ScriptRun::End::kNone) return {why_ended(run.ended(), call.most_steps), false};
   if (failed != 0) return {Reply::error(scripts::error_text(lua_, -1))};
   return {std::move(execution.reply)};

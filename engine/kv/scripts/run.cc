@@ -11,7 +11,11 @@ thread_local ScriptRun* ScriptRun::running = nullptr;
 void ScriptRun::pause() {
   steps_ += kStepsPerTurn;
   seen_ += kStepsPerTurn;
-  give_turn(kWorkPerTurn);
+  give_turn(take_work());
+}
+
+void ScriptRun::finish() {
+  give_turn(take_work() + (steps_ - seen_) / kStepsPerUnit);
 }
 
 // Others may run scripts of theirs meanwhile.

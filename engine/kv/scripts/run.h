@@ -73,6 +73,9 @@ class ScriptRun final : public Turns {
   // Of the script that this thread is executing; null if there is none.
   static ScriptRun* current() { return running; }
 
+  // After Lua is done: counts what is left of its work for the others. May park.
+  void finish();
+
   ScriptCommands& commands() { return *commands_; }
   // Where a library that is being loaded registers its functions; null: it is none.
   std::vector<LibraryFunction>* registered() { return registered_; }
