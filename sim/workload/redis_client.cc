@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "engine/kv/errors.h"
 #include "sim/marks.h"
 
 namespace synchrodb::sim {
@@ -12,6 +13,11 @@ namespace {
 // The node cannot reach a leader; another one may.
 bool unserved(const Reply& reply) {
   return reply.has_error_code("CLUSTERDOWN") || reply.has_error_code("TRYAGAIN");
+}
+
+// EXEC and scripts pass the refusal on within errors of their own.
+bool refused(const Reply& reply) {
+  return reply.is_error() && reply.text().find(errors::kOutOfMemory) != std::string::npos;
 }
 
 }  // namespace
@@ -64,7 +70,8 @@ std::vector<Reply> RedisClient::send(std::vector<std::vector<std::string>> comma
   sending_ = true;
   std::vector<Reply> replies = exchange(std::move(commands));
   sending_ = false;
-  answered_ = connection_ != nullptr;
+  refused_by_ = std::any_of(replies.begin(), replies.end(), refused) ? node_ : NodeId{};
+  answered_ = connection_ != nullptr && !refused_by_;
   return replies;
 }
 

@@ -41,6 +41,8 @@ class RedisClient {
   NodeId awaited() const { return sending_ ? node_ : NodeId{}; }
   // Whether all of the last commands had a reply, and none said that its node cannot serve.
   bool answered() const { return answered_; }
+  // The node that refused one of the last commands for want of memory; 0: none.
+  NodeId refused_by() const { return refused_by_; }
 
  private:
   void connect();
@@ -56,6 +58,7 @@ class RedisClient {
   Session session_;
   std::unique_ptr<Connection> connection_;  // null: to be made
   NodeId node_;
+  NodeId refused_by_;
   bool sending_ = false;
   bool answered_ = false;
 };

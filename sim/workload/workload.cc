@@ -218,14 +218,19 @@ bool Workload::ended(End end, Kind kind) {
   return end != End::kUnknown;
 }
 
-bool Workload::step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
-                              Kind kind) {
+bool Workload::step_connected(Client& client, RedisClient& connection, RandomStream& random,
+                              std::int32_t process, Kind kind) {
   if (kind != Kind::kTake) {  // a worker may wait for ever
     for_services_of(kind, [&](Service& service) { service.connected.begin(connection); });
   }
-  const End end = transactions_ != nullptr
-                      ? transactions_->perform(connection, random, process, transaction_of(kind))
-                      : counted(workers_->perform(connection, random, process, work_kind_of(kind)));
+  End end = End::kUnknown;
+  if (transactions_ != nullptr) {
+    end = transactions_->perform(connection, random, process, transaction_of(kind));
+  } else if (workers_ != nullptr) {
+    end = counted(workers_->perform(connection, random, process, work_kind_of(kind)));
+  } else {
+    end = perform(client, &connection, random, process, kind);
+  }
   for_services_of(kind, [&](Service& service) { service.connected.end(connection, now_()); });
   return ended(end, kind);
 }
@@ -233,13 +238,12 @@ bool Workload::step_connected(RedisClient& connection, RandomStream& random, std
 bool Workload::step(Client& client, RedisClient& connection, RandomStream& random,
                     std::int32_t process) {
   const Kind kind = pick(random);
-  if (transactions_ != nullptr || workers_ != nullptr) {
-    return step_connected(connection, random, process, kind);
+  if (transactions_ != nullptr || workers_ != nullptr || kind == Kind::kGuard) {
+    return step_connected(client, connection, random, process, kind);
   }
-  const bool any_node = kind != Kind::kGuard;
-  if (any_node) for_services_of(kind, [&](Service& service) { service.any_node.begin(now_()); });
+  for_services_of(kind, [&](Service& service) { service.any_node.begin(now_()); });
   const End end = perform(client, &connection, random, process, kind);
-  if (any_node) for_services_of(kind, [&](Service& service) { service.any_node.end(now_()); });
+  for_services_of(kind, [&](Service& service) { service.any_node.end(now_()); });
   return ended(end, kind);
 }
 

@@ -163,8 +163,8 @@ class Workload {
             std::vector<std::string> argv);
   // On keys of their own, which the history does not know.
   End set_expiring(Client& client, RandomStream& random, bool at_once);
-  bool step_connected(RedisClient& connection, RandomStream& random, std::int32_t process,
-                      Kind kind);
+  bool step_connected(Client& client, RedisClient& connection, RandomStream& random,
+                      std::int32_t process, Kind kind);
   End look_at_expiring(Client& client, RandomStream& random, bool time_left);
   check::Value result_of(check::Function function, const Reply& reply);
   check::Value value_of(const Key& key, const Reply& reply);

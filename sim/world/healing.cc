@@ -95,6 +95,8 @@ bool World::members_agree() const {
       continue;
     }
     if (process->protocol()->configuration() != members) return false;
+    // A change that its operator has given up may still wait there.
+    if (changes && process->amid_long_command()) return false;
   }
   return true;
 }

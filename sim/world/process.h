@@ -74,11 +74,11 @@ class Process final : public Observer {
 
   bool running() const { return env_ != nullptr; }
   bool paused() const { return paused_; }
+  bool amid_long_command() const { return work_.amid_long_command(); }
   // For how long its monotonic clock has stood still while its node led, in all.
   Duration slept_leading() const { return slept_leading_; }
   // When a leadership transfer last ended its node's term.
   TrueTime handed_over() const { return handed_over_; }
-  TrueTime long_command_ends() const { return work_.long_command_ends(); }
   // How often the process was started.
   std::uint64_t life() const { return life_; }
   // The process ended itself: its disk failed, or what is on it cannot be used.

@@ -49,7 +49,8 @@ std::optional<std::int64_t> ServiceWatch::unanswered_since(const Service& servic
   if (const auto since = service.any_node.unanswered_since(lately.ns)) return since;
   const ConnectedDemand& demand = service.connected;
   if (now.ns - demand.last_answer() < Demand::kPause.ns) return std::nullopt;
-  if (!demand.asks_at([&](NodeId node) { return could_serve(node, now); })) return std::nullopt;
+  if (!demand.asks_at(lately.ns, [&](NodeId node) { return could_serve(node, now); }))
+    return std::nullopt;
   if (now - asking.last > Demand::kPause) asking.first = now;
   asking.last = now;
   return std::max(asking.first.ns, demand.last_answer());

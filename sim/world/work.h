@@ -35,7 +35,7 @@ class Work {
   void charge_applied(const Entry& entry) {
     charge_bytes(entry.size());
     if (costs_.long_command.ns == 0 || entry.kind() != EntryKind::kCommand) return;
-    if (entry.digest() % kLongOneIn != 0 || long_command_ends_ > kernel_.now()) return;
+    if (entry.digest() % kLongOneIn != 0 || amid_long_command()) return;
     kernel_.occupy(owner_, costs_.long_command);
     long_command_ends_ = kernel_.now() + costs_.long_command;
   }
@@ -52,8 +52,7 @@ class Work {
     if (bytes > 0) charge_bytes(bytes);
   }
 
-  // Of the latest one.
-  TrueTime long_command_ends() const { return long_command_ends_; }
+  bool amid_long_command() const { return long_command_ends_ > kernel_.now(); }
 
  private:
   void charge(Duration each, std::size_t count) {

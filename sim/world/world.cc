@@ -56,6 +56,11 @@ WorkCosts work_costs(const Plan& plan) {
           milliseconds(option_value(plan, "long-command-ms"))};
 }
 
+// The leader stalls, then its followers do, and the same may happen once more in the next term.
+Duration excused_by_long_commands(const Plan& plan) {
+  return work_costs(plan).long_command * 4;
+}
+
 std::vector<NodeId> client_endpoints(const Plan& plan) {
   std::vector<NodeId> ids;
   for (std::uint32_t i = 0; i < plan.workload.clients; ++i) {
@@ -87,7 +92,7 @@ World::World(const Plan& plan, const RunOptions& options)
               [this] { return oracle_.commit_index(); },
               [this](Index floor, Index seen) { oracle_.on_read(floor, seen); },
               [this] { return cluster_->take_clock_errors(); }}),
-      standstill_(liveness_budget() / 2),
+      standstill_(liveness_budget() / 2 + excused_by_long_commands(plan)),
       random_(streams_.stream("world")) {
   for (const std::string& property : plan_.tolerated) tolerated_[property] = 0;
   kernel_.digest().checkpoint_every(options.checkpoint_every);
@@ -125,7 +130,8 @@ World::World(const Plan& plan, const RunOptions& options)
   };
   if (script_ == nullptr) {
     const bool log_leases = node_options(plan_).raft.lease == LeaseKind::kLog;
-    service_ = std::make_unique<ServiceWatch>(*cluster_, *conditions_, workload_, liveness_budget(),
+    service_ = std::make_unique<ServiceWatch>(*cluster_, *conditions_, workload_,
+                                              liveness_budget() + excused_by_long_commands(plan_),
                                               log_leases);
     nemesis_->on_last = [this](std::uint32_t machine) { end_early(machine); };
   }

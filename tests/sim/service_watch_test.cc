@@ -88,6 +88,19 @@ TEST(ServiceWatch, ClientsThatAreConnectedToOneNodeAreOwedServiceToo) {
   }
 }
 
+// Some of these transactions are answered by the node alone, which hides the outage in most runs.
+TEST(ServiceWatch, TransactionsOnOwnKeysAreOwedServiceToo) {
+  int convicted = 0;
+  for (std::uint64_t key = 0; key < 20; ++key) {
+    Plan plan = deaf_leader();
+    plan.noise_key = key;
+    plan.workload = {"own-keys", 6, 10'000, 2, {{"guard", 1}}};
+    convicted += violated_by_deaf_leader(plan, 0) == "majority-not-served" ? 1 : 0;
+    EXPECT_EQ(violated_by_deaf_leader(plan, 1), "") << key;
+  }
+  EXPECT_GT(convicted, 0);
+}
+
 // With its memory full a node refuses to append, but it goes on deleting: some write is always
 // served.
 TEST(ServiceWatch, EachKindOfOperationIsOwedForItself) {
@@ -98,6 +111,26 @@ TEST(ServiceWatch, EachKindOfOperationIsOwedForItself) {
   const RunResult result = run(plan);
   EXPECT_EQ(result.violated, "majority-not-served");
   EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
+}
+
+TEST(ServiceWatch, ARefusalIsNoService) {
+  for (const WorkloadPlan& workload : {WorkloadPlan{"list-append", 4, 20'000, 2, {{"watch", 1}}},
+                                       WorkloadPlan{"queues", 4, 20'000, 2, {{"push", 1}}},
+                                       WorkloadPlan{"streams", 4, 20'000, 2, {{"add-job", 1}}}}) {
+    Plan plan = calm(3);
+    plan.workload = workload;
+    EXPECT_EQ(run(plan).verdict, Verdict::kOk) << workload.name;
+    plan.buggify["replica.memory-full"] = 1'000'000;
+    EXPECT_EQ(run(plan).violated, "majority-not-served") << workload.name;
+  }
+}
+
+TEST(ServiceWatch, ShortStallsDoNotExcuseALongOutage) {
+  Plan plan = calm(3);
+  plan.workload = {"append", 8, 400'000, 3, {{"append", 1}, {"delete", 1}}};
+  plan.options["long-command-ms"] = 1;
+  plan.buggify["replica.memory-full"] = 1'000'000;
+  EXPECT_EQ(run(plan).violated, "majority-not-served");
 }
 
 TEST(ServiceWatch, AWrongWallClockExcusesNothing) {
