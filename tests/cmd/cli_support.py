@@ -17,6 +17,9 @@ import time
 import unittest
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
+from processes import free_ports  # noqa: E402
+
 # Whoever started us may ignore it (nohup), and children would inherit that: a terminal that goes
 # away could then not end its program.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
@@ -38,9 +41,7 @@ def main():
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    return free_ports(1)[0]
 
 
 class Case(unittest.TestCase):

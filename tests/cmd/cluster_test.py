@@ -16,27 +16,10 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/bench/peers"))
+from processes import free_cluster_port  # noqa: E402
 from wire import resp_call  # noqa: E402
 
 SECONDS = 60
-
-
-def free_base(nodes):
-    """A port such that what the cluster needs from there on is free: RESP, RPC, HTTP; gRPC."""
-    for base in range(21000, 29000, 100):
-        held = []
-        try:
-            for port in [*(base + offset + i for offset in (0, 10000, 20000) for i in range(nodes)),
-                         base + 99, base + 20099]:
-                held.append(socket.socket())
-                held[-1].bind(("127.0.0.1", port))
-            return base
-        except OSError:
-            continue
-        finally:
-            for one in held:
-                one.close()
-    raise RuntimeError("no free ports")
 
 
 class ClusterScript(unittest.TestCase):
@@ -46,7 +29,7 @@ class ClusterScript(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="synchrodb-cluster-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name) / "cluster"
-        self.port = free_base(3)
+        self.port = free_cluster_port(3)
 
     def start(self, *options):
         process = subprocess.Popen(

@@ -1,13 +1,12 @@
 """What the tests of the Python package share."""
 
-import random
 import subprocess
 import sys
 import time
 
 import hypothesis
 import pytest
-from synchrodb.processes import is_taken
+from synchrodb.processes import quiet_cluster_port
 
 # No folder beside the sources that remembers failures.
 hypothesis.settings.register_profile("here", database=None)
@@ -28,13 +27,8 @@ def python():
 
 @pytest.fixture
 def port() -> int:
-    """For `LocalCluster(3, port=…)`: all nine ports are free, and below those that the kernel gives
-    to outgoing connections."""
-    while True:
-        first = random.SystemRandom().randrange(2_000, 12_000)
-        if not any(is_taken(first + node + offset)
-                   for node in range(3) for offset in (0, 10_000, 20_000)):
-            return first
+    """For `LocalCluster(3, port=…)`."""
+    return quiet_cluster_port(3)
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 import http.client
 import os
 import signal
-import socket
 import subprocess
 import sys
 import threading
@@ -13,6 +12,7 @@ from urllib.parse import unquote
 import pytest
 import synchrodb as sdb
 from pages import Page
+from synchrodb.processes import quiet_ports
 from synchrodb.report.server import StoreServer
 
 
@@ -139,9 +139,7 @@ def test_a_port_in_use_is_said_so(server, store):
 
 
 def test_ctrl_c_ends_it(store):
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    (port,) = quiet_ports(1)
     process = subprocess.Popen(
         [sys.executable, "-m", "synchrodb", "serve", str(store.folder), "--port", str(port)],
         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=os.environ)

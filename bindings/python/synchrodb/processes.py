@@ -78,6 +78,22 @@ def quiet_ports(count: int) -> list[int]:
             candidate.close()
 
 
+def quiet_cluster_port(nodes: int) -> int:
+    """The first port of a cluster in the layout of `make cluster`: those of its nodes and of gRPC
+    are free and reserved, as by `quiet_ports`.
+
+    >>> quiet_cluster_port(3) != quiet_cluster_port(3)
+    True
+    """
+    offsets = [above + node for above in (0, 10_000, 20_000) for node in range(nodes)] + [99, 20_099]
+    while True:
+        first = random.SystemRandom().randrange(2_000, 12_000)  # all are below Linux's 32,768
+        ports = [first + offset for offset in offsets]
+        if all(port not in _given and _reserve(port) and not is_taken(port) for port in ports):
+            _given.update(ports)
+            return first
+
+
 def is_taken(port: int) -> bool:
     """Whether some program listens at this port of the loopback.
 

@@ -20,6 +20,7 @@ def _load_shared():
 
 _shared = _load_shared()
 free_ports = _shared.quiet_ports
+free_cluster_port = _shared.quiet_cluster_port
 
 
 class PeerError(Exception):
