@@ -353,6 +353,17 @@ TEST(KvScripts, LongOnesTakeTurns) {
   EXPECT_EQ(sharing.digest(), machine.state().digest());
 }
 
+// None of them fills a turn by itself.
+TEST(KvScripts, ManyShortOnesTakeTurns) {
+  Machine machine = upgraded();
+  for (int i = 0; i < 1000; ++i) machine.run({"SET", std::to_string(i), "v"});
+  for (int i = 0; i < 100; ++i) eval(machine, "return redis.call('keys', 'absent*')");
+  StateMachine sharing;
+  Pauses pauses;
+  for (const EntryRef& entry : machine.log()) sharing.apply(*entry, &pauses);
+  EXPECT_GT(pauses.count, 10);
+}
+
 // ---- EVALSHA
 // -------------------------------------------------------------------------------------
 
