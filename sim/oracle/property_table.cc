@@ -53,11 +53,11 @@ constexpr std::array kProperties{
     PropertySpec{"stale-read", "a read sees all that was committed when it was invoked"},
     PropertySpec{"acknowledged-write-lost",
                  "an acknowledged write is, and stays, in the committed log"},
-    PropertySpec{"majority-not-served",
-                 "writes, reads, lease reads and every kind of operation are each served again "
-                 "within 10 s, or 20 election timeouts if that is longer, once a majority of the "
-                 "voters runs undisturbed and "
-                 "its members reach each other, whatever befalls the others"},
+    PropertySpec{
+        "majority-not-served",
+        "writes, reads, lease reads and every kind of operation are each served again "
+        "within 10 s, or 20 election timeouts if that is longer, once a majority of the "
+        "voters runs undisturbed and its members reach each other, whatever befalls the others"},
     PropertySpec{"follower-stands-still",
                  "a member that is behind applies more within 5 s, or 10 election timeouts if that "
                  "is longer, while one leader leads, reaches it, and nothing disturbs the two"},
