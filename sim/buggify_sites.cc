@@ -5,17 +5,29 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 11> kSites{
-    "replica.long-commands", "replica.memory-full",  "snapshot.arrives-damaged",
-    "snapshot.settle-often", "snapshot.slow",        "snapshot.small-blocks",
-    "snapshot.small-pieces", "snapshot.unreadable",  "wal.early-rotate",
-    "wal.short-segment",     "wal.straddle-sectors",
+constexpr std::array<std::string_view, 12> kSites{
+    "mover.slow",
+    "replica.long-commands",
+    "replica.memory-full",
+    "snapshot.arrives-damaged",
+    "snapshot.settle-often",
+    "snapshot.slow",
+    "snapshot.small-blocks",
+    "snapshot.small-pieces",
+    "snapshot.unreadable",
+    "wal.early-rotate",
+    "wal.short-segment",
+    "wal.straddle-sectors",
 };
 
 }  // namespace
 
 std::span<const std::string_view> buggify_sites() {
   return kSites;
+}
+
+bool needs_groups(std::string_view site) {
+  return site == "mover.slow";
 }
 
 bool denies_service(std::string_view site) {

@@ -13,4 +13,7 @@ std::span<const std::string_view> buggify_sites();
 // situations that leave time for that draw such a site.
 bool denies_service(std::string_view site);
 
+// Only a cluster of several groups gets there.
+bool needs_groups(std::string_view site);
+
 }  // namespace synchrodb::sim

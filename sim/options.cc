@@ -114,6 +114,20 @@ constexpr std::array kOptions{
     OptionSpec{"older-nodes", "nodes", 0, 0, 100,
                "so many founding members begin as the first release and are upgraded one after "
                "another, by a restart, before the faults end"},
+    OptionSpec{"groups", "groups", 1, 1, 64, "the slots are spread over so many Raft groups"},
+    OptionSpec{"split-after-ms", "ms", 0, 0, 600'000'000,
+               "the cluster runs with one group for about so long before the others are founded"},
+    OptionSpec{
+        "slot-move-ms", "ms", 0, 0, 600'000,
+        "with several groups, the operator asks to move some slots about so often; 0: never"},
+    OptionSpec{
+        "flush-ms", "ms", 0, 0, 600'000,
+        "with several groups, the operator fills a database of its own, counts its keys, and "
+        "empties it about so often; 0: never"},
+    OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
+               "so much of the keys of moving slots is in one entry"},
+    OptionSpec{"lock-patience-ms", "ms", 1'000, 1, 60'000,
+               "a transaction over groups that holds its locks for so long is aborted"},
     OptionSpec{"value-bytes", "bytes", 0, 0, 1024 * kKiB,
                "least length of a written value; a long one makes batches of several sectors"},
     OptionSpec{"max-forwarded-elements", "elements", 16'384, 1, 1'000'000,
@@ -233,6 +247,8 @@ NodeOptions node_options(const Plan& plan) {
   node.replica.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;
   node.replica.part_bytes = size_option(plan, "part-bytes");
   node.replica.max_pending_requests = size_option(plan, "max-pending-requests");
+  node.steward.parcel_bytes = size_option(plan, "parcel-bytes");
+  node.steward.lock_patience = ms_option(plan, "lock-patience-ms");
   return node;
 }
 

@@ -11,6 +11,7 @@
 #include "sim/swarm/draw.h"
 #include "sim/swarm/knobs.h"
 #include "sim/swarm/schedule.h"
+#include "sim/swarm/shards.h"
 #include "sim/swarm/situations.h"
 #include "sim/workload/workload_table.h"
 
@@ -75,7 +76,8 @@ const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
 
 void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& workload) {
   Draw draw(seed, "workload");
-  const WorkloadSpec& drawn = draw_spec(seed, draw);
+  const bool sharded = asks_for_groups(shape);
+  const WorkloadSpec& drawn = sharded ? draw_sharded_spec(seed) : draw_spec(seed, draw);
   const WorkloadSpec* named = find_workload(shape.workload);
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;
@@ -83,6 +85,7 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& wor
   workload.clients = shape.clients == 0 ? clients : shape.clients;
   workload.keys = draw.pick<std::uint32_t>({1, 2, 4, 8, 8, 16});
   for (const OperationKind& operation : spec.operations) {
+    if (sharded && !runs_over_groups(operation)) continue;
     // What leases allow is only seen by reads that trust them.
     const bool trusting =
         operation.name.starts_with("lease-") && Draw(seed, "operation/trusting").coin();
@@ -95,7 +98,7 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& wor
     std::vector<const OperationKind*> candidates;
     bool present = false;
     for (const OperationKind& operation : spec.operations) {
-      if (operation.mutates != mutates) continue;
+      if (operation.mutates != mutates || (sharded && !runs_over_groups(operation))) continue;
       candidates.push_back(&operation);
       present = present || workload.mix.contains(std::string(operation.name));
     }
@@ -130,7 +133,7 @@ void draw_options(std::uint64_t seed, const PlanShape& shape, const std::set<Fau
 void draw_buggify(std::uint64_t seed, Plan& plan) {
   for (const std::string_view site : buggify_sites()) {
     Draw draw(seed, "buggify/" + std::string(site));
-    if (!draw.chance(1, 4) || denies_service(site)) continue;
+    if (!draw.chance(1, 4) || denies_service(site) || needs_groups(site)) continue;
     plan.buggify[std::string(site)] = draw.coin() ? 250'000 : draw.doubling(5'000, 500'000);
   }
 }
@@ -206,7 +209,8 @@ void begin_with_a_removal(Plan& plan) {
 
 }  // namespace
 
-Plan generate_plan(std::uint64_t seed, const PlanShape& shape) {
+Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
+  const PlanShape shape = with_groups_for_defect(seed, asked);
   Plan plan;
   plan.seed = seed;
   plan.noise_key = Draw(seed, "noise").next();
@@ -241,6 +245,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& shape) {
     begin_with_a_removal(plan);
   }
   calm_down_after_faults(shape, plan);
+  if (asks_for_groups(shape)) draw_moves(seed, shape, plan);
   tolerate_what_options_allow(plan);
   // Bits can only flip in bytes.
   plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);

@@ -1,25 +1,26 @@
 #include "engine/client/client.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "consensus/defects.h"
-#include "engine/client/yielding_turns.h"
-#include "engine/env/sync.h"
-#include "engine/kv/awaited.h"
-#include "engine/kv/encoded_reply.h"
+#include "engine/client/retry.h"
+#include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
-#include "engine/kv/large_replies.h"
-#include "engine/kv/large_requests.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/given_back.h"
 
 namespace synchrodb {
 namespace {
 
-Duration first_patience(const ClientOptions& options, const ClientRequest& request) {
-  const bool reads =
-      request.kind == ClientRequest::Kind::kRead || request.kind == ClientRequest::Kind::kLeaseRead;
-  return std::max(options.attempt_timeout, reads ? options.read_attempt_timeout : Duration{});
+bool is_pipeline(const Request& request) {
+  return !request.transaction && request.commands.size() > 1;
+}
+
+bool asks_for_versions(const Request& request) {
+  return !request.transaction && equals_ignoring_case(request.commands[0][0], "synchrodb.versions");
+}
+
+std::optional<Refusal> refusal_in(const Outcome& outcome) {
+  return outcome.kind == Outcome::Kind::kOk ? Refusal::in(outcome.reply) : std::nullopt;
 }
 
 }  // namespace
@@ -32,31 +33,46 @@ Client::Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream&
       random_(random),
       options_(options),
       nodes_(std::move(nodes)) {
-  SYNCHRODB_ASSERT(!nodes_.empty(), "a client knows at least one node");
-  turn_ = random_.below(nodes_.size());
+  group(options_.group);
 }
+
+std::unique_ptr<GroupClient> Client::make_group_client(GroupId id) {
+  ClientOptions options = options_;
+  options.group = id;
+  return std::make_unique<GroupClient>(clock_, fibers_, transport_, random_, options, nodes_);
+}
+
+GroupClient& Client::group(GroupId id) {
+  std::unique_ptr<GroupClient>& client = groups_[id];
+  if (client == nullptr) client = make_group_client(id);
+  if (first_) client->begin_with(first_(id));
+  client->limit_replies(max_elements_, home_);
+  return *client;
+}
+
+void Client::limit_replies(std::uint32_t elements, NodeId home) {
+  max_elements_ = elements;
+  home_ = home;
+}
+
+void Client::set_nodes(std::vector<NodeId> nodes) {
+  nodes_ = std::move(nodes);
+  for (const auto& [id, client] : groups_) client->set_nodes(nodes_);
+  if (coordinator_ != nullptr) coordinator_->set_nodes(nodes_);
+}
+
+// ---- calls -------------------------------------------------------------------------------------
 
 Outcome Client::read(const std::vector<std::string>& argv, ReadConsistency consistency) {
   return read_request(encode_command(argv), consistency);
 }
 
-Outcome Client::read_request(std::string payload, ReadConsistency consistency) {
-  if (std::optional<Outcome> failed = too_large(payload)) return *failed;
-  ClientRequest request;
-  request.group = options_.group;
-  request.payload = std::move(payload);
-  switch (consistency) {
-    case ReadConsistency::kLinearizable:
-      request.kind = ClientRequest::Kind::kRead;
-      break;
-    case ReadConsistency::kLease:
-      request.kind = ClientRequest::Kind::kLeaseRead;
-      break;
-    case ReadConsistency::kStale:
-      request.kind = ClientRequest::Kind::kStaleRead;
-      break;
-  }
-  return call(request, Repeat::kHarmless, clock_.now() + options_.call_timeout);
+Outcome Client::read_request(const std::string& payload, ReadConsistency consistency) {
+  const Send send = [&](GroupClient& one) { return one.read_request(payload, consistency); };
+  if (std::optional<Outcome> outcome = ask_only_group(send)) return *std::move(outcome);
+  Result<Request> request = decode(payload);
+  if (!request) return send(group(options_.group));  // which says what is wrong with it
+  return route(request.value(), consistency, send);
 }
 
 Outcome Client::write(std::vector<std::string> argv) {
@@ -74,398 +90,139 @@ Outcome Client::transaction(std::vector<std::vector<std::string>> commands,
 }
 
 Outcome Client::execute(Request& request) {
-  const Instant deadline = clock_.now() + options_.call_timeout;
-  if (!session_) {
-    Outcome opened = open_session(deadline);
-    if (!session_) {
-      opened.kind = Outcome::Kind::kFailed;  // of the request, whatever became of the session
-      return opened;
-    }
+  const Send send = [&request](GroupClient& one) { return one.execute(request); };
+  if (std::optional<Outcome> outcome = ask_only_group(send)) return *std::move(outcome);
+  Outcome outcome = route(request, ReadConsistency::kLinearizable, send);
+  if (defect(Defect::kUnknownWriteRerouted) && outcome.kind == Outcome::Kind::kUnknown) {
+    return route(request, ReadConsistency::kLinearizable, send);
   }
-  request.session = session_;
-  request.sequence = ++sequence_;
-  Outcome outcome = submit(request, deadline);
-  if (defect(Defect::kRepeatedAsNewRequest) && outcome.kind == Outcome::Kind::kUnknown) {
-    request.sequence = ++sequence_;
-    outcome = submit(request, clock_.now() + options_.call_timeout);
-  }
-  if (outcome.kind == Outcome::Kind::kOk && outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    // An earlier attempt may have been applied before the session was evicted.
-    if (!defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
-    outcome.kind = Outcome::Kind::kUnknown;
-  }
-  release_large_reply(outcome);
   return outcome;
 }
-
-// Every replica keeps a session's last reply until its next request, which may never come. An empty
-// transaction takes the place of a large one. Nobody waits for it: if it is lost, the reply stays.
-void Client::release_large_reply(const Outcome& outcome) {
-  constexpr std::size_t kKeptBytes = std::size_t{16} << 10;
-  if (outcome.kind != Outcome::Kind::kOk || !session_ || !leader_) return;
-  if (!is_large(outcome.reply) && bytes_of(outcome.reply) <= kKeptBytes) return;
-  Request empty;
-  empty.transaction = true;
-  empty.session = session_;
-  empty.sequence = ++sequence_;
-  ClientRequest request;
-  request.kind = ClientRequest::Kind::kWrite;
-  request.group = options_.group;
-  request.payload = encode(empty);
-  transport_.call(leader_, std::move(request), clock_.now() + options_.call_timeout,
-                  [](const Result<ClientReply>&) {});
-}
-
-// ---- waiting -----------------------------------------------------------------------------------
 
 Outcome Client::wait(Request& request, Patience patience) {
-  const Instant now = clock_.now();
-  const Instant until = patience.timeout == Duration{} ? kNever : now + patience.timeout;
-  wait_ = Wait{std::move(patience), now, until};
-  request.waiting = Waiting::kFirst;
-  std::optional<Outcome> answer;
-  do {
-    answer = wait_once(request);
-  } while (!answer && somebody_waits() && clock_.now() < until);
-  Outcome outcome = answer ? *std::move(answer) : end_wait(request);
-  release_large_reply(outcome);
-  return outcome;
+  const Instant until = patience.timeout == Duration{} ? kNever : clock_.now() + patience.timeout;
+  return route_wait(request, std::move(patience), until);
 }
 
-bool Client::somebody_waits() {
-  wait_->left = wait_->left || (wait_->patience.goes_on && !wait_->patience.goes_on());
-  return !wait_->left;
+Outcome Client::read_index(GroupId id) {
+  // Every release knows the command, and a refusal has its index like any answer.
+  return group(id).read_request(encode_command({"DBSIZE"}), ReadConsistency::kLinearizable);
 }
 
-// Nothing: it has found nothing yet.
-std::optional<Outcome> Client::wait_once(Request& request) {
-  if (!session_) {
-    Outcome opened = open_session(clock_.now() + options_.call_timeout);
-    opened.kind = Outcome::Kind::kFailed;
-    if (!session_) return wait_->accepted ? std::nullopt : std::optional(std::move(opened));
+Outcome Client::run_step(GroupId id, std::vector<std::string> step) {
+  Request request = one_command(std::move(step));
+  for (Retry retry(*this);;) {
+    Outcome outcome = group(id).execute(request);
+    if (!outcomes::busy(outcome)) return outcome;
+    if (!retry.pause()) return outcomes::refused_too_long();
   }
-  if (request.session != session_) {
-    request.session = session_;
-    request.sequence = ++sequence_;
-  }
-  ClientRequest asked;
-  asked.kind = ClientRequest::Kind::kWait;
-  asked.group = options_.group;
-  asked.payload = encode(request);
-  if (std::optional<Outcome> failed = too_large(asked.payload, kMaxWaitBytes)) return failed;
-  Outcome outcome = call(asked, Repeat::kUntilCertain, clock_.now() + options_.call_timeout);
-  outcome.session = request.session;
-  outcome.sequence = request.sequence;
-  return judge_wait(request, std::move(outcome));
 }
 
-std::optional<Outcome> Client::judge_wait(Request& request, Outcome outcome) {
-  Wait& wait = *wait_;
-  wait.uncertain |= outcome.repeated || outcome.kind == Outcome::Kind::kUnknown;
-  if (outcome.kind == Outcome::Kind::kUnknown) return std::nullopt;
-  if (outcome.kind == Outcome::Kind::kFailed) {
-    const bool refused = outcome.reply.is_error();
-    if (!wait.uncertain) {
-      // Whoever waits already outlasts the time without a leader.
-      const bool goes_on = wait.accepted && clock_.now() < wait.until;
-      if (refused || !(goes_on || wait.left)) return outcome;
-      return std::nullopt;
-    }
-    if (!refused) return std::nullopt;
-    wait.left = true;
-    Outcome before = end_wait(request);
-    return before.kind == Outcome::Kind::kOk && before.reply.is_nil() ? outcome : before;
-  }
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    session_ = SessionId{};
-    if (!wait.uncertain) return std::nullopt;
-    outcome.kind = Outcome::Kind::kUnknown;
-    return outcome;
-  }
-  if (outcome.reply.is_error() && outcome.reply.text() == errors::kNothingYet) {
-    wait.accepted = true;
-    request.waiting = Waiting::kAgain;
-    return std::nullopt;
-  }
-  if (outcome.reply.is_error() || somebody_waits()) return outcome;
-  wait.uncertain = true;  // it has taken something, for nobody
+// ---- routing -----------------------------------------------------------------------------------
+
+bool Client::learn(const Reply& layout) {
+  const std::optional<Layout> told = Layout::decode(layout);
+  return told && routes().learn(told->map);
+}
+
+std::optional<Outcome> Client::ask_only_group(const Send& send) {
+  if (routes().sharded) return std::nullopt;
+  Outcome outcome = send(group(options_.group));
+  const std::optional<Refusal> refusal = refusal_in(outcome);
+  if (!refusal) return outcome;
+  routes().sharded = true;
+  learn(refusal->detail);
   return std::nullopt;
 }
 
-// Afterwards it is certain that the request takes nothing any more.
-Outcome Client::end_wait(Request& request) {
-  const bool certain = !wait_->uncertain;
-  if (!certain && defect(Defect::kGoneClientServed)) return nothing();
-  if (certain) {
-    // No leader has the request any more, so the log need not know. But the one that said so may
-    // have been the leader no longer.
-    Outcome seen = wait_->left ? nothing() : look_for_elements(request);
-    if (seen.kind != Outcome::Kind::kOk || seen.reply.is_nil()) return seen;
+Outcome Client::route(Request& request, ReadConsistency consistency, const Send& send) {
+  for (Retry retry(*this);;) {
+    Outcome outcome = attempt(request, consistency, send);
+    const std::optional<Refusal> refusal = refusal_in(outcome);
+    if (!refusal) return outcome;
+    if (!retry.goes_on(*refusal)) return outcomes::refused_too_long();
   }
-  request.waiting = wait_->left ? Waiting::kOver : Waiting::kLast;
-  Outcome outcome = submit(request, clock_.now() + options_.call_timeout);
-  if (outcome.kind != Outcome::Kind::kOk) {
-    // This try was not executed, but an earlier one may have been.
-    if (!certain) outcome.kind = Outcome::Kind::kUnknown;
-    return outcome;
+}
+
+Outcome Client::attempt(Request& request, ReadConsistency consistency, const Send& send) {
+  const Reach reach = reach_of(request);
+  if (const GroupId id = routes().group_for(reach)) return send(group(id));
+  if (is_pipeline(request)) return outcomes::failed(errors::kAskApart);
+  switch (reach.scope) {
+    case Reach::Scope::kKeys:
+      if (reach.runs_script) return refuse_spread();
+      if (asks_for_versions(request)) return read_versions(request);
+      return commit_over_groups(request, reach);
+    case Reach::Scope::kSurvey:
+      return survey(request, consistency);
+    case Reach::Scope::kEverywhere:
+      return commit_everywhere(request);
+    case Reach::Scope::kScriptCaches:
+      return run_in_script_caches(request);
+    case Reach::Scope::kUnknown:
+      break;
   }
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    session_ = SessionId{};
-    outcome.kind = certain ? Outcome::Kind::kFailed : Outcome::Kind::kUnknown;
-    outcome.reply = Reply::nil();
-    outcome.why = "the session has expired";
-  } else if (outcome.reply.is_nil()) {
-    outcome.reply = Reply::nil_array();
+  return outcomes::failed(
+      "CROSSSLOT the cluster has several groups: a command for the whole database cannot be part "
+      "of a transaction, and SORT cannot use a pattern; nothing was executed");
+}
+
+Outcome Client::refuse_spread() {
+  const Outcome told =
+      group(kFirstGroup)
+          .read_request(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
+  if (learn(told.reply)) return outcomes::of(Refusal{}.reply());
+  return outcomes::failed(
+      "CROSSSLOT Keys in request don't hash to the same slot: those of a script or a blocking "
+      "command need one hash tag");
+}
+
+// For WATCH, which needs no single moment: each key is watched from its own on.
+Outcome Client::read_versions(const Request& request) {
+  const std::vector<std::string>& argv = request.commands.front();
+  std::vector<Reply> versions;
+  for (std::size_t i = 1; i < argv.size(); ++i) {
+    Outcome one = read_request(encode(one_command({argv[0], argv[i]}, request.database)),
+                               ReadConsistency::kLinearizable);
+    if (!outcomes::answered(one)) return one;
+    versions.push_back(one.reply.elements().front());
   }
+  return outcomes::of(Reply::array(std::move(versions)));
+}
+
+Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
+  std::optional<Retry> retry;
+  while (true) {
+    const Instant sent = clock_.now();
+    if (until != kNever) patience.timeout = std::max(until - sent, nanoseconds(1));
+    const GroupId id = routes().sharded ? routes().group_for(reach_of(request)) : options_.group;
+    Outcome outcome = id ? group(id).wait(request, patience) : refuse_spread();
+    const std::optional<Refusal> refusal = refusal_in(outcome);
+    if (!refusal) return outcome;
+    routes().sharded = true;
+    if (refusal->why == Refusal::Why::kGiveBack) return give_back(request, refusal->detail);
+    if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
+    // To have waited for an element is no sign of trouble.
+    if (!retry || clock_.now() - sent > options_.backoff_max) retry.emplace(*this);
+    if (!retry->goes_on(*refusal)) return outcomes::refused_too_long();
+    request.session = {};  // its name is used up
+  }
+}
+
+Outcome Client::give_back(const Request& request, const Reply& taken) {
+  const std::vector<std::string>& argv = request.commands.front();
+  const std::vector<std::string_view> words(argv.begin(), argv.end());
+  Request back = one_command(giving_back(words, taken, nullptr), request.database);
+  // Nobody else has the element, and nobody waits for this answer.
+  const Instant deadline = clock_.now() + seconds(60);
+  Outcome outcome = execute(back);
+  while (outcome.kind == Outcome::Kind::kFailed && clock_.now() < deadline) {
+    sleep_until(fibers_, clock_.now() + options_.backoff_max);
+    outcome = execute(back);
+  }
+  if (outcome.kind == Outcome::Kind::kOk) return outcomes::of(Reply::nil_array());
+  outcome.kind = Outcome::Kind::kUnknown;
   return outcome;
-}
-
-Outcome Client::nothing() {
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kOk;
-  outcome.reply = Reply::nil_array();
-  return outcome;
-}
-
-// Nil: none of the keys is there.
-Outcome Client::look_for_elements(const Request& request) {
-  const std::string payload = encode(request);
-  const std::optional<Sought> sought = sought_by(payload);
-  SYNCHRODB_ASSERT(sought, "a request that waits waits for something");
-  std::vector<std::string> versions{"SYNCHRODB.VERSIONS"};
-  versions.insert(versions.end(), sought->keys.begin(), sought->keys.end());
-  Outcome seen = read_request(encode(one_command(std::move(versions), sought->database)),
-                              ReadConsistency::kLinearizable);
-  if (seen.kind != Outcome::Kind::kOk) {
-    seen.kind = Outcome::Kind::kFailed;
-  } else if (seen.reply.kind() == Reply::Kind::kArray) {
-    const std::vector<Reply>& found = seen.reply.elements();
-    const bool none = std::all_of(found.begin(), found.end(),
-                                  [](const Reply& one) { return one == Reply::integer(0); });
-    if (none) return nothing();
-  }
-  return seen;
-}
-
-// A request that waits says how long it has done so, each time that it is sent.
-ClientRequest Client::to_be_sent(NodeId node, const ClientRequest& request) const {
-  ClientRequest copy = request;
-  if (node != home_) copy.max_elements = max_elements_;
-  if (copy.kind != ClientRequest::Kind::kWait) return copy;
-  copy.waited = clock_.now() - wait_->since;
-  copy.patience = extra_time(request);
-  return copy;
-}
-
-std::optional<Outcome> Client::too_large(const std::string& payload, std::size_t most) {
-  if (payload.size() <= most) return std::nullopt;
-  Outcome failed;
-  failed.kind = Outcome::Kind::kFailed;
-  failed.reply =
-      Reply::error("ERR the request is too large: " + std::to_string(payload.size()) +
-                   " bytes of at most " + std::to_string(most) + "; nothing was executed");
-  return failed;
-}
-
-Outcome Client::execute_for(const Request& request) {
-  SYNCHRODB_ASSERT(request.session || request.kind != RequestKind::kExecute,
-                   "without a session a repetition would be executed again");
-  return submit(request, clock_.now() + options_.call_timeout);
-}
-
-Outcome Client::submit(const Request& request, Instant deadline) {
-  ClientRequest call_request;
-  call_request.kind = ClientRequest::Kind::kWrite;
-  call_request.group = options_.group;
-  YieldingTurns turns(clock_, fibers_);
-  call_request.payload = encode_in_turns(request, &turns);
-  if (std::optional<Outcome> failed = too_large(call_request.payload)) return *failed;
-  const bool session = request.kind == RequestKind::kOpenSession;
-  Outcome outcome =
-      call(call_request, session ? Repeat::kHarmless : Repeat::kUntilCertain, deadline);
-  outcome.session = request.session;
-  outcome.sequence = request.sequence;
-  return outcome;
-}
-
-Outcome Client::open_session(Instant deadline) {
-  Request open;
-  open.kind = RequestKind::kOpenSession;
-  // Opening one too many is harmless: it is evicted in time.
-  Outcome outcome = submit(open, deadline);
-  if (outcome.kind == Outcome::Kind::kOk && outcome.reply.kind() == Reply::Kind::kInteger) {
-    session_ = SessionId{static_cast<std::uint64_t>(outcome.reply.number())};
-    sequence_ = 0;
-  }
-  return outcome;
-}
-
-Outcome Client::change(const ConfigurationChange& change) {
-  ClientRequest request;
-  request.kind = ClientRequest::Kind::kChange;
-  request.group = options_.group;
-  request.change = change;
-  return call(request, Repeat::kNotAtAll, clock_.now() + options_.call_timeout);
-}
-
-Outcome Client::transfer(NodeId target) {
-  ClientRequest request;
-  request.kind = ClientRequest::Kind::kTransfer;
-  request.group = options_.group;
-  request.target = target;
-  return call(request, Repeat::kNotAtAll, clock_.now() + options_.call_timeout);
-}
-
-Outcome Client::call(const ClientRequest& request, Repeat repeat, Instant deadline) {
-  // How long somebody waits says nothing of how long a leader may be sought.
-  const bool waits = request.kind == ClientRequest::Kind::kWait;
-  const Duration extra = extra_time(request);
-  if (!waits) deadline = deadline + extra;
-  Duration patience = first_patience(options_, request) + extra;
-  bool maybe_executed = false;
-  Outcome outcome;
-  Instant overloaded_since = kNever;
-  bool first = true;
-  for (Instant now = clock_.now(); now < deadline; now = clock_.now(), first = false) {
-    const NodeId node = next_node(first, request);
-    const Instant until = waits ? now + patience : std::min(deadline, now + patience);
-    Result<ClientReply> answer = attempt(node, request, until);
-    if (!answer) {
-      const bool timed_out = answer.error().code == ErrorCode::kTimeout;
-      if (!timed_out || !defect(Defect::kSilentLeaderAskedAgain)) leader_ = NodeId{};
-      maybe_executed |=
-          answer.error().code != ErrorCode::kUnavailable && !defect(Defect::kTimeoutCalledFailure);
-      if (timed_out) {
-        patience = patience * options_.patience_growth;
-      }
-    } else if (answer.value().status == ClientReply::Status::kOk) {
-      leader_ = node;
-      ClientReply& reply = answer.value();
-      outcome.kind = Outcome::Kind::kOk;
-      outcome.reply = std::move(reply.reply);
-      outcome.term = reply.term;
-      outcome.index = reply.index;
-      outcome.repeated = maybe_executed;
-      return outcome;
-    } else if (!maybe_executed && errors::refused_before_the_log(answer.value().why)) {
-      // Trying again makes no room, and upgrades nobody.
-      leader_ = node;
-      outcome.kind = Outcome::Kind::kFailed;
-      outcome.reply = Reply::error(std::move(answer.value().why));
-      return outcome;
-    } else {
-      maybe_executed |= answer.value().status == ClientReply::Status::kUnknown;
-      outcome.why = std::move(answer.value().why);
-      outcome.overloaded = answer.value().status == ClientReply::Status::kOverloaded;
-      if (!outcome.overloaded) overloaded_since = kNever;
-      if (outcome.overloaded && overloaded_since == kNever) overloaded_since = clock_.now();
-      const NodeId hint = answer.value().leader;
-      const bool useful = hint && hint != node && (first || leader_ != hint);
-      leader_ = hint == node ? NodeId{} : hint;
-      if (useful && (!waits || somebody_waits())) continue;
-    }
-    if (maybe_executed && repeat == Repeat::kNotAtAll) break;
-    // The news that the client has left may have come with the answer, and does not come again.
-    if (waits && !somebody_waits()) break;
-    // What may have been executed must be asked for until that is certain.
-    const bool out_of_patience =
-        outcome.overloaded && clock_.now() - overloaded_since >= options_.overload_patience;
-    if (out_of_patience && (!maybe_executed || repeat == Repeat::kHarmless)) break;
-    back_off(deadline);
-  }
-  outcome.kind = maybe_executed ? Outcome::Kind::kUnknown : Outcome::Kind::kFailed;
-  return outcome;
-}
-
-Duration Client::extra_time(const ClientRequest& request) const {
-  if (request.kind == ClientRequest::Kind::kWait) {
-    return std::clamp(wait_->until - clock_.now(), Duration{}, options_.wait_renewal);
-  }
-  constexpr std::uint64_t kFree = 1 << 20;
-  const std::uint64_t bytes = request.payload.size();
-  return bytes <= kFree ? Duration{} : time_to_send(bytes - kFree);
-}
-
-Duration Client::time_to_send(std::uint64_t bytes) const {
-  return microseconds(
-      static_cast<std::int64_t>(bytes * 1'000'000 / options_.slowest_bytes_per_second));
-}
-
-Result<ClientReply> Client::attempt(NodeId node, const ClientRequest& request, Instant deadline) {
-  Result<ClientReply> answer = exchange(node, request, deadline);
-  if (!answer || answer.value().reply_bytes == 0) return answer;
-  return with_all_pieces(node, std::move(answer).value(), first_patience(options_, request));
-}
-
-Result<ClientReply> Client::with_all_pieces(NodeId node, ClientReply first, Duration patience) {
-  // The request was executed, whatever goes wrong here: it counts as a reply that never came.
-  const Error lost{ErrorCode::kTimeout, "a piece of the reply is missing"};
-  ClientRequest next;
-  next.kind = ClientRequest::Kind::kReplyPiece;
-  next.group = options_.group;
-  next.reply_id = first.reply_id;
-  std::string bytes;
-  bytes.reserve(std::min<std::uint64_t>(first.reply_bytes, kMostReplyBytes));
-  for (Reply piece = std::move(first.reply);;) {
-    if (piece.kind() != Reply::Kind::kBulk || piece.text().empty()) return lost;
-    bytes += piece.text();
-    if (bytes.size() >= first.reply_bytes) break;
-    next.reply_offset = bytes.size();
-    Result<ClientReply> more =
-        exchange(node, next, clock_.now() + patience + time_to_send(piece.text().size()));
-    if (!more) return lost;
-    piece = std::move(more.value().reply);
-  }
-  YieldingTurns turns(clock_, fibers_);
-  Result<Reply> whole = decode_reply(bytes, &turns);
-  if (!whole) return lost;
-  first.reply = std::move(whole).value();
-  return first;
-}
-
-Result<ClientReply> Client::exchange(NodeId node, const ClientRequest& request, Instant deadline) {
-  struct Call {
-    explicit Call(Fibers& fibers) : own(fibers) {}
-    Event& done() { return news != nullptr ? *news : own; }
-    Event own;
-    std::shared_ptr<Event> news;
-    std::optional<Result<ClientReply>> answer;
-  };
-  // A large request is copied here and there; each copy has a turn of its own.
-  constexpr std::size_t kLarge = 1 << 20;
-  if (request.payload.size() >= kLarge) sleep_until(fibers_, clock_.now());
-  const Patience* patience =
-      request.kind == ClientRequest::Kind::kWait ? &wait_->patience : nullptr;
-  // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
-  auto state = std::make_shared<Call>(fibers_);
-  if (patience != nullptr) state->news = patience->news;
-  transport_.call(node, to_be_sent(node, request), deadline, [state](Result<ClientReply> answer) {
-    state->answer.emplace(std::move(answer));
-    state->done().set();
-  });
-  const bool looks = patience != nullptr && patience->look > Duration{};
-  while (!state->answer) {
-    state->done().wait(looks ? clock_.now() + patience->look : kNever);
-    if (patience != nullptr && !state->answer && !somebody_waits()) {
-      return Error{ErrorCode::kTimeout, "nobody waits for the answer any more"};
-    }
-  }
-  return std::move(*state->answer);
-}
-
-NodeId Client::next_node(bool first, const ClientRequest& request) {
-  const bool choosy = request.kind == ClientRequest::Kind::kRead ||
-                      request.kind == ClientRequest::Kind::kLeaseRead ||
-                      request.kind == ClientRequest::Kind::kChange;
-  if (first && choosy && options_.preferred) return options_.preferred;
-  if (leader_) return leader_;
-  turn_ = (turn_ + 1) % nodes_.size();
-  return nodes_[turn_];
-}
-
-void Client::back_off(Instant deadline) {
-  const Duration pause = random_.between(options_.backoff_min, options_.backoff_max);
-  sleep_until(fibers_, std::min(deadline, clock_.now() + pause));
 }
 
 }  // namespace synchrodb

@@ -1,154 +1,92 @@
-// The client library: finds the leader, retries what is safe, applies a write exactly once through
-// a session, and says `unknown` where the outcome is unknown.
+// The client library: sends each request to the group that has its keys, follows slots that move,
+// and commits over several groups what needs them. Within a group: group_client.h.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "consensus/random_stream.h"
-#include "engine/env/clock.h"
-#include "engine/env/fibers.h"
-#include "engine/env/sync.h"
-#include "engine/env/transport.h"
-#include "engine/kv/command.h"
+#include "engine/client/group_client.h"
+#include "engine/client/routes.h"
+#include "engine/kv/shards/step.h"
 
 namespace synchrodb {
-
-struct ClientOptions {
-  GroupId group{1};
-  // After this long without an answer a request is sent again, maybe to another node.
-  Duration attempt_timeout = milliseconds(500);
-  // The same for reads, if it is longer. A repeated write is answered from its session, but a slow
-  // read would be executed again, behind itself.
-  Duration read_attempt_timeout;
-  // After this long a call gives up.
-  Duration call_timeout = seconds(5);
-  // What a request has above a mebibyte lengthens both by the time that it takes at this speed: one
-  // that is sent again before it can have arrived only delays itself.
-  std::uint64_t slowest_bytes_per_second = 1 << 20;
-  // What was not answered in time gets so many times the time of the attempt before: nobody knows
-  // how long a commit takes, or a reply to travel.
-  unsigned patience_growth = 1;
-  // Whom reads and membership changes ask first, as a client that is connected to one node does; 0:
-  // the leader last seen.
-  NodeId preferred;
-  // A node that says that it is overloaded is asked again for this long; then the call gives up, so
-  // that whoever waits for it can do something better.
-  Duration overload_patience = seconds(1'000'000);
-  Duration backoff_min = milliseconds(5);
-  Duration backoff_max = milliseconds(100);
-  // A request that waits for something to take is sent again after this long: its leader may be
-  // out of reach. Where somebody tells that another node leads, it may be long.
-  Duration wait_renewal = seconds(2);
-  // For a gateway that is made from these options: as GatewayOptions'.
-  std::uint32_t max_forwarded_elements = 16'384;
-};
-
-// How long a request waits for something to take, and for whom.
-struct Patience {
-  Duration timeout = {};  // zero: without end
-  // Whether anybody still waits for the answer; must not park. Asked after each `look` (zero:
-  // never), and whenever `news` is set. Empty: somebody does.
-  std::function<bool()> goes_on = {};
-  Duration look = {};
-  std::shared_ptr<Event> news = {};
-};
-
-// How a call ended.
-struct Outcome {
-  enum class Kind : std::uint8_t {
-    kOk,       // executed exactly once; `reply` may still be an error reply of the command
-    kFailed,   // certainly not executed, and never will be; `reply` is an error if to ask again
-               // would not help (errors::refused_before_the_log)
-    kUnknown,  // executed once, or not at all, now or later
-  } kind = Kind::kUnknown;
-  Reply reply;
-  Term term;  // kOk: the witness, see ClientReply
-  Index index;
-  // Of a write that was sent: its name in the log, under which it takes effect at most once.
-  SessionId session = {};
-  std::uint64_t sequence = 0;
-  std::string why = {};  // kFailed: what the last node that refused said; may be empty
-  // Not kOk: the last answer was that a node is overloaded; kFailed: that is why.
-  bool overloaded = false;
-  // Of a write: it was sent more than once, and an earlier one may still be in a log.
-  bool repeated = false;
-};
-
-enum class ReadConsistency : std::uint8_t { kLinearizable, kLease, kStale };
 
 // One logical client. All calls park the calling fiber; one call at a time.
 class Client {
  public:
-  // References outlive the client. `nodes`: where to look for the leader.
+  // References outlive the client. `nodes`: where to look for leaders.
   Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
          ClientOptions options, std::vector<NodeId> nodes);
 
   // A read-only command.
   Outcome read(const std::vector<std::string>& argv, ReadConsistency consistency);
   // An encoded request (engine/kv/command.h) that only reads.
-  Outcome read_request(std::string payload, ReadConsistency consistency);
-  // A command that may write. Opens a session first when there is none.
+  Outcome read_request(const std::string& payload, ReadConsistency consistency);
+  // A command that may write.
   Outcome write(std::vector<std::string> argv);
-  // A command that may wait for something to take (kBlocking), alone in its request; a nil array if
-  // there was nothing before the patience was over.
-  Outcome wait(Request& request, Patience patience);
-  // MULTI … EXEC as one log entry.
+  // MULTI … EXEC.
   Outcome transaction(std::vector<std::vector<std::string>> commands,
                       std::vector<WatchedKey> watched);
-  // A request of any kind; its session and sequence are filled in here.
+  // A request of any kind; its session and sequence are filled in here. Several commands that are
+  // no transaction fail with errors::kAskApart, here and as reads, unless one group runs them all.
   Outcome execute(Request& request);
-  // A request that carries the session and sequence of somebody else, or opens or closes a session
-  // of his. Errors of that session come as error replies.
-  Outcome execute_for(const Request& request);
-  Outcome change(const ConfigurationChange& change);
-  Outcome transfer(NodeId target);
+  // As GroupClient::wait. The keys must be of one group.
+  Outcome wait(Request& request, Patience patience);
 
-  // Whom the next call asks first; 0: whoever's turn it is. Without this, the leader last seen.
-  void begin_with(NodeId node) { leader_ = node; }
-  // ClientRequest::max_elements of the calls to come, at every node but `home`.
-  void limit_replies(std::uint32_t elements, NodeId home) {
-    max_elements_ = elements;
-    home_ = home;
-  }
-  // Other nodes to ask, after a membership change.
-  void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
+  // These three ask the group of the options, as GroupClient's do.
+  Outcome execute_for(const Request& request) { return group(options_.group).execute_for(request); }
+  Outcome change(const ConfigurationChange& change) { return group(options_.group).change(change); }
+  Outcome transfer(NodeId target) { return group(options_.group).transfer(target); }
+
+  // kOk: the index is at least that of every write which the group has acknowledged before.
+  Outcome read_index(GroupId id);
+  // A shard step (engine/kv/shards/step.h) in one group's log. Sent again while the group is busy.
+  Outcome run_step(GroupId id, std::vector<std::string> step);
+
+  // For what is to go to one group, whatever it answers. Lives as long as this.
+  GroupClient& group(GroupId id);
+  // Whom each request asks first; 0: whoever's turn it is. Without this, the leader last seen.
+  void ask_first(std::function<NodeId(GroupId)> node) { first_ = std::move(node); }
+  // Of several groups, DBSIZE, KEYS, RANDOMKEY and SCAN see these. Empty: all.
+  void survey_only(std::function<bool(GroupId)> wanted) { surveyed_ = std::move(wanted); }
+  // As GroupClient's.
+  void limit_replies(std::uint32_t elements, NodeId home);
+  void set_nodes(std::vector<NodeId> nodes);
 
  private:
-  // What to do after an attempt whose outcome is unknown.
-  enum class Repeat : std::uint8_t {
-    kNotAtAll,      // it must not be sent again
-    kUntilCertain,  // it takes effect once, however often it is sent
-    kHarmless,      // whether it was executed does not matter
-  };
+  // Paces the attempts at one call.
+  class Retry;
+  class Commit;  // two_phase_commit.cc
+  // To one group.
+  using Send = std::function<Outcome(GroupClient&)>;
 
-  // There is a session afterwards, or the outcome says why not.
-  Outcome open_session(Instant deadline);
-  Outcome submit(const Request& request, Instant deadline);
-  void release_large_reply(const Outcome& outcome);
-  Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
-  // A failure, if the request is larger than any may be.
-  static std::optional<Outcome> too_large(const std::string& payload,
-                                          std::size_t most = kMaxRequestBytes);
-  bool somebody_waits();
-  static Outcome nothing();
-  std::optional<Outcome> wait_once(Request& request);
-  std::optional<Outcome> judge_wait(Request& request, Outcome outcome);
-  Outcome end_wait(Request& request);
-  Outcome look_for_elements(const Request& request);
-  ClientRequest to_be_sent(NodeId node, const ClientRequest& request) const;
-  Duration extra_time(const ClientRequest& request) const;
-  Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline);
-  // One request and its answer, which may be a piece.
-  Result<ClientReply> exchange(NodeId node, const ClientRequest& request, Instant deadline);
-  // `patience`: for each further piece, beside the time that its bytes take.
-  Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration patience);
-  Duration time_to_send(std::uint64_t bytes) const;
-  NodeId next_node(bool first, const ClientRequest& request);
-  void back_off(Instant deadline);
+  Routes& routes() { return options_.routes != nullptr ? *options_.routes : own_routes_; }
+  std::unique_ptr<GroupClient> make_group_client(GroupId id);
+  // Nothing: the cluster has several groups, and nothing was executed.
+  std::optional<Outcome> ask_only_group(const Send& send);
+  bool learn(const Reply& layout);
+  // Refusals never get past these two.
+  Outcome route(Request& request, ReadConsistency consistency, const Send& send);
+  Outcome route_wait(Request& request, Patience patience, Instant until);
+  Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
+  // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
+  Outcome refuse_spread();
+  Outcome read_versions(const Request& request);
+  Outcome give_back(const Request& request, const Reply& taken);
+
+  // all_groups.cc
+  Outcome survey(const Request& request, ReadConsistency consistency);
+  Outcome survey_group(GroupId id, const Request& request, ReadConsistency consistency);
+  Outcome scan(const Request& request, ReadConsistency consistency);
+  Outcome run_in_script_caches(const Request& request);
+
+  // two_phase_commit.cc
+  Outcome commit_over_groups(const Request& request, const Reach& reach);
+  Outcome commit_everywhere(const Request& request);
 
   Clock& clock_;
   Fibers& fibers_;
@@ -156,22 +94,14 @@ class Client {
   RandomStream& random_;
   ClientOptions options_;
   std::vector<NodeId> nodes_;
-  NodeId leader_;  // 0: unknown
-  std::size_t turn_ = 0;
+  Routes own_routes_;
+  std::map<GroupId, std::unique_ptr<GroupClient>> groups_;
+  // Names a command for all groups while the first one's own client takes its lock.
+  std::unique_ptr<GroupClient> coordinator_;
+  std::function<NodeId(GroupId)> first_;
+  std::function<bool(GroupId)> surveyed_;
   std::uint32_t max_elements_ = 0;
   NodeId home_;
-  SessionId session_;
-  std::uint64_t sequence_ = 0;
-  // Of the last request that waited.
-  struct Wait {
-    Patience patience;
-    Instant since;
-    Instant until;
-    bool accepted = false;   // a leader has let it wait
-    bool uncertain = false;  // an attempt without an answer may still take something
-    bool left = false;       // nobody waits for the answer any more
-  };
-  std::optional<Wait> wait_;
 };
 
 }  // namespace synchrodb

@@ -22,6 +22,7 @@ class Databases;
 class FunctionLibraries;
 class ScriptCache;
 struct CommandSpec;
+struct ShardState;
 
 // The command's name first, as in Redis' argv. The bytes live for the duration of the call.
 using Args = std::span<const std::string_view>;
@@ -60,6 +61,7 @@ struct ReadContext {
   const ScriptCache* scripts = nullptr;          // of EVALSHA_RO
   const FunctionLibraries* functions = nullptr;  // of FCALL_RO
   ScriptGuard* guard = nullptr;
+  const ShardState* shards = nullptr;  // what a script may touch; null: everything
 
   // Before each key that is visited.
   void step() const {
@@ -98,7 +100,7 @@ struct ReadContext {
 struct WriteContext {
   Keyspace& keys;
   std::int64_t now_ms;
-  std::uint64_t version;  // the index of the entry being applied
+  std::uint64_t version;  // of the entry being applied
   std::uint64_t entropy;
   KeyStatistics& statistics;
   std::uint32_t feature_level = kFeatureLevel;     // as ReadContext's
@@ -111,6 +113,7 @@ struct WriteContext {
   std::vector<PublishedRef>* published = nullptr;  // what the entry has published so far
   std::uint64_t* announced = nullptr;              // see announce()
   ScriptGuard* guard = nullptr;
+  const ShardState* shards = nullptr;  // as ReadContext's
 
   // Others wait for what this entry does, at any node.
   void announce() const {
@@ -132,6 +135,7 @@ struct WriteContext {
     context.scripts = scripts;
     context.functions = functions;
     context.guard = guard;
+    context.shards = shards;
     return context;
   }
 

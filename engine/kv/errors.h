@@ -37,6 +37,9 @@ inline std::string held_back(std::string_view command) {
 }
 // In the place of a reply, to a request that waits (command.h): ask again. No client sees it.
 inline constexpr std::string_view kNothingYet = "NOTHINGYET";
+// To the commands of a pipeline, which are not all of one group: none was executed. No client sees
+// it.
+inline constexpr std::string_view kAskApart = "ASKAPART";
 // Whether an error is one of those that a request gets before it is in the log, because of a
 // command that may be the only one of them to deserve it.
 inline bool refused_before_the_log(std::string_view why) {

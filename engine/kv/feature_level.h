@@ -34,6 +34,7 @@ inline constexpr Feature kFeatures[] = {
     {1, "large requests in parts"},
     {1, "commands that wait"},
     {1, "databases beside the first"},
+    {1, "several groups"},
 };
 
 // Commands, in capitals, and features that came after `level`; for people.

@@ -6,9 +6,12 @@ namespace synchrodb {
 
 void KeyEvents::add(EventClass of, std::string_view name, std::string_view key,
                     std::size_t database) {
-  if ((wanted_ & bit_of(of)) == 0) return;
-  places_.push_back({name, text_.size(), key.size(), database});
-  text_ += key;
+  if ((wanted_ & bit_of(of)) != 0) add({name, key, database});
+}
+
+void KeyEvents::add(const KeyEvent& event) {
+  places_.push_back({event.name, text_.size(), event.key.size(), event.database});
+  text_ += event.key;
 }
 
 void KeyEvents::shorten(std::size_t size) {

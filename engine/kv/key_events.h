@@ -51,6 +51,9 @@ class KeyEvents {
   // `name`: a literal.
   void add(EventClass of, std::string_view name, std::string_view key, std::size_t database);
 
+  // One that others have found wanted.
+  void add(const KeyEvent& event);
+
   void add_message() { places_.push_back({kMessage, text_.size(), 0, 0}); }
 
   std::size_t size() const { return places_.size(); }

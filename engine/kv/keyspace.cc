@@ -279,6 +279,14 @@ void Keyspace::set_expiry(Record& record, std::int64_t expiry_ms, std::uint64_t 
   count_in(record, key_hash);
 }
 
+void Keyspace::backdate(Record& record, std::uint64_t version) {
+  const std::uint64_t key_hash = stable_hash(record.key());
+  count_out(record, key_hash);
+  record.version = version;
+  count_in(record, key_hash);
+  if (snapshot_ != nullptr) snapshot_->leave_out(record);
+}
+
 std::size_t Keyspace::remove_expired(std::int64_t now_ms, std::size_t limit) {
   std::size_t removed = 0;
   for (; removed < limit && !by_expiry_.empty() && by_expiry_.begin()->expiry_ms < now_ms;
@@ -368,6 +376,16 @@ std::size_t Keyspace::memory_of(const Record& record) {
 
 std::size_t Keyspace::memory_bytes() const {
   return sizeof(Keyspace) + record_bytes_ + table_bytes_;
+}
+
+std::size_t Keyspace::keys_before(std::uint32_t slot) const {
+  if (slot == kHashSlots) return size_;
+  std::size_t count = 0;
+  for (std::uint32_t i = 0; i < slot / kSlotsPerPage; ++i) count += pages_[i] ? pages_[i]->keys : 0;
+  if (const Page* page = pages_[slot / kSlotsPerPage].get()) {
+    for (std::uint32_t i = 0; i < slot % kSlotsPerPage; ++i) count += page->slots[i].size();
+  }
+  return count;
 }
 
 const Record& Keyspace::at_rank(std::size_t rank) const {

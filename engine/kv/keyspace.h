@@ -77,6 +77,8 @@ class Keyspace {
   // Overwrites from `offset`, after growing the value with zero bytes if it is too short.
   void overwrite(Record& record, std::size_t offset, std::string_view bytes, std::uint64_t version);
   void set_expiry(Record& record, std::int64_t expiry_ms, std::uint64_t version);
+  // Gives a key that has just arrived from another group the lower version that it had there.
+  void backdate(Record& record, std::uint64_t version);
   // Between these two the caller changes record.value in place. Nobody may ask for the digest or
   // the memory meanwhile, nor begin or read a snapshot.
   void begin_change(Record& record);
@@ -155,6 +157,12 @@ class Keyspace {
       return true;
     });
   }
+  static ScanCursor cursor_at(std::uint32_t slot) {
+    return {std::uint64_t{slot} << kCursorHashBits};
+  }
+  static std::uint64_t slot_at(ScanCursor cursor) { return cursor.value >> kCursorHashBits; }
+  // How many keys are in lower slots; slot <= kHashSlots.
+  std::size_t keys_before(std::uint32_t slot) const;
   // The key with `rank` keys before it; rank < size().
   const Record& at_rank(std::size_t rank) const;
 

@@ -12,7 +12,7 @@ namespace synchrodb {
 // ---- what is kept aside ------------------------------------------------------------------------
 
 bool KeyspaceSnapshot::needs(const Record& record, std::uint64_t hash) const {
-  if (record.version > version_) return false;
+  if (!is_old(record)) return false;
   return Place{hash_slot(record.key()), hash, record.key()} >= Place{slot_, hash_, key_};
 }
 
@@ -130,7 +130,7 @@ std::size_t KeyspaceSnapshot::next_old(const SlotTable& table, std::size_t posit
   for (position = table.next(position); position != table.end();
        position = table.next(position + 1)) {
     table.prefetch_ahead(position);
-    if (table.record_at(position).version <= version_) break;
+    if (is_old(table.record_at(position))) break;
   }
   return position;
 }

@@ -22,6 +22,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/env/hash_map.h"
 #include "engine/kv/keyspace.h"
 
 namespace synchrodb {
@@ -43,6 +44,8 @@ class KeyspaceSnapshot {
   void keep_value(Record& record, std::uint64_t hash);
   void keep_erased(std::unique_ptr<Record>& record, std::uint64_t hash);
   void keep_pages(Keyspace::Pages& pages);
+  // The record has been written since the snapshot began, although its version is old.
+  void leave_out(const Record& record) { backdated_.insert(&record, true); }
 
   // What it has kept and needs no more, for the keyspace to free.
   Leftovers& leftovers() { return leftovers_; }
@@ -67,6 +70,9 @@ class KeyspaceSnapshot {
     bool operator<(const Kept& other) const { return other.place() < place(); }
   };
 
+  bool is_old(const Record& record) const {
+    return record.version <= version_ && (backdated_.empty() || !backdated_.find(&record));
+  }
   // Whether the snapshot still needs the record as it is.
   bool needs(const Record& record, std::uint64_t hash) const;
   void keep(std::unique_ptr<Record> record, std::uint64_t hash);
@@ -94,6 +100,8 @@ class KeyspaceSnapshot {
   std::array<std::vector<Kept>, Keyspace::kPages> kept_;
   std::optional<Keyspace::Pages> flushed_;  // the tables, once the keyspace has been emptied
   Leftovers leftovers_;
+  // An address that is used again is that of a new record as well.
+  HashMap<const Record*, bool> backdated_;
 };
 
 }  // namespace synchrodb

@@ -8,6 +8,7 @@
 #include "engine/env/fibers.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/machine_state.h"
+#include "engine/kv/shards/steps.h"
 
 namespace synchrodb {
 namespace {
@@ -44,14 +45,16 @@ bool Lookahead::possible(const StateMachine& base) {
 }
 
 Lookahead::Lookahead(const StateMachine& base)
-    : machine_(base), base_(*base.state_), copies_(base.options()) {
+    : machine_(base), base_(*base.state_), copies_({base.options().max_sessions}) {
   SYNCHRODB_ASSERT(possible(base), "what the long command writes must be known");
   copies_.state_->applied = base_.applied;
   copies_.state_->stamp = base_.stamp;
   copies_.state_->feature_level = base_.feature_level;
+  copies_.state_->shards.version_offset = base_.shards.version_offset;
   copies_.state_->turns = this;
   copies_.state_->guard = this;
   if (!base_.executing) return;
+  ended_ = shard_steps::begins_with_step(base_.views);
   note_sequence(*base_.executing);
   make_uncertain(footprint_of(base_.views));
 }
@@ -123,11 +126,14 @@ std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
   }
   if (head.kind != RequestKind::kExecute) return std::nullopt;
   StateMachine::State& state = *copies_.state_;
+  ended_ = shard_steps::begins_with_step(state.views);
+  if (ended_) return std::nullopt;
   const Footprint footprint = footprint_of(state.views);
   std::optional<Reply> reply;
   if (head.waiting == Waiting::kOver) {
     if (head.session && runs_in_session(head)) reply = Reply::nil_array();  // it has taken nothing
-  } else if (runs_in_session(head) && is_certain(footprint) && copy(footprint)) {
+  } else if (runs_in_session(head) && !base_.refusal_of(state.views, head.transaction) &&
+             is_certain(footprint) && copy(footprint)) {
     reply = run_on_copies(head, footprint);
   }
   if (reply && head.session && state.goes_on_waiting(head, *reply)) {
@@ -154,7 +160,8 @@ void Lookahead::admit(const CommandSpec& command, Args args) {
   const Footprint footprint = footprint_of(command, args);
   // A key that is half copied would pass for absent.
   const std::optional<std::size_t> last_turn = std::exchange(last_turn_, std::nullopt);
-  const bool copied = is_certain(footprint) && copy(footprint);
+  const bool copied =
+      !refuse_in_script(&base_.shards, command, args) && is_certain(footprint) && copy(footprint);
   last_turn_ = last_turn;
   if (!copied || turns_ > last_turn) throw Cancelled{};
   note_written(footprint);
@@ -197,6 +204,9 @@ std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
   RequestViews views;
   worked(kUnitsOfARequest + request.size() / kBytesPerUnit);
   if (ended() || !read_request(request, head, views)) return std::nullopt;
+  if (shard_steps::begins_with_step(views) || base_.refusal_of(views, head.transaction)) {
+    return std::nullopt;
+  }
   const Footprint footprint = footprint_of(views);
   if (!is_certain(footprint)) return std::nullopt;
   const auto is_copied = [this](std::string_view name) {

@@ -17,6 +17,7 @@
 #include "engine/kv/request_reader.h"
 #include "engine/kv/scripts/function_libraries.h"
 #include "engine/kv/scripts/script_cache.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/kv/state_machine.h"
 #include "engine/kv/state_pieces.h"
 
@@ -24,11 +25,17 @@ namespace synchrodb {
 
 inline constexpr std::int64_t kNanosPerMilli = 1'000'000;
 
-struct StateMachine::State {
-  explicit State(StateMachineOptions chosen) : options(chosen), sessions(chosen.max_sessions) {}
+struct MachineState {
+  // Further groups are founded at the level that knows them.
+  explicit MachineState(StateMachineOptions chosen)
+      : options(chosen),
+        sessions(chosen.max_sessions),
+        shards(chosen.group),
+        feature_level(shards.in_use() ? kShardsLevel : 0) {}
 
   const Keyspace& first() const { return databases.at(0); }
   std::int64_t now_ms() const { return stamp.ns / kNanosPerMilli; }
+  std::uint64_t version() const { return applied.value + shards.version_offset; }
   std::uint64_t entropy() const {
     return hash_mix(applied.value, static_cast<std::uint64_t>(stamp.ns));
   }
@@ -45,11 +52,15 @@ struct StateMachine::State {
   Reply apply_request(std::string_view payload);
   Reply apply_in_session(const RequestHead& head);
   WriteContext writing(const RequestHead& head);
+  // Unless it is a shard step, or is refused.
+  Reply dispatch(const RequestHead& head);
+  std::optional<Refusal> refusal_of(const RequestViews& request, bool transaction) const;
   Reply run(const RequestHead& head);
   bool goes_on_waiting(const RequestHead& head, const Reply& reply) const;
   Reply end_wait(const RequestHead& head, ClientSessions::Session& session);
   bool conditions_hold(const ReadContext& context) const;
   Reply execute(WriteContext& context, Args args);
+  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
   Reply read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
              Turns* pauses);
   // Null, too, for a command that an older member does not know.
@@ -64,9 +75,10 @@ struct StateMachine::State {
   RequestParts parts;
   ScriptCache scripts;
   FunctionLibraries functions;
+  ShardState shards;
   WallTime stamp;
   Index applied;
-  std::uint32_t feature_level = 0;
+  std::uint32_t feature_level;
   RequestViews views;                    // scratch of apply(): empty between calls
   std::vector<PublishedRef> published;   // likewise
   bool mid_entry = false;                // an entry has begun, and may yet change the state

@@ -36,7 +36,7 @@ class Record {
 
   Value value;
   std::int64_t expiry_ms = kNoExpiry;  // absolute; gone once the stamp is past it
-  std::uint64_t version = 0;           // index of the entry that wrote it last
+  std::uint64_t version = 0;           // of the entry that wrote it last
 
  private:
   struct Tail {

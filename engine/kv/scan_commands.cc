@@ -4,6 +4,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
+#include "engine/kv/scan_cursor.h"
 #include "engine/kv/scan_options.h"
 #include "engine/kv/types/replies.h"
 
@@ -25,12 +26,14 @@ ScanCursor place_of(std::uint64_t cursor) {
   return ScanCursor{cursor >> kTagBits << kDroppedBits};
 }
 
+std::uint64_t tagged(ScanCursor place) {
+  return place.value >> kDroppedBits << kTagBits | kTag;
+}
+
 // Of where a scan goes on; `place` has the lowest bits that `context` allows.
 Reply cursor_at(const ReadContext& context, ScanCursor place) {
-  const bool tagged = context.feature_level >= 1 && place.value != 0;
-  const std::uint64_t cursor =
-      tagged ? place.value >> kDroppedBits << kTagBits | kTag : place.value;
-  return Reply::bulk(std::to_string(cursor));
+  const bool has_tag = context.feature_level >= 1 && place.value != 0;
+  return Reply::bulk(std::to_string(has_tag ? tagged(place) : place.value));
 }
 
 int coarse_bits(const ReadContext& context) {
@@ -140,3 +143,19 @@ Reply randomkey(const ReadContext& context, Args) {
 }
 
 }  // namespace synchrodb::commands
+
+namespace synchrodb {
+
+std::optional<std::uint16_t> slot_of_cursor(std::string_view text) {
+  const std::optional<std::uint64_t> cursor = parse_cursor(text);
+  if (!cursor) return std::nullopt;
+  const std::uint64_t slot = Keyspace::slot_at(commands::place_of(*cursor));
+  return static_cast<std::uint16_t>(std::min<std::uint64_t>(slot, kHashSlots - 1));
+}
+
+std::string cursor_behind_slot(std::uint16_t slot) {
+  if (slot == kHashSlots - 1) return "0";
+  return std::to_string(commands::tagged(Keyspace::cursor_at(slot + 1U)));
+}
+
+}  // namespace synchrodb

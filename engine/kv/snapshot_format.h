@@ -1,7 +1,9 @@
 // The bytes of a serialized state machine. Numbers are varints (codec.h).
 //
-//   state    = "SDKV" version:1 level? applied stamp parts? scripts? libraries? count session* keys
-//              others? digest:8
+//   state    = "SDKV" version:1 level? applied stamp shards? parts? scripts? libraries? count
+//              session* keys others? digest:8
+//   shards   = string                             ShardState::encode(); in version 3 alone, which
+//                                                 only a cluster of several groups writes
 //   keys     = count record*                      of the first database
 //   others   = count { number keys }*             of other databases
 //   parts    = count string*                      of the request that is half in the log
@@ -21,7 +23,7 @@
 // and write the same bytes for them.
 //
 // The feature level (feature_level.h), parts (request_parts.h), scripts (scripts/script_cache.h),
-// libraries (scripts/function_libraries.h) and other databases are there in version 2 alone. Below
+// libraries (scripts/function_libraries.h) and other databases are there from version 2 on. Below
 // level 1 version 1 is written, which the first release can read: a node may go back to it until
 // then. `digest` is StateMachine::digest(), which whoever restores the state must arrive at.
 #pragma once
@@ -40,14 +42,17 @@ namespace synchrodb {
 inline constexpr std::string_view kStateMagic = "SDKV";
 inline constexpr std::uint8_t kStateVersion = 1;
 inline constexpr std::uint8_t kStateVersionWithLevel = 2;
+inline constexpr std::uint8_t kStateVersionWithShards = 3;
 
 inline void put_state_head(Index applied, WallTime stamp, std::uint32_t feature_level,
-                           std::size_t parts, std::string& out) {
+                           std::size_t parts, std::string& out, std::string_view shards = {}) {
   out.append(kStateMagic);
-  out.push_back(static_cast<char>(feature_level == 0 ? kStateVersion : kStateVersionWithLevel));
+  const std::uint8_t version = feature_level == 0 ? kStateVersion : kStateVersionWithLevel;
+  out.push_back(static_cast<char>(shards.empty() ? version : kStateVersionWithShards));
   if (feature_level > 0) put_varint(feature_level, out);
   put_varint(applied.value, out);
   put_signed(stamp.ns, out);
+  if (!shards.empty()) put_string(shards, out);
   if (feature_level > 0) put_varint(parts, out);
 }
 

@@ -18,6 +18,7 @@
 #include "engine/kv/long_vectors.h"
 #include "engine/kv/machine_state.h"
 #include "engine/kv/reply_limit.h"
+#include "engine/kv/shards/steps.h"
 #include "engine/kv/types/stream.h"
 
 namespace synchrodb {
@@ -112,17 +113,18 @@ WallTime stamp_reading(const WallInterval& wall) {
   return WallTime{(wall.earliest.ns >> 1) + (wall.latest.ns >> 1) + odd};
 }
 
-std::uint64_t StateMachine::State::digest() const {
+std::uint64_t MachineState::digest() const {
   std::uint64_t h = hash_mix(databases.digest(), sessions.digest());
   h = hash_mix(h, static_cast<std::uint64_t>(stamp.ns));
   h = hash_mix(h, applied.value);
   if (parts.digest() != 0) h = hash_mix(h, parts.digest());
   if (scripts.digest() != 0) h = hash_mix(h, scripts.digest());
   if (functions.digest() != 0) h = hash_mix(h, functions.digest());
+  if (shards.in_use()) h = hash_mix(h, shards.digest());
   return feature_level == 0 ? h : hash_mix(h, feature_level);  // 0: as the first release has it
 }
 
-void StateMachine::State::advance_stamp(const WallInterval& written) {
+void MachineState::advance_stamp(const WallInterval& written) {
   const WallTime reading = stamp_reading(written);
   // The very first reading has nothing to be bounded by.
   const WallTime bound =
@@ -131,19 +133,19 @@ void StateMachine::State::advance_stamp(const WallInterval& written) {
 }
 
 // Many entries that are applied together remove many keys.
-void StateMachine::State::remove_expired() {
+void MachineState::remove_expired() {
   const std::size_t removed = databases.remove_expired(now_ms(), kMaxRemovalsPerEntry);
   statistics.expired += removed;
   if (turns != nullptr) turns->worked(removed);
 }
 
-void StateMachine::State::raise_feature_level(std::string_view payload) {
+void MachineState::raise_feature_level(std::string_view payload) {
   const std::optional<std::uint32_t> level = decode_feature_level(payload);
   SYNCHRODB_ASSERT(level && *level <= kFeatureLevel, "whoever applies an entry knows its level");
   feature_level = std::max(feature_level, *level);
 }
 
-Reply StateMachine::State::apply_command(std::string_view payload) {
+Reply MachineState::apply_command(std::string_view payload) {
   const std::optional<RequestPart> part = read_part(payload);
   if (!part || feature_level_of(RequestKind::kPart) > feature_level) return apply_request(payload);
   if (turns != nullptr) turns->worked(part->bytes.size() / Turns::kBytesPerUnit);
@@ -154,7 +156,7 @@ Reply StateMachine::State::apply_command(std::string_view payload) {
   return reply;
 }
 
-std::optional<RequestHead> StateMachine::State::parse(std::string_view payload) {
+std::optional<RequestHead> MachineState::parse(std::string_view payload) {
   RequestHead head;
   const bool sound = read_request(payload, head, views) &&
                      feature_level_of(head.kind) <= feature_level &&
@@ -163,7 +165,7 @@ std::optional<RequestHead> StateMachine::State::parse(std::string_view payload) 
   return sound ? std::optional(head) : std::nullopt;
 }
 
-Reply StateMachine::State::apply_request(std::string_view payload) {
+Reply MachineState::apply_request(std::string_view payload) {
   executing = parse(payload);
   if (!executing) return Reply::error("ERR malformed log entry");
   const RequestHead& head = *executing;
@@ -176,18 +178,18 @@ Reply StateMachine::State::apply_request(std::string_view payload) {
     case RequestKind::kStamp:
       return Reply::nil();
     case RequestKind::kExecute:
-      return head.session ? apply_in_session(head) : run(head);
+      return head.session ? apply_in_session(head) : dispatch(head);
     case RequestKind::kPart:
       break;  // which read_request() does not take for a request
   }
   return Reply::nil();
 }
 
-Reply StateMachine::State::apply_in_session(const RequestHead& head) {
+Reply MachineState::apply_in_session(const RequestHead& head) {
   if (head.sequence == 0) return Reply::error("ERR session: invalid sequence");
   ClientSessions::Session* session = sessions.use(head.session, applied);
   if (session == nullptr) {
-    if (defect(Defect::kEvictedSessionServed)) return run(head);
+    if (defect(Defect::kEvictedSessionServed)) return dispatch(head);
     return Reply::error("SESSIONEXPIRED the session is unknown or was evicted");
   }
   if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
@@ -199,24 +201,30 @@ Reply StateMachine::State::apply_in_session(const RequestHead& head) {
     const bool compares = views.arguments.size() == 5 && views.arguments[3] == "IFEQ";
     if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(turns);
   }
-  Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : run(head);
+  Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : dispatch(head);
   if (goes_on_waiting(head, reply)) return Reply::error(std::string(errors::kNothingYet));
+  if (defect(Defect::kRefusalNotRemembered) && Refusal::is(reply)) return reply;
   sessions.record(*session, head.sequence, EncodedReply(reply, turns));
   return reply;
 }
 
 // It has changed nothing then: of a command that takes something, nothing is no other answer.
-bool StateMachine::State::goes_on_waiting(const RequestHead& head, const Reply& reply) const {
+bool MachineState::goes_on_waiting(const RequestHead& head, const Reply& reply) const {
   if (head.waiting != Waiting::kFirst && head.waiting != Waiting::kAgain) return false;
   const CommandSpec* command = known_command(views.arguments[0]);
   return command != nullptr && may_wait_to_take(*command) && reply.is_nil();
 }
 
 // Nobody has had the answer.
-Reply StateMachine::State::end_wait(const RequestHead& head, ClientSessions::Session& session) {
+Reply MachineState::end_wait(const RequestHead& head, ClientSessions::Session& session) {
   Reply taken = session.reply.decode(turns);
   std::vector<std::string> back = giving_back(Args(views.arguments), taken, turns);
   if (back.empty()) return taken;
+  if (refusal_of(views, false)) {
+    Reply elsewhere = Refusal{Refusal::Why::kGiveBack, std::move(taken)}.reply();
+    sessions.record(session, head.sequence, EncodedReply(elsewhere, turns));
+    return elsewhere;
+  }
   discard(taken, turns);
   std::vector<std::string_view> words;
   for (const std::string_view word : back) append_in_turns(turns, words, word);
@@ -227,10 +235,10 @@ Reply StateMachine::State::end_wait(const RequestHead& head, ClientSessions::Ses
   return Reply::nil_array();
 }
 
-WriteContext StateMachine::State::writing(const RequestHead& head) {
+WriteContext MachineState::writing(const RequestHead& head) {
   WriteContext context{databases.at(head.database),
                        now_ms(),
-                       applied.value,
+                       version(),
                        entropy(),
                        statistics,
                        feature_level,
@@ -243,10 +251,25 @@ WriteContext StateMachine::State::writing(const RequestHead& head) {
   context.published = &published;
   context.announced = &announced;
   context.guard = guard;
+  context.shards = &shards;
   return context;
 }
 
-Reply StateMachine::State::run(const RequestHead& head) {
+std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
+                                                bool transaction) const {
+  if (!shards.in_use()) return std::nullopt;
+  return shards.refusal_of(reach_of(request, transaction));
+}
+
+Reply MachineState::dispatch(const RequestHead& head) {
+  if (shard_steps::begins_with_step(views) && feature_level >= kShardsLevel) {
+    return shard_steps::apply(*this, head);
+  }
+  const std::optional<Refusal> refusal = refusal_of(views, head.transaction);
+  return refusal ? refusal->reply() : run(head);
+}
+
+Reply MachineState::run(const RequestHead& head) {
   const bool transaction = head.transaction;
   WriteContext context = writing(head);
   for (const auto& [key, version] : views.watched) {
@@ -271,7 +294,7 @@ Reply StateMachine::State::run(const RequestHead& head) {
 }
 
 // One that is malformed does not hold.
-bool StateMachine::State::conditions_hold(const ReadContext& context) const {
+bool MachineState::conditions_hold(const ReadContext& context) const {
   std::size_t at = 0;
   for (const std::size_t count : views.counts) {
     const Args args = Args(views.arguments).subspan(at, count);
@@ -285,7 +308,7 @@ bool StateMachine::State::conditions_hold(const ReadContext& context) const {
 
 // The connection's session has refused bad commands before; but what is in the log may come from a
 // newer version or from a client that skipped it, and must have the same outcome everywhere.
-Reply StateMachine::State::execute(WriteContext& context, Args args) {
+Reply MachineState::execute(WriteContext& context, Args args) {
   const CommandSpec* command = known_command(args[0]);
   if (command == nullptr) return errors::unknown_command(args);
   if (!command->accepts(args.size())) return errors::wrong_arity(command->name);
@@ -384,7 +407,7 @@ void StateMachine::tell_news() {
     if (state_->turns != nullptr) state_->turns->worked();
     if (events[i].name == KeyEvents::kMessage) {
       listener_->on_published(messages[told++]);
-    } else {
+    } else if (events[i].name != "expired" || state_->shards.serves(events[i].key)) {
       listener_->on_event(events[i]);
     }
   }
@@ -428,12 +451,16 @@ Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& d
   RequestHead head;
   RequestViews views;
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
-  return state_->read(std::as_const(state_->databases).at(head.database), views, now, due, turns);
+  const Keyspace& keys = std::as_const(state_->databases).at(head.database);
+  if (shard_steps::begins_with_step(views)) {
+    return shard_steps::read(state_->shards, state_->reading(keys, now, due, turns), views);
+  }
+  const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
+  if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
+  return state_->read(keys, views, now, due, turns);
 }
 
-Reply StateMachine::State::read(const Keyspace& keys, const RequestViews& request, WallTime now,
-                                bool& due, Turns* pauses) {
-  const KeyStatistics before = statistics;
+ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses) {
   ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
@@ -441,6 +468,14 @@ Reply StateMachine::State::read(const Keyspace& keys, const RequestViews& reques
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;
+  context.shards = &shards;
+  return context;
+}
+
+Reply MachineState::read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
+                         Turns* pauses) {
+  const KeyStatistics before = statistics;
+  const ReadContext context = reading(keys, now, due, pauses);
   const Args all(request.arguments);
   ReplyLimit limit(context.feature_level);
   const auto run_next = [&](Args args) {
@@ -490,6 +525,7 @@ std::string_view StateMachine::held_back(std::string_view payload) const {
   RequestViews views;
   if (!read_request(payload, head, views)) return {};
   if (feature_level_of(head.kind) > state_->feature_level) return "request";
+  if (shard_steps::begins_with_step(views)) return "groups";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
   const CommandSpec* command = find_in(
       views, [this](const CommandSpec& one) { return one.feature_level > state_->feature_level; });
@@ -498,6 +534,18 @@ std::string_view StateMachine::held_back(std::string_view payload) const {
 
 std::uint64_t StateMachine::digest() const {
   return state_->digest();
+}
+
+const ShardState& StateMachine::shards() const {
+  return state_->shards;
+}
+
+const Databases& StateMachine::keys() const {
+  return state_->databases;
+}
+
+std::uint64_t StateMachine::version() const {
+  return state_->version();
 }
 
 std::uint64_t StateMachine::version_of(std::string_view key, std::size_t database) const {

@@ -42,9 +42,14 @@ namespace synchrodb {
 // Must be equal on all nodes of a group, and for its whole life: they decide what commands do.
 struct StateMachineOptions {
   std::size_t max_sessions = 65'536;
+  GroupId group{1};
 };
 
 inline constexpr Duration kMaxStampJump = seconds(3600);
+
+struct MachineState;
+struct ShardState;
+class Databases;
 
 class StateMachine {
  public:
@@ -64,6 +69,7 @@ class StateMachine {
   // other kinds move the stamp and answer nil. Session errors, by code:
   //   SESSIONEXPIRED   the session is unknown (evicted, closed or never opened); nothing applied
   //   ERR session: stale sequence   an older request than the session's latest; nothing applied
+  // A request for keys that the group does not serve answers with a Refusal (shards/step.h).
   // With `turns`, a long command pauses now and then; until it is done nobody else may use the
   // keys, except through a Lookahead.
   Reply apply(const Entry& entry, Turns* turns = nullptr);
@@ -103,6 +109,13 @@ class StateMachine {
   // applied index. Maintained incrementally: this call costs nothing. Equal on all nodes at an
   // equal index, whether they replayed the log or restored a snapshot.
   std::uint64_t digest() const;
+
+  // Which slots the group serves, and what it has locked (shards/shard_state.h).
+  const ShardState& shards() const;
+  // All keys, also of slots that are not served.
+  const Databases& keys() const;
+  // What the last entry has given to the keys that it wrote: its index, until slots arrive.
+  std::uint64_t version() const;
 
   // For WATCH: changes whenever the key's value or expiry is written. Zero while the key does not
   // exist (a key that was created and deleted again in between counts as unchanged).
@@ -185,7 +198,7 @@ class StateMachine {
 
  private:
   friend class Lookahead;
-  struct State;
+  using State = MachineState;
 
   void report_changes();
   void tell_news();

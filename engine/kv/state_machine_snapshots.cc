@@ -11,11 +11,19 @@
 #include "engine/kv/snapshot_format.h"
 
 namespace synchrodb {
+namespace {
+
+void put_head_of(const MachineState& state, std::string& out) {
+  put_state_head(state.applied, state.stamp, state.feature_level, state.parts.kept().size(), out,
+                 state.shards.in_use() ? state.shards.encode() : "");
+}
+
+}  // namespace
 
 void StateMachine::serialize(std::string& out) const {
   const State& state = *state_;
   const RequestParts::Kept& parts = state.parts.kept();
-  put_state_head(state.applied, state.stamp, state.feature_level, parts.size(), out);
+  put_head_of(state, out);
   for (std::size_t i = 0; i < parts.size(); ++i) put_string(parts[i], out);
   if (state.feature_level > 0) {
     const ScriptCache::Kept scripts = state.scripts.kept();
@@ -57,9 +65,9 @@ void StateMachine::begin_snapshot() {
   SYNCHRODB_ASSERT(!state.writer, "one snapshot at a time");
   const RequestParts::Kept& parts = state.parts.kept();
   std::string head;
-  put_state_head(state.applied, state.stamp, state.feature_level, parts.size(), head);
-  state.writer.emplace(state.databases, state.sessions, state.applied, state.feature_level > 0,
-                       std::move(head), parts,
+  put_head_of(state, head);
+  state.writer.emplace(state.databases, state.sessions, state.applied, state.version(),
+                       state.feature_level > 0, std::move(head), parts,
                        state.feature_level > 0 ? std::optional(state.scripts.kept()) : std::nullopt,
                        state.functions.all(), state.digest());
 }
@@ -82,7 +90,7 @@ void StateMachine::end_snapshot() {
 void StateMachine::begin_restore() {
   clear();
   state_->reader.emplace(state_->databases, state_->sessions, state_->parts, state_->scripts,
-                         state_->functions);
+                         state_->functions, state_->shards);
 }
 
 Result<> StateMachine::restore_piece(std::string_view bytes) {

@@ -10,9 +10,9 @@ namespace synchrodb {
 
 // ---- writing -----------------------------------------------------------------------------------
 
-StateWriter::StateWriter(Databases& databases, ClientSessions& sessions, Index applied, bool many,
-                         std::string head, RequestParts::Kept parts,
-                         std::optional<ScriptCache::Kept> scripts,
+StateWriter::StateWriter(Databases& databases, ClientSessions& sessions, Index applied,
+                         std::uint64_t version, bool many, std::string head,
+                         RequestParts::Kept parts, std::optional<ScriptCache::Kept> scripts,
                          std::vector<FunctionLibraries::Library> libraries, std::uint64_t digest)
     : many_(many),
       sessions_(sessions),
@@ -25,7 +25,7 @@ StateWriter::StateWriter(Databases& databases, ClientSessions& sessions, Index a
   databases.for_each([&](std::size_t number, Keyspace& keys) {
     if (number > 0 && keys.size() == 0) return;
     keys_.push_back({number, &keys, keys.size()});
-    keys.begin_snapshot(applied.value);
+    keys.begin_snapshot(version);
   });
   sessions_.begin_snapshot(applied);
 }
@@ -193,9 +193,9 @@ StateReader::Step StateReader::step_head(ByteReader& in) {
   bool known = true;
   for (const char c : kStateMagic) known &= in.byte() == static_cast<std::uint8_t>(c);
   const std::uint8_t version = in.byte();
-  known &= version == kStateVersion || version == kStateVersionWithLevel;
+  known &= version >= kStateVersion && version <= kStateVersionWithShards;
   if (!known) return Step::kBad;
-  if (version == kStateVersionWithLevel) {
+  if (version >= kStateVersionWithLevel) {
     const std::uint64_t level = in.varint();
     if (!in.ok()) return Step::kShort;
     feature_level_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(level, UINT32_MAX));
@@ -203,10 +203,12 @@ StateReader::Step StateReader::step_head(ByteReader& in) {
   }
   applied_ = Index{in.varint()};
   stamp_ = WallTime{in.signed_varint()};
+  const bool sharded = version == kStateVersionWithShards;
+  const std::string_view shards = sharded ? in.string() : "";
   left_ = feature_level_ > 0 ? in.varint() : 0;
   if (!in.ok()) return Step::kShort;
   stage_ = Stage::kParts;
-  return Step::kDone;
+  return !sharded || shards_.restore(shards) ? Step::kDone : Step::kBad;
 }
 
 StateReader::Step StateReader::step_count(ByteReader& in, Stage of) {
@@ -307,7 +309,8 @@ StateReader::Step StateReader::step_tail(ByteReader& in) {
 
 StateReader::Step StateReader::add_key(std::string_view name, Value value, const Tail& tail) {
   const KeyRef key(name);
-  const bool sound = tail.expiry_ms >= kNoExpiry && tail.version <= applied_.value &&
+  const bool sound = tail.expiry_ms >= kNoExpiry &&
+                     tail.version <= applied_.value + shards_.version_offset &&
                      std::as_const(*keys_).find(key) == nullptr;
   if (!sound) return Step::kBad;
   keys_->insert(key, std::move(value), tail.expiry_ms, tail.version);

@@ -15,6 +15,7 @@
 #include "engine/kv/request_parts.h"
 #include "engine/kv/scripts/function_libraries.h"
 #include "engine/kv/scripts/script_cache.h"
+#include "engine/kv/shards/shard_state.h"
 
 namespace synchrodb {
 
@@ -22,9 +23,11 @@ namespace synchrodb {
 // what entries change meanwhile. Both outlive it.
 class StateWriter {
  public:
-  // `many`: whether the log may have databases beside the first. `head`: of put_state_head().
-  StateWriter(Databases& databases, ClientSessions& sessions, Index applied, bool many,
-              std::string head, RequestParts::Kept parts, std::optional<ScriptCache::Kept> scripts,
+  // `version`: that no key exceeds. `many`: whether the log may have databases beside the first.
+  // `head`: of put_state_head().
+  StateWriter(Databases& databases, ClientSessions& sessions, Index applied, std::uint64_t version,
+              bool many, std::string head, RequestParts::Kept parts,
+              std::optional<ScriptCache::Kept> scripts,
               std::vector<FunctionLibraries::Library> libraries, std::uint64_t digest);
   ~StateWriter();
   StateWriter(const StateWriter&) = delete;
@@ -69,13 +72,14 @@ class StateWriter {
 class StateReader {
  public:
   StateReader(Databases& databases, ClientSessions& sessions, RequestParts& parts,
-              ScriptCache& scripts, FunctionLibraries& libraries)
+              ScriptCache& scripts, FunctionLibraries& libraries, ShardState& shards)
       : databases_(databases),
         keys_(&databases.at(0)),
         sessions_(sessions),
         parts_(parts),
         scripts_(scripts),
-        libraries_(libraries) {}
+        libraries_(libraries),
+        shards_(shards) {}
 
   // The next bytes. An item that is not whole yet waits for the rest.
   Result<> add(std::string_view bytes);
@@ -135,6 +139,7 @@ class StateReader {
   RequestParts& parts_;
   ScriptCache& scripts_;
   FunctionLibraries& libraries_;
+  ShardState& shards_;
   Stage stage_ = Stage::kHead;
   std::string waiting_;     // bytes that are not a whole item yet
   std::uint64_t left_ = 0;  // sessions or keys

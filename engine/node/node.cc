@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/raft.h"
+#include "engine/kv/shards/shard_state.h"
 
 namespace synchrodb {
 
@@ -13,8 +14,8 @@ Node::Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups)
 Node::~Node() = default;
 
 const Replica* Node::replica(GroupId group) const {
-  for (const Hosted& hosted : hosted_) {
-    if (hosted.id == group) return hosted.replica.get();
+  for (const Replica* hosted : replicas_) {
+    if (hosted->group() == group) return hosted;
   }
   return nullptr;
 }
@@ -29,13 +30,51 @@ void Node::run() {
     env_.observer.on_fatal(ready.error().message.c_str());
     return;
   }
-  for (const Hosted& hosted : hosted_) {
-    env_.fibers.spawn("replica", [replica = hosted.replica.get()] { replica->run(); });
-  }
+  for (Replica* replica : replicas_) run_replica(*replica);
+  serving_ = true;
+  note_placement();
   env_.transport.serve(this);
   const Error failure = writer_->run();
   env_.transport.serve(nullptr);
   env_.observer.on_fatal(failure.message.c_str());
+}
+
+void Node::run_replica(Replica& replica) {
+  replica.on_placement = [this] { note_placement(); };
+  env_.fibers.spawn("replica", [&replica] { replica.run(); });
+}
+
+void Node::note_placement() {
+  for (const Replica* replica : replicas_) {
+    const ShardState& shards = replica->state_machine().shards();
+    if (shards.in_use()) routes_.learn(shards.map);
+  }
+  if (!routes_.sharded || replica(kFirstGroup) == nullptr) return;
+  if (steward_ == nullptr) {
+    ShardHost& host = *this;
+    steward_ = std::make_unique<Steward>(env_, host, options_.steward);
+  }
+  steward_->wake();
+}
+
+// Until a group has had a leader, only the first group's directory knows its members.
+Result<> Node::host_new_groups() {
+  Replica* first = replica(kFirstGroup);
+  if (first == nullptr) return {};
+  for (GroupId id{2}; id.value <= first->state_machine().shards().directory.groups();
+       id = id.next()) {
+    if (replica(id) != nullptr) continue;
+    GroupOptions group{id, {}, options_.changes_of_others};
+    group.founders.voters = first->state_machine().shards().directory.founders[id.value - 2];
+    DurableState durable = std::move(dormant_[id]);
+    dormant_.erase(id);
+    if (Result<> started = start_group(group, std::move(durable)); !started) return started;
+    if (!serving_) continue;
+    run_replica(*replicas_.back());
+    note_placement();
+    first->request_snapshot();  // so that the next start need not wait for an election
+  }
+  return {};
 }
 
 Result<> Node::recover() {
@@ -44,12 +83,13 @@ Result<> Node::recover() {
   if (!recovered) return recovered.error();
   writer_ = std::make_unique<Writer>(env_, *storage_, options_.storage);
   writer_->before_feature_level(options_.before_feature_level);
+  dormant_ = std::move(recovered).value();
   for (const GroupOptions& group : groups_) {
-    if (Result<> started = start_group(group, std::move(recovered.value()[group.id])); !started) {
-      return started;
-    }
+    DurableState durable = std::move(dormant_[group.id]);
+    dormant_.erase(group.id);
+    if (Result<> started = start_group(group, std::move(durable)); !started) return started;
   }
-  return {};
+  return host_new_groups();
 }
 
 Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
@@ -61,15 +101,17 @@ Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
   const Now now = env_.clock.both();
   auto core = std::make_unique<Raft>(env_.self, raft, group.founders, std::move(durable),
                                      env_.random, io_, now);
-  std::unique_ptr<Protocol> protocol =
-      options_.wrap_raft ? options_.wrap_raft(std::move(core), now.mono) : std::move(core);
+  std::unique_ptr<Protocol> protocol = options_.wrap_raft
+                                           ? options_.wrap_raft(group.id, std::move(core), now.mono)
+                                           : std::move(core);
   auto replica = std::make_unique<Replica>(env_, group.id, options_.replica, *storage_, *writer_,
                                            std::move(protocol));
   replica->listen(group.changes);
   if (snapshot) {
     if (Result<> restored = replica->restore_from_disk(*snapshot); !restored) return restored;
   }
-  hosted_.push_back(Hosted{group.id, std::move(replica)});
+  replicas_.push_back(replica.get());
+  hosted_.push_back(std::move(replica));
   return {};
 }
 
@@ -81,7 +123,7 @@ void Node::on_message(PeerMessage message) {
 }
 
 void Node::on_sign_of_life(NodeId from) {
-  for (const Hosted& hosted : hosted_) hosted.replica->hear(from);
+  for (Replica* replica : replicas_) replica->hear(from);
 }
 
 void Node::on_request(ClientRequest request, std::unique_ptr<Responder> responder) {

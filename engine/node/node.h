@@ -1,7 +1,9 @@
-// One node: storage, the writer, and a replica for each group that it hosts.
+// One node: storage, the writer, and a replica for each group that it hosts. It hosts the groups
+// that it is made with, and those that the first of them founds (engine/shards/).
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "engine/env/env.h"
 #include "engine/replica/replica.h"
 #include "engine/replica/writer.h"
+#include "engine/shards/steward.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -22,7 +25,11 @@ struct NodeOptions {
   ReplicaOptions replica;
   Writer::BeforeFeatureLevel before_feature_level = {};
   // What a replica drives in the place of its Raft, which has started at `now`; empty: that itself.
-  std::function<std::unique_ptr<Protocol>(std::unique_ptr<Raft>, Instant now)> wrap_raft = {};
+  std::function<std::unique_ptr<Protocol>(GroupId, std::unique_ptr<Raft>, Instant now)> wrap_raft =
+      {};
+  StewardOptions steward = {};
+  // Who is told of what the entries of further groups change; null: nobody. Outlives the node.
+  ChangeListener* changes_of_others = nullptr;
 };
 
 struct GroupOptions {
@@ -35,7 +42,7 @@ struct GroupOptions {
 };
 
 // Lives within one Env; destroyed before it, after its fibers have unwound.
-class Node final : public PeerHandler {
+class Node final : public PeerHandler, private ShardHost {
  public:
   Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups);
   ~Node() override;
@@ -46,20 +53,23 @@ class Node final : public PeerHandler {
 
   // Null until recovery is done.
   const Replica* replica(GroupId group) const;
-  Replica* replica(GroupId group);
+  Replica* replica(GroupId group) override;
+  // In the order of their ids.
+  const std::vector<Replica*>& replicas() const override { return replicas_; }
+  // Where slots are, by the newest that any replica of this node has applied.
+  Routes& routes() { return routes_; }
+  const Routes& routes() const { return routes_; }
 
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest request, std::unique_ptr<Responder> responder) override;
   void on_sign_of_life(NodeId from) override;
 
  private:
-  struct Hosted {
-    GroupId id;
-    std::unique_ptr<Replica> replica;
-  };
-
   Result<> recover();
   Result<> start_group(const GroupOptions& group, DurableState durable);
+  void run_replica(Replica& replica);
+  void note_placement();
+  Result<> host_new_groups() override;
 
   Env& env_;
   NodeOptions options_;
@@ -67,7 +77,13 @@ class Node final : public PeerHandler {
   IoSequence io_;
   std::unique_ptr<Storage> storage_;
   std::unique_ptr<Writer> writer_;
-  std::vector<Hosted> hosted_;
+  std::vector<std::unique_ptr<Replica>> hosted_;
+  std::vector<Replica*> replicas_;  // the same
+  // What recovery found of groups whose founding the first group has not applied again yet.
+  std::map<GroupId, DurableState> dormant_;
+  Routes routes_;
+  std::unique_ptr<Steward> steward_;  // once there are several groups
+  bool serving_ = false;
 };
 
 }  // namespace synchrodb

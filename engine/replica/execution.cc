@@ -6,6 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/kv/large_replies.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/replica/client_replies.h"
 #include "engine/replica/replica.h"
 
@@ -13,6 +14,16 @@ namespace synchrodb {
 namespace {
 
 constexpr std::size_t kLargestPrefetched = 4096;
+
+bool asks_for_members(const StateMachine& state, std::string_view request) {
+  const std::optional<ShardStep> step = state.shards().in_use() ? step_in(request) : std::nullopt;
+  return step && step->kind == ShardStep::Kind::kMembers;
+}
+
+Reply members_at(const Protocol& protocol, Index index) {
+  const Configuration members = protocol.snapshot_meta(index).configuration;
+  return is_valid(members) ? Reply::bulk(encode_configuration(members)) : Reply::nil();
+}
 
 }  // namespace
 
@@ -75,10 +86,21 @@ void Replica::apply_queued() {
   }
   if (bytes > 0) snapshots_.note_applied(bytes, env_.clock.now());
   protocol_->on_applied(state_machine_.applied());
+  note_placement();
   if (state_machine_.announced() != announced) {
     protocol_->announce_commit();
     input_.set();
   }
+}
+
+void Replica::note_placement() {
+  const ShardState& shards = state_machine_.shards();
+  if (!shards.in_use() || shards.placement_digest() == placement_) return;
+  placement_ = shards.placement_digest();
+  if (shards.phase == ShardState::Phase::kSealed || shards.phase == ShardState::Phase::kIdle) {
+    waits_.look_again();
+  }
+  on_placement();
 }
 
 void Replica::apply(const Entry& entry) {
@@ -135,7 +157,9 @@ void Replica::serve_read(PendingReads::Waiting waiting) {
   PendingReads::Read& read = waiting.read;
   buggify_turns();
   bool due = false;
-  Reply reply = state_machine_.read_encoded(read.request, stamps_.time(), due, this);
+  Reply reply = asks_for_members(state_machine_, read.request)
+                    ? members_at(*protocol_, state_machine_.applied())
+                    : state_machine_.read_encoded(read.request, stamps_.time(), due, this);
   if (!read.mode) return respond(*read.responder, std::move(reply));
   if (due && !defect(Defect::kExpiredKeyStillRead) && awaits_stamp(read)) return;
   env_.observer.on_read_served(group_, waiting.index, state_machine_.applied(), *read.mode);

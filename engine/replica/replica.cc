@@ -15,7 +15,7 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
       options_(options),
       writer_(writer),
       protocol_(std::move(protocol)),
-      state_machine_(options.state),
+      state_machine_({options.state.max_sessions, group}),
       input_(env.fibers),
       large_writes_(*protocol_, writes_, options.part_bytes),
       waits_(*protocol_, state_machine_, writes_),

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -65,6 +66,12 @@ class Replica final : public WriterClient, private Turns {
     state_machine_.listen(changes);
   }
 
+  // The same from the next entry on, at any time.
+  void listen_next(ChangeListener* changes) { waits_.pass_on_to(changes); }
+  ChangeListener* listener() const { return waits_.passes_on_to(); }
+  // Called when an entry or a snapshot has changed where slots are, or are to move; must not park.
+  std::function<void()> on_placement = [] {};
+
   // Loads the state machine from the node's snapshot. A damaged snapshot is an error: recovery
   // should have reported it as a fault.
   Result<> restore_from_disk(const SnapshotMeta& meta);
@@ -98,6 +105,7 @@ class Replica final : public WriterClient, private Turns {
   // turn may correct, it never falls while the node leads.
   WallTime told_time() const { return stamps_.time(); }
   const GroupClock& clock() const { return stamps_.clock(); }
+  GroupId group() const { return group_; }
   const Protocol& protocol() const { return *protocol_; }
   const StateMachine& state_machine() const { return state_machine_; }
   // A command has its next turn to come: whoever reads the keys now sees the half of it. Requests
@@ -166,6 +174,7 @@ class Replica final : public WriterClient, private Turns {
   void apply_queued();
   void apply(const Entry& entry);
   void stop_at_unknown(const Entry& entry);
+  void note_placement();
   void serve_ready_reads();
   void serve_read(PendingReads::Waiting waiting);
   bool awaits_stamp(PendingReads::Read& read);
@@ -181,6 +190,7 @@ class Replica final : public WriterClient, private Turns {
   Term applied_term_;
   Term begun_term_;  // the same, or of the entry that is being applied
   std::size_t memory_before_entry_ = 0;
+  std::uint64_t placement_ = 0;  // its digest, as last told
 
   Event input_;
   std::vector<std::pair<NodeId, Message>> messages_;

@@ -7,6 +7,7 @@
 #include "engine/kv/awaited.h"
 #include "engine/kv/databases.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/replica/client_replies.h"
 
 namespace synchrodb {
@@ -333,6 +334,7 @@ Waits::Line* Waits::find_line(const std::string& key, const Want& want) {
 
 std::size_t Waits::answers_for(const StateMachine& holder, const std::string& key, const Want& want,
                                std::size_t most) {
+  if (!holder.shards().serves(key_of(key))) return most;  // that it has left is an answer for all
   if (want.type != Type::kStream)
     return holder.elements_of(key_of(key), want.type, database_of(key));
   // That their stream or group is gone is an answer for all.

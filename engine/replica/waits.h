@@ -53,6 +53,7 @@ class Waits final : public ChangeListener {
 
   // Who else is told of what entries change; null: nobody.
   void pass_on_to(ChangeListener* next) { next_ = next; }
+  ChangeListener* passes_on_to() const { return next_; }
   // Who the state machine is to tell.
   ChangeListener* listener() { return none() ? next_ : this; }
 
@@ -77,6 +78,8 @@ class Waits final : public ChangeListener {
   void serve(const Now& now, bool own_term, const Lookahead* ahead = nullptr);
   // A lookahead has written this key, a name_in().
   void note_written(const std::string& key);
+  // Slots may have left: who waits for their keys is to hear so.
+  void look_again() { all_changed_ = !none(); }
   // Whether it has something to do at once.
   bool has_work() const {
     return retry_ == kNever &&

@@ -88,14 +88,16 @@ void Connection::track(const Request& request) {
 
 void Connection::batch(std::vector<std::string> argv, std::uint8_t database, bool writes) {
   const std::size_t bytes = size_of(argv);
+  const GroupId group = gateway_.group_for(argv);
+  const bool fits = group && group == pending_group_ && pending_.database == database;
   if (pending_.commands.size() >= kMostBatchedCommands ||
       (!writes && pending_reads_ >= most_reads_) ||
-      (!pending_.commands.empty() &&
-       (pending_bytes_ + bytes > kMostBatchedBytes || pending_.database != database))) {
+      (!pending_.commands.empty() && (pending_bytes_ + bytes > kMostBatchedBytes || !fits))) {
     execute_batch();
     if (lost_) return;
   }
   pending_.database = database;
+  pending_group_ = group;
   pending_bytes_ += bytes;
   pending_writes_ = pending_writes_ || writes;
   if (!writes) ++pending_reads_;
@@ -117,8 +119,10 @@ void Connection::execute_batch() {
   const std::size_t bytes_before = reply_bytes_;
   const Instant begin = clock_.now();
   Reply reply = writes ? write(request, places_.front()) : read(encode(request), consistency_);
-  if (!writes && request.commands.size() > 1 &&
-      reply == Reply::error(std::string(errors::kReplyTooLarge))) {
+  // Of a batch, no error is a command's own.
+  const bool refused = request.commands.size() > 1 && reply.is_error();
+  const bool apart = refused && reply.text() == errors::kAskApart;
+  if (!writes && (apart || (refused && reply.text() == errors::kReplyTooLarge))) {
     // Reads that are too much together may be asked for apart.
     std::vector<Reply> each;
     for (std::vector<std::string>& argv : request.commands) {
@@ -126,8 +130,7 @@ void Connection::execute_batch() {
     }
     reply = Reply::array(std::move(each));
   }
-  if (request.commands.size() > 1 && reply.is_error() &&
-      errors::refused_before_the_log(reply.text())) {
+  if (refused && reply.is_error() && (apart || errors::refused_before_the_log(reply.text()))) {
     execute_singly(std::move(request));
   } else if (!lost_) {
     answer_batch(request, std::move(reply), clock_.now() - begin);
@@ -213,9 +216,9 @@ void Connection::watch(const WatchStep& step) {
 }
 
 Reply Connection::read(const std::string& request, ReadConsistency consistency) {
-  Outcome outcome = gateway_.read(request, consistency);
+  Outcome outcome = gateway_.read(request, consistency, led_here_);
   if (outcome.kind != Outcome::Kind::kOk) return failure(outcome);
-  if (tracks()) tracking_->answered(outcome.index);
+  if (tracks()) tracking_->answered(gateway_.sharded() ? Index{} : outcome.index);
   return std::move(outcome.reply);
 }
 
@@ -226,8 +229,10 @@ Reply Connection::write(Request& request, std::size_t place) {
 Reply Connection::settled(Outcome outcome, std::size_t place) {
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
-      last_write_ = std::max(last_write_, outcome.index);
-      if (tracks()) {
+      if (outcome.group == kFirstGroup) last_write_ = std::max(last_write_, outcome.index);
+      if (tracks() && gateway_.sharded()) {
+        tracking_->answered(Index{});  // the indexes of different logs do not compare
+      } else if (tracks()) {
         // What was asked for again may have the answer of an earlier entry.
         tracking_->answered(outcome.repeated ? Index{} : outcome.index);
         tracking_->wrote(outcome.index);

@@ -3,7 +3,8 @@
 // A pipeline becomes as few requests as order allows: neighbouring commands go together, as one
 // read if all of them read, else as one log entry, in which the reads among them see the writes
 // before them. One request is under way at a time, so nothing overtakes, and what must be asked for
-// again after a lost leader is asked for in the same place.
+// again after a lost leader is asked for in the same place. A batch ends where the next command's
+// keys are in another group.
 #pragma once
 
 #include <functional>
@@ -43,7 +44,7 @@ class Connection {
   // The outcome of a write is unknown at the deadline: say nothing more and close, for any reply
   // would be taken for "not executed" or "executed".
   bool lost() const { return lost_; }
-  // The newest log entry that this connection's writes are known to have made.
+  // The newest entry of the first group's log that this connection's writes are known to have made.
   Index last_write() const { return last_write_; }
 
   // For commands that wait, such as BLPOP: whether the client still does. They say for how long.
@@ -53,6 +54,8 @@ class Connection {
   void set_tracking(TrackingClient* tracking) { tracking_ = tracking; }
 
   void set_consistency(ReadConsistency consistency) { consistency_ = consistency; }
+  // For cluster clients, which ask every master and add up: Gateway::read's `led_here`.
+  void set_led_here(bool led_here) { led_here_ = led_here; }
 
  private:
   void batch(std::vector<std::string> argv, std::uint8_t database, bool writes);
@@ -87,12 +90,14 @@ class Connection {
   std::vector<Reply> replies_;
   std::size_t reply_bytes_ = 0;
   Request pending_;
+  GroupId pending_group_;
   std::vector<std::size_t> places_;  // of the pending commands' replies
   std::size_t pending_bytes_ = 0;
   bool pending_writes_ = false;
   std::size_t pending_reads_ = 0;
   std::size_t most_reads_;  // in one batch, by how large the replies have been
   bool lost_ = false;
+  bool led_here_ = false;
   Index last_write_;
 };
 

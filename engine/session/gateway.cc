@@ -17,11 +17,13 @@ constexpr Duration kFirstMoments = seconds(2);
 
 class Gateway::Lease {
  public:
-  // `first`: whom the client asks first.
-  Lease(Gateway& gateway, NodeId first) : gateway_(gateway) {
+  // `local`: the client asks this node first, and not the leader.
+  explicit Lease(Gateway& gateway, bool local = false) : gateway_(gateway) {
     if (gateway_.idle_.empty()) {
       ClientOptions options;
       options.group = gateway_.options_.group;
+      options.routes =
+          gateway.options_.routes != nullptr ? gateway.options_.routes : &gateway.routes_;
       options.attempt_timeout = gateway_.options_.attempt_timeout;
       options.read_attempt_timeout = gateway_.options_.read_attempt_timeout;
       options.call_timeout = gateway_.options_.command_timeout;
@@ -36,7 +38,10 @@ class Gateway::Lease {
       client_ = std::move(gateway_.idle_.back());
       gateway_.idle_.pop_back();
     }
-    client_->begin_with(first);
+    client_->ask_first([&gateway, local](GroupId group) {
+      return local ? gateway.self_ : gateway.leader_or_self(group);
+    });
+    client_->survey_only({});
     client_->limit_replies(gateway_.options_.max_forwarded_elements, gateway_.self_);
   }
   ~Lease() { gateway_.idle_.push_back(std::move(client_)); }
@@ -61,9 +66,18 @@ Gateway::Gateway(Clock& clock, Fibers& fibers, Transport& transport, RandomStrea
       options_(std::move(options)) {}
 
 // Without a leader, the node itself: it knows of one as soon as anybody does.
-NodeId Gateway::leader_or_self() const {
-  const NodeId leader = leader_();
+NodeId Gateway::leader_or_self(GroupId group) const {
+  const NodeId leader = leader_of(group);
   return leader ? leader : self_;
+}
+
+NodeId Gateway::leader_of(GroupId group) const {
+  if (group == options_.group) return leader_();
+  return options_.leader_of ? options_.leader_of(group) : NodeId{};
+}
+
+GroupId Gateway::group_for(const std::vector<std::string>& argv) const {
+  return sharded() ? routes().group_for(reach_of(argv)) : options_.group;
 }
 
 Outcome Gateway::counted(Outcome outcome) {
@@ -84,7 +98,7 @@ std::optional<Outcome> Gateway::held_back(const std::string& payload) {
   // moments.
   if (first_held_back_ == kNever) first_held_back_ = clock_.now();
   while (true) {
-    Outcome seen = Lease(*this, leader_or_self())->read({"DBSIZE"}, ReadConsistency::kLinearizable);
+    Outcome seen = Lease(*this)->read_index(options_.group);
     if (seen.kind == Outcome::Kind::kOk) {
       const std::string_view command = held_back_at(seen.index, payload);
       if (command.empty()) return std::nullopt;
@@ -113,29 +127,31 @@ const StateMachine* Gateway::state_at(Index index, Duration patience) {
   }
 }
 
-Outcome Gateway::read(const std::string& request, ReadConsistency consistency) {
-  if (consistency == ReadConsistency::kStale) {
-    return counted(Lease(*this, self_)->read_request(request, consistency));
+Outcome Gateway::read(const std::string& request, ReadConsistency consistency, bool led_here) {
+  const bool stale = consistency == ReadConsistency::kStale;
+  if (std::optional<Outcome> refused = stale ? std::nullopt : held_back(request)) {
+    return *std::move(refused);
   }
-  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
-  return counted(Lease(*this, leader_or_self())->read_request(request, consistency));
+  Lease client(*this, stale);
+  if (led_here) client->survey_only([this](GroupId group) { return leader_of(group) == self_; });
+  return counted(client->read_request(request, consistency));
 }
 
 Outcome Gateway::write(Request& request) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
-  Lease client(*this, leader_or_self());
+  Lease client(*this);
   return counted(client->execute(request));
 }
 
 Outcome Gateway::wait(Request& request, Patience patience) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
-  Lease client(*this, leader_or_self());
+  Lease client(*this);
   return counted(client->wait(request, std::move(patience)));
 }
 
 Outcome Gateway::write_for(Request request) {
   if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
-  Lease client(*this, leader_or_self());
+  Lease client(*this);
   return counted(client->execute_for(request));
 }
 

@@ -35,6 +35,10 @@ struct GatewayOptions {
   // What is above its feature level is refused here, for a leader of an earlier release would not
   // know better.
   std::function<const StateMachine*()> state = {};
+  // Who leads another group than the first, as Gateway's `leader`. Empty: nobody knows.
+  std::function<NodeId(GroupId)> leader_of = {};
+  // What the node knows of slots; outlives the gateway. Null: it learns from refusals alone.
+  Routes* routes = nullptr;
   KeyNews* key_news = nullptr;  // null: who waits for a change looks again and again
 };
 
@@ -46,14 +50,20 @@ class Gateway {
           std::function<NodeId()> leader, GatewayOptions options);
 
   // An encoded request (engine/kv/command.h) of reads. Parks. Stale reads see what this node has
-  // applied, and need no other.
-  Outcome read(const std::string& request, ReadConsistency consistency);
+  // applied, and need no other. `led_here`: DBSIZE, KEYS and SCAN see the groups that this node
+  // leads, and no others.
+  Outcome read(const std::string& request, ReadConsistency consistency, bool led_here = false);
   // Exactly once, in a client session that is this call's alone meanwhile. Parks.
   Outcome write(Request& request);
   // A request that may wait for something to take: Client::wait. Parks.
   Outcome wait(Request& request, Patience patience);
   // In a session of the client's own (Client::execute_for). Parks.
   Outcome write_for(Request request);
+
+  // Whether the cluster has several groups, as far as is known.
+  bool sharded() const { return routes().sharded; }
+  // The group that has all that a command needs; 0: none has.
+  GroupId group_for(const std::vector<std::string>& argv) const;
 
   // Who tells of changes at this node; may be null.
   KeyNews* key_news() const { return options_.key_news; }
@@ -67,7 +77,9 @@ class Gateway {
  private:
   // A client, with its session, from the pool; goes back unless the fiber unwinds.
   class Lease;
-  NodeId leader_or_self() const;
+  NodeId leader_of(GroupId group) const;
+  NodeId leader_or_self(GroupId group) const;
+  const Routes& routes() const { return options_.routes != nullptr ? *options_.routes : routes_; }
   // What this node's state at `index` does not know yet of a request; empty: nothing. Parks.
   std::string_view held_back_at(Index index, const std::string& payload);
   // Nothing if the group knows all of the request. Parks.
@@ -84,6 +96,7 @@ class Gateway {
   NodeId self_;
   std::function<NodeId()> leader_;
   GatewayOptions options_;
+  Routes routes_;
   std::vector<std::unique_ptr<Client>> idle_;
   std::size_t made_ = 0;
   std::uint64_t overloaded_ = 0;

@@ -1,5 +1,7 @@
 #include "sim/oracle/command_places.h"
 
+#include "engine/kv/shards/shard_state.h"
+
 namespace synchrodb::sim {
 namespace {
 
@@ -16,6 +18,7 @@ void CommandPlaces::on_applied(const Entry& entry, const StateMachine& state) {
   if (!head || !head->session || head->sequence == 0 || head->sequence > kMostSequences) return;
   const EncodedReply* reply = state.reply_to(head->session, head->sequence);
   if (reply == nullptr) return;
+  if (state.shards().in_use() && !reply->is_shared() && Refusal::is(reply->decode(nullptr))) return;
   std::vector<Place>& places = places_[head->session];
   if (places.size() < head->sequence) places.resize(head->sequence);
   Place& place = places[head->sequence - 1];

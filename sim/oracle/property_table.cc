@@ -61,6 +61,12 @@ constexpr std::array kProperties{
     PropertySpec{"follower-stands-still",
                  "a member that is behind applies more within 5 s, or 10 election timeouts if that "
                  "is longer, while one leader leads, reaches it, and nothing disturbs the two"},
+    PropertySpec{"slot-ownership",
+                 "at most one group serves a slot: its source seals it, free of locks, before its "
+                 "target activates it"},
+    PropertySpec{
+        "moved-keys-differ",
+        "what a group activates is what another has sealed: keys, values, expiries, versions"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

@@ -10,8 +10,9 @@ void SessionLedger::on_committed(const Entry& entry, const StateMachine& applied
   requests_.add(entry);
   const std::optional<RequestHead> head = requests_.head(entry);
   if (!head) return;
-  // Below its level nobody knows what waiting is.
+  // Below its level nobody knows what waiting is, or another database.
   if (head->waiting != Waiting::kNot && applied.feature_level() < kWaitingLevel) return;
+  if (head->database > 0 && applied.feature_level() < kDatabasesLevel) return;
   if (head->kind == RequestKind::kOpenSession) {
     return open(entry.index(), applied.options().max_sessions);
   }

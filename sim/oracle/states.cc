@@ -10,14 +10,15 @@
 namespace synchrodb::sim {
 namespace {
 
-// Whether the entry at `index` wrote any key that its request names.
+// Whether the last entry wrote any key that its request names.
 struct FindWritten {
   const StateMachine& machine;
-  Index index;
   bool found = false;
 
   void command(std::size_t) {}
-  void argument(std::string_view name) { found = found || machine.version_of(name) == index.value; }
+  void argument(std::string_view name) {
+    found = found || machine.version_of(name) == machine.version();
+  }
   void watch(std::string_view, std::uint64_t) {}
 };
 
@@ -79,7 +80,7 @@ void Oracle::check_sessions(std::uint32_t node, const StateMachine& machine) {
 bool Oracle::had_effect(std::uint32_t node, const Entry& entry, const StateMachine& machine) {
   const NodeState& n = state(node);
   RequestHead head;
-  FindWritten written{machine, entry.index()};
+  FindWritten written{machine};
   read_request(sessions_.request_at(entry), head, written);
   const std::uint64_t expired = machine.key_statistics().expired - n.expired;
   const bool counted = n.executed.next() == entry.index();

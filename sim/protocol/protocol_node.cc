@@ -136,7 +136,7 @@ void ProtocolNode::send(const ProtocolEffect& effect) {
   }
   // Founding members have ids from 1, and no machine of a protocol changes its own.
   env_.transport.send(
-      PeerMessage{kGroup, env_.self, NodeId{effect.to + 1}, to_message(effect.bytes)});
+      PeerMessage{GroupId{1}, env_.self, NodeId{effect.to + 1}, to_message(effect.bytes)});
 }
 
 void ProtocolNode::reply(const ProtocolEffect& effect) {

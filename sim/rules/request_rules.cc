@@ -1,6 +1,7 @@
 #include "sim/rules/request_rules.h"
 
 #include "consensus/hash.h"
+#include "engine/kv/shards/step.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -40,7 +41,9 @@ std::unique_ptr<Responder> RequestRules::watch(const ClientRequest& request,
   const std::optional<RequestName> name = synchrodb::name_of(request.payload);
   if (!name) return responder;
   Write& write = write_of(*name);
-  write.waits = write.waits || request.kind == ClientRequest::Kind::kWait;
+  const std::optional<ShardStep> step = step_in(request.payload);
+  write.waits = write.waits || request.kind == ClientRequest::Kind::kWait ||
+                (step && step->kind == ShardStep::Kind::kAbort);
   if (write.waits) return responder;
   const std::uint64_t hash = stable_hash(request.payload);
   if (write.hash != 0 && write.hash != hash)

@@ -27,7 +27,9 @@ class RequestRules {
   struct Write {
     std::uint64_t hash = 0;
     std::int64_t open = 0;  // copies that have arrived and are neither refused nor committed
-    bool waits = false;     // a blocking command, which a leader proposes again and again
+    // A blocking command, which a leader proposes again and again; or a transaction over groups,
+    // whose abort takes its name.
+    bool waits = false;
     const BrokenRule* refused_by = nullptr;
   };
 

@@ -100,18 +100,18 @@ Outcome ScriptClient::follow(const FollowStep& step, ReadConsistency consistency
 }
 
 Outcome ScriptClient::acknowledged(Outcome outcome) {
-  if (outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error()) {
-    world_.oracle.on_acknowledged(outcome.term, outcome.index);
+  if (outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error() && outcome.index) {
+    world_.oracles.of(outcome.group).on_acknowledged(outcome.term, outcome.index);
   }
   return outcome;
 }
 
 Outcome ScriptClient::read(const ScriptCall& call) {
-  const Index floor = world_.oracle.commit_index();
+  const Index floor = world_.oracles.first().commit_index();
   Outcome outcome = client_.read(call.commands.front(), call.consistency);
   const bool served = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
-  if (served && call.consistency != ReadConsistency::kStale) {
-    world_.oracle.on_read(floor, outcome.index);
+  if (served && call.consistency != ReadConsistency::kStale && world_.oracles.groups() == 1) {
+    world_.oracles.first().on_read(floor, outcome.index);
   }
   return outcome;
 }
@@ -146,7 +146,7 @@ Outcome ScriptClient::ask(const ScriptCall& call) {
   auto state = std::make_shared<Call>(fibers_);
   ClientRequest request;
   request.kind = ClientRequest::Kind::kWrite;
-  request.group = kGroup;
+  request.group = kFirstGroup;
   request.payload = call.request;
   transport_->call(nodes_[call.node], std::move(request), clock_.now() + call.timeout,
                    [state](Result<ClientReply> answer) {

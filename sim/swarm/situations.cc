@@ -115,7 +115,7 @@ void scene_of_small_files(Draw& draw, const PlanShape& shape, Plan& plan) {
   // Sessions are evicted while snapshots are made.
   if (draw.chance(1, 3)) set_unless_fixed(shape, plan, "max-sessions", draw.between(3, 6));
   for (const std::string_view site : buggify_sites()) {
-    if (!denies_service(site) && draw.coin())
+    if (!denies_service(site) && !needs_groups(site) && draw.coin())
       plan.buggify[std::string(site)] = draw.doubling(100'000, 500'000);
   }
 }

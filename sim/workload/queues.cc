@@ -17,10 +17,6 @@ constexpr std::uint32_t kMostQueues = 3;
 constexpr std::size_t kMostTaken = 2;
 constexpr std::int64_t kSoon = 10'000'000'000;
 
-std::string queue_name(std::size_t queue) {
-  return "queue" + std::to_string(queue);
-}
-
 std::string element_name(std::size_t element) {
   return "e" + std::to_string(element);
 }
@@ -44,8 +40,12 @@ std::size_t number_of(const std::string& name, std::size_t none) {
 
 }  // namespace
 
-Queues::Queues(std::uint32_t queues, std::function<std::int64_t()> now)
-    : queues_(std::min(queues, kMostQueues)), now_(std::move(now)) {}
+Queues::Queues(std::uint32_t queues, std::string tag, std::function<std::int64_t()> now)
+    : queues_(std::min(queues, kMostQueues)), tag_(std::move(tag)), now_(std::move(now)) {}
+
+std::string Queues::queue_name(std::size_t queue) const {
+  return tag_ + "queue" + std::to_string(queue);
+}
 
 // ---- commands ----------------------------------------------------------------------------------
 
@@ -62,7 +62,7 @@ Queues::Argv Queues::draw_push(RandomStream& random, std::size_t queue) {
 Queues::Argv Queues::draw_take(RandomStream& random, const std::vector<std::size_t>& queues,
                                const std::string& timeout) {
   if (queues.size() == 1 && random.chance(1, 3)) {
-    return {"BLMOVE", queue_name(queues.front()), kDone, "LEFT", "RIGHT", timeout};
+    return {"BLMOVE", queue_name(queues.front()), tag_ + kDone, "LEFT", "RIGHT", timeout};
   }
   const std::uint64_t how = random.below(3);
   Argv argv = how == 0 ? Argv{"BLMPOP", timeout, std::to_string(queues.size())}
@@ -203,7 +203,7 @@ Queues::End Queues::read_all(Client& client) {
   std::vector<Reply> lists;
   for (std::size_t queue = 0; queue <= queues_; ++queue) {
     const Outcome outcome =
-        client.read({"LRANGE", queue == queues_ ? kDone : queue_name(queue), "0", "-1"},
+        client.read({"LRANGE", queue == queues_ ? tag_ + kDone : queue_name(queue), "0", "-1"},
                     ReadConsistency::kLinearizable);
     if (comes_too_early(outcome.reply)) break;
     if (outcome.kind != Outcome::Kind::kOk || outcome.reply.is_error()) return End::kFailed;

@@ -18,7 +18,8 @@ namespace synchrodb::sim {
 class Queues final : public Workers {
  public:
   // `now`: true time in nanoseconds.
-  Queues(std::uint32_t queues, std::function<std::int64_t()> now);
+  // `tag`: in front of every key, so that all are in one slot.
+  Queues(std::uint32_t queues, std::string tag, std::function<std::int64_t()> now);
 
   // To take is BLPOP, BRPOP or BLMPOP; or BLMOVE, to where elements stay.
   End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
@@ -45,8 +46,9 @@ class Queues final : public Workers {
   };
 
   Argv draw_push(RandomStream& random, std::size_t queue);
-  static Argv draw_take(RandomStream& random, const std::vector<std::size_t>& queues,
-                        const std::string& timeout);
+  std::string queue_name(std::size_t queue) const;
+  Argv draw_take(RandomStream& random, const std::vector<std::size_t>& queues,
+                 const std::string& timeout);
   End judge_push(const Argv& argv, const Reply* reply);
   End judge_look(const Reply* reply, std::int64_t begin);
   End judge_take(const Argv& argv, const Reply* reply, Try tried, bool left);
@@ -56,6 +58,7 @@ class Queues final : public Workers {
   void judge_nothing();
 
   std::size_t queues_;
+  std::string tag_;
   std::function<std::int64_t()> now_;
   std::vector<Element> elements_;
   std::vector<Try> nothing_;  // was told that there is nothing

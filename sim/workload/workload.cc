@@ -140,7 +140,9 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
         std::make_unique<Transactions>(*kind, plan.keys, plan.clients, values_.bytes, now_);
   }
   if (plan.name == "own-keys") own_keys_ = std::make_unique<OwnKeys>(plan.clients);
-  if (plan.name == "queues") workers_ = std::make_unique<Queues>(plan.keys, now_);
+  if (plan.name == "queues") {
+    workers_ = std::make_unique<Queues>(plan.keys, witnesses_.one_log ? "" : "{q}", now_);
+  }
   if (plan.name == "streams") workers_ = std::make_unique<JobStreams>(plan.keys, now_);
   if (const Repertoire* repertoire = find_repertoire(plan.name)) {
     collections_ = std::make_unique<Collections>(*repertoire, CommandDraw(plan.keys, values_.bytes),
@@ -372,7 +374,7 @@ Workload::End Workload::set_expiring(Client& client, RandomStream& random, bool 
   key.answered = now_();
   const bool ok = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
   if (!ok) return counted(outcome.kind == Outcome::Kind::kUnknown ? End::kUnknown : End::kFailed);
-  witnesses_.acknowledged(outcome.term, outcome.index);
+  witnesses_.acknowledged(outcome);
   expiry_.served(key.answered);
   if (at_once || outcome.reply.number() == 1) expiry_.set(std::move(key), 2 * keys_.size());
   return counted(End::kOk);
@@ -421,8 +423,12 @@ Workload::End Workload::read(Client& client, std::int32_t process, Key& key,
   const check::Value value = value_of(key, outcome.reply);
   if (value.is_integer()) key.last_seen = value.number();
   check::Witness witness;
-  witness.term = outcome.term.value;
-  witness.read_index = outcome.index.value;
+  if (witnesses_.one_log) {
+    witness.term = outcome.term.value;
+    witness.read_index = outcome.index.value;
+  } else {
+    reads_over_groups_.push_back({id, outcome.group, outcome.index});
+  }
   history_.complete(id, check::Outcome::kOk, value, now_(), witness);
   return counted(End::kOk);
 }
@@ -441,7 +447,8 @@ Workload::End Workload::write(Client& client, std::int32_t process, const Key&,
   what.process = process;
   const check::OperationId id = history_.invoke(what, now_());
   const Outcome outcome = client.write(std::move(argv));
-  if (outcome.session) sent_writes_.push_back({id, outcome.session, outcome.sequence});
+  if (outcome.session)
+    sent_writes_.push_back({id, outcome.group, outcome.session, outcome.sequence});
   if (outcome.kind == Outcome::Kind::kUnknown) {
     history_.complete(id, check::Outcome::kInfo, {}, now_());
     SOMETIMES(true, "a write's outcome was unknown");
@@ -455,7 +462,7 @@ Workload::End Workload::write(Client& client, std::int32_t process, const Key&,
     return counted(End::kFailed);
   }
   SOMETIMES(now_() - history_[id].invoke_time > 1'000'000'000, "a write took longer than a second");
-  witnesses_.acknowledged(outcome.term, outcome.index);
+  witnesses_.acknowledged(outcome);
   SOMETIMES(what.function == Function::kCas && outcome.reply.is_nil(),
             "a compare-and-set found another value");
   const bool refused_cas = what.function == Function::kCas && outcome.reply.is_nil();
@@ -465,14 +472,20 @@ Workload::End Workload::write(Client& client, std::int32_t process, const Key&,
   return End::kOk;  // it was served all the same
 }
 
-void Workload::locate_writes(const CommandPlaces& places) {
+void Workload::locate_operations(Oracles& oracles) {
   for (const SentWrite& write : sent_writes_) {
-    const auto place = places.find(write.session, write.sequence);
+    const auto place = oracles.places(write.group).find(write.session, write.sequence);
     if (!place) continue;
     check::Witness witness;
     witness.term = place->term.value;
-    witness.index = place->index.value;
+    witness.index = witnesses_.one_log ? place->index.value
+                                       : oracles.shards().rank_of(write.group, place->index);
     history_.set_witness(write.id, witness);
+  }
+  for (const ServedRead& read : reads_over_groups_) {
+    check::Witness witness;
+    witness.read_index = oracles.shards().rank_of(read.group, read.index);
+    history_.set_witness(read.id, witness);
   }
 }
 

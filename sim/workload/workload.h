@@ -11,7 +11,7 @@
 #include "engine/client/client.h"
 #include "sim/check/check.h"
 #include "sim/check/history.h"
-#include "sim/oracle/command_places.h"
+#include "sim/oracle/oracles.h"
 #include "sim/plan.h"
 #include "sim/workload/collections/collections.h"
 #include "sim/workload/expiry_watch.h"
@@ -29,12 +29,14 @@ class Workload {
  public:
   // Who judges operations by their place in the log, beside the checkers.
   struct Witnesses {
-    std::function<void(Term, Index)> acknowledged;  // a write is the entry at (term, index)
-    std::function<Index()> committed;               // how far the log is committed now
+    std::function<void(const Outcome&)> acknowledged;  // a write is the entry that it names
+    std::function<Index()> committed;                  // how far the log is committed now
     // A linearizable read, invoked when `floor` was committed, saw the state at `seen`.
     std::function<void(Index floor, Index seen)> read;
     // See ExpiryWatch.
     std::function<std::vector<std::int64_t>()> clock_errors;
+    // False: there are several groups, and indexes do not order their operations.
+    bool one_log = true;
   };
 
   struct Values {
@@ -66,7 +68,7 @@ class Workload {
   // Tells the history where each write took effect, unanswered ones too, so that the checkers need
   // not guess. (A reply names the entry that it answered, which may be a repetition.) Once, at the
   // end.
-  void locate_writes(const CommandPlaces& places);
+  void locate_operations(Oracles& oracles);
 
   const check::History& history() const { return history_; }
   check::Model model() const { return model_; }
@@ -183,10 +185,17 @@ class Workload {
   std::uint64_t deletes_ = 0;
   struct SentWrite {
     check::OperationId id;
+    GroupId group;
     SessionId session;
     std::uint64_t sequence;
   };
   std::vector<SentWrite> sent_writes_;
+  struct ServedRead {
+    check::OperationId id;
+    GroupId group;
+    Index index;
+  };
+  std::vector<ServedRead> reads_over_groups_;
   OperationCount count_;
   ExpiryWatch expiry_;
   std::unique_ptr<Transactions> transactions_;

@@ -22,7 +22,6 @@ Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint)
 Client Admin::make_client(NodeId preferred) {
   ClientOptions options;
   options.preferred = preferred;
-  options.group = kGroup;
   options.call_timeout = seconds(3);
   return Client(clock_, fibers_, *transport_, random_, options, cluster_.ids());
 }
@@ -49,6 +48,11 @@ bool Admin::leaves_enough(const ConfigurationChange& step, std::size_t fewest) c
 bool Admin::change_step(const ConfigurationChange& step, std::size_t fewest) {
   leaving_.insert(step.remove.begin(), step.remove.end());
   const bool done = ask_until_done(step, fewest);
+  // As `synchrodb-cli cluster add` and `remove` do.
+  const Instant deadline = clock_.now() + seconds(15);
+  while (done && !stopped_ && !cluster_.groups_agree() && clock_.now() < deadline) {
+    sleep_until(fibers_, clock_.now() + milliseconds(100));
+  }
   for (const NodeId id : step.remove) leaving_.erase(leaving_.find(id));
   return done;
 }

@@ -1,6 +1,7 @@
 #include "sim/world/cluster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/options.h"
 
@@ -75,11 +76,28 @@ void Cluster::upgrade(Process& process) {
   restart(process, kUpgradeTakes);
 }
 
-Process* Cluster::leader() {
+std::uint64_t Cluster::groups() const {
+  std::uint64_t most = 1;
+  for (const auto& process : processes_) {
+    const Replica* first = std::as_const(*process).replica();
+    if (first != nullptr) most = std::max(most, first->state_machine().shards().directory.groups());
+  }
+  return most;
+}
+
+bool Cluster::groups_agree() const {
+  for (GroupId group{groups()}; group > kFirstGroup; group = group.previous()) {
+    if (configuration(group) != configuration()) return false;
+  }
+  return true;
+}
+
+Process* Cluster::leader(GroupId group) {
   Process* best = nullptr;
   for (const auto& process : processes_) {
-    if (!process->leads()) continue;
-    if (best == nullptr || process->protocol()->status().term > best->protocol()->status().term) {
+    if (!process->leads(group)) continue;
+    if (best == nullptr ||
+        process->protocol(group)->status().term > best->protocol(group)->status().term) {
       best = process.get();
     }
   }
@@ -93,10 +111,10 @@ Process* Cluster::find(NodeId id) {
   return nullptr;
 }
 
-Configuration Cluster::configuration() const {
+Configuration Cluster::configuration(GroupId group) const {
   const Protocol* best = nullptr;
   for (const auto& process : processes_) {
-    const Protocol* protocol = process->protocol();
+    const Protocol* protocol = process->protocol(group);
     // A machine that has not joined yet knows of nobody.
     if (protocol == nullptr || protocol->configuration().voters.empty()) continue;
     if (best == nullptr || protocol->status().commit > best->status().commit) best = protocol;

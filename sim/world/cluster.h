@@ -23,12 +23,16 @@ class Cluster {
   const Process& operator[](std::uint32_t index) const { return *processes_[index]; }
 
   // The running leader of the highest term; null when there is none.
-  Process* leader();
+  Process* leader(GroupId group = kFirstGroup);
+  // How many have been founded, as far as running nodes know.
+  std::uint64_t groups() const;
+  // All groups have the members of the first.
+  bool groups_agree() const;
   // The machine whose node has this id now; null: nobody.
   Process* find(NodeId id);
   // The configuration that the node with the most committed log has, among the running ones; the
   // founders' when none runs.
-  Configuration configuration() const;
+  Configuration configuration(GroupId group = kFirstGroup) const;
   // Where clients may look for the leader: every id in use.
   std::vector<NodeId> ids() const;
   // How far the civil clock of each member has been off since the last call, in nanoseconds. Where

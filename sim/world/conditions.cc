@@ -20,7 +20,7 @@ void Conditions::look_at_machines(TrueTime now) {
     const Process& process = std::as_const(cluster_)[i];
     const Protocol* protocol = process.protocol();
     const bool well = protocol != nullptr && !process.paused() && !nemesis_.disturbs(i) &&
-                      !cluster_[i].disk().stalled() && !protocol->status().recovering;
+                      !cluster_[i].disk().stalled() && !process.recovering();
     if (!well || process.life() != machine.life ||
         protocol->configuration() != machine.configuration) {
       machine.well_since = now;

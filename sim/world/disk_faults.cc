@@ -29,7 +29,7 @@ void Nemesis::begin_disk(Active& active) {
         for (std::int64_t i = 0; i < parameter(active, "flips"); ++i) {
           if (process.disk().rot(parameter(active, "only-snapshots") != 0 ? "snapshot-" : "")) {
             damaged_ = true;
-            world_.oracle.on_damage(victim);
+            for (Oracle& oracle : world_.oracles.all()) oracle.on_damage(victim);
           }
         }
         break;

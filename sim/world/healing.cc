@@ -59,7 +59,7 @@ void World::turn_off_removed() {
   const RaftOptions raft = raft_options(plan_);
   if (raft.pre_vote || raft.check_quorum || raft.lease == LeaseKind::kClassical) return;
   const Process* leader = cluster_->leader();
-  if (leader != nullptr && admin_->idle()) {
+  if (leader != nullptr && admin_->idle() && cluster_->groups_agree()) {
     const Protocol& protocol = *leader->protocol();
     const SnapshotMeta committed = protocol.snapshot_meta(protocol.status().applied);
     const bool settled = committed.configuration == protocol.configuration();
@@ -78,13 +78,15 @@ void World::restart_stopped() {
   const Configuration members = cluster_->configuration();
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
     Process& process = (*cluster_)[i];
-    if (!process.running() && members.contains(process.id())) process.start();
+    // Another group may not have heard yet that it was removed, or is down with it.
+    const bool needed = oracles_.groups() > 1 && process.life() > 0;
+    if (!process.running() && (needed || members.contains(process.id()))) process.start();
   }
 }
 
 // A core of the members is only known where nobody has, or is about to get, another configuration.
 bool World::members_agree() const {
-  if (!admin_->idle()) return false;
+  if (!admin_->idle() || (oracles_.groups() > 1 && admin_->changes_begun() > 0)) return false;
   const Configuration members = cluster_->configuration();
   if (members.joint()) return false;
   for (const NodeId id : members.members()) {
@@ -110,7 +112,8 @@ std::vector<std::uint32_t> World::choose_core() {
     std::vector<NodeId> order = *half;
     std::erase_if(order, [this](NodeId id) {
       const Process* process = cluster_->find(id);
-      return process != nullptr && oracle_.mending(process->index());
+      const auto mends = [&](const Oracle& oracle) { return oracle.mending(process->index()); };
+      return process != nullptr && std::ranges::any_of(oracles_.all(), mends);
     });
     const std::size_t majority = half->empty() ? 0 : half->size() / 2 + 1;
     if (order.size() < majority) return {};
@@ -172,30 +175,37 @@ void World::judge_outage(std::string what) {
 bool World::lost_for_good(NodeId member) const {
   const Process* process = cluster_->find(member);
   if (process == nullptr) return true;
-  if (!oracle_.disk_struck(process->index())) return false;
+  if (!oracles_.first().disk_struck(process->index())) return false;
   if (process->ended_itself()) return true;
-  return process->protocol() != nullptr && process->protocol()->status().recovering;
+  return process->recovering();
 }
 
 std::optional<std::string> World::legitimate_outage() const {
+  for (GroupId group = kFirstGroup; group.value <= cluster_->groups(); group = group.next()) {
+    if (std::optional<std::string> why = legitimate_outage(group)) return why;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> World::legitimate_outage(GroupId group) const {
   const auto lost = [this](NodeId id) { return lost_for_good(id); };
   const auto most_lost = [&](const std::vector<NodeId>& voters) {
     const auto gone = static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), lost));
     return gone * 2 >= voters.size() && !voters.empty();
   };
-  const Configuration members = cluster_->configuration();
+  const Configuration members = cluster_->configuration(group);
   if (most_lost(members.voters) || most_lost(members.outgoing)) {
     return "a majority of the members lost its disks for good";
   }
   // Whoever campaigns goes by the configuration at the end of its own log, committed or not.
   bool missed = false;
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
-    const Protocol* protocol = (*cluster_)[i].protocol();
+    const Protocol* protocol = (*cluster_)[i].protocol(group);
     if (protocol == nullptr) continue;
     const std::vector<NodeId> wanted = protocol->configuration().members();
     missed = missed || std::any_of(wanted.begin(), wanted.end(), lost);
   }
-  if (missed && !oracle_.anyone_could_win()) {
+  if (missed && !oracles_.of(group).anyone_could_win()) {
     return "no member can win an election without one that lost its disk for good";
   }
   return std::nullopt;

@@ -260,7 +260,8 @@ std::vector<std::uint32_t> Nemesis::victims_of(const FaultAction& action,
   if (!action.nodes.empty()) return action.nodes;
   if (action.target == "there" && there) return {*there};
   const std::uint32_t nodes = cluster_.founders();
-  const Process* leader = cluster_.leader();
+  const std::uint64_t groups = world_.oracles.groups();
+  const Process* leader = cluster_.leader(GroupId{groups > 1 ? 1 + random_.uniform(groups) : 1});
   if (action.target == "leader" && leader != nullptr) return {leader->index()};
   const bool of_followers = action.target == "follower" || action.target == "followers";
   if (of_followers && leader != nullptr && nodes > 1) {

@@ -1,5 +1,6 @@
 #include "sim/world/process.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/kv/request_parts.h"
@@ -26,36 +27,40 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
         world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
       }),
       transport_(world.network.attach(id, owner_, clock_)) {
-  options_.wrap_raft = [this](std::unique_ptr<Raft> raft, Instant now) {
-    return make_checked_raft(std::move(raft), now, durability_, broken_);
+  for (std::uint64_t i = 0; i < world.oracles.groups(); ++i) durability_.emplace_back(broken_);
+  options_.wrap_raft = [this](GroupId group, std::unique_ptr<Raft> raft, Instant now) {
+    return make_checked_raft(std::move(raft), now, durability_.at(group.value - 1), broken_);
   };
   if (world.audited_bytes_per_second > 0 && world.behaviour == nullptr) {
-    audit_.emplace(options_, durability_, broken_, world.streams.stream("audit", index),
+    audit_.emplace(options_, durability_.front(), broken_, world.streams.stream("audit", index),
                    world.audited_bytes_per_second);
   }
   disk_.before_sync = [this] {
     if (node_ != nullptr && disk_.write_failed()) broken_("goes on after a write has failed");
     if (!audit_) return;
-    audit_->before_sync(disk_, world_.oracle.disk_struck(index_), kGroup, id_, world_.kernel.now());
+    audit_->before_sync(disk_, world_.oracles.first().disk_struck(index_), kFirstGroup, id_,
+                        world_.kernel.now());
   };
   disk_.on_sync_started = [this] {
     if (on_event) on_event(*this, "sync-started");
   };
-  disk_.on_fault = [this](FaultKind kind) { note_disk_fault(kind); };
+  disk_.on_fault = [this](FaultKind kind) {
+    for (Oracle& oracle : world_.oracles.all()) note_disk_fault(oracle, kind);
+  };
   disk_.detach();
 }
 
 // A fault excuses something once an operation has met with it, and not before.
-void Process::note_disk_fault(FaultKind kind) {
+void Process::note_disk_fault(Oracle& oracle, FaultKind kind) const {
   switch (kind) {
     case FaultKind::kDiskError:
-      return world_.oracle.on_unreadable_disk(index_);
+      return oracle.on_unreadable_disk(index_);
     case FaultKind::kMisdirectedWrite:
-      return world_.oracle.on_damage(index_);
+      return oracle.on_damage(index_);
     case FaultKind::kLyingSync:
-      return world_.oracle.on_lying_disk(index_);
+      return oracle.on_lying_disk(index_);
     default:
-      return world_.oracle.on_failing_disk(index_);
+      return oracle.on_failing_disk(index_);
   }
 }
 
@@ -69,19 +74,20 @@ void Process::start() {
   started_ = world_.kernel.now();
   disk_.boot();
   transport_->open();
-  world_.oracle.on_start(index_, id_);
+  for (Oracle& oracle : world_.oracles.all()) oracle.on_start(index_, id_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
   if (world_.audience != nullptr) subscriber_ = &world_.audience->emplace_back(id_);
-  watched_ = std::make_unique<WatchedTransport>(*transport_, world_.oracle, work_, *world_.requests,
-                                                broken_, index_);
+  watched_ =
+      std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_, index_);
   watched_->on_snapshot_piece = [this] {
     if (on_event) on_event(*this, "snapshot-piece");
   };
   env_ =
       std::make_unique<Env>(Env{id_, clock_, fibers_, *watched_, disk_, random_, buggify_, *this});
   node_ = std::make_unique<Node>(
-      *env_, options_, std::vector<GroupOptions>{GroupOptions{kGroup, founders_, subscriber_}});
+      *env_, options_,
+      std::vector<GroupOptions>{GroupOptions{kFirstGroup, founders_, subscriber_}});
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
 }
 
@@ -119,15 +125,15 @@ void Process::crash(bool power) {
   paused_ = false;
   transferring_ = false;
   if (clock_.stopped()) clock_.start();
-  world_.oracle.on_stop(index_);
+  for (Oracle& oracle : world_.oracles.all()) oracle.on_stop(index_);
 }
 
 void Process::wipe(NodeId id) {
   crash(true);
   if (disk_.attached()) disk_.crash();
   disk_.wipe();
-  durability_.on_wiped();
-  world_.oracle.on_wiped(index_);
+  for (DurabilityRules& rules : durability_) rules.on_wiped();
+  for (Oracle& oracle : world_.oracles.all()) oracle.on_wiped(index_);
   record("wiped", "", {}, {}, id);
   founders_ = Configuration{};
   if (id == id_) return;
@@ -155,25 +161,35 @@ void Process::resume() {
   world_.kernel.resume_owner(owner_);
 }
 
-Replica* Process::replica() {
-  return node_ == nullptr ? nullptr : node_->replica(kGroup);
+Replica* Process::replica(GroupId group) {
+  return node_ == nullptr ? nullptr : node_->replica(group);
 }
 
-const Replica* Process::replica() const {
-  return node_ == nullptr ? nullptr : std::as_const(*node_).replica(kGroup);
+const Replica* Process::replica(GroupId group) const {
+  return node_ == nullptr ? nullptr : std::as_const(*node_).replica(group);
+}
+
+std::vector<Replica*> Process::replicas() const {
+  return node_ == nullptr ? std::vector<Replica*>{} : node_->replicas();
+}
+
+bool Process::recovering() const {
+  return node_ != nullptr && std::ranges::any_of(node_->replicas(), [](const Replica* hosted) {
+           return hosted->protocol().status().recovering;
+         });
 }
 
 const ProtocolContents* Process::contents() const {
   return guest_ == nullptr ? nullptr : guest_->contents();
 }
 
-const Protocol* Process::protocol() const {
-  const Replica* hosted = replica();
+const Protocol* Process::protocol(GroupId group) const {
+  const Replica* hosted = replica(group);
   return hosted == nullptr ? nullptr : &hosted->protocol();
 }
 
-bool Process::leads() const {
-  const Protocol* p = protocol();
+bool Process::leads(GroupId group) const {
+  const Protocol* p = protocol(group);
   return p != nullptr && p->status().role == Role::kLeader;
 }
 
@@ -185,9 +201,17 @@ void Process::record(const char* event, const char* subject, Term term, Index in
   if (on_event) on_event(*this, event);
 }
 
-void Process::on_trace(GroupId, const TraceEvent& event) {
-  record(name_of(event.kind), "", event.term, event.index, event.peer, event.a);
-  world_.oracle.on_trace(index_, *protocol(), event);
+void Process::record_in(GroupId group, const char* event, Term term, Index index, NodeId peer,
+                        std::uint64_t extra) {
+  if (group == kFirstGroup) return record(event, "", term, index, peer, extra);
+  record("in-group", event, term, index, peer, group.value);
+  if (on_event) on_event(*this, event);
+}
+
+void Process::on_trace(GroupId group, const TraceEvent& event) {
+  record_in(group, name_of(event.kind), event.term, event.index, event.peer, event.a);
+  world_.oracles.of(group).on_trace(index_, *protocol(group), event);
+  if (group != kFirstGroup) return;
   mark_event(event);
   note_transfer(event.kind);
   if (event.kind == TraceKind::kBecameLeader && on_leader) {
@@ -203,21 +227,23 @@ void Process::note_transfer(TraceKind kind) {
   }
 }
 
-void Process::on_appended(GroupId, const std::vector<EntryRef>& entries) {
-  world_.oracle.on_appended(index_, entries);
+void Process::on_appended(GroupId group, const std::vector<EntryRef>& entries) {
+  world_.oracles.of(group).on_appended(index_, entries);
 }
 
-void Process::on_applied(GroupId, const Entry& entry, std::uint64_t state) {
+void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state) {
   SOMETIMES(entry.kind() == EntryKind::kFeatureLevel, "the feature level rose");
   const std::optional<RequestPart> part = read_part(entry.payload());
   SOMETIMES(part && part->last && part->offset > 0, "a request took effect at its last part");
   world_.kernel.feed(DigestKind::kWorld, entry.digest(), state);
-  world_.oracle.on_applied(index_, entry, state);
-  world_.oracle.on_executed(index_, entry, replica()->state_machine(), [&](Index before) {
-    record("repetition", "", entry.term(), entry.index(), {}, before.value);
+  world_.oracles.of(group).on_applied(index_, entry, state);
+  const StateMachine& machine = replica(group)->state_machine();
+  world_.oracles.of(group).on_executed(index_, entry, machine, [&](Index before) {
+    record_in(group, "repetition", entry.term(), entry.index(), {}, before.value);
   });
-  world_.requests->on_applied(entry);
-  world_.places.on_applied(entry, replica()->state_machine());
+  world_.oracles.requests(group).on_applied(entry);
+  if (world_.oracles.groups() > 1) world_.oracles.shards().on_executed(machine);
+  world_.oracles.places(group).on_applied(entry, machine);
   if (subscriber_ != nullptr) subscriber_->on_applied(entry.index());
   work_.charge_applied(entry);
 }
@@ -226,40 +252,40 @@ void Process::on_worked(GroupId, std::size_t units) {
   work_.charge_units(units);
 }
 
-void Process::on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t state) {
-  record("restored", "", meta.term, meta.index);
+void Process::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t state) {
+  record_in(group, "restored", meta.term, meta.index);
   world_.kernel.feed(DigestKind::kWorld, meta.index.value, state);
-  world_.oracle.on_restored(index_, meta, state);
+  world_.oracles.of(group).on_restored(index_, meta, state);
 }
 
-void Process::on_durable(GroupId, Index last, Term last_term) {
+void Process::on_durable(GroupId group, Index last, Term last_term) {
   failed_starts_ = 0;
-  world_.oracle.on_durable(index_, last, last_term);
+  world_.oracles.of(group).on_durable(index_, last, last_term);
 }
 
-void Process::on_recovered(GroupId, const DurableState& durable) {
-  record("recovered", "", durable.hard_state.term,
-         durable.entries.empty() ? Index{} : durable.entries.back()->index());
+void Process::on_recovered(GroupId group, const DurableState& durable) {
+  record_in(group, "recovered", durable.hard_state.term,
+            durable.entries.empty() ? Index{} : durable.entries.back()->index());
   SOMETIMES(durable.entries.size() > 100, "a node recovered more than 100 entries");
   SOMETIMES(durable.snapshot.has_value(), "a node recovered from a snapshot");
   SOMETIMES(durable.snapshot && durable.entries.empty(),
             "a node recovered a snapshot and no entry");
   SOMETIMES(durable.hard_state.recovery_term > Term{}, "a node restarted amid its recovery");
-  world_.oracle.on_recovered(index_, durable);
-  durability_.check_recovered(durable.hard_state);
+  world_.oracles.of(group).on_recovered(index_, durable);
+  durability_.at(group.value - 1).check_recovered(durable.hard_state);
 }
 
-void Process::on_snapshot_taken(GroupId, const SnapshotMeta& meta, std::size_t bytes) {
+void Process::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
   SOMETIMES(leads(), "a leader made a snapshot");
-  record("snapshot-taken", "", meta.term, meta.index, {}, bytes);
-  world_.oracle.on_snapshot_taken(index_, meta);
+  record_in(group, "snapshot-taken", meta.term, meta.index, {}, bytes);
+  world_.oracles.of(group).on_snapshot_taken(index_, meta);
   work_.charge_bytes(bytes);
 }
 
-void Process::on_storage_fault(GroupId, const StorageFault& fault) {
-  record("storage-fault", "", fault.lost_term, fault.intact, {}, fault.lost_index.value);
+void Process::on_storage_fault(GroupId group, const StorageFault& fault) {
+  record_in(group, "storage-fault", fault.lost_term, fault.intact, {}, fault.lost_index.value);
   SOMETIMES(true, "recovery found a damaged log");
-  world_.oracle.on_damage_found(index_);
+  world_.oracles.of(group).on_damage_found(index_);
 }
 
 void Process::on_fatal(const char* why) {
@@ -270,7 +296,8 @@ void Process::on_fatal(const char* why) {
   record("ended-itself");
   if (replica() == nullptr) judge_failed_start();
   // An older release stops at what it does not know.
-  if (options().replica.feature_level == kFeatureLevel) world_.oracle.on_ended_itself(index_, why);
+  if (options().replica.feature_level == kFeatureLevel)
+    world_.oracles.first().on_ended_itself(index_, why);
   world_.kernel.after(Duration{}, [this, life = life_] {
     if (life == life_ && running()) {
       crash(false);
@@ -299,6 +326,9 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a write was answered during a long command");
   SOMETIMES(false, "a reply travelled in pieces");
   SOMETIMES(false, "a read was answered during a long command");
+  SOMETIMES(false, "a sealed move was taken over");
+  SOMETIMES(false, "a participant presumed an abort");
+  SOMETIMES(false, "a participant asked for a commit that it had missed");
   reach_mark(mark);
 }
 

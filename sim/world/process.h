@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/node/node.h"
 #include "sim/clock/sim_clock.h"
@@ -17,20 +19,16 @@
 #include "sim/kernel/sim_buggify.h"
 #include "sim/kernel/sim_fibers.h"
 #include "sim/network/network.h"
-#include "sim/oracle/command_places.h"
-#include "sim/oracle/oracle.h"
+#include "sim/oracle/oracles.h"
 #include "sim/protocol/protocol_node.h"
 #include "sim/rules/durability_rules.h"
 #include "sim/rules/recovery_audit.h"
-#include "sim/rules/request_rules.h"
 #include "sim/trace/trace.h"
 #include "sim/workload/collections/audience.h"
 #include "sim/world/watched_transport.h"
 #include "sim/world/work.h"
 
 namespace synchrodb::sim {
-
-inline constexpr GroupId kGroup{1};
 
 // What all processes of a world share.
 struct Surroundings {
@@ -39,15 +37,13 @@ struct Surroundings {
   const Streams& streams;
   FaultCounters& counters;
   const BuggifyPlan& buggify;
-  Oracle& oracle;
-  CommandPlaces& places;
+  Oracles& oracles;
   Trace& trace;
   // What machines run instead of the engine's node; null: that.
   Behaviour* behaviour = nullptr;
   WorkCosts work;
   // Gets a subscriber for each life of a process; null: nobody subscribes.
   Audience* audience = nullptr;
-  RequestRules* requests = nullptr;
   std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
   // Told of each breach of sim/rules/, in words that begin with the node's name.
   std::function<void(std::string)> broken_rule = {};
@@ -94,12 +90,16 @@ class Process final : public Observer {
   SimBuggify& buggify() { return buggify_; }
   NodeOptions& options() { return options_; }
   // Null while down or recovering.
-  Replica* replica();
-  const Replica* replica() const;
-  const Protocol* protocol() const;
+  Replica* replica(GroupId group = kFirstGroup);
+  const Replica* replica(GroupId group = kFirstGroup) const;
+  const Protocol* protocol(GroupId group = kFirstGroup) const;
+  // None while down.
+  std::vector<Replica*> replicas() const;
+  // The log of one of its groups is damaged, and not mended yet.
+  bool recovering() const;
   // What the node of a protocol has in its storage; null as above, and for the engine's node.
   const ProtocolContents* contents() const;
-  bool leads() const;
+  bool leads(GroupId group = kFirstGroup) const;
 
   // What the next loss of power does to unsynced writes; nothing: drawn.
   void set_crash_mode(std::optional<CrashMode> mode, std::uint32_t tear) {
@@ -128,10 +128,13 @@ class Process final : public Observer {
   void on_mark(const char* mark) override;
 
   void start_guest();
-  void note_disk_fault(FaultKind kind);
+  void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
               NodeId peer = {}, std::uint64_t extra = 0);
+  // Events that name terms and indexes: those of further groups are set apart.
+  void record_in(GroupId group, const char* event, Term term, Index index, NodeId peer = {},
+                 std::uint64_t extra = 0);
   void mark_event(const TraceEvent& event);
 
   const Surroundings& world_;
@@ -147,7 +150,7 @@ class Process final : public Observer {
   Work work_;
   Stream random_;
   BrokenRule broken_;
-  DurabilityRules durability_{broken_};
+  std::deque<DurabilityRules> durability_;  // by group, from the first
   std::optional<RecoveryAudit> audit_;
   unsigned failed_starts_ = 0;  // in a row, that nothing excuses
   std::unique_ptr<NodeTransport> transport_;

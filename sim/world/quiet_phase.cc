@@ -1,4 +1,5 @@
 // The end of a run: nobody writes any more, and all must come to the same state.
+#include <algorithm>
 #include <utility>
 
 #include "sim/world/world.h"
@@ -12,6 +13,7 @@ constexpr Duration kConvergenceLook = milliseconds(100);
 
 void World::start_quiet_phase() {
   if (script_ != nullptr) script_->stop();
+  if (shard_operator_ != nullptr) shard_operator_->stop();
   if (!clients_idle()) {
     kernel_.after(kConvergenceLook, [this] { start_quiet_phase(); });
     return;
@@ -34,40 +36,61 @@ void World::start_quiet_phase() {
 
 void World::await_convergence() {
   if (options_.behaviour != nullptr) return finish();
-  if (converged()) {
+  std::string open = unsettled();
+  if (open.empty()) {
     compare_contents();
     return finish();
   }
   if (kernel_.now() > TrueTime{plan_.time.ns} + liveness_budget() + seconds(20)) {
-    const Process* leader = cluster_->leader();
-    const bool amid = leader != nullptr && leader->protocol()->configuration().joint();
-    violate({"liveness", amid ? "a change of the members was never completed"
-                              : "the members did not reach the same state"});
-    return;
+    // The last operations need not have met the group that is lost.
+    if (cluster_->groups() > 1) return judge_outage(std::move(open));
+    return violate({"liveness", std::move(open)});
   }
   kernel_.after(kConvergenceLook, [this] { await_convergence(); });
 }
 
-bool World::converged() {
-  const Process* leader = cluster_->leader();
-  if (leader == nullptr) return false;
-  const ProtocolStatus at_leader = leader->protocol()->status();
-  if (at_leader.commit < at_leader.last || leader->protocol()->configuration().joint())
-    return false;
-  for (const NodeId id : leader->protocol()->configuration().members()) {
+std::string World::unsettled() {
+  if (shard_operator_ != nullptr && !shard_operator_->idle())
+    return "the operator was not answered";
+  for (GroupId group = kFirstGroup; group.value <= cluster_->groups(); group = group.next()) {
+    if (std::string open = unsettled(group); !open.empty()) return open;
+  }
+  return "";
+}
+
+std::string World::unsettled(GroupId group) {
+  std::string apart = "the members did not reach the same state";
+  if (group != kFirstGroup) apart += " in group " + std::to_string(group.value);
+  const Process* leader = cluster_->leader(group);
+  if (leader == nullptr) return apart;
+  const Protocol& leading = *leader->protocol(group);
+  const ProtocolStatus at_leader = leading.status();
+  if (leading.configuration().joint()) return "a change of the members was never completed";
+  if (at_leader.commit < at_leader.last) return apart;
+  // A member that is down never catches up, and the one that it replaces stays.
+  const std::vector<NodeId> wanted = cluster_->configuration().members();
+  const auto runs = [this](NodeId id) {
+    const Process* process = cluster_->find(id);
+    return process != nullptr && process->running();
+  };
+  if (group != kFirstGroup && std::ranges::all_of(wanted, runs) &&
+      leading.configuration().members() != wanted) {
+    return "group " + std::to_string(group.value) + " did not get the members of the first";
+  }
+  for (const NodeId id : leading.configuration().members()) {
     const Process* process = cluster_->find(id);
     if (process == nullptr || !process->running()) continue;
-    const Protocol* protocol = process->protocol();
-    if (protocol == nullptr || protocol->status().applied < at_leader.commit) return false;
+    const Protocol* protocol = process->protocol(group);
+    if (protocol == nullptr || protocol->status().applied < at_leader.commit) return apart;
   }
-  return true;
+  return left_over_in(leader->replica(group)->state_machine());
 }
 
 void World::compare_contents() {
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
-    const Replica* replica = std::as_const(*cluster_)[i].replica();
-    if (replica != nullptr && !replica->mid_command()) {
-      oracle_.compare_contents(i, replica->state_machine());
+    for (const Replica* replica : (*cluster_)[i].replicas()) {
+      if (replica->mid_command()) continue;
+      oracles_.of(replica->group()).compare_contents(i, replica->state_machine());
     }
   }
 }

@@ -55,12 +55,12 @@ void World::judge(RunResult& result) {
 
 // What only the checkers of the plan's own workload can tell.
 void World::judge_history() {
-  workload_.locate_writes(places_);
+  workload_.locate_operations(oracles_);
   if (const auto& wrong = workload_.expiry().contradiction(); wrong && !violation_) {
     violation_ = Violation{"expiry", *wrong};
   }
   if (!violation_) {
-    if (auto wrong = workload_.wrong_answer(places_, audience_)) {
+    if (auto wrong = workload_.wrong_answer(oracles_.places(kFirstGroup), audience_)) {
       violation_ = Violation{"wrong-answer", std::move(*wrong)};
     }
   }

@@ -6,8 +6,7 @@
 #include <utility>
 
 #include "sim/network/network.h"
-#include "sim/oracle/oracle.h"
-#include "sim/rules/request_rules.h"
+#include "sim/oracle/oracles.h"
 #include "sim/world/work.h"
 
 namespace synchrodb::sim {
@@ -15,17 +14,12 @@ namespace synchrodb::sim {
 class WatchedTransport final : public Transport, private PeerHandler {
  public:
   // All must outlive this.
-  WatchedTransport(Transport& transport, Oracle& oracle, Work& work, RequestRules& requests,
-                   const BrokenRule& broken, std::uint32_t node)
-      : transport_(transport),
-        oracle_(oracle),
-        work_(work),
-        requests_(requests),
-        broken_(broken),
-        node_(node) {}
+  WatchedTransport(Transport& transport, Oracles& oracles, Work& work, const BrokenRule& broken,
+                   std::uint32_t node)
+      : transport_(transport), oracles_(oracles), work_(work), broken_(broken), node_(node) {}
 
   bool send(PeerMessage message) override {
-    oracle_.on_sent(node_, message.to, message.message);
+    oracles_.of(message.group).on_sent(node_, message.to, message.message);
     work_.charge_sent(message.message);
     return transport_.send(std::move(message));
   }
@@ -47,14 +41,13 @@ class WatchedTransport final : public Transport, private PeerHandler {
   }
   void on_sign_of_life(NodeId from) override { handler_->on_sign_of_life(from); }
   void on_request(ClientRequest request, std::unique_ptr<Responder> responder) override {
-    responder = requests_.watch(request, std::move(responder), broken_);
+    responder = oracles_.requests(request.group).watch(request, std::move(responder), broken_);
     handler_->on_request(std::move(request), std::move(responder));
   }
 
   Transport& transport_;
-  Oracle& oracle_;
+  Oracles& oracles_;
   Work& work_;
-  RequestRules& requests_;
   const BrokenRule& broken_;
   std::uint32_t node_;
   PeerHandler* handler_ = nullptr;

@@ -18,6 +18,7 @@ namespace {
 // under.
 constexpr std::uint64_t kFirstClient = 1'001;
 constexpr std::uint64_t kOperator = 1'000;
+constexpr std::uint64_t kShardOperator = 999;
 // One client in so many.
 constexpr std::uint32_t kFaithful = 3;
 // A run of a broken engine must end too.
@@ -79,19 +80,15 @@ World::World(const Plan& plan, const RunOptions& options)
       buggify_(plan.buggify),
       network_(kernel_, streams_, counters_, network_options(plan, options.behaviour != nullptr)),
       trace_(options.trace, options.trace_lines),
-      oracle_([this](Violation v) { contradicted(v); }),
-      surroundings_{kernel_, network_, streams_, counters_,         buggify_,
-                    oracle_, places_,  trace_,   options.behaviour, work_costs(plan)},
+      oracles_(static_cast<std::uint64_t>(option_value(plan, "groups")),
+               [this](Violation v) { contradicted(v); }),
+      surroundings_{kernel_,  network_, streams_,          counters_,       buggify_,
+                    oracles_, trace_,   options.behaviour, work_costs(plan)},
       workload_(
           plan.workload,
           Workload::Values{static_cast<std::size_t>(option_value(plan, "value-bytes")),
                            static_cast<std::uint64_t>(option_value(plan, "distinct-values"))},
-          [this] { return kernel_.now().ns; },
-          Workload::Witnesses{
-              [this](Term term, Index index) { oracle_.on_acknowledged(term, index); },
-              [this] { return oracle_.commit_index(); },
-              [this](Index floor, Index seen) { oracle_.on_read(floor, seen); },
-              [this] { return cluster_->take_clock_errors(); }}),
+          [this] { return kernel_.now().ns; }, witnesses()),
       standstill_(liveness_budget() / 2 + excused_by_long_commands(plan)),
       random_(streams_.stream("world")) {
   for (const std::string& property : plan_.tolerated) tolerated_[property] = 0;
@@ -100,10 +97,15 @@ World::World(const Plan& plan, const RunOptions& options)
   if (plan_.workload.name == "pubsub") surroundings_.audience = &audience_;
   if (!plan_.beyond_budget)
     surroundings_.audited_bytes_per_second = option_value(plan_, "audit-bytes-per-second");
-  surroundings_.requests = &requests_;
   surroundings_.broken_rule = [this](std::string what) { note_broken_rule(std::move(what)); };
   cluster_ = std::make_unique<Cluster>(surroundings_, plan_, Nemesis::nature_of_disks(plan_));
   admin_ = std::make_unique<Admin>(surroundings_, *cluster_, NodeId{kOperator});
+  if (oracles_.groups() > 1) {
+    shard_operator_ = std::make_unique<ShardOperator>(
+        surroundings_, *cluster_, plan_, NodeId{kShardOperator}, [this](std::string what) {
+          violate({"wrong-answer", std::move(what)});
+        });
+  }
   const std::vector<NodeId> endpoints = client_endpoints(plan_);
   nemesis_ = std::make_unique<Nemesis>(surroundings_, *cluster_, *admin_, plan_, endpoints);
   if (options.script != nullptr) {
@@ -142,6 +144,18 @@ World::World(const Plan& plan, const RunOptions& options)
 }
 
 World::~World() = default;
+
+Workload::Witnesses World::witnesses() {
+  const bool one_log = oracles_.groups() == 1;
+  return {[this](const Outcome& write) {
+            oracles_.of(write.group).on_acknowledged(write.term, write.index);
+          },
+          [this] { return oracles_.first().commit_index(); },
+          [this, one_log](Index floor, Index seen) {
+            if (one_log) oracles_.first().on_read(floor, seen);
+          },
+          [this] { return cluster_->take_clock_errors(); }, one_log};
+}
 
 // By what the oracle saw.
 void World::contradicted(const Violation& violation) {
@@ -184,6 +198,7 @@ void World::start() {
   }
   cluster_->start_all();
   nemesis_->start();
+  if (shard_operator_ != nullptr) shard_operator_->start();
   watch_leadership();
   if (script_ != nullptr) return script_->start();
   const auto clients = static_cast<std::int64_t>(plan_.workload.clients);
@@ -235,12 +250,12 @@ void World::watch_leadership() {
 
 void World::watch_states() {
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
-    const Process& process = std::as_const(*cluster_)[i];
-    const Replica* replica = process.replica();
-    if (replica == nullptr) continue;
-    const ProtocolStatus status = replica->protocol().status();
-    if (status.role == Role::kLeader) oracle_.on_time_told(i, status.term, replica->told_time());
-    if (!replica->mid_command()) oracle_.look_at(i, replica->state_machine());
+    for (const Replica* replica : (*cluster_)[i].replicas()) {
+      Oracle& oracle = oracles_.of(replica->group());
+      const ProtocolStatus status = replica->protocol().status();
+      if (status.role == Role::kLeader) oracle.on_time_told(i, status.term, replica->told_time());
+      if (!replica->mid_command()) oracle.look_at(i, replica->state_machine());
+    }
   }
 }
 
@@ -279,7 +294,7 @@ RunResult World::run() {
   std::exception_ptr from_outside;
   try {
     play();
-    if (!options_.stop_at) oracle_.finish();
+    if (!options_.stop_at) std::ranges::for_each(oracles_.all(), &Oracle::finish);
     judge(result);
   } catch (...) {
     from_outside = std::current_exception();

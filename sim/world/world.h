@@ -30,6 +30,7 @@
 #include "sim/world/conditions.h"
 #include "sim/world/nemesis.h"
 #include "sim/world/service_watch.h"
+#include "sim/world/shard_operator.h"
 #include "sim/world/standstill_watch.h"
 
 namespace synchrodb::sim {
@@ -48,6 +49,7 @@ class World {
   void start();
   // Runs the kernel, in slices if somebody wants to be asked in between.
   RunEnd advance(TrueTime limit, std::uint64_t max_events);
+  Workload::Witnesses witnesses();
   void observe_messages();
   const char* type_for_onlookers(const PacketView& packet);
   void watch_leadership();
@@ -71,9 +73,12 @@ class World {
   bool lost_for_good(NodeId member) const;
   // Why nobody can be served, if that is not a fault of the engine's.
   std::optional<std::string> legitimate_outage() const;
+  std::optional<std::string> legitimate_outage(GroupId group) const;
   void start_quiet_phase();
   void await_convergence();
-  bool converged();
+  // What is not at rest yet; empty: all is.
+  std::string unsettled();
+  std::string unsettled(GroupId group);
   void compare_contents();
   void judge(RunResult& result);
   void judge_history();
@@ -101,14 +106,13 @@ class World {
   std::set<std::string> message_names_;  // of a protocol, for onlookers
   Network network_;
   Trace trace_;
-  Oracle oracle_;
-  RequestRules requests_;
-  CommandPlaces places_;
+  Oracles oracles_;
   Audience audience_;
   Surroundings surroundings_;
   Workload workload_;
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<Admin> admin_;
+  std::unique_ptr<ShardOperator> shard_operator_;  // null with one group
   std::unique_ptr<Nemesis> nemesis_;
   std::unique_ptr<Conditions> conditions_;
   std::unique_ptr<ServiceWatch> service_;  // of the plan's own workload

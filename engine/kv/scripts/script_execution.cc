@@ -10,6 +10,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/scripts/script_flags.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/kv/undo.h"
 
 namespace synchrodb {
@@ -57,6 +58,7 @@ class WritingCommands final : public ScriptCommands {
     if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     WriteContext context = context_;
     context.turns = &turns;
@@ -88,6 +90,7 @@ class ReadingCommands final : public ScriptCommands {
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (command->write != nullptr) return read_only();
+    if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     context_.turns = &turns;
     ++context_.entropy;

@@ -1,0 +1,70 @@
+// What the sources of Client share.
+#pragma once
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/client/client.h"
+
+namespace synchrodb {
+
+// Locks are held, and slots are between two groups, for a commit or two: the first pauses are
+// short.
+class Client::Retry {
+ public:
+  explicit Retry(Client& client)
+      : client_(client), deadline_(client.clock_.now() + client.options_.call_timeout) {}
+
+  // False: it is time to give up.
+  bool pause() {
+    const Instant now = client_.clock_.now();
+    if (now >= deadline_) return false;
+    sleep_until(client_.fibers_, now + client_.random_.between(longest_ / 2, longest_));
+    longest_ = std::min(longest_ * 3 / 2, client_.options_.backoff_max);
+    return true;
+  }
+  // After a refusal: at once if it has told where to go.
+  bool goes_on(const Refusal& refusal) {
+    return (client_.learn(refusal.detail) && client_.clock_.now() < deadline_) || pause();
+  }
+
+ private:
+  Client& client_;
+  Instant deadline_;
+  Duration longest_ = microseconds(600);
+};
+
+namespace outcomes {
+
+inline bool answered(const Outcome& outcome) {
+  return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error() &&
+         !Refusal::is(outcome.reply);
+}
+
+inline bool busy(const Outcome& outcome) {
+  return outcome.kind == Outcome::Kind::kOk && outcome.reply == Refusal{}.reply();
+}
+
+inline Outcome of(Reply reply) {
+  Outcome outcome;
+  outcome.kind = Outcome::Kind::kOk;
+  outcome.reply = std::move(reply);
+  return outcome;
+}
+
+inline Outcome failed(std::string_view error) {
+  Outcome outcome;
+  outcome.kind = Outcome::Kind::kFailed;
+  outcome.reply = Reply::error(std::string(error));
+  return outcome;
+}
+
+inline Outcome refused_too_long() {
+  Outcome outcome;
+  outcome.kind = Outcome::Kind::kFailed;
+  outcome.why = "the keys are locked by a transaction, or their slots are between two groups";
+  return outcome;
+}
+
+}  // namespace outcomes
+}  // namespace synchrodb

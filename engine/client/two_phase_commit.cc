@@ -1,0 +1,123 @@
+// The client's part of two-phase commit; the protocol is in engine/shards/README.md.
+//
+// The client holds nothing that must survive it: a participant that hears no more asks the
+// coordinator (engine/shards/resolver.h).
+#include <algorithm>
+#include <utility>
+
+#include "engine/client/client.h"
+#include "engine/client/retry.h"
+#include "engine/kv/errors.h"
+#include "engine/kv/shards/loan.h"
+
+namespace synchrodb {
+
+class Client::Commit {
+ public:
+  using Kind = ShardStep::Kind;
+
+  // `decision`: the request as it is asked for, in front of which a step is put.
+  Commit(Client& client, GroupId id, GroupClient& coordinator, Request decision)
+      : client_(client), coordinator_(coordinator), decision_(std::move(decision)), id_{id, {}} {}
+
+  // A failure, or nothing.
+  std::optional<Outcome> begin() {
+    std::optional<Outcome> failed = coordinator_.name(decision_);
+    id_.name = {decision_.session, decision_.sequence};
+    return failed;
+  }
+
+  // To be called in the ascending order of groups: then nobody waits in a circle. Unless it is
+  // answered, the transaction is over, and the outcome is its own.
+  Outcome prepare(GroupId group, Kind kind, const std::vector<std::string_view>& keys) {
+    Request request = one_command(step(kind).command());
+    request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
+    GroupClient& participant = client_.group(group);
+    participants_.push_back(&participant);
+    Outcome outcome = participant.execute(request);
+    while (outcomes::busy(outcome) && retry_.pause()) outcome = participant.execute(request);
+    if (outcomes::answered(outcome)) return outcome;
+    if (outcome.kind == Outcome::Kind::kUnknown) outcome.kind = Outcome::Kind::kFailed;
+    return abort(std::move(outcome));
+  }
+
+  // The last of what the coordinator hands back is for all further participants as well.
+  Outcome decide(Kind kind, const std::vector<std::string>& loans) {
+    std::vector<std::string> first = step(kind).command();
+    first.insert(first.end(), loans.begin(), loans.end());
+    decision_.commands.insert(decision_.commands.begin(), std::move(first));
+    Outcome outcome = coordinator_.execute_named(decision_);
+    if (outcome.reply == Reply::error(std::string(errors::kWriteReplyTooLarge))) {
+      outcome.kind = Outcome::Kind::kUnknown;  // it has committed, and what it hands back is lost
+    }
+    if (outcome.kind == Outcome::Kind::kUnknown) return outcome;
+    if (!outcomes::answered(outcome)) return abort(std::move(outcome));
+    std::vector<Reply> answer = std::move(outcome.reply).elements();
+    for (std::size_t i = 0; i < participants_.size(); ++i) {
+      finish(*participants_[i], answer[std::min(i + 1, answer.size() - 1)].text());
+    }
+    outcome.reply = std::move(answer[0]);
+    return outcome;
+  }
+
+  Outcome abort(Outcome outcome) {
+    for (GroupClient* participant : participants_) finish(*participant, "");
+    return outcome;
+  }
+
+ private:
+  ShardStep step(Kind kind) const { return {.kind = kind, .transaction = id_}; }
+
+  // Nobody waits for it: until it arrives, the lock keeps everybody from seeing the old values.
+  void finish(GroupClient& participant, std::string carried) const {
+    participant.post(one_command(step(Kind::kFinish).command(std::move(carried))));
+  }
+
+  Client& client_;
+  GroupClient& coordinator_;
+  Request decision_;
+  TransactionId id_;
+  Retry retry_{client_};
+  std::vector<GroupClient*> participants_;
+};
+
+// The last group coordinates, and so needs no lock and no entry but the decision.
+Outcome Client::commit_over_groups(const Request& request, const Reach& reach) {
+  std::map<GroupId, std::vector<std::string_view>> keys;
+  for (const std::string_view key : reach.keys) {
+    keys[routes().map.owner(hash_slot(key))].push_back(key);
+  }
+  const GroupId last = keys.rbegin()->first;
+  keys.erase(last);
+  Commit commit(*this, last, group(last), request);
+  if (std::optional<Outcome> failed = commit.begin()) return *std::move(failed);
+  std::vector<std::string> loans;
+  std::size_t bytes = 0;
+  for (auto& [id, names] : keys) {
+    std::ranges::sort(names);
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    Outcome prepared = commit.prepare(id, Commit::Kind::kPrepare, names);
+    if (!outcomes::answered(prepared)) return prepared;
+    bytes += prepared.reply.text().size();
+    if (bytes > kMostLoanBytes) return commit.abort(outcomes::failed(kLoanTooLarge));
+    loans.push_back(Loan{id, std::move(names), prepared.reply.text()}.encode());
+  }
+  return commit.decide(Commit::Kind::kDecide, loans);
+}
+
+// The first group coordinates: it knows how many there are, and founds none while it is locked.
+Outcome Client::commit_everywhere(const Request& request) {
+  if (coordinator_ == nullptr) coordinator_ = make_group_client(kFirstGroup);
+  if (first_) coordinator_->begin_with(first_(kFirstGroup));
+  Commit commit(*this, kFirstGroup, *coordinator_, request);
+  if (std::optional<Outcome> failed = commit.begin()) return *std::move(failed);
+  std::uint64_t groups = 1;
+  for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
+    Outcome prepared = commit.prepare(id, Commit::Kind::kPrepareAll, {});
+    if (!outcomes::answered(prepared)) return prepared;
+    groups = std::max(groups, Layout::decode(prepared.reply).value_or(Layout{}).groups);
+  }
+  return commit.decide(Commit::Kind::kDecideAll, {});
+}
+
+}  // namespace synchrodb

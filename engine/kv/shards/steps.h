@@ -1,0 +1,52 @@
+// How a state machine executes shard steps (step.h); for its own sources.
+#pragma once
+
+#include "engine/kv/machine_state.h"
+#include "engine/kv/shards/step.h"
+
+namespace synchrodb::shard_steps {
+
+struct Call {
+  MachineState& state;
+  const RequestHead& head;
+  ShardStep step;
+  Args arguments;  // the further ones
+};
+
+inline bool begins_with_step(const RequestViews& request) {
+  return !request.counts.empty() && request.counts[0] > 1 && request.arguments[0] == kShardCommand;
+}
+// What follows the step.
+RequestViews commands_behind(const RequestViews& request);
+inline Reply malformed() {
+  return Reply::error("ERR malformed shard step");
+}
+
+// steps.cc: the request in `state.views`.
+Reply apply(MachineState& state, const RequestHead& head);
+
+// survey.cc: steps that only read. `context` is of the request's database.
+Reply read(const ShardState& shards, const ReadContext& context, const RequestViews& request);
+
+// directory_steps.cc
+Reply plan(const Call& call);
+Reply cancel(const Call& call);
+Reply claim(const Call& call);
+Reply done(const Call& call);
+
+// move_steps.cc
+Reply begin(const Call& call);
+Reply open(const Call& call);
+Reply import_keys(const Call& call);
+Reply seal(const Call& call);
+Reply activate(const Call& call);
+Reply release(const Call& call);
+
+// commit_steps.cc, decision.cc
+Reply prepare(const Call& call);
+Reply prepare_all(const Call& call);
+Reply decide(const Call& call);
+Reply decide_all(const Call& call);
+Reply finish(const Call& call);
+
+}  // namespace synchrodb::shard_steps

@@ -1,0 +1,113 @@
+// The steps that only read. A survey is DBSIZE, KEYS, RANDOMKEY or SCAN over the slots that the
+// group serves: it also holds keys that are arriving, or have left.
+#include <algorithm>
+
+#include "consensus/hash.h"
+#include "engine/kv/handlers.h"
+#include "engine/kv/scan_cursor.h"
+#include "engine/kv/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+std::size_t count_served(const ShardState& shards, const Keyspace& keys) {
+  std::size_t count = 0;
+  for (const SlotRange slots : shards.map.ranges_of(shards.self)) {
+    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
+  }
+  return count;
+}
+
+template <class Wanted>
+Reply keep_keys(Reply found, const ReadContext& context, Wanted wanted) {
+  std::vector<Reply> keys = std::move(found).elements();
+  std::erase_if(keys, [&](const Reply& key) {
+    context.step();
+    return !wanted(hash_slot(key.text()));
+  });
+  return Reply::array(std::move(keys));
+}
+
+// The first key that has not expired, from a random one on.
+Reply draw_served(const ShardState& shards, const ReadContext& context, std::size_t count) {
+  if (context.statistics != nullptr) ++context.statistics->draws;
+  const std::vector<SlotRange> ranges = shards.map.ranges_of(shards.self);
+  const std::uint64_t start = hash_mix(context.entropy, count);
+  for (std::size_t i = 0; i < count; ++i) {
+    std::size_t rank = (start % count + i) % count;
+    for (const SlotRange slots : ranges) {
+      context.step();
+      const std::size_t before = context.keys.keys_before(slots.first);
+      const std::size_t here = context.keys.keys_before(slots.last + 1U) - before;
+      if (rank >= here) {
+        rank -= here;
+        continue;
+      }
+      const Record& record = context.keys.at_rank(before + rank);
+      if (!context.expired(record)) return Reply::bulk(std::string(record.key()));
+      break;
+    }
+  }
+  return Reply::nil();
+}
+
+// A page ends where another group's slots begin.
+Reply scan_served(const ShardState& shards, const ReadContext& context, Args args) {
+  const std::uint16_t from = slot_of_cursor(args[1]).value_or(0);
+  if (!shards.serves(from)) return shards.elsewhere().reply();
+  const SlotRange slots = shards.map.owned_from(from);
+  Reply page = commands::scan(context, args);
+  if (page.is_error()) return page;
+  std::vector<Reply> parts = std::move(page).elements();
+  const std::string& next = parts[0].text();
+  if (next == "0" || slot_of_cursor(next) > slots.last) {
+    parts[0] = Reply::bulk(cursor_behind_slot(slots.last));
+  }
+  parts[1] = keep_keys(std::move(parts[1]), context,
+                       [slots](std::uint16_t slot) { return slots.contains(slot); });
+  return Reply::array(std::move(parts));
+}
+
+// RANDOMKEY answers with the number of keys, too: by it the client weighs the groups.
+Reply survey(const ShardState& shards, const ReadContext& context, Args args) {
+  const CommandSpec& command = *find_command(args[0]);
+  if (command.name == "scan") return scan_served(shards, context, args);
+  if (command.name == "keys") {
+    return keep_keys(commands::keys(context, args), context,
+                     [&](std::uint16_t slot) { return shards.serves(slot); });
+  }
+  const std::size_t count = count_served(shards, context.keys);
+  Reply size = Reply::integer(static_cast<std::int64_t>(count));
+  if (command.name == "dbsize") return size;
+  return Reply::array(replies_of(std::move(size), draw_served(shards, context, count)));
+}
+
+Reply outcome_of(const ShardState& shards, const ShardStep& step) {
+  const auto decision = shards.transactions.decisions().find(step.transaction);
+  if (decision == shards.transactions.decisions().end()) return Reply::nil();
+  const auto carried = decision->second.find(GroupId{step.number});
+  return carried != decision->second.end() ? Reply::bulk(carried->second) : Reply::nil();
+}
+
+}  // namespace
+
+Reply read(const ShardState& shards, const ReadContext& context, const RequestViews& request) {
+  const std::optional<ShardStep> step = ShardStep::decode(request.arguments[1]);
+  if (!step) return malformed();
+  if (step->kind == ShardStep::Kind::kLayout) return shards.layout();
+  if (step->kind == ShardStep::Kind::kOutcome) return outcome_of(shards, *step);
+  const RequestViews next = commands_behind(request);
+  if (step->kind != ShardStep::Kind::kSurvey ||
+      reach_of(next, false).scope != Reach::Scope::kSurvey) {
+    return malformed();
+  }
+  // Its client may have had the answer of a transaction that is not finished here.
+  for (const auto& [id, lock] : shards.transactions.locks()) {
+    if (step->number == 0 || lock.since.value <= step->number) return Refusal{}.reply();
+  }
+  Reply found = survey(shards, context, next.arguments);
+  if (Refusal::is(found)) return found;
+  return Reply::array(replies_of(shards.layout(), std::move(found)));
+}
+
+}  // namespace synchrodb::shard_steps

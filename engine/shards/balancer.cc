@@ -1,0 +1,116 @@
+#include "engine/shards/balancer.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "engine/kv/shards/shard_state.h"
+
+namespace synchrodb {
+namespace {
+
+// A handover holds up the group's clients, and the other nodes must hear of it before the next.
+constexpr Duration kBetweenHandovers = milliseconds(500);
+constexpr Duration kLongestBetweenHandovers = seconds(30);
+
+}  // namespace
+
+std::optional<ConfigurationChange> next_change(const Configuration& own,
+                                               const Configuration& wanted,
+                                               const std::vector<NodeId>& caught_up) {
+  for (const NodeId node : wanted.members()) {
+    if (!own.contains(node)) return ConfigurationChange{{}, {node}, {}};
+  }
+  for (const NodeId node : own.learners) {
+    if (!wanted.contains(node)) return ConfigurationChange{{}, {}, {node}};
+    if (wanted.is_voter(node) && std::ranges::count(caught_up, node) > 0) {
+      return ConfigurationChange{{node}, {}, {}};
+    }
+  }
+  if (own.voters.size() <= wanted.voters.size()) return std::nullopt;
+  // One that does not answer goes first: the others are needed for the changes to come.
+  std::vector<NodeId> surplus = own.voters;
+  std::erase_if(surplus, [&](NodeId node) { return wanted.is_voter(node); });
+  const NodeId node =
+      std::ranges::min(surplus, {}, [&](NodeId one) { return std::ranges::count(caught_up, one); });
+  if (wanted.contains(node)) return ConfigurationChange{{}, {node}, {}};
+  return ConfigurationChange{{}, {}, {node}};
+}
+
+Balancer::Balancer(Env& env, ShardHost& host)
+    : env_(env), host_(host), client_(make_host_client(env, host)) {}
+
+void Balancer::look() {
+  for (const Replica* replica : std::vector(host_.replicas())) {
+    if (replica->group() != kFirstGroup && leads(*replica)) follow_first_group(*replica);
+  }
+  share_leadership();
+  for (const Replica* replica : host_.replicas()) {
+    committed_[replica->group()] = replica->protocol().status().commit;
+  }
+}
+
+std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
+  std::vector<NodeId> nodes{env_.self};
+  const auto committed = committed_.find(replica.group());
+  if (committed == committed_.end()) return nodes;
+  for (const PeerStatus& peer : replica.protocol().peers()) {
+    if (peer.active && peer.match && peer.match >= committed->second) nodes.push_back(peer.node);
+  }
+  return nodes;
+}
+
+// What this node knows of the first group is only a reason to ask it: it may be old, and a node
+// need not hear of its own removal.
+void Balancer::follow_first_group(const Replica& replica) {
+  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Configuration& own = replica.protocol().configuration();
+  if (own.joint() || (first.status().leader && first.configuration() == own)) return;
+  std::vector<NodeId> nodes = own.members();
+  std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
+  client_.set_nodes(std::move(nodes));
+  const Outcome told =
+      client_.group(kFirstGroup)
+          .read_request(encode_command(ShardStep{ShardStep::Kind::kMembers}.command()),
+                        ReadConsistency::kLinearizable);
+  if (told.reply.kind() != Reply::Kind::kBulk) return;
+  const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
+  const Configuration& now = replica.protocol().configuration();
+  if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
+  const std::optional<ConfigurationChange> change = next_change(now, *wanted, caught_up(replica));
+  if (change) client_.group(replica.group()).change(*change);
+}
+
+// The first group stays where it is: operators hand that one over.
+void Balancer::share_leadership() {
+  if (env_.clock.now() < next_handover_) return;
+  std::map<NodeId, int> led;
+  const Replica* last = nullptr;
+  for (const Replica* replica : host_.replicas()) {
+    const NodeId leader = replica->protocol().status().leader;
+    if (!leader) return;
+    ++led[leader];
+    if (leads(*replica)) last = replica;
+  }
+  if (last == nullptr || last->group() == kFirstGroup) {
+    handed_over_ = {};
+    return;
+  }
+  // Its successor would copy the slots again, perhaps while their clients wait.
+  if (last->state_machine().shards().phase != ShardState::Phase::kIdle) return;
+  const Configuration& members = host_.replica(kFirstGroup)->protocol().configuration();
+  std::vector<NodeId> able = caught_up(*last);
+  std::erase_if(able, [&](NodeId node) {
+    return !members.is_voter(node) || !last->protocol().configuration().is_voter(node);
+  });
+  if (able.empty()) return;
+  const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
+  if (led[idlest] + 1 >= led[env_.self]) return;
+  // If the last one had succeeded, this would be of another group.
+  const bool again = std::exchange(handed_over_, last->group()) == last->group();
+  pause_ = again ? std::min(pause_ * 2, kLongestBetweenHandovers) : kBetweenHandovers;
+  next_handover_ = env_.clock.now() + env_.random.between(pause_, pause_ * 2);
+  client_.group(last->group()).transfer(idlest);
+}
+
+}  // namespace synchrodb

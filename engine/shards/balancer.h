@@ -1,0 +1,42 @@
+// Looks after the groups that this node leads: gives them the members of the first group, and hands
+// some of them over where another node leads fewer.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "engine/shards/shard_host.h"
+
+namespace synchrodb {
+
+// One change of one server that brings `own` closer to `wanted`, neither of which is joint. A
+// learner gets its vote once it is among `caught_up`, and no voter goes before its replacement has
+// one.
+std::optional<ConfigurationChange> next_change(const Configuration& own,
+                                               const Configuration& wanted,
+                                               const std::vector<NodeId>& caught_up);
+
+class Balancer {
+ public:
+  Balancer(Env& env, ShardHost& host);
+
+  // At most one change for each group. Parks.
+  void look();
+
+ private:
+  void follow_first_group(const Replica& replica);
+  void share_leadership();
+  // The members that answer, and have what the group had committed at the last look.
+  std::vector<NodeId> caught_up(const Replica& replica) const;
+
+  Env& env_;
+  ShardHost& host_;
+  Client client_;
+  std::map<GroupId, Index> committed_;  // at the last look
+  GroupId handed_over_;                 // last
+  Duration pause_;
+  Instant next_handover_;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,161 @@
+#include "engine/shards/mover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/kv/shards/parcel.h"
+#include "engine/kv/shards/shard_state.h"
+
+namespace synchrodb {
+namespace {
+
+// Clients wait for the keys that are left at the seal. With more writers than the copy can follow,
+// they wait for one round.
+constexpr std::size_t kKeysLeftAtSeal = 256;
+constexpr int kMostRounds = 5;
+
+// A key of the slots that is not in use.
+std::string spare_key(const StateMachine& state, SlotRange slots) {
+  for (std::uint64_t number = 0;; ++number) {
+    std::string name = "synchrodb.parcel." + std::to_string(number);
+    if (slots.contains(hash_slot(name)) && state.keys().at(0).find(KeyRef(name)) == nullptr)
+      return name;
+  }
+}
+
+// More than one where a single element is large.
+std::vector<std::string> next_parcels(SlotExport& keys, const StateMachine& state, SlotRange slots,
+                                      std::size_t bytes) {
+  std::vector<std::string> parcels;
+  parcels.push_back(keys.next_parcel(state.keys(), bytes));
+  if (parcels[0].size() <= bytes + std::min(bytes * 3, kMaxRequestBytes / 4)) return parcels;
+  return cut_parcel(parcels[0], spare_key(state, slots), bytes);
+}
+
+// Takes an export off its tap, also when the fiber unwinds.
+class Tapping {
+ public:
+  Tapping(ExportTap& tap, SlotExport& keys) : tap_(tap) { tap_.active = &keys; }
+  ~Tapping() { tap_.active = nullptr; }
+  Tapping(const Tapping&) = delete;
+  Tapping& operator=(const Tapping&) = delete;
+
+ private:
+  ExportTap& tap_;
+};
+
+}  // namespace
+
+Mover::Mover(Env& env, ShardHost& host, std::size_t parcel_bytes)
+    : env_(env), host_(host), parcel_bytes_(parcel_bytes), client_(make_host_client(env, host)) {}
+
+bool Mover::move_if_due() {
+  const std::optional<Move>& due =
+      host_.replica(kFirstGroup)->state_machine().shards().directory.move;
+  if (!due || due->id <= finished_) return true;
+  move_ = *due;
+  source_ = host_.replica(move_.source);
+  if (source_ == nullptr || !leads(*source_)) return true;
+  client_.set_nodes(source_->protocol().configuration().members());
+  if (!attempt()) return false;
+  finished_ = move_.id;
+  return true;
+}
+
+bool Mover::attempt() {
+  std::unique_ptr<ExportTap>& tap = taps_[move_.source];
+  if (tap == nullptr) {
+    tap = std::make_unique<ExportTap>(source_->listener());
+    source_->listen_next(tap.get());
+  }
+  {
+    SlotExport keys(move_.slots);
+    const Tapping tapping(*tap, keys);
+    if (!claim()) return false;
+    const Answer begun = send(Kind::kBegin);
+    if (begun == Answer::kFailed || !transfer(keys, begun == Answer::kAlreadyDone)) return false;
+  }
+  return send(Kind::kRelease) == Answer::kOk && send(Kind::kDone) == Answer::kOk;
+}
+
+bool Mover::claim() {
+  const Outcome claimed = client_.run_step(kFirstGroup, ShardStep{Kind::kClaim, move_}.command());
+  if (claimed.kind != Outcome::Kind::kOk || claimed.reply.kind() != Reply::Kind::kInteger) {
+    return false;
+  }
+  attempt_ = static_cast<std::uint64_t>(claimed.reply.number());
+  return true;
+}
+
+// True: the target serves the slots.
+bool Mover::transfer(SlotExport& keys, bool sealed) {
+  if (!source_is_readable()) return false;
+  const Answer opened = send(Kind::kOpen, functions(), sealed ? 1 : 0);
+  if (opened != Answer::kOk) return opened == Answer::kAlreadyDone;
+  if (sealed) {
+    env_.observer.on_mark("a sealed move was taken over");
+    return copy_round(keys, Kind::kActivate);
+  }
+  if (!copy_until_few_change(keys) || send(Kind::kSeal) != Answer::kOk) return false;
+  if (!source_is_readable()) return false;
+  if (!defect(Defect::kLastChangesNotSent)) keys.begin_round();
+  return copy_round(keys, Kind::kActivate);
+}
+
+bool Mover::copy_until_few_change(SlotExport& keys) {
+  for (int round = 1; copy_round(keys, Kind::kImport); ++round) {
+    if (keys.changed() <= kKeysLeftAtSeal || round == kMostRounds) return true;
+    keys.begin_round();
+  }
+  return false;
+}
+
+// A key that changes meanwhile once the slots are sealed has expired.
+bool Mover::copy_round(SlotExport& keys, Kind last) {
+  do {
+    if (!source_is_readable() || keys.lost_track()) return false;
+    const StateMachine& state = source_->state_machine();
+    std::vector<std::string> parcels = next_parcels(keys, state, move_.slots, parcel_bytes_);
+    for (std::string& parcel : parcels) {
+      const Kind kind = keys.round_over() && &parcel == &parcels.back() ? last : Kind::kImport;
+      if (parcel.empty() && kind == Kind::kImport) continue;
+      if (send(kind, std::move(parcel), state.version()) != Answer::kOk) return false;
+    }
+  } while (!keys.round_over());
+  return true;
+}
+
+// Only a group without slots can have missed any.
+std::string Mover::functions() const {
+  if (host_.replica(kFirstGroup)->state_machine().shards().map.count_of(move_.target) > 0)
+    return "";
+  const std::string_view dump[] = {"function", "dump"};
+  return source_->state_machine().read(dump).text();
+}
+
+// It has applied this attempt's steps, and is between two commands.
+bool Mover::source_is_readable() {
+  return await_applied(env_, *source_, source_index_, seconds(30));
+}
+
+Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
+  const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
+  const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
+  const ShardStep step{kind, move_, attempt_, {}, number, source_->state_machine().stamp()};
+  const std::vector<std::string> command =
+      argument ? step.command(*std::move(argument)) : step.command();
+  if (env_.buggify.buggify("mover.slow")) {
+    sleep_until(env_.fibers, env_.clock.now() + env_.random.between({}, milliseconds(300)));
+  }
+  Outcome outcome;
+  do {
+    outcome = client_.run_step(group, command);
+    if (outcome.kind != Outcome::Kind::kOk) return Answer::kFailed;
+  } while (outcome.reply == Reply::status(std::string(kMoreToPurge)));
+  if (group == move_.source) source_index_ = outcome.index;
+  if (outcome.reply == Reply::status(std::string(kAlready))) return Answer::kAlreadyDone;
+  return outcome.reply == Reply::ok() ? Answer::kOk : Answer::kFailed;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,95 @@
+#include "engine/shards/resolver.h"
+
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/kv/shards/shard_state.h"
+
+namespace synchrodb {
+namespace {
+
+std::vector<std::string> step_of(ShardStep::Kind kind, const TransactionId& id) {
+  return ShardStep{.kind = kind, .transaction = id}.command();
+}
+
+std::vector<std::string> finish_of(const TransactionId& id, std::string carried) {
+  return ShardStep{.kind = ShardStep::Kind::kFinish, .transaction = id}.command(std::move(carried));
+}
+
+}  // namespace
+
+Resolver::Resolver(Env& env, ShardHost& host, Duration patience)
+    : env_(env), host_(host), patience_(patience), client_(make_host_client(env, host)) {}
+
+void Resolver::look() {
+  for (const Replica* replica : std::vector(host_.replicas())) {
+    if (!leads(*replica)) continue;
+    client_.set_nodes(replica->protocol().configuration().members());
+    resolve_old_locks(*replica);
+    spread_decisions(*replica);
+  }
+}
+
+void Resolver::resolve_old_locks(const Replica& replica) {
+  const Mark now{env_.clock.now(), replica.state_machine().applied()};
+  Mark& mark = marks_.try_emplace(replica.group(), now).first->second;
+  if (now.at - mark.at < patience_) return;
+  const Index old = std::exchange(mark, now).applied;
+  std::vector<TransactionId> overdue;
+  for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {
+    if (lock.since <= old) overdue.push_back(id);
+  }
+  for (const TransactionId& id : overdue) resolve(replica.group(), id);
+}
+
+// The abort takes the decision's name, so the coordinator's session lets only one of them run.
+void Resolver::resolve(GroupId participant, const TransactionId& id) {
+  Request abort = one_command(step_of(ShardStep::Kind::kAbort, id));
+  abort.session = id.name.session;
+  abort.sequence = id.name.sequence;
+  if (!defect(Defect::kAbortWithoutFence) && abort.session &&
+      client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
+    return;
+  }
+  const ShardStep ask{
+      .kind = ShardStep::Kind::kOutcome, .transaction = id, .number = participant.value};
+  const Outcome told =
+      client_.group(id.coordinator)
+          .read_request(encode_command(ask.command()), ReadConsistency::kLinearizable);
+  if (told.kind != Outcome::Kind::kOk || told.reply.is_error()) return;
+  env_.observer.on_mark(told.reply.is_nil()
+                            ? "a participant presumed an abort"
+                            : "a participant asked for a commit that it had missed");
+  succeeds(participant, one_command(finish_of(id, told.reply.is_nil() ? "" : told.reply.text())));
+}
+
+// Most participants have heard from the client already, but the coordinator cannot know.
+void Resolver::spread_decisions(const Replica& replica) {
+  constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+  constexpr std::size_t kBytesOfAStep = 64;
+  for (std::size_t bytes = kBatchBytes; bytes >= kBatchBytes;) {
+    bytes = 0;
+    std::map<GroupId, Request> finishes;
+    Request forget;
+    for (const auto& [id, decision] : replica.state_machine().shards().transactions.decisions()) {
+      if (bytes >= kBatchBytes) break;
+      for (const auto& [group, carried] : decision) {
+        finishes[group].commands.push_back(finish_of(id, carried));
+        bytes += kBytesOfAStep + carried.size();
+      }
+      forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
+    }
+    if (forget.commands.empty()) return;
+    for (auto& [group, request] : finishes) {
+      if (!succeeds(group, std::move(request))) return;
+    }
+    if (!succeeds(replica.group(), std::move(forget)) || !leads(replica)) return;
+  }
+}
+
+bool Resolver::succeeds(GroupId group, Request request) {
+  const Outcome outcome = client_.group(group).execute(request);
+  return outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok();
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,50 @@
+// What the fibers that look after shards need of their node.
+#pragma once
+
+#include <vector>
+
+#include "engine/client/client.h"
+#include "engine/env/env.h"
+#include "engine/replica/replica.h"
+
+namespace synchrodb {
+
+class ShardHost {
+ public:
+  virtual ~ShardHost() = default;
+
+  // Null: the node does not host the group yet. A replica lives as long as the node.
+  virtual Replica* replica(GroupId group) = 0;
+  // May grow while the caller is parked.
+  virtual const std::vector<Replica*>& replicas() const = 0;
+  // Starts the groups that the first one has founded. Parks.
+  virtual Result<> host_new_groups() = 0;
+};
+
+inline bool leads(const Replica& replica) {
+  return replica.protocol().status().role == Role::kLeader;
+}
+
+// For one fiber's requests. It begins with the leaders that the node knows.
+inline Client make_host_client(Env& env, ShardHost& host) {
+  ClientOptions options;
+  options.patience_growth = 2;
+  Client client(env.clock, env.fibers, env.transport, env.random, options, {env.self});
+  client.ask_first([&host](GroupId group) {
+    const Replica* replica = host.replica(group);
+    return replica != nullptr ? replica->protocol().status().leader : NodeId{};
+  });
+  return client;
+}
+
+// True once the replica has applied the entry and is between two commands. Parks.
+inline bool await_applied(Env& env, const Replica& replica, Index index, Duration patience) {
+  const Instant deadline = env.clock.now() + patience;
+  while (replica.mid_command() || replica.state_machine().applied() < index) {
+    if (env.clock.now() >= deadline) return false;
+    sleep_until(env.fibers, env.clock.now() + milliseconds(1));
+  }
+  return true;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,87 @@
+#include "engine/shards/slot_export.h"
+
+#include <utility>
+
+#include "engine/kv/shards/parcel.h"
+
+namespace synchrodb {
+
+void SlotExport::note(const EntryChanges& changes) {
+  lost_track_ |= changes.cleared || changes.too_many;
+  for (const Change& change : changes.keys) {
+    if (slots_.contains(hash_slot(change.key))) {
+      changed_.insert(name_in(changes.database, change.key));
+    }
+  }
+}
+
+void SlotExport::begin_round() {
+  while (!changed_.empty()) due_.push_back(std::move(changed_.extract(changed_.begin()).value()));
+}
+
+std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
+  std::string parcel;
+  while (parcel.size() < limit && !round_over()) {
+    due_.empty() ? scan_on(keys) : pack_next(keys, limit, parcel);
+  }
+  return parcel;
+}
+
+void SlotExport::scan_on(const Databases& keys) {
+  constexpr std::size_t kAtOnce = 256;
+  bool beyond = false;
+  scan_->cursor = keys.at(scan_->database).scan(scan_->cursor, [&](const Record& record) {
+    beyond = hash_slot(record.key()) > slots_.last;
+    if (!beyond) due_.push_back(name_in(scan_->database, record.key()));
+    return !beyond && due_.size() < kAtOnce;
+  });
+  if (!beyond && scan_->cursor.value != 0) return;
+  scan_ = Scan{scan_->database + 1, Keyspace::cursor_at(slots_.first)};
+  if (scan_->database == kDatabases) scan_.reset();
+}
+
+void SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string& out) {
+  const auto database = static_cast<unsigned char>(due_.front()[0]);
+  const std::string_view name = std::string_view(due_.front()).substr(1);
+  const Record* record = keys.at(database).find(KeyRef(name));
+  // One that has changed between two of its pieces is in the next round.
+  if (record == nullptr || (parts_out_ > 0 && record->version != version_out_)) {
+    pack_gone(database, name, out);
+  } else if (!pack_record(database, *record, parts_out_, limit, out)) {
+    version_out_ = record->version;
+    return;
+  }
+  parts_out_ = 0;
+  due_.pop_front();
+}
+
+void ExportTap::on_changes(const EntryChanges& changes) {
+  if (active != nullptr) active->note(changes);
+  if (next_ == nullptr) return;
+  if (changes.keys.size() <= next_->most_keys()) return next_->on_changes(changes);
+  next_->on_changes({changes.index, changes.cleared, {}, true, changes.database});
+}
+
+void ExportTap::on_replaced(Index applied) {
+  if (active != nullptr) active->note_gap();
+  if (next_ != nullptr) next_->on_replaced(applied);
+}
+
+void ExportTap::on_event(const KeyEvent& event) {
+  if (next_ != nullptr) next_->on_event(event);
+}
+
+EventMask ExportTap::wanted_events() const {
+  return next_ != nullptr ? next_->wanted_events() : 0;
+}
+
+void ExportTap::on_published(const PublishedRef& message) {
+  if (next_ != nullptr) next_->on_published(message);
+}
+
+std::size_t ExportTap::most_keys() const {
+  if (active != nullptr) return std::numeric_limits<std::size_t>::max();
+  return next_ != nullptr ? next_->most_keys() : 0;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,76 @@
+// Reads the keys of some slots out of a state machine that goes on changing, parcel by parcel:
+// first all of them, then round after round those that were written meanwhile.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <limits>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "engine/kv/changes.h"
+#include "engine/kv/keyspace.h"
+#include "engine/kv/shards/slot_map.h"
+
+namespace synchrodb {
+
+class Databases;
+
+class SlotExport {
+ public:
+  explicit SlotExport(SlotRange slots) : slots_(slots) {}
+
+  // Of every entry from before the first parcel on.
+  void note(const EntryChanges& changes);
+  void note_gap() { lost_track_ = true; }
+  // Keys have changed, and it is not known which.
+  bool lost_track() const { return lost_track_; }
+
+  // About `limit` bytes, or the rest of the round. The keys are between two commands.
+  std::string next_parcel(const Databases& keys, std::size_t limit);
+  bool round_over() const { return !scan_ && due_.empty(); }
+  // How many keys the next round would have.
+  std::size_t changed() const { return changed_.size(); }
+  // After round_over().
+  void begin_round();
+
+ private:
+  struct Scan {
+    std::size_t database = 0;
+    ScanCursor cursor;
+  };
+
+  void scan_on(const Databases& keys);
+  void pack_next(const Databases& keys, std::size_t limit, std::string& out);
+
+  SlotRange slots_;
+  std::optional<Scan> scan_ = Scan{0, Keyspace::cursor_at(slots_.first)};
+  // Keys with their database in front (name_in).
+  std::deque<std::string> due_;
+  std::set<std::string> changed_;
+  // Of the first that is due, if a piece of it is out.
+  std::size_t parts_out_ = 0;
+  std::uint64_t version_out_ = 0;
+  bool lost_track_ = false;
+};
+
+// Stands between a replica and its listener, for good: an export comes and goes at any time.
+class ExportTap final : public ChangeListener {
+ public:
+  explicit ExportTap(ChangeListener* next) : next_(next) {}
+
+  void on_changes(const EntryChanges& changes) override;
+  void on_replaced(Index applied) override;
+  void on_event(const KeyEvent& event) override;
+  EventMask wanted_events() const override;
+  void on_published(const PublishedRef& message) override;
+  std::size_t most_keys() const override;
+
+  SlotExport* active = nullptr;
+
+ private:
+  ChangeListener* next_;  // may be null
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,48 @@
+// The judges of a cluster: those of each group's log, and the one over all groups.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "sim/oracle/command_places.h"
+#include "sim/oracle/oracle.h"
+#include "sim/oracle/shard_oracle.h"
+#include "sim/rules/request_rules.h"
+
+namespace synchrodb::sim {
+
+class Oracles {
+ public:
+  // `groups`: so many there may be.
+  Oracles(std::uint64_t groups, const std::function<void(Violation)>& on_violation)
+      : requests_(groups), places_(groups), shards_(on_violation) {
+    for (std::uint64_t id = 1; id <= groups; ++id) {
+      logs_.emplace_back([on_violation, groups, id](Violation violation) {
+        if (groups > 1) violation.detail = "group " + std::to_string(id) + ": " + violation.detail;
+        on_violation(std::move(violation));
+      });
+    }
+  }
+
+  std::uint64_t groups() const { return logs_.size(); }
+  Oracle& of(GroupId group) { return logs_.at(group.value - 1); }
+  const Oracle& of(GroupId group) const { return logs_.at(group.value - 1); }
+  Oracle& first() { return logs_.front(); }
+  const Oracle& first() const { return logs_.front(); }
+  // For what befalls a machine, and with it all of its groups.
+  std::deque<Oracle>& all() { return logs_; }
+  const std::deque<Oracle>& all() const { return logs_; }
+  RequestRules& requests(GroupId group) { return requests_.at(group.value - 1); }
+  CommandPlaces& places(GroupId group) { return places_.at(group.value - 1); }
+  ShardOracle& shards() { return shards_; }
+
+ private:
+  std::deque<Oracle> logs_;
+  std::deque<RequestRules> requests_;
+  std::deque<CommandPlaces> places_;
+  ShardOracle shards_;
+};
+
+}  // namespace synchrodb::sim

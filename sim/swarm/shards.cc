@@ -1,0 +1,76 @@
+#include "sim/swarm/shards.h"
+
+#include <algorithm>
+#include <array>
+
+#include "consensus/defects.h"
+#include "sim/swarm/draw.h"
+#include "sim/swarm/situations.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// The checkers of the others replay one log. Repeated ones are likelier.
+constexpr std::array<std::string_view, 13> kShardedWorkloads{
+    "cas-register", "register", "kv",          "counter",     "append",   "queues",  "streams",
+    "list-append",  "own-keys", "rw-register", "list-append", "own-keys", "own-keys"};
+
+bool has_groups(const std::map<std::string, std::int64_t>& options) {
+  const auto groups = options.find("groups");
+  return groups != options.end() && groups->second > 1;
+}
+
+}  // namespace
+
+bool asks_for_groups(const PlanShape& shape) {
+  return has_groups(shape.options);
+}
+
+PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape) {
+  const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
+  const bool of_shards = named != kDefectNames.end() &&
+                         named->defect >= Defect::kReadIgnoresOwnership &&
+                         named->defect <= Defect::kFlushMissesMovingSlots;
+  if (of_shards && check_over_groups(shape.workload, {}, {{"groups", 2}})) {
+    shape.options.try_emplace("groups", Draw(seed, "groups").between(2, 4));
+  }
+  return shape;
+}
+
+const WorkloadSpec& draw_sharded_spec(std::uint64_t seed) {
+  return *find_workload(Draw(seed, "workload/sharded").pick(kShardedWorkloads));
+}
+
+// Its keys have no hash tag.
+bool runs_over_groups(const OperationKind& operation) {
+  return operation.name != "script";
+}
+
+Result<> check_over_groups(std::string_view workload,
+                           const std::map<std::string, std::int64_t>& mix,
+                           const std::map<std::string, std::int64_t>& options) {
+  if (!has_groups(options) || workload.empty()) return {};
+  if (std::ranges::count(kShardedWorkloads, workload) == 0) {
+    return Error{ErrorCode::kInvalid, "workload: " + std::string(workload) +
+                                          " needs one group, for it is judged by one log"};
+  }
+  const auto scripts = mix.find("script");
+  if (scripts == mix.end() || scripts->second == 0) return {};
+  return Error{ErrorCode::kInvalid, "workload.mix.script: its scripts need all keys in one group"};
+}
+
+void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
+  Draw draw(seed, "shards");
+  const auto set = [&](const char* name, std::int64_t value) {
+    if (value > 0) set_unless_fixed(shape, plan, name, value);
+  };
+  set("slot-move-ms", draw.pick<std::int64_t>({50, 50, 200, 1'000}));
+  set("flush-ms", draw.pick<std::int64_t>({0, 0, 300, 3'000}));
+  set("parcel-bytes", draw.pick<std::int64_t>({0, 0, 64, 1'024}));
+  set("lock-patience-ms", draw.pick<std::int64_t>({0, 0, 0, 100}));
+  const std::int64_t late = draw.between(0, plan.faulty_time.ns / 2'000'000);
+  set("split-after-ms", draw.chance(1, 4) ? late : 0);
+  if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,27 @@
+// Plans with several groups: which workloads they can have, and how their slots move.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "sim/plan.h"
+#include "sim/workload/workload_table.h"
+
+namespace synchrodb::sim {
+
+bool asks_for_groups(const PlanShape& shape);
+// With 2 to 4 groups if its defect needs several, and it does not say how many.
+PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape);
+
+const WorkloadSpec& draw_sharded_spec(std::uint64_t seed);
+bool runs_over_groups(const OperationKind& operation);
+// `workload` may be empty: it is drawn.
+Result<> check_over_groups(std::string_view workload,
+                           const std::map<std::string, std::int64_t>& mix,
+                           const std::map<std::string, std::int64_t>& options);
+
+void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan);
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,136 @@
+#include "sim/world/shard_operator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/kv/databases.h"
+#include "sim/marks.h"
+#include "sim/options.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// Workloads use those below.
+constexpr std::uint8_t kFirstOwnDatabase = 4;
+
+}  // namespace
+
+ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan,
+                             NodeId endpoint, std::function<void(std::string)> wrong)
+    : world_(world),
+      cluster_(cluster),
+      plan_(plan),
+      wrong_(std::move(wrong)),
+      owner_(world.kernel.add_owner("operator")),
+      clock_(world.kernel, owner_, endpoint.value, world.counters),
+      fibers_(world.kernel, owner_, clock_),
+      random_(world.streams.stream("shard-operator")),
+      transport_(world.network.attach(endpoint, owner_, clock_)) {
+  transport_->open();
+}
+
+void ShardOperator::start() {
+  spawn("moves", &ShardOperator::found_and_move);
+  if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
+}
+
+void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
+  ++fibers_at_work_;
+  fibers_.spawn(name, [this, work] {
+    Client client(clock_, fibers_, *transport_, random_, {}, cluster_.ids());
+    (this->*work)(client);
+    --fibers_at_work_;
+  });
+}
+
+// A long pause ends with the run.
+void ShardOperator::pause(Duration mean) {
+  const Instant until = clock_.now() + random_.between(mean / 2, mean * 3 / 2);
+  while (!stopped_ && clock_.now() < until) {
+    sleep_until(fibers_, std::min(until, clock_.now() + milliseconds(500)));
+  }
+}
+
+void ShardOperator::found_and_move(Client& client) {
+  const auto ask = [&](const ShardPlan& wanted) {
+    client.set_nodes(cluster_.ids());
+    client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
+  };
+  const std::uint64_t groups = world_.oracles.groups();
+  pause(milliseconds(option_value(plan_, "split-after-ms")));
+  for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
+    ask({groups, cluster_.configuration().voters, spread_evenly({}, groups)});
+  }
+  const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
+  for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) ask({0, {}, {draw_move()}});
+}
+
+// Up to a tenth of the slots. A workload has few keys: most moves begin at one of them.
+Assignment ShardOperator::draw_move() {
+  const auto anywhere = static_cast<std::uint16_t>(random_.below(kHashSlots));
+  const std::uint16_t first =
+      random_.chance(3, 4) ? slot_of_some_key().value_or(anywhere) : anywhere;
+  const std::uint64_t more = random_.below(random_.chance(1, 4) ? kHashSlots / 10 : 8);
+  const auto last =
+      static_cast<std::uint16_t>(std::min<std::uint64_t>(first + more, kHashSlots - 1));
+  return {{first, last}, GroupId{1 + random_.below(world_.oracles.groups())}};
+}
+
+std::optional<std::uint16_t> ShardOperator::slot_of_some_key() {
+  const GroupId group{1 + random_.below(world_.oracles.groups())};
+  const Process* leader = cluster_.leader(group);
+  if (leader == nullptr || leader->replica(group)->mid_command()) return std::nullopt;
+  std::vector<const Keyspace*> with_keys;
+  leader->replica(group)->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
+    if (keys.size() > 0) with_keys.push_back(&keys);
+  });
+  if (with_keys.empty()) return std::nullopt;
+  const Keyspace& keys = *with_keys[random_.below(with_keys.size())];
+  return hash_slot(keys.at_rank(random_.below(keys.size())).key());
+}
+
+void ShardOperator::fill_and_flush(Client& client) {
+  const Duration mean = milliseconds(option_value(plan_, "flush-ms")) / 3;
+  for (std::uint8_t database = kFirstOwnDatabase; database < kDatabases && !stopped_; ++database) {
+    for (std::set<std::string> keys; !stopped_; pause(mean)) {
+      client.set_nodes(cluster_.ids());
+      if (!change_database(client, database, keys)) break;
+      count_keys(client, database, keys);
+    }
+  }
+}
+
+bool ShardOperator::change_database(Client& client, std::uint8_t database,
+                                    std::set<std::string>& keys) {
+  const bool flushes = random_.chance(1, 3);
+  std::set<std::string> after = flushes ? std::set<std::string>{} : keys;
+  std::vector<std::string> argv{flushes ? "FLUSHDB" : "MSET"};
+  for (int i = 0; i < 4 && !flushes; ++i) {
+    argv.insert(argv.end(), {"f" + std::to_string(random_.below(1000)), "x"});
+    after.insert(argv[argv.size() - 2]);
+  }
+  Request request = one_command(std::move(argv), database);
+  const Outcome outcome = client.execute(request);
+  if (outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok()) keys = std::move(after);
+  SOMETIMES(flushes && keys.empty() && cluster_.groups() > 1, "all groups were flushed at once");
+  return outcome.kind != Outcome::Kind::kUnknown;
+}
+
+void ShardOperator::count_keys(Client& client, std::uint8_t database,
+                               const std::set<std::string>& keys) {
+  const bool lists = random_.chance(1, 2);
+  const Request request =
+      lists ? one_command({"KEYS", "*"}, database) : one_command({"DBSIZE"}, database);
+  const Outcome outcome = client.read_request(encode(request), ReadConsistency::kLinearizable);
+  if (outcome.kind != Outcome::Kind::kOk || outcome.reply.is_error()) return;
+  const auto found =
+      lists ? outcome.reply.elements().size() : static_cast<std::size_t>(outcome.reply.number());
+  const auto is_known = [&](const Reply& key) { return keys.contains(key.text()); };
+  if (found == keys.size() && (!lists || std::ranges::all_of(outcome.reply.elements(), is_known))) {
+    return;
+  }
+  wrong_(request.commands[0][0] + " of database " + std::to_string(database) + " answered " +
+         to_string(outcome.reply) + ", but " + std::to_string(keys.size()) + " keys were there");
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,53 @@
+// The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
+// as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
+// own.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "engine/client/client.h"
+#include "sim/world/cluster.h"
+
+namespace synchrodb::sim {
+
+class ShardOperator {
+ public:
+  // `wrong` is told of an answer that cannot be right.
+  ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan, NodeId endpoint,
+                std::function<void(std::string)> wrong);
+
+  void start();
+  // Nothing new is asked for.
+  void stop() { stopped_ = true; }
+  bool idle() const { return fibers_at_work_ == 0; }
+
+ private:
+  void spawn(const char* name, void (ShardOperator::*work)(Client&));
+  void pause(Duration mean);
+  void found_and_move(Client& client);
+  Assignment draw_move();
+  std::optional<std::uint16_t> slot_of_some_key();
+  void fill_and_flush(Client& client);
+  // False: a write may still take effect, so nothing is known of the database any more.
+  bool change_database(Client& client, std::uint8_t database, std::set<std::string>& keys);
+  void count_keys(Client& client, std::uint8_t database, const std::set<std::string>& keys);
+
+  Surroundings world_;
+  Cluster& cluster_;
+  const Plan& plan_;
+  std::function<void(std::string)> wrong_;
+  Owner owner_;
+  SimClock clock_;
+  SimFibers fibers_;
+  Stream random_;
+  std::unique_ptr<NodeTransport> transport_;
+  int fibers_at_work_ = 0;
+  bool stopped_ = false;
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,95 @@
+// Maps of slots, plans to spread them, and how a group follows the first one's members.
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "engine/kv/shards/directory.h"
+#include "engine/shards/balancer.h"
+
+namespace synchrodb {
+namespace {
+
+// Each with its own epoch, as the directory gives them out.
+std::vector<SlotMap::Run> draw_moves() {
+  std::vector<SlotMap::Run> moves(*rc::gen::inRange<std::size_t>(0, 12));
+  for (std::size_t i = 0; i < moves.size(); ++i) {
+    const auto slot = rc::gen::resize(100, rc::gen::inRange<std::uint16_t>(0, kHashSlots));
+    const auto [first, last] = std::minmax({*slot, *slot});
+    moves[i] = {{first, last},
+                GroupId{*rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(1, 5))},
+                i + 1};
+  }
+  return moves;
+}
+
+RC_GTEST_PROP(SlotMap, ComesToTheSameInAnyOrderOfNews, ()) {
+  const std::vector<SlotMap::Run> moves = draw_moves();
+  std::vector<GroupId> owners(kHashSlots, kFirstGroup);
+  SlotMap forwards;
+  SlotMap backwards;
+  for (const SlotMap::Run& move : moves) {
+    std::fill(&owners[move.slots.first], &owners[move.slots.last] + 1, move.group);
+    RC_ASSERT(forwards.learn(move));
+  }
+  for (auto move = moves.rbegin(); move != moves.rend(); ++move) backwards.learn(*move);
+  RC_ASSERT(forwards == backwards);
+  RC_ASSERT(!backwards.learn(forwards));
+  for (std::uint16_t slot = 0; slot < kHashSlots; ++slot) {
+    if (forwards.owner(slot) != owners[slot]) RC_FAIL("slot " + std::to_string(slot));
+  }
+  std::string bytes;
+  forwards.put(bytes);
+  ByteReader in(bytes);
+  RC_ASSERT(SlotMap::read(in) == forwards);
+}
+
+RC_GTEST_PROP(Directory, SpreadsSlotsEvenlyAndMovesNoMoreThanItMust, ()) {
+  SlotMap map;
+  for (const SlotMap::Run& move : draw_moves()) map.learn(move);
+  const auto groups = *rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(4, kMostGroups + 1));
+  const SlotMap before = map;
+  const std::vector<Assignment> plan = spread_evenly(map, groups);
+  Directory directory{{}, {}, {plan.begin(), plan.end()}, 100};
+  std::uint32_t moved = 0;
+  for (directory.advance(map); directory.move; directory.advance(map)) {
+    const Move& move = *directory.move;
+    RC_ASSERT(move.slots.size() <= Directory::kMostSlotsOfAMove);
+    RC_ASSERT(map.owner(move.slots.last) == move.source);
+    moved += move.slots.size();
+    map.learn({move.slots, move.target, move.id});
+  }
+  std::uint32_t gained = 0;
+  for (GroupId group = kFirstGroup; group.value <= groups; group = group.next()) {
+    RC_ASSERT(map.count_of(group) - kHashSlots / groups <= 1U);
+    gained += map.count_of(group) - std::min(map.count_of(group), before.count_of(group));
+  }
+  RC_ASSERT(moved == gained);
+}
+
+std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
+  std::vector<NodeId> nodes;
+  for (const std::uint64_t number : numbers) nodes.push_back(NodeId{number});
+  return nodes;
+}
+
+TEST(Balancer, KeepsAVoterUntilItsReplacementHasCaughtUp) {
+  const Configuration wanted{ids({1, 2, 4}), {}, {}};
+  Configuration own{ids({1, 2, 3}), {}, {}};
+  EXPECT_EQ(next_change(own, wanted, ids({1, 2, 3}))->add_learners, ids({4}));
+  own.learners = ids({4});
+  EXPECT_FALSE(next_change(own, wanted, ids({1, 2, 3})));
+  EXPECT_EQ(next_change(own, wanted, ids({1, 4}))->add_voters, ids({4}));
+  own = {ids({1, 2, 3, 4}), {}, {}};
+  EXPECT_EQ(next_change(own, wanted, ids({1, 4}))->remove, ids({3}));
+  EXPECT_FALSE(next_change(wanted, wanted, ids({1})));
+}
+
+TEST(Balancer, RemovesADeadVoterBeforeALivingOne) {
+  const Configuration own{ids({1, 2, 3, 4, 5}), {}, {}};
+  EXPECT_EQ(next_change(own, {ids({1, 2, 3}), {}, {}}, ids({1, 2, 4}))->remove, ids({5}));
+}
+
+}  // namespace
+}  // namespace synchrodb

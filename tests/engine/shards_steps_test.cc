@@ -1,0 +1,231 @@
+// Moves and transactions between two state machines, step by step and without consensus.
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "engine/kv/shards/loan.h"
+#include "engine/kv/shards/shard_state.h"
+#include "engine/shards/slot_export.h"
+#include "tests/engine/kv_support.h"
+
+namespace synchrodb::testing {
+namespace {
+
+using Kind = ShardStep::Kind;
+
+constexpr GroupId kSecond{2};
+// Has the slots of "a" and of "d"; "b" and "c" are in the lower half.
+constexpr SlotRange kUpperHalf{11'000, kHashSlots - 1};
+
+Reply status(std::string_view word) {
+  return Reply::status(std::string(word));
+}
+
+class TwoGroups : public ::testing::Test {
+ protected:
+  TwoGroups() {
+    first_.upgrade();
+    const ShardPlan plan{2, {NodeId{1}}, {}};
+    EXPECT_EQ(first_.run(ShardStep{Kind::kPlan}.command(plan.encode())), Reply::ok());
+    first_.state().listen(&tap_);
+    tap_.active = &keys_;
+  }
+
+  ShardStep step(Kind kind) {
+    return {kind,
+            move_,
+            attempt_,
+            transaction_,
+            kind == Kind::kOpen ? 0 : first_.state().version(),
+            first_.state().stamp()};
+  }
+  void open() {
+    ASSERT_EQ(first_.run(step(Kind::kBegin).command()), Reply::ok());
+    const std::string functions = first_.read({"FUNCTION", "DUMP"}).text();
+    ASSERT_EQ(second_.run(step(Kind::kOpen).command(functions)), Reply::ok());
+  }
+  Reply send_parcel(std::size_t bytes = 100) {
+    return second_.run(
+        step(Kind::kImport).command(keys_.next_parcel(first_.state().keys(), bytes)));
+  }
+  void switch_over() {
+    ASSERT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
+    for (int round = 0; round < 2; ++round, keys_.begin_round()) {
+      while (!keys_.round_over()) ASSERT_EQ(send_parcel(), Reply::ok());
+    }
+    ASSERT_EQ(second_.run(step(Kind::kActivate).command("")), Reply::ok());
+  }
+  static Reply ask(Machine& machine, const Argv& argv) {
+    bool due = false;
+    return machine.state().read_encoded(encode_command(argv), {}, due);
+  }
+  // Prepares "b" at the first group and decides at the second. What the first is to be told.
+  std::string decide(const Argv& command, const Reply& expected) {
+    const Reply lent = first_.run(step(Kind::kPrepare).command("b"));
+    Request request =
+        one_command(step(Kind::kDecide).command(Loan{kFirstGroup, {"b"}, lent.text()}.encode()));
+    request.commands.push_back(command);
+    const Reply decided = second_.apply(request);
+    EXPECT_EQ(decided.elements().at(0), expected);
+    return decided.elements().at(1).text();
+  }
+  static void expect_restorable(Machine& machine) {
+    std::string bytes;
+    machine.state().serialize(bytes);
+    StateMachine copy(machine.state().options());
+    const Result<> restored = copy.restore(bytes);
+    ASSERT_TRUE(restored.ok()) << restored.error().message;
+    EXPECT_EQ(copy.digest(), machine.state().digest());
+  }
+
+  Move move_{1, kUpperHalf, kFirstGroup, kSecond};
+  std::uint64_t attempt_ = 2;
+  TransactionId transaction_{kSecond, {SessionId{7}, 1}};
+  SlotExport keys_{kUpperHalf};
+  ExportTap tap_{nullptr};
+  Machine first_;
+  Machine second_{{.group = kSecond}};
+};
+
+TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {
+  for (int i = 0; i < 600; ++i) first_.run({"RPUSH", "a", "element " + std::to_string(i)});
+  first_.run({"SET", "d", std::string(1000, 'x'), "PX", "5000"});
+  first_.run({"SET", "{d}gone", "soon"});
+  open();
+  for (int i = 0; i < 5; ++i) send_parcel();
+  first_.run({"RPUSH", "a", "amid its pieces"});
+  while (!keys_.round_over()) send_parcel();
+  first_.run({"DEL", "{d}gone"});
+  const Argv questions[] = {{"DUMP", "a"},
+                            {"GET", "d"},
+                            {"PEXPIRETIME", "d"},
+                            {"SYNCHRODB.VERSIONS", "a", "d", "{d}gone"}};
+  std::vector<Reply> before;
+  for (const Argv& question : questions) before.push_back(ask(first_, question));
+  EXPECT_TRUE(Refusal::is(ask(second_, {"GET", "d"})));
+  switch_over();
+  for (std::size_t i = 0; i < before.size(); ++i) EXPECT_EQ(ask(second_, questions[i]), before[i]);
+  EXPECT_TRUE(Refusal::is(ask(first_, {"GET", "d"})));
+  second_.run({"SET", "d", "new"});
+  EXPECT_GT(second_.state().version_of("d"), first_.state().version_of("a"));
+  EXPECT_EQ(first_.run(step(Kind::kRelease).command()), Reply::ok());
+  EXPECT_EQ(first_.state().key_count(), 0U);
+}
+
+// Keys arrive with old versions, by which a snapshot otherwise knows its own.
+TEST_F(TwoGroups, ASnapshotLeavesOutKeysThatArriveWhileItIsWritten) {
+  for (int i = 0; i < 200; ++i)
+    first_.run({"SET", "key" + std::to_string(i), std::string(150, 'v')});
+  open();
+  for (int i = 0; i < 21; ++i) send_parcel();
+  std::string expected;
+  second_.state().serialize(expected);
+  second_.state().begin_snapshot();
+  while (!keys_.round_over()) send_parcel();
+  std::string pieces;
+  while (!second_.state().next_piece(64, pieces)) {
+  }
+  EXPECT_EQ(pieces, expected);
+  expect_restorable(second_);
+}
+
+TEST_F(TwoGroups, ARefusedWriteStaysRefused) {
+  const SessionId session = second_.open_session();
+  EXPECT_TRUE(Refusal::is(second_.run({"INCR", "a"}, session, 1)));
+  open();
+  switch_over();
+  EXPECT_TRUE(Refusal::is(second_.run({"INCR", "a"}, session, 1)));
+  EXPECT_EQ(second_.run({"INCR", "a"}, session, 2), Reply::integer(1));
+}
+
+TEST_F(TwoGroups, ALaterAttemptFencesTheEarlierOneAndPurgesItsKeys) {
+  first_.run({"SET", "a", "1"});
+  open();
+  send_parcel();
+  ++attempt_;
+  open();
+  EXPECT_EQ(second_.state().key_count(), 0U);
+  --attempt_;
+  EXPECT_EQ(send_parcel(), status(kSuperseded));
+  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), status(kSuperseded));
+  EXPECT_EQ(second_.run(step(Kind::kActivate).command("")), status(kSuperseded));
+}
+
+TEST_F(TwoGroups, AnElementForAClientThatHasLeftIsHandedBackIfItsSlotIsGone) {
+  first_.run({"RPUSH", "a", "job"});
+  Request wait = one_command({"BLPOP", "a", "0"});
+  wait.session = first_.open_session();
+  wait.sequence = 1;
+  wait.waiting = Waiting::kFirst;
+  const Reply taken = first_.apply(wait);
+  open();
+  switch_over();
+  wait.waiting = Waiting::kOver;
+  EXPECT_EQ(first_.apply(wait), (Refusal{Refusal::Why::kGiveBack, taken}.reply()));
+  EXPECT_EQ(first_.state().key_count(), 0U);
+}
+
+TEST_F(TwoGroups, ALockHidesAKeyUntilItsTransactionIsFinished) {
+  open();
+  switch_over();
+  first_.run({"SET", "b", "value", "PX", "9000"});
+  const std::string carried = decide({"RENAME", "b", "a"}, Reply::ok());
+  EXPECT_EQ(ask(second_, {"PTTL", "a"}), Reply::integer(9000));
+  EXPECT_EQ(ask(first_, {"GET", "b"}), Refusal{}.reply());
+  EXPECT_EQ(first_.run({"SET", "{b}same slot", "1"}), Refusal{}.reply());
+  EXPECT_EQ(ask(first_, {"GET", "c"}), Reply::nil());
+  expect_restorable(first_);
+  expect_restorable(second_);
+  EXPECT_EQ(first_.run(step(Kind::kFinish).command(carried)), Reply::ok());
+  first_.run({"SET", "b", "later"});
+  first_.run(step(Kind::kFinish).command(carried));  // told again
+  EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::bulk("later"));
+}
+
+TEST_F(TwoGroups, AKeyThatTheCoordinatorSawExpiredIsGoneAtItsOwnGroupToo) {
+  open();
+  switch_over();
+  first_.run({"SET", "b", "value", "PX", "100"});
+  second_.tick(500);
+  first_.run(step(Kind::kFinish).command(decide({"EXISTS", "b", "a"}, Reply::integer(0))));
+  EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::nil());
+}
+
+TEST_F(TwoGroups, ASealWaitsForLocksAndLetsNoNewOneIn) {
+  open();
+  first_.run(step(Kind::kPrepare).command("a"));
+  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), Refusal{}.reply());
+  first_.run(step(Kind::kFinish).command(""));
+  EXPECT_EQ(first_.run(step(Kind::kPrepare).command("d")), Refusal{}.reply());
+  EXPECT_EQ(first_.run({"SET", "d", "still served"}), Reply::ok());
+  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
+}
+
+TEST_F(TwoGroups, DamagedStepsLeaveAStateThatRestores) {
+  for (int i = 0; i < 300; ++i)
+    first_.run({"HSET", "a", "field" + std::to_string(i), std::string(70, 'v')});
+  first_.run({"SADD", "b", "1", "2"});
+  first_.run({"SET", "d", "text", "EX", "100"});
+  open();
+  switch_over();
+  first_.run(
+      step(Kind::kFinish).command(decide({"SUNIONSTORE", "b", "b", "{a}none"}, Reply::integer(2))));
+  std::mt19937 random(16);  // NOLINT: the same cases each time
+  for (int turn = 0; turn < 600; ++turn) {
+    Machine& original = turn % 2 == 0 ? first_ : second_;
+    Machine damaged(original.state().options());
+    for (const EntryRef& entry : original.log()) {
+      std::string payload(entry->payload());
+      if (step_in(payload) && random() % 4 == 0) {
+        const std::size_t near_the_front = std::min<std::size_t>(payload.size(), 60);
+        payload[random() % (random() % 2 == 0 ? near_the_front : payload.size())] =
+            static_cast<char>(random() % 24);
+      }
+      damaged.apply_payload(std::move(payload), entry->kind());
+    }
+    expect_restorable(damaged);
+  }
+}
+
+}  // namespace
+}  // namespace synchrodb::testing

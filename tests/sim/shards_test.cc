@@ -1,0 +1,63 @@
+// Whole runs with several groups.
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "sim/run.h"
+
+namespace synchrodb::sim {
+namespace {
+
+PlanShape sharded(std::int64_t groups) {
+  PlanShape shape;
+  shape.time = seconds(15);
+  shape.options["groups"] = groups;
+  return shape;
+}
+
+TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
+  std::set<std::string> marks;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const RunResult result =
+        run(generate_plan(seed, sharded(2 + static_cast<std::int64_t>(seed % 7))));
+    EXPECT_NE(result.verdict, Verdict::kViolation)
+        << seed << ": " << result.violated << ": " << result.detail;
+    marks.insert(result.marks.begin(), result.marks.end());
+  }
+  for (const char* mark : {"keys moved to another group", "a sealed move was taken over",
+                           "a participant presumed an abort", "all groups were flushed at once",
+                           "a participant asked for a commit that it had missed"}) {
+    EXPECT_TRUE(marks.contains(mark)) << mark;
+  }
+}
+
+TEST(Shards, WithoutFaultsNoClientNoticesAMove) {
+  PlanShape shape = sharded(4);
+  shape.faults = {"none"};
+  shape.options["slot-move-ms"] = 50;
+  for (const char* workload : {"register", "own-keys"}) {
+    shape.workload = workload;
+    const RunResult result = run(generate_plan(1, shape));
+    EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
+    EXPECT_GT(result.ok, 1'000U);
+    EXPECT_EQ(result.fail + result.info, 0U);
+  }
+}
+
+TEST(Shards, TheSamePlanGivesTheSameRun) {
+  for (std::uint64_t seed = 0; seed < 10; ++seed) {
+    const Plan plan = generate_plan(seed, sharded(3));
+    EXPECT_EQ(run(plan).digest, run(read_plan(write_plan(plan)).value()).digest) << seed;
+  }
+}
+
+TEST(Shards, AWorkloadThatIsJudgedByOneLogIsRefused) {
+  PlanShape shape = sharded(2);
+  shape.workload = "hashes";
+  ASSERT_FALSE(validate(shape).ok());
+  EXPECT_EQ(validate(shape).error().message,
+            "workload: hashes needs one group, for it is judged by one log");
+}
+
+}  // namespace
+}  // namespace synchrodb::sim
