@@ -147,7 +147,7 @@ endforeach()
 # Driven by the Python package.
 if(SYNCHRODB_PYTHON)
   foreach(subject kills pauses_and_links clocks disk damage membership stops backup recovery
-                  data_folder empty_folders returning)
+                  data_folder empty_folders returning shards)
     add_test(NAME cluster.${subject}
              COMMAND ${Python3_EXECUTABLE} -B -m pytest
                      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${subject}_test.py -q -rA
@@ -156,6 +156,8 @@ if(SYNCHRODB_PYTHON)
     set_tests_properties(cluster.${subject} PROPERTIES TIMEOUT 900 LABELS cluster PROCESSORS 2
       ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
+
+  set_tests_properties(cluster.shards PROPERTIES FIXTURES_REQUIRED npm)
 
   # The last release beside this build. Its server is built once, from git's history, which a shallow
   # clone does not have.

@@ -43,6 +43,46 @@ interface Administration {
   setDisk @11 (fault :DiskFault) -> ();
   # As if the power failed: the process ends at once and what was not synced is gone.
   losePower @12 () -> ();
+
+  # These three are for every server again.
+
+  # The groups and their slots, as this node knows them.
+  shards @13 () -> (shards :Shards);
+  # Founds groups until there are `groups` (0: none), and queues `moves`, or with `rebalance` those
+  # that give every group as many slots. Returns what will move; the cluster goes on by itself. Refused
+  # while slots are moving.
+  planShards @14 (groups :UInt64, rebalance :Bool, moves :List(SlotMove), dryRun :Bool)
+      -> (moves :List(SlotMove));
+  # Empties the queue. The move under way, of at most 512 slots, is finished.
+  cancelMoves @15 () -> ();
+}
+
+struct Shards {
+  groups @0 :List(Shard);
+  slotsToMove @1 :UInt32;
+}
+
+struct Shard {
+  group @0 :UInt64;
+  leader @1 :UInt64;  # 0: unknown
+  voters @2 :List(UInt64);
+  slots @3 :List(SlotRange);
+  keys @4 :UInt64;
+  memoryBytes @5 :UInt64;
+}
+
+# Both ends are included.
+struct SlotRange {
+  first @0 :UInt16;
+  last @1 :UInt16;
+}
+
+struct SlotMove {
+  slots @0 :SlotRange;
+  target @1 :UInt64;
+  # In results only.
+  source @2 :UInt64;
+  keys @3 :UInt64;
 }
 
 struct NodeStatus {

@@ -60,6 +60,17 @@ Member member_of(wire::Member::Reader in) {
   return out;
 }
 
+Slots slots_of(wire::SlotRange::Reader in) {
+  return {in.getFirst(), in.getLast()};
+}
+
+Shard shard_of(wire::Shard::Reader in) {
+  Shard out{in.getGroup(), in.getLeader(), {}, {}, in.getKeys(), in.getMemoryBytes()};
+  for (const std::uint64_t node : in.getVoters()) out.voters.push_back(node);
+  for (const auto slots : in.getSlots()) out.slots.push_back(slots_of(slots));
+  return out;
+}
+
 capnp::Text::Reader as_text(const std::string& text) {
   return {text.c_str(), text.size()};
 }
@@ -139,6 +150,39 @@ kj::Promise<SnapshotPiece> Client::read_snapshot(std::uint64_t index, std::uint6
     return SnapshotPiece{response.getIndex(), response.getTotal(),
                          std::string(reinterpret_cast<const char*>(piece.begin()), piece.size())};
   });
+}
+
+kj::Promise<Shards> Client::shards() {
+  return node_.shardsRequest().send().then([](auto&& response) {
+    Shards all{{}, response.getShards().getSlotsToMove()};
+    for (const auto shard : response.getShards().getGroups()) all.groups.push_back(shard_of(shard));
+    return all;
+  });
+}
+
+kj::Promise<std::vector<SlotMove>> Client::plan_shards(const ShardWish& wish) {
+  auto request = node_.planShardsRequest();
+  request.setGroups(wish.groups);
+  request.setRebalance(wish.rebalance);
+  request.setDryRun(wish.dry_run);
+  auto moves = request.initMoves(static_cast<unsigned>(wish.moves.size()));
+  for (unsigned i = 0; i < moves.size(); ++i) {
+    moves[i].getSlots().setFirst(wish.moves[i].slots.first);
+    moves[i].getSlots().setLast(wish.moves[i].slots.last);
+    moves[i].setTarget(wish.moves[i].target);
+  }
+  return request.send().then([](auto&& response) {
+    std::vector<SlotMove> all;
+    for (const auto move : response.getMoves()) {
+      all.push_back(
+          {slots_of(move.getSlots()), move.getSource(), move.getTarget(), move.getKeys()});
+    }
+    return all;
+  });
+}
+
+kj::Promise<void> Client::cancel_moves() {
+  return node_.cancelMovesRequest().send().ignoreResult();
 }
 
 kj::Promise<std::string> Client::metrics() {

@@ -61,6 +61,40 @@ struct Member {
   std::uint64_t last_heard_ms = 0;
 };
 
+// Both ends are included.
+struct Slots {
+  std::uint16_t first = 0;
+  std::uint16_t last = 0;
+};
+
+struct Shard {
+  std::uint64_t group = 0;
+  std::uint64_t leader = 0;  // 0: unknown
+  std::vector<std::uint64_t> voters;
+  std::vector<Slots> slots;
+  std::uint64_t keys = 0;
+  std::uint64_t memory_bytes = 0;
+};
+
+struct Shards {
+  std::vector<Shard> groups;
+  std::uint32_t slots_to_move = 0;
+};
+
+struct SlotMove {
+  Slots slots;
+  std::uint64_t source = 0;  // this and `keys`: in results only
+  std::uint64_t target = 0;
+  std::uint64_t keys = 0;
+};
+
+struct ShardWish {
+  std::uint64_t groups = 0;
+  bool rebalance = false;
+  std::vector<SlotMove> moves;
+  bool dry_run = false;
+};
+
 // A piece of a snapshot.
 struct SnapshotPiece {
   std::uint64_t index = 0;
@@ -103,6 +137,9 @@ class Client {
   kj::Promise<SnapshotPiece> read_snapshot(std::uint64_t index, std::uint64_t offset);
   kj::Promise<std::string> metrics();
   kj::Promise<void> set_log_level(const std::string& level);
+  kj::Promise<Shards> shards();
+  kj::Promise<std::vector<SlotMove>> plan_shards(const ShardWish& wish);  // what will move
+  kj::Promise<void> cancel_moves();
 
   // Refused by servers without --enable-fault-injection.
   kj::Promise<void> set_link(std::uint64_t peer, const LinkFault& fault);

@@ -1,4 +1,7 @@
-// CLUSTER: one shard with all slots, the leader first. Membership is changed elsewhere.
+// CLUSTER: a node that leads groups is the master of their slots. Membership is changed elsewhere.
+//
+// Every node has every group, but clients go wrong over one that is both master and replica. So
+// only nodes that lead nothing are shown as replicas, all of the first master.
 #include <algorithm>
 
 #include "engine/kv/hash_slot.h"
@@ -14,16 +17,43 @@ using namespace trait;
 
 constexpr std::int64_t kLastSlot = kHashSlots - 1;
 
-// The master, then the voters, then the learners.
+std::vector<MasterRange> ranges_of(const ClusterFacts& cluster) {
+  return cluster.ranges.empty() ? std::vector<MasterRange>{{{}, cluster.master()}} : cluster.ranges;
+}
+
+// In the order of their first slots; node 0 while none is known.
+std::vector<NodeId> masters_of(const ClusterFacts& cluster) {
+  std::vector<NodeId> masters;
+  for (const MasterRange& range : ranges_of(cluster)) {
+    if (std::ranges::count(masters, range.master) == 0) masters.push_back(range.master);
+  }
+  return masters;
+}
+
+// The node itself, if it is one.
+NodeId master_of(const ClusterFacts& cluster, NodeId node) {
+  const std::vector<NodeId> masters = masters_of(cluster);
+  return std::ranges::count(masters, node) > 0 ? node : masters.front();
+}
+
+// The masters, then the voters, then the learners.
 std::vector<const MemberFacts*> in_order(const ClusterFacts& cluster) {
   std::vector<const MemberFacts*> members;
   for (const MemberFacts& member : cluster.members) members.push_back(&member);
   std::stable_sort(members.begin(), members.end(), [&](const auto* a, const auto* b) {
     const auto rank = [&](const MemberFacts& member) {
-      return member.node == cluster.master() ? 0 : member.voter ? 1 : 2;
+      return member.node == master_of(cluster, member.node) ? 0 : member.voter ? 1 : 2;
     };
     return rank(*a) < rank(*b);
   });
+  return members;
+}
+
+// The master and its replicas.
+std::vector<const MemberFacts*> shard_of(const ClusterFacts& cluster, NodeId master) {
+  std::vector<const MemberFacts*> members = in_order(cluster);
+  std::erase_if(members,
+                [&](const MemberFacts* one) { return master_of(cluster, one->node) != master; });
   return members;
 }
 
@@ -52,7 +82,7 @@ Reply cluster_info(Call& call) {
   put("cluster_slots_pfail", serves ? "0" : slots);
   put("cluster_slots_fail", "0");
   put("cluster_known_nodes", std::to_string(cluster.members.size()));
-  put("cluster_size", "1");
+  put("cluster_size", std::to_string(masters_of(cluster).size()));
   put("cluster_current_epoch", epoch);
   put("cluster_my_epoch", epoch);
   put("cluster_stats_messages_sent", "0");
@@ -69,13 +99,14 @@ Reply cluster_myid(Call& call) {
 // A line of CLUSTER NODES: id, address, flags, master, pings, pongs, epoch, link, slots.
 std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts& member,
                       Term term) {
-  const bool leads = member.node == cluster.master();
+  const NodeId followed = master_of(cluster, member.node);
+  const bool leads = member.node == followed;
   const bool self = member.node == cluster.self;
   std::string flags = self ? "myself," : "";
   flags += leads ? "master" : "slave";
   if (!reachable(cluster, member)) flags += ",fail?";
   std::string master = "-";
-  if (!leads && cluster.master()) master = node_name(cluster.id, cluster.master());
+  if (!leads && followed) master = node_name(cluster.id, followed);
   const std::int64_t wall_ms = call.context.wall_us() / 1'000;
   const std::int64_t pong =
       !self && member.silence ? wall_ms - member.silence->ns / milliseconds(1).ns : 0;
@@ -84,7 +115,11 @@ std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts
                      std::to_string(member.rpc_port) + " " + flags + " " + master + " 0 " +
                      std::to_string(pong) + " " + std::to_string(term.value) +
                      (reachable(cluster, member) ? " connected" : " disconnected");
-  if (leads) line += " 0-" + std::to_string(kLastSlot);
+  for (const auto& [slots, owner] : ranges_of(cluster)) {
+    if (owner != member.node) continue;
+    line += " " + std::to_string(slots.first);
+    if (slots.last > slots.first) line += "-" + std::to_string(slots.last);
+  }
   return line;
 }
 
@@ -104,12 +139,13 @@ Reply cluster_replicas(Call& call) {
   std::vector<Reply> lines;
   bool known = false;
   for (const MemberFacts* member : in_order(cluster)) {
+    const NodeId followed = master_of(cluster, member->node);
     if (node_name(cluster.id, member->node) == call[2]) {
       known = true;
-      if (member->node != cluster.master()) {
+      if (member->node != followed) {
         return Reply::error("ERR The specified node is not a master");
       }
-    } else {
+    } else if (node_name(cluster.id, followed) == call[2]) {
       lines.push_back(bulk(node_line(call, cluster, *member, term)));
     }
   }
@@ -128,39 +164,57 @@ Reply cluster_count_failure_reports(Call& call) {
 Reply cluster_slots(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
   if (!cluster.master()) return Reply::array({});
-  std::vector<Reply> range = {Reply::integer(0), Reply::integer(kLastSlot)};
-  for (const MemberFacts* member : in_order(cluster)) {
-    // Clients read from whom they find here: a learner may still lack most of the keys.
-    const bool serves = member->voter && reachable(cluster, *member);
-    if (!serves && member->node != cluster.master()) continue;
-    range.push_back(
-        Reply::array({bulk(member->host), Reply::integer(port_for(call.client, *member)),
-                      bulk(node_name(cluster.id, member->node)), Reply::map({})}));
+  std::vector<Reply> all;
+  for (const MasterRange& served : ranges_of(cluster)) {
+    std::vector<Reply> range = {Reply::integer(served.slots.first),
+                                Reply::integer(served.slots.last)};
+    for (const MemberFacts* member : shard_of(cluster, served.master)) {
+      // Clients read from whom they find here: a learner may still lack most of the keys.
+      const bool serves = member->voter && reachable(cluster, *member);
+      if (!serves && member->node != served.master) continue;
+      range.push_back(
+          Reply::array({bulk(member->host), Reply::integer(port_for(call.client, *member)),
+                        bulk(node_name(cluster.id, member->node)), Reply::map({})}));
+    }
+    all.push_back(Reply::array(std::move(range)));
   }
-  return Reply::array({Reply::array(std::move(range))});
+  return Reply::array(std::move(all));
 }
 
-Reply cluster_shards(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
-  const ReplicaFacts replica = call.context.replica();
+Reply describe_shard(const ClusterFacts& cluster, const ReplicaFacts& replica, NodeId master) {
   std::vector<Reply> nodes;
-  for (const MemberFacts* member : in_order(cluster)) {
+  for (const MemberFacts* member : shard_of(cluster, master)) {
     const Index offset = member->node == cluster.self ? replica.applied : member->matched;
     MapReply node;
     node.put("id", node_name(cluster.id, member->node)).put("port", member->port);
     if (member->tls_port != 0) node.put("tls-port", member->tls_port);
     nodes.push_back(node.put("ip", member->host)
                         .put("endpoint", member->host)
-                        .put("role", member->node == cluster.master() ? "master" : "replica")
+                        .put("role", member->node == master ? "master" : "replica")
                         .put("replication-offset", static_cast<std::int64_t>(offset.value))
                         .put("health", reachable(cluster, *member) ? "online" : "fail")
                         .take());
   }
-  return Reply::array(
-      {MapReply()
-           .put("slots", Reply::array({Reply::integer(0), Reply::integer(kLastSlot)}))
-           .put("nodes", Reply::array(std::move(nodes)))
-           .take()});
+  std::vector<Reply> slots;
+  for (const MasterRange& range : ranges_of(cluster)) {
+    if (range.master != master) continue;
+    slots.insert(slots.end(),
+                 {Reply::integer(range.slots.first), Reply::integer(range.slots.last)});
+  }
+  return MapReply()
+      .put("slots", Reply::array(std::move(slots)))
+      .put("nodes", Reply::array(std::move(nodes)))
+      .take();
+}
+
+Reply cluster_shards(Call& call) {
+  const ClusterFacts cluster = call.context.cluster();
+  const ReplicaFacts replica = call.context.replica();
+  std::vector<Reply> shards;
+  for (const NodeId master : masters_of(cluster)) {
+    shards.push_back(describe_shard(cluster, replica, master));
+  }
+  return Reply::array(std::move(shards));
 }
 
 Reply cluster_links(Call&) {

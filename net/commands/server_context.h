@@ -15,6 +15,7 @@
 #include "consensus/types.h"
 #include "engine/env/result.h"
 #include "engine/kv/reply.h"
+#include "engine/kv/shards/slot_map.h"
 #include "engine/kv/state_machine.h"
 #include "engine/session/key_notifications.h"
 #include "engine/session/tracking.h"
@@ -79,12 +80,20 @@ struct MemberFacts {
   std::uint16_t tls_port = 0;       // RESP through TLS; 0: none, or unknown. Known everywhere
 };
 
+// Slots whose groups one node leads.
+struct MasterRange {
+  SlotRange slots;
+  NodeId master;
+};
+
 struct ClusterFacts {
   std::string id;  // 16 bytes, the same on every node
   NodeId self;
   NodeId leader;                     // zero: unknown
   NodeId last_leader;                // the newest that was known; zero: none yet
   std::vector<MemberFacts> members;  // by node, `self` among them
+  // With several groups: all slots, ascending. With one it is empty, and master() has them.
+  std::vector<MasterRange> ranges = {};
 
   // Who is shown to clients as the master. Redis shows a failed one until it is replaced, and
   // there are clients that take a cluster without a master for broken for good.
@@ -93,7 +102,7 @@ struct ClusterFacts {
   const MemberFacts* find(NodeId node) const;  // null if it is not a member
 };
 
-// This node's copy of the group.
+// This node's copy of the first group; keys and bytes are those of all.
 struct ReplicaFacts {
   Term term;
   Index committed;

@@ -74,6 +74,14 @@ constexpr std::array kRows{
                .help = "members of an existing cluster that this node joins, each as "
                        "host:rpc-port; not together with initial-cluster. A member asks them where "
                        "the others are by now: all may have moved"},
+    OptionSpec{.name = "groups",
+               .group = kCluster,
+               .domain = integer(1, 64),
+               .field = at<&S::cluster, &ClusterSettings::groups>,
+               .example = "3",
+               .help = "Raft groups that a new cluster spreads its slots over; the same on every "
+                       "founder. With more than one there is no backup and no typed API. A cluster "
+                       "that exists gets more by `synchrodb-cli cluster split`"},
 
     OptionSpec{.name = "bind",
                .group = kNetwork,

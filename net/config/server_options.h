@@ -48,6 +48,7 @@ struct NodeSettings {
 struct ClusterSettings {
   std::vector<FoundingMember> initial_cluster;  // empty: this node alone, or see join
   std::vector<HostPort> join;                   // RPC addresses of nodes that are members
+  std::int64_t groups = 1;                      // of a new cluster
 
   bool operator==(const ClusterSettings&) const = default;
 };

@@ -30,7 +30,11 @@ OfflineStorage::OfflineStorage(Disk& disk, const ServerOptions& options)
 Result<DurableState> OfflineStorage::recover() {
   Result<std::map<GroupId, DurableState>> recovered = storage_->recover();
   if (!recovered) return recovered.error();
-  return std::move(recovered.value()[kOnlyGroup]);
+  if (recovered.value().upper_bound(kFirstGroup) != recovered.value().end()) {
+    return Error{ErrorCode::kUnsupported,
+                 "the data folder is of a cluster of several groups, and this works on one"};
+  }
+  return std::move(recovered.value()[kFirstGroup]);
 }
 
 }  // namespace synchrodb::net

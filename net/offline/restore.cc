@@ -20,7 +20,7 @@ namespace {
 Result<std::uint32_t> lay_state(Storage& storage, const std::string& file,
                                 const Restored& restored) {
   const SnapshotMeta meta = founding_snapshot(Index{restored.backup.index}, restored.members);
-  FirstState first(storage, kOnlyGroup, meta, restored.backup.bytes);
+  FirstState first(storage, kFirstGroup, meta, restored.backup.bytes);
   SnapshotIntake intake(meta, restored.backup.bytes);
   Result<> written;
   Result<BackupHeader> read = read_backup(file, [&](std::string_view piece) {

@@ -12,6 +12,7 @@
 #include "net/log/log.h"
 #include "net/loop/in_fiber.h"
 #include "net/loop/refusal.h"
+#include "net/server/shard_administration.h"
 #include "net/server/standing.h"
 
 namespace synchrodb::net {
@@ -54,7 +55,7 @@ void fill_held_back(wire::GroupStatus::Builder out, const Replica& replica) {
 
 void fill(wire::GroupStatus::Builder out, const Replica& replica) {
   const ProtocolStatus status = replica.protocol().status();
-  out.setGroup(kOnlyGroup.value);
+  out.setGroup(replica.group().value);
   out.setRole(name_of(status.role));
   out.setTerm(status.term.value);
   out.setLeader(status.leader.value);
@@ -87,7 +88,7 @@ kj::Promise<void> AdministrationService::in_fiber(std::function<void()> work) {
 Client AdministrationService::make_client(Duration patience,
                                           std::optional<Duration> of_an_attempt) const {
   ClientOptions options;
-  options.group = kOnlyGroup;
+  options.group = kFirstGroup;
   options.call_timeout = patience;
   options.attempt_timeout = of_an_attempt.value_or(options.attempt_timeout);
   return Client(parts_.clock, parts_.loop, parts_.transport, parts_.random, options,
@@ -113,11 +114,12 @@ kj::Promise<void> AdministrationService::status(StatusContext context) {
   out.setVersion(parts_.identity.software);
   out.setUptimeSeconds(static_cast<double>((monotonic_now() - parts_.started).ns) * 1e-9);
   out.setKeptOut(parts_.kept_out());
-  const Replica* replica = parts_.replica();
-  if (replica == nullptr) return kj::READY_NOW;
-  auto group = out.initGroups(1)[0];
-  fill(group, *replica);
-  group.setLeader(parts_.leader().value);
+  const std::vector<Replica*>& replicas = parts_.node.replicas();
+  auto groups = out.initGroups(static_cast<unsigned>(replicas.size()));
+  for (unsigned i = 0; i < groups.size(); ++i) {
+    fill(groups[i], *replicas[i]);
+    groups[i].setLeader(parts_.leader(replicas[i]->group()).value);
+  }
   return kj::READY_NOW;
 }
 
@@ -271,7 +273,9 @@ kj::Promise<void> AdministrationService::add(AddContext context) {
     require(static_cast<bool>(node), "0 is not a node");
     const Result<HostPort> sound = parse_host_port(rpc);
     if (!sound) refuse(sound.error().message);
+    const Instant deadline = monotonic_now() + patience * 9 / 10;
     context.getResults().setAlready(add_member(node, rpc, learner, patience));
+    await_other_groups(deadline - monotonic_now());
   });
 }
 
@@ -286,9 +290,26 @@ kj::Promise<void> AdministrationService::remove(RemoveContext context) {
     if (configuration().voters == std::vector<NodeId>{node}) {
       refuse(name + " is the only voter, and a cluster needs one: nothing was changed");
     }
+    if (node == parts_.identity.node && parts_.sharded()) {
+      refuse(name + " would not see all groups remove it: ask another node. Nothing was changed");
+    }
     change({{}, {}, {node}}, "removing " + name);
+    await_other_groups(kChangePatience);
     parts_.transport.forget(node);
   });
+}
+
+void AdministrationService::await_other_groups(Duration patience) const {
+  if (!parts_.sharded()) return;
+  const Instant deadline = monotonic_now() + patience;
+  // A removed leader is replaced first.
+  while (!catch_up(kFreshnessPatience) || configuration().joint()) {
+    require(monotonic_now() < deadline,
+            "the change has taken effect in group 1; whether the other groups have followed is "
+            "unknown: see `cluster groups`");
+    sleep_until(parts_.loop, monotonic_now() + kLook);
+  }
+  await_members_in_all_groups(parts_, deadline - monotonic_now());
 }
 
 NodeId AdministrationService::leader() const {
@@ -349,7 +370,7 @@ kj::Promise<void> AdministrationService::transferLeader(TransferLeaderContext co
 // True: this node has applied whatever was acknowledged before.
 bool AdministrationService::catch_up(Duration patience) const {
   const Instant deadline = monotonic_now() + patience;
-  const Outcome fresh = make_client(patience).read({"DBSIZE"}, ReadConsistency::kLinearizable);
+  const Outcome fresh = make_client(patience).read_index(kFirstGroup);
   if (fresh.kind != Outcome::Kind::kOk) return false;
   while (replica().state_machine().applied() < fresh.index) {
     if (monotonic_now() >= deadline) return false;
@@ -368,22 +389,25 @@ kj::Promise<void> AdministrationService::takeSnapshot(TakeSnapshotContext contex
       log_event(LogLevel::kWarning, "administration",
                 "a snapshot is taken of what this node has; the leader may have more");
     }
-    take_snapshot(parts_.loop, *replica);
+    for (Replica* hosted : std::vector(parts_.node.replicas())) take_snapshot(parts_.loop, *hosted);
     context.getResults().setIndex(replica->snapshot_index().value);
   });
 }
 
 kj::Promise<void> AdministrationService::readSnapshot(ReadSnapshotContext context) {
   const auto params = context.getParams();
-  return in_fiber(
-      [this, index = params.getIndex(), offset = params.getOffset(), context]() mutable {
-        const SnapshotDownload::Piece piece = download_.read(index, offset);
-        auto out = context.getResults();
-        out.setIndex(piece.index);
-        out.setTotal(piece.total);
-        out.setPiece(capnp::Data::Reader(reinterpret_cast<const kj::byte*>(piece.bytes.data()),
-                                         piece.bytes.size()));
-      });
+  return in_fiber([this, index = params.getIndex(), offset = params.getOffset(),
+                   context]() mutable {
+    require(
+        !parts_.sharded(),
+        "a snapshot holds one group, and the cluster has several: it has no backup of this kind");
+    const SnapshotDownload::Piece piece = download_.read(index, offset);
+    auto out = context.getResults();
+    out.setIndex(piece.index);
+    out.setTotal(piece.total);
+    out.setPiece(capnp::Data::Reader(reinterpret_cast<const kj::byte*>(piece.bytes.data()),
+                                     piece.bytes.size()));
+  });
 }
 
 kj::Promise<void> AdministrationService::metrics(MetricsContext context) {
@@ -396,6 +420,39 @@ kj::Promise<void> AdministrationService::setLogLevel(SetLogLevelContext context)
   const Result<> set = parts_.config.set(std::vector<std::string>{"loglevel", level});
   if (!set) refuse(set.error().message);
   return kj::READY_NOW;
+}
+
+// ---- Shards ------------------------------------------------------------------------------------
+
+kj::Promise<void> AdministrationService::shards(ShardsContext context) {
+  fill_shards(parts_, context.getResults().initShards());
+  return kj::READY_NOW;
+}
+
+void AdministrationService::change_directory(std::vector<std::string> step) const {
+  if (const Result<> asked = ask_directory(parts_, std::move(step)); !asked) {
+    refuse(asked.error().message);
+  }
+  require(catch_up(kSettlePatience),
+          "it has taken effect, but this node is behind: see `cluster groups` at another");
+}
+
+kj::Promise<void> AdministrationService::planShards(PlanShardsContext context) {
+  return in_fiber([this, wish = read_shard_wish(context.getParams()),
+                   dry_run = context.getParams().getDryRun(), context]() mutable {
+    settle();
+    const ShardPlan plan = plan_for(parts_, wish);
+    fill_moves(parts_, plan, context.getResults());
+    if (dry_run || plan.groups == 1) return;
+    change_directory(ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+  });
+}
+
+kj::Promise<void> AdministrationService::cancelMoves(CancelMovesContext) {
+  return in_fiber([this] {
+    settle();
+    if (parts_.sharded()) change_directory(ShardStep{ShardStep::Kind::kCancel}.command());
+  });
 }
 
 // ---- Injected faults ---------------------------------------------------------------------------

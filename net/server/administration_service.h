@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/client/client.h"
 #include "engine/wire/administration.capnp.h"
@@ -31,6 +32,9 @@ class AdministrationService final : public wire::Administration::Server {
   kj::Promise<void> setClockOffset(SetClockOffsetContext context) override;
   kj::Promise<void> setDisk(SetDiskContext context) override;
   kj::Promise<void> losePower(LosePowerContext context) override;
+  kj::Promise<void> shards(ShardsContext context) override;
+  kj::Promise<void> planShards(PlanShardsContext context) override;
+  kj::Promise<void> cancelMoves(CancelMovesContext context) override;
 
  private:
   // Runs `work` in a fiber of its own; what it throws as kj::Exception is the answer.
@@ -55,6 +59,10 @@ class AdministrationService final : public wire::Administration::Server {
   void ask_for_transfer(NodeId target) const;
   bool given_up(NodeId former, NodeId target, Instant asked) const;
   std::string why_not_taken_over(NodeId target) const;
+
+  // Returns once this node has applied it.
+  void change_directory(std::vector<std::string> step) const;
+  void await_other_groups(Duration patience) const;
 
   void require_fault_injection() const;
 

@@ -41,6 +41,32 @@ std::string own_executable() {
   return length < 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
 }
 
+void add_database(const StateMachine::DatabaseFacts& more,
+                  std::vector<StateMachine::DatabaseFacts>& all) {
+  const auto at =
+      std::ranges::lower_bound(all, more.number, {}, &StateMachine::DatabaseFacts::number);
+  if (at == all.end() || at->number != more.number) {
+    all.insert(at, more);
+    return;
+  }
+  at->keys += more.keys;
+  at->expiring += more.expiring;
+  if (more.expiring == 0) return;
+  const Duration apart = more.average_time_left - at->average_time_left;
+  at->average_time_left = at->average_time_left + apart / static_cast<std::int64_t>(at->expiring) *
+                                                      static_cast<std::int64_t>(more.expiring);
+}
+
+void add_group(const Replica& replica, ReplicaFacts& facts) {
+  const StateMachine& state = replica.state_machine();
+  facts.keys += state.key_count();
+  for (const auto& database : state.databases(replica.time()))
+    add_database(database, facts.databases);
+  facts.key_bytes += state.memory_bytes();
+  facts.log_bytes += replica.protocol().status().log_bytes;
+  facts.snapshot_in_progress |= replica.snapshot_in_progress();
+}
+
 double seconds_of(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
 }
@@ -67,7 +93,7 @@ std::int64_t CommandContext::wall_us() {
 }
 
 bool CommandContext::has_key(std::string_view key, std::size_t database) {
-  const Replica* replica = parts_.replica();
+  const Replica* replica = parts_.node.replica(parts_.node.routes().map.owner(hash_slot(key)));
   return replica != nullptr && replica->state_machine().version_of(key, database) != 0;
 }
 
@@ -103,7 +129,7 @@ void CommandContext::sample_rates() {
   input_kib_per_second_ = rate(last_.input, now.input) / 1024;
   output_kib_per_second_ = rate(last_.output, now.output) / 1024;
   last_ = now;
-  if (const NodeId leader = parts_.leader()) last_leader_ = leader;
+  for (const Replica* replica : parts_.node.replicas()) master_of(replica->group());
 }
 
 TrafficFacts CommandContext::traffic() {
@@ -115,7 +141,7 @@ TrafficFacts CommandContext::traffic() {
   facts.output_bytes = counters.output_bytes;
   facts.socket_reads = counters.reads;
   facts.socket_writes = counters.writes;
-  const KeyStatistics keys = key_statistics();
+  const KeyStatistics keys = parts_.key_statistics();
   facts.keyspace_hits = keys.hits - reset_at_.hits;
   facts.keyspace_misses = keys.misses - reset_at_.misses;
   facts.expired_keys = keys.expired - reset_at_.expired;
@@ -126,9 +152,24 @@ TrafficFacts CommandContext::traffic() {
   return facts;
 }
 
-KeyStatistics CommandContext::key_statistics() const {
-  const Replica* replica = parts_.replica();
-  return replica != nullptr ? replica->state_machine().key_statistics() : KeyStatistics();
+NodeId CommandContext::master_of(GroupId group) {
+  const Replica* replica = parts_.node.replica(group);
+  const NodeId leader = replica != nullptr ? replica->protocol().status().leader : NodeId{};
+  return leader ? last_leaders_[group] = leader : last_leaders_[group];
+}
+
+// A node forwards whatever it is asked, so the first group's leader will do for one that is not
+// known.
+std::vector<MasterRange> CommandContext::master_ranges() {
+  std::vector<MasterRange> ranges;
+  const Configuration& members = parts_.replica()->protocol().configuration();
+  for (const SlotMap::Run& run : parts_.node.routes().map.runs()) {
+    NodeId master = master_of(run.group);
+    if (!members.contains(master)) master = master_of(kFirstGroup);
+    if (ranges.empty() || ranges.back().master != master) ranges.push_back({run.slots, master});
+    ranges.back().slots.last = run.slots.last;
+  }
+  return ranges;
 }
 
 ClusterFacts CommandContext::cluster() {
@@ -139,8 +180,8 @@ ClusterFacts CommandContext::cluster() {
   if (replica == nullptr) return facts;
   const Protocol& protocol = replica->protocol();
   facts.leader = protocol.status().leader;
-  if (facts.leader) last_leader_ = facts.leader;
-  facts.last_leader = last_leader_;
+  facts.last_leader = master_of(kFirstGroup);
+  if (parts_.sharded()) facts.ranges = master_ranges();
   const std::vector<PeerStatus> peers = protocol.peers();
   for (const NodeId node : protocol.configuration().members()) {
     MemberFacts member;
@@ -176,12 +217,8 @@ ReplicaFacts CommandContext::replica() {
   facts.applied = status.applied;
   facts.last = status.last;
   facts.snapshot = replica->snapshot_index();
-  facts.keys = replica->state_machine().key_count();
-  facts.databases = replica->state_machine().databases(replica->time());
   facts.clock_ahead = replica->clock().own_ahead();
-  facts.key_bytes = replica->state_machine().memory_bytes();
-  facts.log_bytes = status.log_bytes;
-  facts.snapshot_in_progress = replica->snapshot_in_progress();
+  for (const Replica* hosted : parts_.node.replicas()) add_group(*hosted, facts);
   facts.last_snapshot_unix = parts_.observer.last_snapshot_unix();
   facts.entries_since_snapshot = status.applied.value - facts.snapshot.value;
   return facts;
@@ -215,14 +252,13 @@ Result<> CommandContext::config_rewrite() {
 
 void CommandContext::reset_statistics() {
   parts_.resp->counters() = RespCounters();
-  reset_at_ = key_statistics();
+  reset_at_ = parts_.key_statistics();
   last_ = Sample{monotonic_now(), 0, 0, 0};
 }
 
 Result<> CommandContext::start_snapshot() {
-  Replica* replica = parts_.replica();
-  if (replica == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
-  replica->request_snapshot();
+  if (parts_.replica() == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  for (Replica* replica : parts_.node.replicas()) replica->request_snapshot();
   return {};
 }
 
@@ -244,10 +280,12 @@ Reply CommandContext::read(const std::vector<std::string>& argv, std::uint8_t da
   return Reply::error("CLUSTERDOWN The cluster is down: no leader in time");
 }
 
-// Elsewhere than on the leader all that is known is that a majority has what is committed.
+// Elsewhere than on the leader all that is known is that a majority has what is committed. The same
+// holds where the write may have gone to another group.
 std::size_t CommandContext::most_members_known() const {
   const Replica* replica = parts_.replica();
-  if (replica == nullptr || replica->protocol().status().role == Role::kLeader) {
+  if (replica == nullptr ||
+      (replica->protocol().status().role == Role::kLeader && !parts_.sharded())) {
     return std::numeric_limits<std::size_t>::max();
   }
   return replica->protocol().configuration().voters.size() / 2;
@@ -257,6 +295,7 @@ std::size_t CommandContext::members_with(Index index) {
   const Replica* replica = parts_.replica();
   if (replica == nullptr) return 0;
   const Protocol& protocol = replica->protocol();
+  if (parts_.sharded()) return most_members_known();
   const std::vector<PeerStatus> peers = protocol.peers();
   if (!peers.empty() || protocol.status().role == Role::kLeader) {
     return static_cast<std::size_t>(std::count_if(
@@ -310,14 +349,15 @@ void CommandContext::await_messages() {
 }
 
 Result<> CommandContext::save_snapshot() {
-  Replica* replica = parts_.replica();
-  if (replica == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
-  const Index wanted = replica->visible();
-  replica->request_snapshot();
+  if (parts_.replica() == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
   const Instant deadline = monotonic_now() + seconds(60);
-  while (replica->snapshot_index() < wanted) {
-    if (monotonic_now() > deadline) return Error{ErrorCode::kTimeout, "the snapshot takes long"};
-    sleep_until(parts_.loop, monotonic_now() + milliseconds(10));
+  for (Replica* replica : std::vector(parts_.node.replicas())) {
+    const Index wanted = replica->visible();
+    replica->request_snapshot();
+    while (replica->snapshot_index() < wanted) {
+      if (monotonic_now() > deadline) return Error{ErrorCode::kTimeout, "the snapshot takes long"};
+      sleep_until(parts_.loop, monotonic_now() + milliseconds(10));
+    }
   }
   return {};
 }

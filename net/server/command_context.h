@@ -1,6 +1,7 @@
 // What the commands about connections and the server see of the running server.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -62,11 +63,13 @@ class CommandContext final : public ServerContext {
   std::size_t members_with(Index index);
   // What members_with() never exceeds.
   std::size_t most_members_known() const;
-  KeyStatistics key_statistics() const;  // since the node's start
+  // Who leads, or has led last.
+  NodeId master_of(GroupId group);
+  std::vector<MasterRange> master_ranges();
 
   const ServerParts& parts_;
   ServerFacts facts_;
-  NodeId last_leader_;
+  std::map<GroupId, NodeId> last_leaders_;
   Index published_;         // a follower acknowledges what it has not applied yet
   KeyStatistics reset_at_;  // what CONFIG RESETSTAT found
   struct Sample {

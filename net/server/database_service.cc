@@ -49,6 +49,10 @@ class DatabaseHost::Room {
 
 namespace {
 
+// Its sessions, indexes and watches are those of one log.
+constexpr const char* kNeedsOneGroup =
+    "the typed API serves a cluster of one group, and this one has several: use the Redis protocol";
+
 // The database as one client sees it.
 class DatabaseService final : public wire::Database::Server {
  public:
@@ -119,6 +123,10 @@ void DatabaseService::judge_error(const Reply& error, wire::Outcome::Builder out
 bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) const {
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
+      if (Refusal::is(outcome.reply)) {
+        refuse(out, Reason::INVALID, kNeedsOneGroup);
+        return false;
+      }
       if (outcome.reply.is_error()) {
         judge_error(outcome.reply, out);
         return false;
@@ -160,6 +168,10 @@ Outcome DatabaseService::write(Request& request) {
 
 template <class Context>
 kj::Promise<void> DatabaseService::admit(Context context, std::function<void()> work) {
+  if (parts().gateway.sharded()) {
+    refuse(context.getResults().initOutcome(), Reason::INVALID, kNeedsOneGroup);
+    return kj::READY_NOW;
+  }
   const std::size_t bytes = context.getParams().totalSize().wordCount * sizeof(capnp::word);
   auto room = std::make_shared<DatabaseHost::Room>(host_, bytes);
   if (!room->granted()) {

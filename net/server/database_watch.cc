@@ -123,6 +123,10 @@ std::optional<Watching::End> Watching::reason_to_end() {
   if (registry_.closed()) {
     return End{wire::Watcher::Reason::SHUTDOWN, "the node shuts down"};
   }
+  if (parts_.gateway.sharded()) {
+    return End{wire::Watcher::Reason::FELL_BEHIND,
+               "the cluster has been split into several groups"};
+  }
   if (next_ < parts_.history.begin()) {
     return End{wire::Watcher::Reason::FELL_BEHIND,
                "the changes that come next are not remembered any more"};

@@ -1,4 +1,4 @@
-// Hands on what the group's entries do: keys to the watches, to who waits for them and to who keeps
+// Hands on what a group's entries do: keys to the watches, to who waits for them and to who keeps
 // them; events and messages to the subscribers.
 #pragma once
 
@@ -10,41 +10,56 @@
 
 namespace synchrodb::net {
 
+// Who hears of the entries of all groups of a node.
+struct ChangeAudience {
+  ChangeHistory& watches;  // of the first group
+  Subscriptions& subscriptions;
+  KeyNews& news;
+  KeyNotifications& notifications;
+  Tracking& tracking;
+  // Tracking wants one order. Once a second group has changed anything, entries are numbered as
+  // this node applies them, above every index of a log.
+  Index last_of_all = {};
+};
+
 class GroupListener final : public ChangeListener {
  public:
-  // All outlive the listener.
-  GroupListener(ChangeHistory& changes, Subscriptions& subscriptions, KeyNews& news,
-                KeyNotifications& notifications, Tracking& tracking)
-      : changes_(changes),
-        subscriptions_(subscriptions),
-        news_(news),
-        notifications_(notifications),
-        tracking_(tracking) {}
+  // `audience` outlives the listener. `first`: of the first group, else of all others.
+  GroupListener(ChangeAudience& audience, bool first) : audience_(audience), first_(first) {}
 
   // Watches are of the first database.
   void on_changes(const EntryChanges& changes) override {
-    if (changes.database == 0) changes_.on_changes(changes);
-    if (changes.too_many || changes.cleared) news_.on_all();
-    for (const Change& change : changes.keys) news_.on_change(changes.database, change.key);
-    tracking_.on_changes(changes);
+    if (first_ && changes.database == 0) audience_.watches.on_changes(changes);
+    if (changes.too_many || changes.cleared) audience_.news.on_all();
+    for (const Change& change : changes.keys)
+      audience_.news.on_change(changes.database, change.key);
+    EntryChanges ordered = changes;
+    ordered.index = place_of(changes.index);
+    audience_.tracking.on_changes(ordered);
   }
-  void on_event(const KeyEvent& event) override { notifications_.tell(event); }
-  EventMask wanted_events() const override { return notifications_.wanted(); }
-  void on_published(const PublishedRef& message) override { subscriptions_.deliver(message); }
+  void on_event(const KeyEvent& event) override { audience_.notifications.tell(event); }
+  EventMask wanted_events() const override { return audience_.notifications.wanted(); }
+  void on_published(const PublishedRef& message) override {
+    audience_.subscriptions.deliver(message);
+  }
   void on_replaced(Index applied) override {
-    changes_.on_replaced(applied);
-    subscriptions_.tell_gap();
-    news_.on_all();
-    tracking_.on_gap(applied);
+    if (first_) audience_.watches.on_replaced(applied);
+    audience_.subscriptions.tell_gap();
+    audience_.news.on_all();
+    audience_.tracking.on_gap(place_of(applied));
   }
-  std::size_t most_keys() const override { return changes_.most_keys(); }
+  std::size_t most_keys() const override { return audience_.watches.most_keys(); }
 
  private:
-  ChangeHistory& changes_;
-  Subscriptions& subscriptions_;
-  KeyNews& news_;
-  KeyNotifications& notifications_;
-  Tracking& tracking_;
+  Index place_of(Index index) {
+    constexpr Index kAboveLogs{std::uint64_t{1} << 63};
+    Index& last = audience_.last_of_all;
+    if (first_ && !last) return index;
+    return last = last ? last.next() : kAboveLogs;
+  }
+
+  ChangeAudience& audience_;
+  bool first_;
 };
 
 }  // namespace synchrodb::net

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/kv/shards/shard_state.h"
 #include "net/disk/hex.h"
 
 namespace synchrodb::net {
@@ -150,10 +151,6 @@ void add_replica(Families& out, const Replica& replica) {
             static_cast<double>(status.log_bytes));
   out.gauge("synchrodb_raft_recovering", "1 while a damaged log is being mended.",
             status.recovering ? 1 : 0);
-  out.gauge("synchrodb_keys", "Keys held.",
-            static_cast<double>(replica.state_machine().key_count()));
-  out.gauge("synchrodb_memory_bytes", "Memory of keys, values and sessions.",
-            static_cast<double>(replica.state_machine().memory_bytes()));
   out.gauge("synchrodb_clock_ahead_seconds",
             "This machine's clock less the time that the cluster keeps for its keys' expiry.",
             seconds_of(replica.clock().own_ahead()));
@@ -170,12 +167,46 @@ void add_replica(Families& out, const Replica& replica) {
   }
 }
 
-void add_keys(Families& out, const KeyStatistics& keys) {
+void add_keys(Families& out, const ServerParts& parts) {
+  std::size_t count = 0;
+  std::size_t bytes = 0;
+  for (const Replica* replica : parts.node.replicas()) {
+    count += replica->state_machine().key_count();
+    bytes += replica->state_machine().memory_bytes();
+  }
+  out.gauge("synchrodb_keys", "Keys held.", static_cast<double>(count));
+  out.gauge("synchrodb_memory_bytes", "Memory of keys, values and sessions.",
+            static_cast<double>(bytes));
+  const KeyStatistics keys = parts.key_statistics();
   out.counter("synchrodb_key_hits_total", "Keys that reads at this node found.", keys.hits);
   out.counter("synchrodb_key_misses_total", "Keys that reads at this node did not find.",
               keys.misses);
   out.counter("synchrodb_keys_expired_total", "Keys removed because their time had come.",
               keys.expired);
+}
+
+// The synchrodb_raft_ gauges are those of the first group.
+void add_groups(Families& out, const ServerParts& parts) {
+  out.gauge("synchrodb_slots_to_move", "Slots that are moving, or queued to.",
+            parts.replica()->state_machine().shards().directory.slots_left());
+  for (const Replica* replica : parts.node.replicas()) {
+    const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
+      out.gauge(name, help, static_cast<double>(value),
+                {{"group", std::to_string(replica->group().value)}});
+    };
+    const StateMachine& state = replica->state_machine();
+    gauge("synchrodb_group_leader", "The node that leads the group; 0: unknown.",
+          parts.leader(replica->group()).value);
+    gauge("synchrodb_group_applied_index", "The group's last entry applied here.",
+          replica->completed().value);
+    gauge("synchrodb_group_slots", "Slots that the group serves.",
+          state.shards().map.count_of(replica->group()));
+    gauge("synchrodb_group_keys", "Keys that the group holds.", state.key_count());
+    gauge("synchrodb_group_memory_bytes", "Memory of the group's keys and sessions.",
+          state.memory_bytes());
+    gauge("synchrodb_group_locks", "Transactions over groups that hold slots of the group.",
+          state.shards().transactions.locks().size());
+  }
 }
 
 void add_loop(Families& out, const TurnStatistics& turns) {
@@ -214,7 +245,8 @@ std::string metrics_text(const ServerParts& parts) {
   add_node(out, parts.observer.counters());
   if (const Replica* replica = parts.replica()) {
     add_replica(out, *replica);
-    add_keys(out, replica->state_machine().key_statistics());
+    add_keys(out, parts);
+    if (parts.sharded()) add_groups(out, parts);
   }
   return out.text();
 }

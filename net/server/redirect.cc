@@ -9,16 +9,16 @@ namespace {
 
 std::optional<Reply> moved(const ServerParts& parts, const ClientState& client,
                            const CommandSpec& command, const std::vector<std::string>& argv) {
-  const NodeId leader = parts.leader();
+  if (!command.accepts(argv.size())) return std::nullopt;
+  const std::vector<std::size_t> keys = key_positions(command, argv);
+  if (keys.empty()) return std::nullopt;
+  const std::uint16_t slot = hash_slot(argv[keys.front()]);
+  const NodeId leader = parts.leader(parts.node.routes().map.owner(slot));
   if (!leader || leader == parts.identity.node) return std::nullopt;
   const NodeAddress* address = parts.book.find(leader);
   if (address == nullptr) return std::nullopt;
   const Result<HostPort> resp = parse_host_port(address->resp);
   if (!resp) return std::nullopt;  // not known yet
-  if (!command.accepts(argv.size())) return std::nullopt;
-  const std::vector<std::size_t> keys = key_positions(command, argv);
-  if (keys.empty()) return std::nullopt;
-  const std::uint16_t slot = hash_slot(argv[keys.front()]);
   const std::uint16_t port =
       client.tls && address->tls_port != 0 ? address->tls_port : resp.value().port;
   // An IPv6 address has no brackets here, as in Redis: the port is behind the last colon.

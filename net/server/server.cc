@@ -4,6 +4,7 @@
 #include <kj/debug.h>
 #include <sys/random.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -35,6 +36,7 @@
 #include "net/server/node_service.h"
 #include "net/server/redirect.h"
 #include "net/server/rpc_server.h"
+#include "net/server/shard_administration.h"
 #include "net/tls/server_tls.h"
 
 namespace synchrodb::net {
@@ -76,6 +78,7 @@ class Server {
   bool founds(const Membership& membership) const;
   void raise_guard();
   void compose(Membership membership);
+  void follow_groups_option(bool is_founder);
   void watch_options();
   void watch_news_options();
   void fit_maxclients();
@@ -89,7 +92,8 @@ class Server {
   void watch_signals();
   void renew_certificates();
   void shut_down(bool hand_over);
-  void hand_leadership_over();
+  void hand_groups_over();
+  void hand_leadership_over(GroupId group, Instant deadline);
   void fail(const std::string& why);
   std::string not_ready() const;
 
@@ -118,7 +122,9 @@ class Server {
   KeyNews key_news_;
   KeyNotifications notifications_{subscriptions_};
   Tracking tracking_;
-  GroupListener listener_{changes_, subscriptions_, key_news_, notifications_, tracking_};
+  ChangeAudience audience_{changes_, subscriptions_, key_news_, notifications_, tracking_};
+  GroupListener listener_{audience_, true};
+  GroupListener others_listener_{audience_, false};
   std::unique_ptr<Node> node_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
@@ -220,6 +226,8 @@ void Server::main_fiber() {
     membership.value().objections =
         ask_founders(loop_, *dialer_, options(), membership.value().identity);
   }
+  const bool is_founder =
+      !membership.value().settled && !membership.value().founders.voters.empty();
   if (!open_doors()) return;
   const Result<> settled = settle(*disk_, options(), membership.value(), folder_);
   if (!settled) return fail(settled.error().message);
@@ -227,6 +235,7 @@ void Server::main_fiber() {
   loop_.spawn("node", [this] { node_->run(); });
   loop_.spawn("addresses", [this] { keep_addresses(); });
   loop_.spawn("house", [this] { keep_house(); });
+  loop_.spawn("groups", [this, is_founder] { follow_groups_option(is_founder); });
   transport_->learn(membership_.book.all());
   serve_at_doors();
   if (membership_.settled) {
@@ -247,7 +256,7 @@ void Server::compose(Membership membership) {
   };
   addresses_changed_.emplace(loop_);
   observer_ = std::make_unique<ServerObserver>(
-      [this](GroupId group) { transport_->abandon_requests(group, parts_->leader()); },
+      [this](GroupId group) { transport_->abandon_requests(group, parts_->leader(group)); },
       [this](const std::string& why) { fail(why); });
   transport_ = std::make_unique<RpcTransport>(loop_, *dialer_, membership_.identity,
                                               membership_.book, random_, TransportOptions());
@@ -270,15 +279,18 @@ void Server::compose(Membership membership) {
   node.before_feature_level = [this](std::uint32_t level) {
     return raise_storage_format(*disk_, folder_, level, kSoftware);
   };
+  node.changes_of_others = &others_listener_;
   node_ = std::make_unique<Node>(
       *env_, std::move(node),
-      std::vector<GroupOptions>{GroupOptions{kOnlyGroup, membership_.founders, &listener_}});
+      std::vector<GroupOptions>{GroupOptions{kFirstGroup, membership_.founders, &listener_}});
   GatewayOptions gateway;
   gateway.command_timeout = milliseconds(options().requests.command_timeout_ms);
   // The transport ends a call by itself when its connection breaks or another node leads.
   gateway.read_attempt_timeout = gateway.command_timeout * 4 / 5;
   gateway.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;
+  gateway.routes = &node_->routes();
+  gateway.leader_of = [this](GroupId group) { return parts_->leader(group); };
   gateway.state = [this]() -> const StateMachine* {
     const Replica* replica = parts_->replica();
     return replica != nullptr && !replica->mid_command() ? &replica->state_machine() : nullptr;
@@ -331,6 +343,21 @@ void Server::raise_guard() {
       });
 }
 
+// No node's option may change a cluster that exists: that cannot be undone.
+void Server::follow_groups_option(bool is_founder) {
+  const auto wanted = static_cast<std::uint64_t>(options().cluster.groups);
+  if (wanted == 1) return;
+  if (is_founder) found_groups(*parts_, wanted);
+  while (!parts_->leader()) sleep_until(loop_, monotonic_now() + seconds(1));
+  sleep_until(loop_, monotonic_now() + seconds(2));  // in which the log is applied
+  const std::uint64_t groups = parts_->node.replicas().size();
+  if (groups == wanted) return;
+  log_event(
+      LogLevel::kWarning, "shards",
+      "the option groups only counts when a cluster is founded: see `synchrodb-cli cluster split`",
+      {{"option", wanted}, {"cluster", groups}});
+}
+
 void Server::watch_options() {
   config_.on_change("maxclients", [this](const ServerOptions&) { fit_maxclients(); });
   config_.on_change("maxmemory", [this](const ServerOptions&) { limit_memory(); });
@@ -368,10 +395,15 @@ void Server::fit_maxclients() {
   SYNCHRODB_ASSERT(set.ok(), "fewer clients are always allowed");
 }
 
+// Each group may use what the others have left.
 void Server::limit_memory() {
-  Replica* replica = parts_->replica();
-  if (replica == nullptr) return;
-  replica->set_max_memory(static_cast<std::size_t>(options().limits.maxmemory_bytes));
+  const auto limit = static_cast<std::size_t>(options().limits.maxmemory_bytes);
+  std::size_t used = 0;
+  for (const Replica* replica : node_->replicas()) used += replica->state_machine().memory_bytes();
+  for (Replica* replica : node_->replicas()) {
+    const std::size_t others = used - replica->state_machine().memory_bytes();
+    replica->set_max_memory(limit == 0 ? 0 : limit - std::min(others, limit - 1));
+  }
 }
 
 // Whoever comes waits until serve_at_doors(). False: it has failed.
@@ -488,7 +520,9 @@ void Server::keep_house() {
 // A node that is cut off applies nothing, and would let its clients trust for ever what they keep.
 // A mere election is over by the second look.
 void Server::note_silence() {
-  looks_without_leader_ = parts_->leader() ? 0 : looks_without_leader_ + 1;
+  const auto is_led = [this](const Replica* replica) { return !!parts_->leader(replica->group()); };
+  const bool hears_all = parts_->leader() && std::ranges::all_of(node_->replicas(), is_led);
+  looks_without_leader_ = hears_all ? 0 : looks_without_leader_ + 1;
   if (looks_without_leader_ == 2) tracking_.on_silence();
 }
 
@@ -529,25 +563,32 @@ void Server::shut_down(bool hand_over) {
   loop_.spawn("shutdown", [this, hand_over] {
     resp_->stop_accepting();
     database_->shut_down();
-    if (hand_over) hand_leadership_over();
+    if (hand_over) hand_groups_over();
     const Instant deadline = monotonic_now() + kDrainPatience;
     while (resp_->busy() && monotonic_now() < deadline) {
       resp_->end_waits();
       sleep_until(loop_, monotonic_now() + milliseconds(5));
     }
+    if (hand_over && parts_->sharded()) hand_groups_over();  // one may have come back meanwhile
     loop_.stop();
   });
 }
 
-// So that the others need no election timeout to go on.
-void Server::hand_leadership_over() {
+void Server::hand_groups_over() {
   const Instant deadline = monotonic_now() + kHandOverPatience;
+  for (std::size_t i = node_->replicas().size(); i > 0; --i)
+    hand_leadership_over(GroupId{i}, deadline);
+}
+
+// So that the others need no election timeout to go on.
+void Server::hand_leadership_over(GroupId group, Instant deadline) {
   while (monotonic_now() < deadline && !fence_->closed()) {
-    const Replica* replica = parts_->replica();
+    const Replica* replica = node_->replica(group);
     if (replica == nullptr || replica->protocol().status().role != Role::kLeader) return;
     const NodeId best = best_successor(replica->protocol());
     if (!best) return;
     ClientOptions client;
+    client.group = group;
     client.call_timeout = milliseconds(500);
     Client(clock_, loop_, *transport_, random_, client, {membership_.identity.node}).transfer(best);
     sleep_until(loop_, monotonic_now() + milliseconds(50));

@@ -6,6 +6,14 @@
 #include "net/log/log.h"
 
 namespace synchrodb::net {
+namespace {
+
+// "raft" in the first group, "raft/2" in the second.
+std::string topic_of(const std::string& topic, GroupId group) {
+  return group.value == 1 ? topic : topic + "/" + std::to_string(group.value);
+}
+
+}  // namespace
 
 void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
   switch (event.kind) {
@@ -19,7 +27,7 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
     case TraceKind::kBecameFollower:
     case TraceKind::kBecameLearner:
       if (!event.peer) break;
-      if (event.peer != std::exchange(last_leader_, event.peer)) ++counters_.leader_changes;
+      if (event.peer != std::exchange(last_leaders_[group], event.peer)) ++counters_.leader_changes;
       on_leader_(group);
       break;
     case TraceKind::kLeaseServed:
@@ -36,7 +44,7 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
       break;
   }
   const bool rare = event.kind != TraceKind::kCompacted && event.kind != TraceKind::kVoteGranted;
-  log_event(rare ? LogLevel::kInfo : LogLevel::kDebug, "raft", name_of(event.kind),
+  log_event(rare ? LogLevel::kInfo : LogLevel::kDebug, topic_of("raft", group), name_of(event.kind),
             {{"term", event.term.value}, {"index", event.index.value}, {"peer", event.peer.value}});
 }
 
@@ -48,8 +56,8 @@ void ServerObserver::on_applied(GroupId, const Entry&, std::uint64_t) {
   ++counters_.entries_applied;
 }
 
-void ServerObserver::on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t) {
-  log_event(LogLevel::kInfo, "storage", "restored from a snapshot",
+void ServerObserver::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t) {
+  log_event(LogLevel::kInfo, topic_of("storage", group), "restored from a snapshot",
             {{"index", meta.index.value}, {"term", meta.term.value}});
 }
 
@@ -57,24 +65,24 @@ void ServerObserver::on_read_served(GroupId, Index, Index, ReadMode) {
   ++counters_.reads_served;
 }
 
-void ServerObserver::on_recovered(GroupId, const DurableState& durable) {
-  log_event(LogLevel::kInfo, "storage", "recovered",
+void ServerObserver::on_recovered(GroupId group, const DurableState& durable) {
+  log_event(LogLevel::kInfo, topic_of("storage", group), "recovered",
             {{"term", durable.hard_state.term.value},
              {"entries", durable.entries.size()},
              {"snapshot", durable.snapshot ? durable.snapshot->index.value : 0}});
 }
 
-void ServerObserver::on_snapshot_taken(GroupId, const SnapshotMeta& meta, std::size_t bytes) {
+void ServerObserver::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
   ++counters_.snapshots_taken;
   counters_.snapshot_bytes += bytes;
   last_snapshot_unix_ = std::time(nullptr);
-  log_event(LogLevel::kInfo, "storage", "snapshot taken",
+  log_event(LogLevel::kInfo, topic_of("storage", group), "snapshot taken",
             {{"index", meta.index.value}, {"bytes", bytes}});
 }
 
-void ServerObserver::on_storage_fault(GroupId, const StorageFault& fault) {
+void ServerObserver::on_storage_fault(GroupId group, const StorageFault& fault) {
   ++counters_.storage_faults;
-  log_event(LogLevel::kError, "storage",
+  log_event(LogLevel::kError, topic_of("storage", group),
             "the log is damaged; this node neither votes nor leads until its peers have mended it",
             {{"intact", fault.intact.value}, {"lost", fault.lost_index.value}});
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "engine/env/observer.h"
@@ -50,7 +51,7 @@ class ServerObserver final : public Observer {
   std::function<void(GroupId)> on_leader_;
   std::function<void(const std::string&)> on_fatal_;
   NodeCounters counters_;
-  NodeId last_leader_;
+  std::map<GroupId, NodeId> last_leaders_;
   std::int64_t last_snapshot_unix_ = 0;
 };
 

@@ -25,8 +25,6 @@
 
 namespace synchrodb::net {
 
-inline constexpr GroupId kOnlyGroup{1};
-
 // Turns of the event loop: how long everybody else was held up.
 struct TurnStatistics {
   std::uint64_t turns = 0;
@@ -62,14 +60,26 @@ struct ServerParts {
   const PeerDialer* dialer = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
-  // Null while the node recovers.
-  Replica* replica() const { return node.replica(kOnlyGroup); }
+  // Of the first group, which has the cluster's members. Null while the node recovers.
+  Replica* replica() const { return node.replica(kFirstGroup); }
+  bool sharded() const { return node.routes().sharded; }
+  // Of all groups, since the node's start.
+  KeyStatistics key_statistics() const {
+    KeyStatistics all;
+    for (const Replica* hosted : node.replicas()) {
+      const KeyStatistics& own = hosted->state_machine().key_statistics();
+      all.hits += own.hits;
+      all.misses += own.misses;
+      all.expired += own.expired;
+    }
+    return all;
+  }
   // Why this node must not take part in its cluster; empty: it may.
   std::string kept_out() const { return fence != nullptr ? fence->why() : std::string(); }
   // Whom this node takes for the leader; 0: nobody, or it recovers, or it is kept out.
-  NodeId leader() const {
+  NodeId leader(GroupId group = kFirstGroup) const {
     if (fence != nullptr && fence->closed()) return NodeId{};
-    const Replica* known = replica();
+    const Replica* known = node.replica(group);
     return known != nullptr ? known->protocol().status().leader : NodeId{};
   }
 };

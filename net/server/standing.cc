@@ -48,7 +48,7 @@ std::optional<Standing> ask_standing(const ServerParts& parts, NodeId node, Dura
   auto answer = std::make_shared<Answer>(parts.loop);
   ClientRequest request;
   request.kind = ClientRequest::Kind::kStatus;
-  request.group = kOnlyGroup;
+  request.group = kFirstGroup;
   parts.transport.call(node, std::move(request), monotonic_now() + patience,
                        [answer](Result<ClientReply> reply) {
                          answer->reply.emplace(std::move(reply));

@@ -27,6 +27,7 @@ int run_administration(const Context& context, std::span<const std::string> word
   cluster->require_subcommand(1);
   add_view_words(*cluster, op, exit_code);
   add_change_words(*cluster, op, exit_code);
+  add_shard_words(*cluster, op, exit_code);
   add_backup_words(*cluster, op, exit_code);
   add_fault_words(*cluster, op, exit_code);
   // What an operator may look for here, and must do where the data is.

@@ -9,12 +9,17 @@
 namespace synchrodb::cli {
 namespace {
 
-constexpr std::array<ClusterWord, 15> kWords = {{
+constexpr std::array<ClusterWord, 20> kWords = {{
     {"status", "", "every node: role, term, log, keys, memory"},
     {"members", "", "who belongs to the cluster, as the asked node knows it"},
     {"add", "ID HOST:RPCPORT [--learner]", "adds a node: learner first, then voter"},
     {"remove", "ID", "removes a node; its id is never to be given to another"},
     {"transfer-leader", "[ID]", "hands leadership to a voter (the most up to date)"},
+    {"groups", "", "every Raft group: leader, voters, slots, keys, memory"},
+    {"split", "GROUPS [--dry-run] [--no-wait]", "founds groups up to this number, and rebalances"},
+    {"rebalance", "[--dry-run] [--no-wait]", "moves slots until all groups have as many"},
+    {"move", "SLOTS GROUP [--dry-run] [--no-wait]", "moves slots, such as 0-999,2000, to a group"},
+    {"cancel-moves", "", "drops the moves that have not begun"},
     {"snapshot", "", "the asked node makes a snapshot and drops the log before it"},
     {"backup", "FILE [--replace] [--no-snapshot]", "saves a fresh snapshot of the asked node"},
     {"backup-info", "FILE", "says what a backup is and whether it is whole"},

@@ -1,0 +1,180 @@
+#include "net/server/shard_administration.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "engine/env/sync.h"
+#include "engine/kv/databases.h"
+#include "engine/kv/shards/shard_state.h"
+#include "net/log/log.h"
+#include "net/loop/refusal.h"
+
+namespace synchrodb::net {
+namespace {
+
+constexpr Duration kShardsLook = milliseconds(20);
+
+const ShardState& first_group(const ServerParts& parts) {
+  require(parts.replica() != nullptr, "the node is recovering: try again in a moment");
+  return parts.replica()->state_machine().shards();
+}
+
+// The assignments, cut where owners change, without what is in its place already.
+std::vector<Move> moves_of(const SlotMap& map, const std::vector<Assignment>& assignments) {
+  std::vector<Move> moves;
+  for (const Assignment& one : assignments) {
+    for (std::uint32_t slot = one.slots.first; slot <= one.slots.last;) {
+      SlotRange slots = map.owned_from(static_cast<std::uint16_t>(slot));
+      slots.last = std::min(slots.last, one.slots.last);
+      const GroupId source = map.owner(slots.first);
+      if (source != one.target) moves.push_back({0, slots, source, one.target});
+      slot = slots.last + 1U;
+    }
+  }
+  return moves;
+}
+
+std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots) {
+  const Replica* replica = parts.node.replica(group);
+  std::uint64_t count = 0;
+  if (replica == nullptr) return count;
+  replica->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
+    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
+  });
+  return count;
+}
+
+void fill_range(SlotRange slots, wire::SlotRange::Builder out) {
+  out.setFirst(slots.first);
+  out.setLast(slots.last);
+}
+
+void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder out) {
+  out.setGroup(group.value);
+  out.setLeader(parts.leader(group).value);
+  const std::vector<SlotRange> ranges = parts.node.routes().map.ranges_of(group);
+  auto slots = out.initSlots(static_cast<unsigned>(ranges.size()));
+  std::uint64_t keys = 0;
+  for (unsigned i = 0; i < slots.size(); ++i) {
+    fill_range(ranges[i], slots[i]);
+    keys += keys_in(parts, group, ranges[i]);
+  }
+  out.setKeys(keys);
+  const Replica* replica = parts.node.replica(group);
+  if (replica == nullptr) return;
+  out.setMemoryBytes(replica->state_machine().memory_bytes());
+  const std::vector<NodeId>& nodes = replica->protocol().configuration().voters;
+  auto voters = out.initVoters(static_cast<unsigned>(nodes.size()));
+  for (unsigned i = 0; i < voters.size(); ++i) voters.set(i, nodes[i].value);
+}
+
+}  // namespace
+
+ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
+  ShardWish wish{params.getGroups(), params.getRebalance(), {}};
+  require(wish.groups <= kMostGroups, "a cluster has at most 64 groups: nothing was changed");
+  require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
+  require(!wish.rebalance || params.getMoves().size() == 0,
+          "slots are either moved or rebalanced: nothing was changed");
+  for (const auto move : params.getMoves()) {
+    const SlotRange slots{move.getSlots().getFirst(), move.getSlots().getLast()};
+    require(slots.first <= slots.last && slots.last < kHashSlots,
+            "slots are 0 to 16383, the lower one first: nothing was changed");
+    wish.moves.push_back({slots, GroupId{move.getTarget()}});
+  }
+  return wish;
+}
+
+ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
+  const ShardState& shards = first_group(parts);
+  const std::uint64_t now = shards.directory.groups();
+  if (wish.groups != 0 && wish.groups < now) {
+    refuse("the cluster has " + std::to_string(now) +
+           " groups, and none is ever removed: nothing was changed");
+  }
+  if (shards.directory.move) {
+    refuse("slots are being moved, " + std::to_string(shards.directory.slots_left()) +
+           " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
+  }
+  ShardPlan plan{std::max(wish.groups, now), parts.replica()->protocol().configuration().voters,
+                 wish.moves};
+  for (const Assignment& move : wish.moves) {
+    if (move.target && move.target.value <= plan.groups) continue;
+    refuse("there is no group " + std::to_string(move.target.value) + ", the cluster has " +
+           std::to_string(plan.groups) + ": nothing was changed. `cluster split` founds more");
+  }
+  if (wish.rebalance) plan.assignments = spread_evenly(shards.map, plan.groups);
+  return plan;
+}
+
+Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
+  Client client(parts.clock, parts.loop, parts.transport, parts.random, {}, {parts.identity.node});
+  const Outcome outcome = client.run_step(kFirstGroup, std::move(step));
+  if (outcome.kind == Outcome::Kind::kUnknown) {
+    return Error{ErrorCode::kTimeout,
+                 "whether it has taken effect, or will, is unknown: look at `cluster groups`"};
+  }
+  if (outcome.reply == Reply::ok()) return {};
+  std::string why = outcome.reply.is_error() ? outcome.reply.text() : outcome.why;
+  if (why.starts_with("ERR ")) why.erase(0, why.find(' ') + 1);
+  return Error{ErrorCode::kUnavailable,
+               (why.empty() ? "no leader was found" : why) + ": nothing was changed"};
+}
+
+void fill_shards(const ServerParts& parts, wire::Shards::Builder out) {
+  const Directory& directory = first_group(parts).directory;
+  out.setSlotsToMove(directory.slots_left());
+  auto groups = out.initGroups(static_cast<unsigned>(directory.groups()));
+  for (unsigned i = 0; i < groups.size(); ++i) fill_shard(parts, GroupId{i + 1U}, groups[i]);
+}
+
+void fill_moves(const ServerParts& parts, const ShardPlan& plan,
+                wire::Administration::PlanShardsResults::Builder out) {
+  const std::vector<Move> moves = moves_of(first_group(parts).map, plan.assignments);
+  auto told = out.initMoves(static_cast<unsigned>(moves.size()));
+  for (unsigned i = 0; i < told.size(); ++i) {
+    fill_range(moves[i].slots, told[i].initSlots());
+    told[i].setSource(moves[i].source.value);
+    told[i].setTarget(moves[i].target.value);
+    told[i].setKeys(keys_in(parts, moves[i].source, moves[i].slots));
+  }
+}
+
+void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
+  const Instant deadline = monotonic_now() + patience;
+  const auto members = [](const Replica& replica) {
+    return replica.protocol().snapshot_meta(replica.completed()).configuration;
+  };
+  for (GroupId id{2}; id.value <= first_group(parts).directory.groups();) {
+    const Replica* replica = parts.node.replica(id);
+    if (replica != nullptr && members(*replica) == members(*parts.replica())) {
+      id = id.next();
+    } else if (monotonic_now() < deadline) {
+      sleep_until(parts.loop, monotonic_now() + kShardsLook);
+    } else {
+      refuse(
+          "the change has taken effect in group 1, and group " + std::to_string(id.value) +
+          " has yet to follow: stop no node before `cluster groups` shows the same voters in all");
+    }
+  }
+}
+
+// Whichever founder leads asks, but not for long: if the first leader's option was another, a
+// fail-over must not split a cluster that is in use.
+void found_groups(const ServerParts& parts, std::uint64_t groups) {
+  for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
+    sleep_until(parts.loop, monotonic_now() + kShardsLook);
+    const Replica* first = parts.replica();
+    if (first == nullptr || first->state_machine().feature_level() < kShardsLevel) continue;
+    deadline = std::min(deadline, monotonic_now() + seconds(5));
+    if (parts.leader() != parts.identity.node) continue;
+    const ShardPlan plan{groups, first->protocol().configuration().voters,
+                         spread_evenly({}, groups)};
+    const Result<> asked =
+        ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+    if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
+  }
+}
+
+}  // namespace synchrodb::net

@@ -1,0 +1,28 @@
+// Counts with the cluster clients of ioredis and node-redis, for tests/cluster/shards_test.py.
+//
+// usage: node sharded_counters.mjs PORT ...
+// For each line of its input it adds one to 200 counters of each client, and prints their sum. After
+// "patiently" it first waits until every counter can be read.
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from 'ioredis';
+import { createCluster } from 'redis';
+
+const ports = process.argv.slice(2).map(Number);
+const clients = {
+  ioredis: new Cluster(ports.map((port) => ({ host: '127.0.0.1', port }))),
+  nodeRedis: createCluster({ RESP: 3, rootNodes: ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })) }),
+};
+for (const client of Object.values(clients)) client.on('error', () => {});
+await clients.nodeRedis.connect();
+
+function onAllCounters(command) {
+  return Promise.all(Object.entries(clients).flatMap(([name, client]) =>
+    Array.from({ length: 200 }, (_, i) => client[command](`${name}:${i}`))));
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  while (line === 'patiently' && !(await onAllCounters('get').catch(() => null))) await sleep(100);
+  console.log((await onAllCounters('incr')).reduce((sum, count) => sum + count));
+}
+process.exit(0);

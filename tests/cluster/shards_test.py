@@ -1,0 +1,313 @@
+"""Several Raft groups on real servers: slots move under load and faults, and clients do not notice."""
+
+import itertools
+import json
+import random
+import socket
+import subprocess
+import threading
+from pathlib import Path
+
+import pytest
+from client import Client
+from load import Load, pause_between
+from redis.cluster import ClusterNode, RedisCluster
+from wire import ServerError, read_resp_reply, resp_request
+
+# One key of each third of the slots.
+IN_1, IN_2, IN_3 = "b", "c", "a"
+
+
+def layout(node):
+    return json.loads(node.cli("cluster", "groups", "--json"))
+
+
+def settle(cluster, groups=3):
+    """Until no slot is moving, and every node sees each group led by another node."""
+    def settled():
+        seen = [layout(node) for node in cluster.running()]
+        leaders = {tuple(group["leader"] for group in one["groups"]) for one in seen}
+        return (all(one["slots_to_move"] == 0 for one in seen) and len(leaders) == 1
+                and len(set(leaders.pop()) - {0}) == min(groups, len(seen)))
+    cluster.wait(settled, "the groups have settled", 60)
+
+
+def connect(node):
+    client = Client(timeout=30)
+    client.connect(node.port)
+    return client
+
+
+def move(node, key, group):
+    node.cli("cluster", "move", node.call("CLUSTER", "KEYSLOT", key), group)
+
+
+class Listener:
+    """A connection whose replies are read later."""
+
+    def __init__(self, node, *words):
+        self.socket = socket.create_connection(("127.0.0.1", node.port), 20)
+        self.stream = self.socket.makefile("rb")
+        self.send(*words)
+
+    def send(self, *words):
+        self.socket.sendall(resp_request(*words))
+
+    def next(self):
+        return read_resp_reply(self.stream)
+
+
+@pytest.fixture
+def sharded(cluster_of):
+    with cluster_of(3, groups=3) as cluster:
+        settle(cluster)
+        yield cluster
+
+
+def test_a_running_cluster_is_split_and_its_slots_move_under_faults(cluster_of, seed):
+    draw = random.Random(seed)
+    with cluster_of(3) as cluster:
+        with Load(cluster, seed, clients=1) as load:
+            load.run_for(writes=200)
+            cluster.nodes[1].cli("cluster", "split", 3)
+            assert [group["slots"] for group in layout(cluster.nodes[1])["groups"]] == [
+                [[0, 5461]], [[5462, 10922]], [[10923, 16383]]]
+            for fault in (cluster.kill, cluster.lose_power, cluster.kill, cluster.lose_power):
+                cluster.nodes[1].cli("cluster", "move", "0-16383", draw.randint(1, 3), "--no-wait")
+                pause_between(draw, 0, 0.3)
+                victim = draw.choice(list(cluster.nodes))
+                fault(victim)
+                load.run_for(writes=50)
+                cluster.restart(victim)
+                settle(cluster)
+                cluster.nodes[2].cli("cluster", "rebalance")
+            cluster.kill(*cluster.nodes)
+            cluster.restart(*cluster.nodes)
+            load.run_for(writes=50)
+        print(load.verify())
+        groups = layout(cluster.nodes[3])["groups"]
+        assert sum(group["keys"] for group in groups) == cluster.nodes[1].call("DBSIZE")
+
+
+COMMANDS = [
+    "SET K M", "SET K N EX 1000", "MSET K M K M K M", "MSETNX K M K M", "MGET K K K", "DEL K K",
+    "EXISTS K K K", "RENAME K K", "RENAMENX K K", "COPY K K REPLACE", "COPY K K DB 3", "MOVE K 3",
+    "APPEND K M", "BITOP XOR K K K", "LCS K K", "SADD K N N N", "SMOVE K K N", "SUNIONSTORE K K K",
+    "SINTERCARD 2 K K", "RPUSH K N N", "LMOVE K K LEFT RIGHT", "LMPOP 2 K K LEFT", "SORT K STORE K",
+    "ZADD K N M N M", "ZUNIONSTORE K 2 K K", "ZDIFF 2 K K WITHSCORES", "HSET K M N", "PFADD K M",
+    "PFMERGE K K", "PERSIST K", "TYPE K", "DUMP K", "DBSIZE", "SWAPDB 0 3", "EVAL return(#KEYS) 1 K",
+]
+
+
+def answer(client, words):
+    try:
+        return client.call(*words)
+    except ServerError as error:
+        return str(error)
+
+
+def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed):
+    draw = random.Random(seed)
+    fill = {"K": lambda: f"k{draw.randrange(8)}", "M": lambda: f"m{draw.randrange(5)}",
+            "N": lambda: draw.randrange(9)}
+
+    def command(pattern):
+        return [fill[word]() if word in fill else word for word in pattern.split()]
+
+    with cluster_of(1) as single:
+        ours, theirs = connect(sharded.nodes[2]), connect(single.nodes[1])
+        for turn in range(600):
+            sent = [command(draw.choice(COMMANDS))]
+            if turn % 5 == 0:
+                queued = [command(draw.choice(COMMANDS[:-3])) for _ in range(3)]
+                sent = [command("WATCH K K"), command("SET K M"), ["MULTI"], *queued, ["EXEC"]]
+            if turn % 200 == 199:
+                sent = [["FLUSHALL"]]
+            for words in sent:
+                if turn % 40 == 0:
+                    move(sharded.nodes[1], fill["K"](), draw.randint(1, 3))
+                expected = answer(theirs, words)
+                assert answer(ours, words) == expected, sent
+                if isinstance(expected, str) and words == ["EXEC"]:  # the rest of it was not read
+                    ours, theirs = connect(sharded.nodes[2]), connect(single.nodes[1])
+            if turn % 20 == 0:
+                assert sorted(ours.call("KEYS", "*")) == sorted(theirs.call("KEYS", "*"))
+
+
+def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
+    client = connect(sharded.nodes[1])
+    client.call("SET", "{b}text", random.Random(1).randbytes(9 << 20))
+    for at in range(0, 60_000, 10_000):
+        names = [f"member {i:040}" for i in range(at, at + 10_000)]
+        client.call("RPUSH", "{b}list", *names)
+        client.call("ZADD", "{b}scores", *(word for name in names for word in (at, name)))
+    client.call("EVAL", "for i = 1, 20000 do redis.call('xadd', KEYS[1], i, 'f', ARGV[1]) end", 1,
+                "{b}stream", "v" * 50)
+    client.call("XGROUP", "CREATE", "{b}stream", "workers", 0)
+    client.call("XREADGROUP", "GROUP", "workers", "one", "STREAMS", "{b}stream", ">")
+    client.call("SETRANGE", "{b}long", 34 << 20, "x")  # an element that no request can hold
+    client.call("EVAL", "redis.call('rpush', KEYS[1], redis.call('getdel', KEYS[2]))", 2, "{b}list",
+                "{b}long")
+    keys = ["{b}text", "{b}list", "{b}scores", "{b}stream"]
+    before = [client.call("DUMP", key) for key in keys]
+    move(sharded.nodes[1], IN_1, 2)
+    assert [client.call("DUMP", key) for key in keys] == before
+    for words in (["RENAME", "{b}text", IN_3], ["RENAME", "{b}text", "f"]):  # lent, and handed back
+        with pytest.raises(Exception, match="CROSSSLOT .* 8 MiB"):
+            client.call(*words)
+    assert client.call("EXISTS", IN_3, "f") == 0 and client.call("STRLEN", "{b}text") == 9 << 20
+
+
+def test_waiting_and_listening_clients_follow_a_slot(sharded):
+    node, client = sharded.nodes[1], connect(sharded.nodes[2])
+    node.call("CONFIG", "SET", "notify-keyspace-events", "EAn")
+    events = Listener(node, "PSUBSCRIBE", "__keyevent@0__:*")
+    events.next()
+    popping = Listener(node, "BLPOP", "{b}queue", 0)
+    reading = Listener(node, "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "0")
+    sharded.wait(lambda: b"blocked_clients:2" in node.call("INFO", "clients"), "both wait")
+    client.call("SET", IN_1, "moves")
+    move(node, IN_1, 2)
+    client.call("RPUSH", "{b}queue", "job")
+    assert popping.next() == [b"{b}queue", b"job"]
+    client.call("XADD", "{b}stream", "1-1", "f", "v")
+    assert reading.next() == [[b"{b}stream", [[b"1-1", [b"f", b"v"]]]]]
+    client.call("RENAME", IN_1, IN_3)
+    told = []
+    while (b"rename_to", b"a") not in told:
+        _, _, channel, key = events.next()
+        told += [(channel.split(b":")[1], key)] if len(key) == 1 else []
+    assert told == [(b"new", b"b"), (b"set", b"b"), (b"new", b"a"), (b"rename_from", b"b"),
+                    (b"rename_to", b"a")]
+
+
+def test_a_client_that_caches_hears_of_every_group(sharded):
+    node = sharded.nodes[1]
+    news = Listener(node, "CLIENT", "ID")
+    reader = connect(node)
+    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.next())
+    news.send("SUBSCRIBE", "__redis__:invalidate")
+    news.next()
+    for key in (IN_2, IN_1, IN_3, IN_1):
+        reader.call("GET", key)
+        sharded.nodes[3].call("SET", key, "changed")
+        assert news.next()[2] == [key.encode()]
+
+
+def test_scripts_and_functions_are_known_to_every_group(cluster_of):
+    library = "#!lua name=lib\nredis.register_function('echo', function(keys) return keys[1] end)"
+    with cluster_of(3) as cluster:
+        client = connect(cluster.nodes[1])
+        client.call("FUNCTION", "LOAD", library)
+        cluster.nodes[2].cli("cluster", "split", 3)
+        sha = client.call("SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])")
+        for key in (IN_1, IN_2, IN_3):
+            assert client.call("FCALL", "echo", 1, key) == key.encode()
+            assert client.call("EVALSHA", sha, 1, key) == 1
+        client.call("FUNCTION", "DELETE", "lib")
+        assert "Function not found" in answer(client, ["FCALL", "echo", 1, IN_3])
+        assert "CROSSSLOT" in answer(client, ["EVALSHA", sha, 2, IN_1, IN_2])
+        assert "CROSSSLOT" in answer(client, ["BLPOP", "{b}x", "{c}x", 1])
+        assert "non local key" in answer(client, ["EVAL", "redis.call('del', 'a')", 1, IN_1])
+        assert client.call("GET", IN_3) == b"1"
+
+
+def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
+    with cluster_of(4, groups=3) as cluster:
+        settle(cluster)
+        for one in cluster.running():
+            one.call("CONFIG", "SET", "follower-mode", "moved")
+        node = cluster.nodes[1]
+        client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)])
+        assert (len(client.get_primaries()), len(client.get_replicas())) == (3, 1)
+        assert len({str(one.call("CLUSTER", "SLOTS")) for one in cluster.running()}) == 1
+        client.flushall()
+        keys = [f"key{i}" for i in range(300)]
+        mover = threading.Thread(target=node.cli, args=("cluster", "move", "2000-12000", 3))
+        for turn in range(1, 4):
+            assert [client.incr(key) for key in keys] == [turn] * len(keys)
+            if turn == 1:
+                mover.start()
+        mover.join()
+        node.cli("cluster", "rebalance")
+        settle(cluster)
+        assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
+        assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
+
+        def run(*words):
+            return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=True,
+                                  timeout=60).stdout
+
+        assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
+        assert [run("redis-cli", "-c", "-p", node.port, "get", key) for key in keys[:6]] == ["3\n"] * 6
+        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 500, "-t", "set", "-q")
+
+
+def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(sharded, binaries):
+    program = Path(binaries.server).parents[1] / "clients/node/sharded_counters.mjs"
+    for node in sharded.running():
+        node.call("CONFIG", "SET", "follower-mode", "moved")
+    with subprocess.Popen(["timeout", "120", "node", program, *(str(node.port) for node in sharded.running())],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as counters:
+        turns = itertools.count(1)
+
+        def count(how=""):
+            print(how, file=counters.stdin, flush=True)
+            assert counters.stdout.readline() == f"{400 * next(turns)}\n"
+
+        for words in (["move", "0-9000", 3], ["rebalance"]):
+            count()
+            sharded.nodes[1].cli("cluster", *words, "--no-wait")
+            while layout(sharded.nodes[1])["slots_to_move"] > 0:
+                count()
+        sharded.kill(2)
+        settle(sharded)
+        sharded.launch(2)
+        count("patiently")
+
+
+def test_all_groups_follow_a_change_of_members(sharded, seed):
+    with Load(sharded, seed, clients=1) as load:
+        fourth = sharded.new_node(4, via=1)
+        sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc)
+        sharded.wait_until_serving(4)
+        leaver = next(group["leader"] for group in layout(fourth)["groups"][1:] if group["leader"] != 4)
+        fourth.cli("cluster", "remove", leaver)
+        sharded.forget(leaver)
+        assert [group["voters"] for group in layout(fourth)["groups"]] == [sorted(sharded.nodes)] * 3
+        victim = next(i for i in sharded.nodes if i != 4)
+        sharded.kill(victim)
+        load.run_for(writes=100)
+        sharded.restart(victim)
+    print(load.verify())
+
+
+def test_what_cannot_be_done_is_refused_in_words(sharded, tmp_path):
+    node = sharded.nodes[1]
+    before = [group["slots"] for group in layout(node)["groups"]]
+    for words, said in [
+        (["move", "0-9", 4], "there is no group 4"),
+        (["move", "9-0", 2], "are not slots"),
+        (["move", "16384", 2], "are not slots"),
+        (["move", "1,,2", 2], "are not slots"),
+        (["split", 2], "none is ever removed"),
+        (["remove", 1], "ask another node"),
+        (["backup", tmp_path / "backup"], "the cluster has several"),
+    ]:
+        done = node.cli("cluster", *words, check=False)
+        assert done.returncode != 0 and said in done.stderr, words
+    assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
+    assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
+    assert "one group" in node.cli("watch", "k", check=False, timeout=20).stderr
+    assert [group["slots"] for group in layout(node)["groups"]] == before
+
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=20)
+    node.cli("cluster", "move", "0-16383", 2, "--no-wait")
+    assert "are being moved" in node.cli("cluster", "move", "0-16383", 1, check=False).stderr
+    node.cli("cluster", "cancel-moves")
+    owned = [sum(last - first + 1 for first, last in group["slots"]) for group in layout(node)["groups"]]
+    assert sum(owned) == 16384 and owned[2] > 0
+
+    sharded.kill(3)
+    assert "several groups" in sharded.nodes[3].offline("recover", "--i-accept-data-loss").stderr
