@@ -15,6 +15,7 @@ SECONDS ?= 600
 MINUTES ?= 30
 ENTRIES ?= 2
 NODES ?= 3
+GROUPS = 1
 PORT ?= 7001
 DEMO_SEEDS ?= 0..300
 DEMO_DEFECT ?= duplicate-command-applied
@@ -66,8 +67,8 @@ demo: sim-build defects-sim-build ## The main job: a cluster under faults; then 
 	@.ci/demo $(SIM) $(SIM_DEFECTS) $(DEMO_SEEDS) $(DEMO_DEFECT) $(JOBS)
 
 .PHONY: cluster
-cluster: build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [PORT=7001] [CLEAN=1]
-	@.ci/cluster build/release/bin --nodes $(NODES) --port $(PORT) $(if $(CLEAN),--clean)
+cluster: build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [GROUPS=3] [PORT=7001] [CLEAN=1]
+	@.ci/cluster build/release/bin --nodes $(NODES) --groups $(GROUPS) --port $(PORT) $(if $(CLEAN),--clean)
 
 .PHONY: test
 test: ## Build everything, run the whole test suite
@@ -104,6 +105,12 @@ bench-peers: ## Against redis and etcd, one run: make bench-peers [ARGS="--quick
 	$(call configured,release)
 	@cmake --build --preset release -j $(JOBS) --target binaries synchrodb-load
 	@tests/bench/peers/peers.py $(ARGS)
+
+.PHONY: bench-shards
+bench-shards: ## What several groups cost: a move, a transaction, throughput beside one group
+	@.ci/setup build test && mkdir -p build
+	$(call built,release,binaries)
+	@tests/bench/shards.py $(ARGS)
 
 .PHONY: redis-suite
 redis-suite: build ## Redis' own test suite against a node: make redis-suite [ARGS="--basic --names"; ARGS=--help]
