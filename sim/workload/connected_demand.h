@@ -16,9 +16,10 @@ class ConnectedDemand {
  public:
   // Around an operation, which may send several times. Times are true time in nanoseconds.
   void begin(const RedisClient& client) { asking_.push_back(&client); }
-  void end(const RedisClient& client, std::int64_t now) {
+  // `counts`: its last answer, if it had one, shows that it was served.
+  void end(const RedisClient& client, std::int64_t now, bool counts = true) {
     std::erase(asking_, &client);
-    if (client.answered()) last_answer_ = now;
+    if (counts && client.answered()) last_answer_ = now;
     if (!client.refused_by()) return;
     refused_by_ = client.refused_by();
     last_refusal_ = now;

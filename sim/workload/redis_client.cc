@@ -46,7 +46,8 @@ void RedisClient::connect() {
       clock_, fibers_, transport_, random_, node_, [] { return NodeId{}; }, options);
   session_.reset();
   connection_ = std::make_unique<Connection>(
-      *gateway_, session_, clock_, [](const std::vector<std::string>&, Duration, Reply&) {});
+      *gateway_, session_, clock_,
+      [this](const std::vector<std::string>&, Duration, Reply&) { reached_leader_ = true; });
 }
 
 void RedisClient::pause(Duration length) {
@@ -68,6 +69,7 @@ std::vector<Reply> RedisClient::send(std::vector<std::vector<std::string>> comma
   if (connection_ == nullptr) connect();
   connection_->set_consistency(consistency);
   sending_ = true;
+  reached_leader_ = false;
   std::vector<Reply> replies = exchange(std::move(commands));
   sending_ = false;
   refused_by_ = std::any_of(replies.begin(), replies.end(), refused) ? node_ : NodeId{};

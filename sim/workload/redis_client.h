@@ -41,6 +41,8 @@ class RedisClient {
   NodeId awaited() const { return sending_ ? node_ : NodeId{}; }
   // Whether all of the last commands had a reply, and none said that its node cannot serve.
   bool answered() const { return answered_; }
+  // Whether one of the last commands went to a leader: a node answers some by itself.
+  bool reached_leader() const { return reached_leader_; }
   // The node that refused one of the last commands for want of memory; 0: none.
   NodeId refused_by() const { return refused_by_; }
 
@@ -61,6 +63,7 @@ class RedisClient {
   NodeId refused_by_;
   bool sending_ = false;
   bool answered_ = false;
+  bool reached_leader_ = false;
 };
 
 }  // namespace synchrodb::sim

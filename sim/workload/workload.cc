@@ -233,8 +233,13 @@ bool Workload::step_connected(Client& client, RedisClient& connection, RandomStr
   } else {
     end = perform(client, &connection, random, process, kind);
   }
-  for_services_of(kind, [&](Service& service) { service.connected.end(connection, now_()); });
-  return ended(end, kind);
+  // A guard also writes through the library, and some are refused by their node alone.
+  const bool guards = kind == Kind::kGuard;
+  const bool alone = guards && end == End::kOk && !connection.reached_leader();
+  const bool counts = !guards || (end == End::kOk && !alone);
+  for_services_of(kind,
+                  [&](Service& service) { service.connected.end(connection, now_(), counts); });
+  return alone || ended(end, kind);
 }
 
 bool Workload::step(Client& client, RedisClient& connection, RandomStream& random,

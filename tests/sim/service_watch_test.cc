@@ -88,17 +88,15 @@ TEST(ServiceWatch, ClientsThatAreConnectedToOneNodeAreOwedServiceToo) {
   }
 }
 
-// Some of these transactions are answered by the node alone, which hides the outage in most runs.
+// Some of these transactions are answered by the node alone, which must not hide the outage.
 TEST(ServiceWatch, TransactionsOnOwnKeysAreOwedServiceToo) {
-  int convicted = 0;
   for (std::uint64_t key = 0; key < 20; ++key) {
     Plan plan = deaf_leader();
     plan.noise_key = key;
     plan.workload = {"own-keys", 6, 10'000, 2, {{"guard", 1}}};
-    convicted += violated_by_deaf_leader(plan, 0) == "majority-not-served" ? 1 : 0;
+    EXPECT_EQ(violated_by_deaf_leader(plan, 0), "majority-not-served") << key;
     EXPECT_EQ(violated_by_deaf_leader(plan, 1), "") << key;
   }
-  EXPECT_GT(convicted, 0);
 }
 
 // With its memory full a node refuses to append, but it goes on deleting: some write is always
