@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/fault_table.h"
+#include "sim/options.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -39,6 +40,10 @@ bool suits_protocols(const FaultAction& action) {
 }
 
 Result<> validate_for_protocol(const Plan& plan) {
+  if (option_value(plan, "groups") > 1) {
+    return Error{ErrorCode::kInvalid,
+                 "options.groups: only the engine has groups, a protocol has none"};
+  }
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
     const std::string why = unsuitable(plan.faults[i]);
     if (why.empty()) continue;

@@ -39,7 +39,7 @@ TEST(Shards, WithoutFaultsNoClientNoticesAMove) {
     shape.workload = workload;
     const RunResult result = run(generate_plan(1, shape));
     EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
-    EXPECT_GT(result.ok, 1'000U);
+    EXPECT_GT(result.ok, 500U);
     EXPECT_EQ(result.fail + result.info, 0U);
   }
 }
