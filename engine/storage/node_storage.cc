@@ -10,6 +10,25 @@ namespace synchrodb::storage {
 namespace {
 // Copied forward at one rotation, at most: a write must not wait long for others' entries.
 constexpr std::uint64_t kMostCopied = 1024 * 1024;
+// But a quiet group would keep all that the others write on the disk, so more is copied once it
+// pins eight times as much.
+constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
+
+std::uint64_t copy_budget(const std::map<GroupId, GroupLog>& groups, std::uint64_t new_segment,
+                          std::uint64_t segment_bytes) {
+  const std::uint64_t usual = std::min(segment_bytes / 8, kMostCopied);
+  if (groups.size() < 2) return usual;
+  std::uint64_t oldest = new_segment;
+  for (const auto& [group, log] : groups) {
+    oldest = std::min(oldest, log.oldest_segment().value_or(new_segment));
+  }
+  std::uint64_t cost = 0;
+  for (const auto& [group, log] : groups) {
+    if (log.oldest_segment() == oldest) cost += log.bytes();
+  }
+  const std::uint64_t pinned = (new_segment - oldest) * segment_bytes;
+  return cost <= std::min(pinned / 8, kMostCopiedToFreeSpace) ? std::max(usual, cost) : usual;
+}
 }  // namespace
 
 Result<> NodeStorage::keep(Result<> result) {
@@ -99,7 +118,7 @@ Result<> NodeStorage::commit() {
   for (const Touched& t : touched_) groups_[t.group].note_run(t.first, segment);
   std::uint64_t head = 0;
   if (rotate) {
-    const std::uint64_t budget = std::min(options_.segment_bytes / 8, kMostCopied);
+    const std::uint64_t budget = copy_budget(groups_, segment, options_.segment_bytes);
     head = encode_epilogue(segment, choose_copies({}, budget));
     if (defect(Defect::kSegmentFreedTooEarly)) {
       if (Result<> r = wal_.release_below(head, true); !r) return r;

@@ -288,6 +288,25 @@ TEST_F(StorageLog, ASlowGroupDoesNotPinTheLog) {
   EXPECT_EQ(indexes(reopen().at(kSlow)), (std::vector<std::uint64_t>{1, 2}));
 }
 
+TEST_F(StorageLog, AQuietGroupWithALongLogDoesNotPinTheLogForEver) {
+  open();
+  vote(kGroup, 1);
+  vote(kSlow, 1);
+  append(kSlow, 1, 1, options_.segment_bytes);
+  append(kSlow, 2, 1);
+  std::size_t most = 0;
+  for (std::uint64_t i = 1; i <= 1000; ++i) {
+    append(kGroup, i, 1);
+    most = std::max(most, segments().size());
+    if (i % 10 == 0) {
+      const SnapshotMeta meta = snapshot_meta(Index{i}, Term{1});
+      ASSERT_TRUE(testing::save_snapshot(*storage_, kGroup, meta, "state"));
+    }
+  }
+  EXPECT_LE(most, 14U);
+  EXPECT_EQ(indexes(reopen().at(kSlow)), (std::vector<std::uint64_t>{1, 2}));
+}
+
 TEST_F(StorageLog, RestartsDoNotMakeTheLogGrow) {
   open();
   vote(kGroup, 1);
