@@ -78,7 +78,30 @@ void Balancer::follow_first_group(const Replica& replica) {
   const Configuration& now = replica.protocol().configuration();
   if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
   const std::optional<ConfigurationChange> change = next_change(now, *wanted, caught_up(replica));
-  if (change) client_.group(replica.group()).change(*change);
+  if (change) {
+    client_.group(replica.group()).change(*change);
+  } else if (!wanted->contains(env_.self)) {
+    resign(replica, *wanted);
+  }
+}
+
+// A removed node keeps its vote until its replacement has one, which may take for ever. It must not
+// lead meanwhile: it hears of no move.
+void Balancer::resign(const Replica& replica, const Configuration& members) {
+  if (env_.clock.now() < next_handover_) return;
+  const std::vector<NodeId> able = successors(replica, members);
+  if (able.empty()) return;
+  next_handover_ = env_.clock.now() + kBetweenHandovers;
+  client_.group(replica.group()).transfer(able.front());
+}
+
+std::vector<NodeId> Balancer::successors(const Replica& replica,
+                                         const Configuration& members) const {
+  std::vector<NodeId> able = caught_up(replica);
+  std::erase_if(able, [&](NodeId node) {
+    return !members.is_voter(node) || !replica.protocol().configuration().is_voter(node);
+  });
+  return able;
 }
 
 // The first group stays where it is: operators hand that one over.
@@ -99,10 +122,7 @@ void Balancer::share_leadership() {
   // Its successor would copy the slots again, perhaps while their clients wait.
   if (last->state_machine().shards().phase != ShardState::Phase::kIdle) return;
   const Configuration& members = host_.replica(kFirstGroup)->protocol().configuration();
-  std::vector<NodeId> able = caught_up(*last);
-  std::erase_if(able, [&](NodeId node) {
-    return !members.is_voter(node) || !last->protocol().configuration().is_voter(node);
-  });
+  const std::vector<NodeId> able = successors(*last, members);
   if (able.empty()) return;
   const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
   if (led[idlest] + 1 >= led[env_.self]) return;

@@ -26,7 +26,10 @@ class Balancer {
 
  private:
   void follow_first_group(const Replica& replica);
+  void resign(const Replica& replica, const Configuration& members);
   void share_leadership();
+  // Those of `caught_up` that vote both in the group and among `members`.
+  std::vector<NodeId> successors(const Replica& replica, const Configuration& members) const;
   // The members that answer, and have what the group had committed at the last look.
   std::vector<NodeId> caught_up(const Replica& replica) const;
 
