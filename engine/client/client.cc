@@ -163,8 +163,12 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
       break;
   }
   return outcomes::failed(
-      "CROSSSLOT the cluster has several groups: a command for the whole database cannot be part "
-      "of a transaction, and SORT cannot use a pattern; nothing was executed");
+      request.transaction
+          ? "CROSSSLOT with several groups, a transaction cannot hold a command that needs all of "
+            "them; nothing was executed"
+          : "CROSSSLOT with several groups, a command must name its keys, not a pattern or a "
+            "range; "
+            "nothing was executed");
 }
 
 Outcome Client::refuse_spread() {

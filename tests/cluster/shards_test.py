@@ -9,7 +9,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from client import Client
+from client import Client, Refused
 from load import Load, pause_between
 from redis.cluster import ClusterNode, RedisCluster
 from wire import ServerError, read_resp_reply, resp_request
@@ -209,6 +209,9 @@ def test_scripts_and_functions_are_known_to_every_group(cluster_of):
         assert "CROSSSLOT" in answer(client, ["EVALSHA", sha, 2, IN_1, IN_2])
         assert "CROSSSLOT" in answer(client, ["BLPOP", "{b}x", "{c}x", 1])
         assert "non local key" in answer(client, ["EVAL", "redis.call('del', 'a')", 1, IN_1])
+        assert "needs all of them" in answer(client, ["EVAL", "redis.call('dbsize')", 0])
+        with pytest.raises(Refused, match="CROSSSLOT .* not a pattern"):
+            client.call("SORT", "{a}list", "BY", "{a}weight*")
         assert client.call("GET", IN_3) == b"1"
 
 

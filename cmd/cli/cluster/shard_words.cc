@@ -101,7 +101,7 @@ int print_shards(const Operator& op, const Shards& shards) {
   return op.done(text, json);
 }
 
-int print_moves(const Operator& op, const std::vector<SlotMove>& moves) {
+int print_moves(const Operator& op, const std::vector<SlotMove>& moves, bool dry_run) {
   Json json = {{"moves", Json::array()}};
   std::vector<std::vector<std::string>> table = {{"SLOTS", "FROM", "TO", "KEYS"}};
   for (const SlotMove& move : moves) {
@@ -112,8 +112,9 @@ int print_moves(const Operator& op, const std::vector<SlotMove>& moves) {
     table.push_back({range_text(move.slots), std::to_string(move.source),
                      std::to_string(move.target), std::to_string(move.keys)});
   }
-  std::string text = format_table(table);
-  text.pop_back();
+  const std::string text =
+      format_table(table) +
+      (dry_run ? "a dry run: nothing was changed" : "they are moving: see `cluster groups`");
   return op.done(moves.empty() ? "no slot has to move" : text, json);
 }
 
@@ -169,7 +170,8 @@ int plan_command(Operator& op, const ShardArguments& arguments) {
   const Result<std::vector<SlotMove>> moves = op.ask(node.value()->plan_shards(arguments.wish));
   if (!moves) return op.fail(moves.error());
   const bool idle = moves.value().empty() && !op.json();
-  if (arguments.wish.dry_run || arguments.no_wait || idle) return print_moves(op, moves.value());
+  if (arguments.wish.dry_run || arguments.no_wait || idle)
+    return print_moves(op, moves.value(), arguments.wish.dry_run);
   return follow_moves(op);
 }
 
@@ -196,6 +198,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
     word->add_flag("--dry-run", arguments->wish.dry_run,
                    "shows what would move, and changes nothing");
     word->add_flag("--no-wait", arguments->no_wait, "returns while the slots are still moving");
+    word->get_option("--timeout")->description("seconds that may pass without progress");
     return word;
   };
   const auto rebalance = [=, &op, &exit_code] {
@@ -208,6 +211,10 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   split->add_option("groups", arguments->wish.groups, "how many the cluster is to have")
       ->required()
       ->check(CLI::Range(1, 64));
+  split->footer(
+      "Groups cannot be removed. With more than one there is no backup, no `synchrodb-server "
+      "recover` "
+      "and no typed API.");
   split->callback(rebalance);
   add_planning("rebalance")->callback(rebalance);
 

@@ -58,7 +58,12 @@ bool ShardState::restore(std::string_view bytes) {
 std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
                                       Args args) {
   if (shards == nullptr || !shards->in_use()) return std::nullopt;
-  const std::optional<Refusal> refusal = shards->refusal_of(reach_of(command, args));
+  const Reach reach = reach_of(command, args);
+  if (reach.scope != Reach::Scope::kKeys) {
+    return Reply::error(
+        "ERR With several groups, a script cannot use a command that needs all of them");
+  }
+  const std::optional<Refusal> refusal = shards->refusal_of(reach);
   if (!refusal) return std::nullopt;
   return Reply::error(refusal->why == Refusal::Why::kBusy
                           ? "ERR Script attempted to access an undeclared key that a transaction "
