@@ -38,7 +38,7 @@ JobStreams::JobStreams(std::uint32_t streams, std::function<std::int64_t()> now)
     : streams_(std::min(streams, kMostStreams)), now_(std::move(now)) {}
 
 JobStreams::End JobStreams::perform(RedisClient& connection, RandomStream& random,
-                                    std::int32_t process, Kind kind) {
+                                    std::int32_t process, Kind& kind) {
   const std::size_t stream = random.below(streams_.size());
   const Ask ask = [&](const Argv& argv, Reply& reply) {
     std::vector<Reply> replies = connection.send({argv});
@@ -47,9 +47,8 @@ JobStreams::End JobStreams::perform(RedisClient& connection, RandomStream& rando
     return true;
   };
   if (kind == Kind::kLook) return look(ask, stream);
-  // Somebody has to add jobs, whatever the mix.
-  if (kind == Kind::kPush || random.chance(1, 4)) return add(ask, random, stream);
-  return work(ask, random, process, stream);
+  if (kind == Kind::kTake && random.chance(1, 4)) kind = Kind::kPush;
+  return kind == Kind::kPush ? add(ask, random, stream) : work(ask, random, process, stream);
 }
 
 JobStreams::End JobStreams::perform(Client& client, RandomStream& random, std::int32_t process,

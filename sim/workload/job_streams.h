@@ -22,7 +22,7 @@ class JobStreams final : public Workers {
   JobStreams(std::uint32_t streams, std::function<std::int64_t()> now);
 
   End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
-              Kind kind) override;
+              Kind& kind) override;
   End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
   End read_all(Client& client) override;
 

@@ -77,15 +77,15 @@ Queues::Argv Queues::draw_take(RandomStream& random, const std::vector<std::size
 }
 
 Queues::End Queues::perform(RedisClient& connection, RandomStream& random, std::int32_t,
-                            Kind kind) {
+                            Kind& kind) {
   if (kind == Kind::kLook) {
     const std::int64_t begin = now_();
     const std::vector<Reply> replies =
         connection.send({{"LRANGE", queue_name(random.below(queues_)), "0", "-1"}});
     return judge_look(replies.empty() ? nullptr : &replies.front(), begin);
   }
-  // Somebody has to push, whatever the mix.
   if (kind == Kind::kPush || random.chance(1, 4)) {
+    kind = Kind::kPush;
     const Argv argv = draw_push(random, random.below(queues_));
     const std::vector<Reply> replies = connection.send({argv});
     return judge_push(argv, replies.empty() ? nullptr : &replies.front());

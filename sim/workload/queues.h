@@ -23,7 +23,7 @@ class Queues final : public Workers {
 
   // To take is BLPOP, BRPOP or BLMPOP; or BLMOVE, to where elements stay.
   End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
-              Kind kind) override;
+              Kind& kind) override;
   End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
   End read_all(Client& client) override;
 

@@ -58,8 +58,11 @@ std::vector<Reply> RedisClient::send_and_leave(std::vector<std::string> command,
   if (connection_ == nullptr) connect();
   const Instant leaves = clock_.now() + after;
   connection_->set_patience({{}, [this, leaves] { return clock_.now() < leaves; }, after});
+  leaving_ = true;
   std::vector<Reply> replies = send({std::move(command)});
-  if (clock_.now() >= leaves) connection_.reset();
+  leaving_ = false;
+  left_ = clock_.now() >= leaves;
+  if (left_) connection_.reset();
   if (connection_ != nullptr) connection_->set_patience({});
   return replies;
 }
@@ -69,6 +72,7 @@ std::vector<Reply> RedisClient::send(std::vector<std::vector<std::string>> comma
   if (connection_ == nullptr) connect();
   connection_->set_consistency(consistency);
   sending_ = true;
+  left_ = false;
   reached_leader_ = false;
   std::vector<Reply> replies = exchange(std::move(commands));
   sending_ = false;

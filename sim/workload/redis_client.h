@@ -37,8 +37,11 @@ class RedisClient {
 
   void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
 
-  // The node whose replies it awaits now; 0: none.
-  NodeId awaited() const { return sending_ ? node_ : NodeId{}; }
+  // The node whose replies it awaits now; 0: none. A client that waits until it leaves is owed
+  // none.
+  NodeId awaited() const { return sending_ && !leaving_ ? node_ : NodeId{}; }
+  // Whether it left during the last command, which was then neither served nor refused.
+  bool left() const { return left_; }
   // Whether all of the last commands had a reply, and none said that its node cannot serve.
   bool answered() const { return answered_; }
   // Whether one of the last commands went to a leader: a node answers some by itself.
@@ -62,6 +65,8 @@ class RedisClient {
   NodeId node_;
   NodeId refused_by_;
   bool sending_ = false;
+  bool leaving_ = false;
+  bool left_ = false;
   bool answered_ = false;
   bool reached_leader_ = false;
 };

@@ -18,7 +18,8 @@ struct Service {
   std::string name;  // as in "no … was served"
   std::uint64_t least_failures = 0;
   std::uint64_t failures = 0;  // since the last answer
-  Demand any_node = {};        // of clients that ask every node
+  std::uint64_t answers = 0;
+  Demand any_node = {};  // of clients that ask every node
   ConnectedDemand connected = {};
 };
 

@@ -27,9 +27,10 @@ class Workers {
 
   virtual ~Workers() = default;
 
-  // Parks. `connection`: of the client `process`.
+  // Parks. `connection`: of the client `process`. Somebody has to put work in, whatever the mix, so
+  // `kind` may be changed to kPush.
   virtual End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
-                      Kind kind) = 0;
+                      Kind& kind) = 0;
   // The same through the library, which asks every node. There is something to take, so whoever
   // waits for it is only served if he has it soon; or if he is told that a node is to be upgraded.
   virtual End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) = 0;

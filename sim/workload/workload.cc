@@ -215,31 +215,36 @@ Workload::End Workload::counted(End end) {
 bool Workload::ended(End end, Kind kind) {
   for_services_of(kind, [&](Service& service) {
     service.failures = end == End::kOk ? 0 : service.failures + 1;
-    if (end == End::kOk) service.any_node.served(now_());
+    if (end != End::kOk) return;
+    ++service.answers;
+    service.any_node.served(now_());
   });
   return end != End::kUnknown;
 }
 
 bool Workload::step_connected(Client& client, RedisClient& connection, RandomStream& random,
                               std::int32_t process, Kind kind) {
-  if (kind != Kind::kTake) {  // a worker may wait for ever
-    for_services_of(kind, [&](Service& service) { service.connected.begin(connection); });
-  }
+  for_services_of(kind, [&](Service& service) { service.connected.begin(connection); });
+  Kind performed = kind;
   End end = End::kUnknown;
   if (transactions_ != nullptr) {
     end = transactions_->perform(connection, random, process, transaction_of(kind));
   } else if (workers_ != nullptr) {
-    end = counted(workers_->perform(connection, random, process, work_kind_of(kind)));
+    Workers::Kind work = work_kind_of(kind);
+    end = counted(workers_->perform(connection, random, process, work));
+    if (work == Workers::Kind::kPush) performed = Kind::kPush;
   } else {
     end = perform(client, &connection, random, process, kind);
   }
   // A guard also writes through the library, and some are refused by their node alone.
   const bool guards = kind == Kind::kGuard;
   const bool alone = guards && end == End::kOk && !connection.reached_leader();
-  const bool counts = !guards || (end == End::kOk && !alone);
-  for_services_of(kind,
-                  [&](Service& service) { service.connected.end(connection, now_(), counts); });
-  return alone || ended(end, kind);
+  const bool counts = guards ? end == End::kOk && !alone : !connection.left();
+  for_services_of(kind, [&](Service& service) { service.connected.end(connection); });
+  for_services_of(performed,
+                  [&](Service& service) { service.connected.record(connection, now_(), counts); });
+  if (alone || connection.left()) return end != End::kUnknown;
+  return ended(end, performed);
 }
 
 bool Workload::step(Client& client, RedisClient& connection, RandomStream& random,

@@ -6,6 +6,9 @@
 namespace synchrodb::sim {
 namespace {
 
+// A request may fail by chance, as when an impatient client tries a dead node first.
+constexpr std::uint32_t kMostMisses = 5;
+
 std::string names_of(const std::vector<NodeId>& nodes) {
   std::string names;
   for (const NodeId node : nodes) {
@@ -24,24 +27,49 @@ ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const
       workload_(workload),
       patience_(patience),
       log_leases_(log_leases),
-      connected_(workload.services().size()) {}
+      connected_(workload.services().size()),
+      misses_(workload.services().size()) {}
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
   const TrueTime lately = std::exchange(looked_, now);
   for (std::size_t i = 0; i < connected_.size(); ++i) {
     const Service& service = workload_.services()[i];
     const std::optional<std::int64_t> asked = unanswered_since(service, connected_[i], lately, now);
-    if (!asked || now.ns - std::max(*asked, told_.ns) < patience_.ns) continue;
-    if (service.failures < service.least_failures) continue;
-    const TrueTime before{now.ns - patience_.ns};
-    const std::vector<NodeId> majority = majority_since(before);
-    if (majority.empty() || (log_leases_ && handed_over_since(before))) return std::nullopt;
+    count_misses(service, misses_[i], asked.has_value(), now);
+    const bool overdue = asked && now.ns - std::max(*asked, told_.ns) >= patience_.ns &&
+                         service.failures >= service.least_failures;
+    if (!overdue && misses_[i].count < kMostMisses) continue;
+    const std::vector<NodeId> majority = owing_majority(now);
+    if (majority.empty()) return std::nullopt;
+    const std::int64_t since = overdue ? *asked : misses_[i].first.ns;
     told_ = now;
+    for (Misses& misses : misses_) misses.count = 0;
     return "no " + service.name + " was served for " +
-           std::to_string((now.ns - *asked) / 1'000'000) + " ms, although " + names_of(majority) +
+           std::to_string((now.ns - since) / 1'000'000) + " ms, although " + names_of(majority) +
            ", a majority, run undisturbed and reach each other";
   }
   return std::nullopt;
+}
+
+void ServiceWatch::count_misses(const Service& service, Misses& misses, bool asked,
+                                TrueTime now) const {
+  const bool answered = std::exchange(misses.answers, service.answers) != service.answers;
+  const bool failed = std::exchange(misses.failures, service.failures) < service.failures;
+  // The request that has failed may have been seen under way at the last look only.
+  const bool owed = std::exchange(misses.asked, asked) || asked;
+  if (answered || (failed && owed && owing_majority(now).empty())) {
+    misses.count = 0;
+    return;
+  }
+  if (!failed || !owed || (misses.count > 0 && now - misses.last < Demand::kPause)) return;
+  if (misses.count++ == 0) misses.first = now;
+  misses.last = now;
+}
+
+std::vector<NodeId> ServiceWatch::owing_majority(TrueTime now) const {
+  const TrueTime before{now.ns - patience_.ns};
+  if (log_leases_ && handed_over_since(before)) return {};
+  return majority_since(before);
 }
 
 std::optional<std::int64_t> ServiceWatch::unanswered_since(const Service& service, Asking& asking,

@@ -5,10 +5,11 @@
 //   - run without a pause, on sound disks and at their usual speed,
 //   - held the same configuration, which is not a joint one,
 //   - reached each other in both directions over links with their usual delay.
-// Writes, reads, lease reads and every kind of operation are owed each for itself, where clients
-// ask for them without long pauses. What befalls the voters outside of the majority does not
-// matter. A client that is connected to one node counts as asking while that node is of the
-// majority and reaches the leader.
+// Writes, reads, lease reads and every kind of operation are owed each for itself. What clients ask
+// for all the time is overdue after that long without an answer; what they ask for now and then,
+// once it has failed on five occasions in a row. What befalls the voters outside of the majority
+// does not matter. A client that is connected to one node counts as asking while that node is of
+// the majority and reaches the leader; so does one whose blocking command has a timeout.
 //
 // Whoever lets nothing resign that has lost its quorum (option check-quorum 0) or lets the others
 // depose leaders at will (pre-vote 0) cannot promise this; the swarm tolerates it in such runs.
@@ -44,6 +45,20 @@ class ServiceWatch {
     TrueTime last;
   };
 
+  // Occasions in a row, at least Demand::kPause apart, at which a request failed that a majority
+  // owed an answer.
+  struct Misses {
+    std::uint64_t answers = 0;  // the service's, at the last look
+    std::uint64_t failures = 0;
+    bool asked = false;
+    std::uint32_t count = 0;
+    TrueTime first;
+    TrueTime last;
+  };
+
+  void count_misses(const Service& service, Misses& misses, bool asked, TrueTime now) const;
+  // One that has had its time to begin serving; empty: there is none.
+  std::vector<NodeId> owing_majority(TrueTime now) const;
   // True time in nanoseconds; nothing: nobody asks in vain.
   std::optional<std::int64_t> unanswered_since(const Service& service, Asking& asking,
                                                TrueTime lately, TrueTime now) const;
@@ -60,6 +75,7 @@ class ServiceWatch {
   Duration patience_;
   bool log_leases_;
   std::vector<Asking> connected_;  // for each service
+  std::vector<Misses> misses_;     // likewise
   TrueTime looked_;
   TrueTime told_;  // the last outage's end, as far as it is known
 };

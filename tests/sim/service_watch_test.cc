@@ -111,6 +111,34 @@ TEST(ServiceWatch, EachKindOfOperationIsOwedForItself) {
   EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
 }
 
+TEST(ServiceWatch, ARareKindOfOperationIsOwedToo) {
+  for (std::uint64_t key = 0; key < 10; ++key) {
+    Plan plan = calm(3);
+    plan.noise_key = key;
+    plan.time = seconds(130);
+    plan.faulty_time = seconds(120);
+    plan.workload = {"append", 4, 10'000, 3, {{"append", 1}, {"delete", 59}}};
+    EXPECT_EQ(run(plan).verdict, Verdict::kOk) << key;
+    plan.buggify["replica.memory-full"] = 1'000'000;
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.violated, "majority-not-served") << key;
+    EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
+  }
+}
+
+TEST(ServiceWatch, WaitingWorkersAreOwedServiceToo) {
+  for (const WorkloadPlan& workload : {WorkloadPlan{"queues", 6, 10'000, 2, {{"take", 1}}},
+                                       WorkloadPlan{"streams", 6, 10'000, 2, {{"do-job", 1}}}}) {
+    for (std::uint64_t key = 0; key < 5; ++key) {
+      Plan plan = deaf_leader();
+      plan.noise_key = key;
+      plan.workload = workload;
+      EXPECT_EQ(violated_by_deaf_leader(plan, 0), "majority-not-served") << workload.name << key;
+      EXPECT_EQ(violated_by_deaf_leader(plan, 1), "") << workload.name << key;
+    }
+  }
+}
+
 TEST(ServiceWatch, ARefusalIsNoService) {
   for (const WorkloadPlan& workload : {WorkloadPlan{"list-append", 4, 20'000, 2, {{"watch", 1}}},
                                        WorkloadPlan{"queues", 4, 20'000, 2, {{"push", 1}}},
