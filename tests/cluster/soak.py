@@ -23,6 +23,7 @@ from local_cluster import Binaries, LocalCluster  # noqa: E402
 from load import Load, pause_between  # noqa: E402
 from failover import trial  # noqa: E402
 from peer import Peer  # noqa: E402
+from synchrodb import Error as ProductError  # noqa: E402
 
 FAULTS_A_ROUND = 10
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1, "snapshot-every-mb": 1}
@@ -106,7 +107,23 @@ OTHERS = [stop_leader, hand_over, make_snapshot]
 INJECTED = [cut_links, isolate_leader, shift_clocks, fill_disk]
 
 
-def run_round(seed, binaries, total):
+def move_slots(cluster, draw, total):
+    """Begins to move 1,000 slots, once the last ones have arrived and each slot has one owner."""
+    cluster.wait_for_slots()
+    groups = cluster.groups()
+    owned = sorted(slot for group in groups for first, last in group["slots"]
+                   for slot in range(first, last + 1))
+    assert owned == list(range(16384)), "a slot has no owner, or two"
+    first = draw.randrange(16384 - 1000)
+    try:
+        cluster.move_slots(first, first + 999, draw.choice(groups)["group"], wait=False)
+    except ProductError:  # an election is under way
+        return
+    total.counts["moves of 1,000 slots"] += 1
+    pause_between(draw, 0.0, 0.05)
+
+
+def run_round(seed, binaries, total, groups):
     """One cluster's life."""
     draw = random.Random(seed)
     nodes = draw.choice([3, 3, 5])
@@ -117,18 +134,21 @@ def run_round(seed, binaries, total):
         total.counts["power losses" if power_loss else "kills"] += kills
 
     name = f"{nodes} nodes, " + ("power losses" if power_loss else "kills")
-    with LocalCluster(nodes, binaries, QUICK, fault_injection=power_loss) as cluster:
+    with LocalCluster(nodes, binaries, {**QUICK, "groups": groups}, fault_injection=power_loss) as cluster:
         with Load(cluster, seed, clients=1) as load:
             for _ in range(FAULTS_A_ROUND):
                 pause_between(draw, 0.05, 0.5)
                 fault = draw.choice(faults)
                 try:
+                    if groups > 1:
+                        move_slots(cluster, draw, total)
                     fault(cluster, draw, count)
                     cluster.wait_until_serving()
                     load.run_for(writes=20)
                 except Exception as error:
                     raise RuntimeError(f"after {fault.__name__}: {error}") from error
                 total.counts[fault.__name__.replace("_", " ")] += 1
+        cluster.wait_for_slots()
         figures = load.verify()
     for key, value in figures.items():
         total.counts[key] += value
@@ -143,7 +163,7 @@ def soak(arguments, binaries):
         seed = arguments.round if arguments.round is not None else draw.getrandbits(32)
         start = time.monotonic()
         try:
-            words = run_round(seed, binaries, total)
+            words = run_round(seed, binaries, total, arguments.groups)
         except Exception as error:  # pylint: disable=broad-except
             traceback.print_exc()
             words = f"FAILED: {str(error).splitlines()[0]}"
@@ -181,6 +201,8 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=30, help="how long (30)")
     parser.add_argument("--kills", type=int, help="until so many kills, however long that takes")
+    parser.add_argument("--groups", type=int, default=1,
+                        help="with more than one, 1,000 slots begin to move before each fault (1)")
     parser.add_argument("--trials", type=int, default=50, help="of the fail-over meter (50; 0: none)")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
     parser.add_argument("--round", type=int, metavar="SEED", help="repeat this one round")
@@ -198,7 +220,7 @@ def main():
         print("\ninterrupted", file=sys.stderr)
     print(table(total))
     for seed in total.failures:
-        print(f"repeat a failure: tests/cluster/soak.py --round {seed}")
+        print(f"repeat a failure: tests/cluster/soak.py --round {seed} --groups {arguments.groups}")
     return 1 if total.failures else 0
 
 

@@ -42,6 +42,22 @@ py::dict dict_of(const admin::Member& member) {
   return said;
 }
 
+py::dict dict_of(const admin::Shard& shard) {
+  py::list voters;
+  for (const std::uint64_t voter : shard.voters) voters.append(voter);
+  py::list slots;
+  for (const admin::Slots range : shard.slots)
+    slots.append(py::make_tuple(range.first, range.last));
+  py::dict said;
+  said["group"] = shard.group;
+  said["leader"] = shard.leader;
+  said["voters"] = voters;
+  said["slots"] = slots;
+  said["keys"] = shard.keys;
+  said["memory_bytes"] = shard.memory_bytes;
+  return said;
+}
+
 // Every call connects anew: operators call seldom, and nodes come and go.
 class Administration {
  public:
@@ -83,6 +99,22 @@ class Administration {
   std::uint64_t take_snapshot() {
     return ask<std::uint64_t>([](admin::Client& node) { return node.take_snapshot(); });
   }
+  py::dict shards() {
+    const auto told = ask<admin::Shards>([](admin::Client& node) { return node.shards(); });
+    py::list groups;
+    for (const admin::Shard& shard : told.groups) groups.append(dict_of(shard));
+    py::dict said;
+    said["groups"] = groups;
+    said["slots_to_move"] = told.slots_to_move;
+    return said;
+  }
+  void rebalance(std::uint64_t groups) { plan({groups, true, {}}); }
+  void move_slots(std::uint16_t first, std::uint16_t last, std::uint64_t group) {
+    plan({0, false, {{.slots = {first, last}, .target = group}}});
+  }
+  void cancel_moves() {
+    order([](admin::Client& node) { return node.cancel_moves(); });
+  }
   void set_link(std::uint64_t peer, bool drop, std::uint32_t delay_ms, std::uint32_t loss_ppm) {
     order([&](admin::Client& node) { return node.set_link(peer, {drop, delay_ms, loss_ppm}); });
   }
@@ -99,6 +131,9 @@ class Administration {
   }
 
  private:
+  void plan(const admin::ShardWish& wish) {
+    order([&](admin::Client& node) { return node.plan_shards(wish).ignoreResult(); });
+  }
   template <class T, class Ask>
   T ask(Ask question) {
     return call<T>(dialer_->loop(), [&] {
@@ -133,6 +168,11 @@ void bind_administration(py::module_& module) {
       .def("remove", &Administration::remove, py::arg("node"))
       .def("transfer_leader", &Administration::transfer_leader, py::arg("target"))
       .def("take_snapshot", &Administration::take_snapshot)
+      .def("shards", &Administration::shards)
+      .def("rebalance", &Administration::rebalance, py::arg("groups"))
+      .def("move_slots", &Administration::move_slots, py::arg("first"), py::arg("last"),
+           py::arg("group"))
+      .def("cancel_moves", &Administration::cancel_moves)
       .def("set_link", &Administration::set_link, py::arg("peer"), py::arg("drop"),
            py::arg("delay_ms"), py::arg("loss_ppm"))
       .def("set_clock_offset", &Administration::set_clock_offset, py::arg("wall_ns"))

@@ -272,6 +272,46 @@ class LocalCluster:
         leader."""
         return self._node(self.leader()).administration(timeout).transfer_leader(target)
 
+    # ---- Shards. Each asks the node `via`; without it, the leader of group 1.
+
+    def groups(self, via: int | None = None) -> list[dict[str, Any]]:
+        """Of each Raft group: `group`, `leader`, `voters`, `slots` (pairs of first and last),
+        `keys`, `memory_bytes`.
+
+        >>> with LocalCluster(1) as cluster:
+        ...     cluster.rebalance(groups=2)
+        ...     cluster.move_slots(0, 99, group=2, wait=False)
+        ...     cluster.wait_for_slots()
+        ...     print([group["slots"] for group in cluster.groups()])
+        [[(100, 8191)], [(0, 99), (8192, 16383)]]
+        """
+        return self._operator(via).shards()["groups"]
+
+    def rebalance(self, groups: int = 0, *, wait: bool = True, via: int | None = None) -> None:
+        """Founds groups until there are `groups`, and gives all the same number of slots."""
+        self._operator(via).rebalance(groups)
+        if wait:
+            self.wait_for_slots()
+
+    def move_slots(self, first: int, last: int, group: int, *, wait: bool = True,
+                   via: int | None = None) -> None:
+        """Moves the slots from `first` to `last`. Refused while others are moving."""
+        self._operator(via).move_slots(first, last, group)
+        if wait:
+            self.wait_for_slots()
+
+    def wait_for_slots(self, seconds: float = 60) -> None:
+        """Until no running node sees a slot moving, and each knows the groups of the options."""
+        def at_rest(node: Node) -> bool:
+            told = node.administration().shards()
+            founded = len(told["groups"]) >= int(self.options.get("groups", 1))
+            return founded and told["slots_to_move"] == 0
+
+        self.wait(lambda: all(map(at_rest, self.running())), "no slot is moving", seconds)
+
+    def _operator(self, via: int | None) -> Any:
+        return self._node(self.leader() if via is None else via).administration(30)
+
     # ---- What they say.
 
     def running(self) -> list[Node]:
