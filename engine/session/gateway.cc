@@ -18,7 +18,8 @@ constexpr Duration kFirstMoments = seconds(2);
 class Gateway::Lease {
  public:
   // `local`: the client asks this node first, and not the leader.
-  explicit Lease(Gateway& gateway, bool local = false) : gateway_(gateway) {
+  explicit Lease(Gateway& gateway, bool local = false)
+      : gateway_(gateway), generation_(gateway.generation_) {
     if (gateway_.idle_.empty()) {
       ClientOptions options;
       options.group = gateway_.options_.group;
@@ -44,7 +45,13 @@ class Gateway::Lease {
     client_->survey_only({});
     client_->limit_replies(gateway_.options_.max_forwarded_elements, gateway_.self_);
   }
-  ~Lease() { gateway_.idle_.push_back(std::move(client_)); }
+  ~Lease() {
+    if (generation_ == gateway_.generation_) {
+      gateway_.idle_.push_back(std::move(client_));
+    } else {
+      --gateway_.made_;
+    }
+  }
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
 
@@ -52,6 +59,7 @@ class Gateway::Lease {
 
  private:
   Gateway& gateway_;
+  std::uint64_t generation_;
   std::unique_ptr<Client> client_;
 };
 
@@ -64,6 +72,17 @@ Gateway::Gateway(Clock& clock, Fibers& fibers, Transport& transport, RandomStrea
       self_(self),
       leader_(std::move(leader)),
       options_(std::move(options)) {}
+
+void Gateway::set_timeouts(Duration command_timeout, Duration read_attempt_timeout) {
+  if (command_timeout == options_.command_timeout &&
+      read_attempt_timeout == options_.read_attempt_timeout)
+    return;
+  options_.command_timeout = command_timeout;
+  options_.read_attempt_timeout = read_attempt_timeout;
+  ++generation_;
+  made_ -= idle_.size();
+  idle_.clear();
+}
 
 // Without a leader, the node itself: it knows of one as soon as anybody does.
 NodeId Gateway::leader_or_self(GroupId group) const {

@@ -60,6 +60,9 @@ class Gateway {
   // In a session of the client's own (Client::execute_for). Parks.
   Outcome write_for(Request request);
 
+  // GatewayOptions' of these names, for requests that begin from here on.
+  void set_timeouts(Duration command_timeout, Duration read_attempt_timeout);
+
   // Whether the cluster has several groups, as far as is known.
   bool sharded() const { return routes().sharded; }
   // The group that has all that a command needs; 0: none has.
@@ -99,6 +102,7 @@ class Gateway {
   Routes routes_;
   std::vector<std::unique_ptr<Client>> idle_;
   std::size_t made_ = 0;
+  std::uint64_t generation_ = 0;  // of the options: a client keeps those that it was made with
   std::uint64_t overloaded_ = 0;
   bool all_in_force_ = false;  // nothing is held back any more: the feature level never falls
   Instant first_held_back_ = kNever;

@@ -63,6 +63,7 @@ struct ClientState {
   int fd = -1;
   bool unix_socket = false;
   bool tls = false;
+  bool forwarded = false;  // it came by forward-port
   Instant created;
   Instant last_interaction;  // when bytes came from it, or were taken by it, last
 
@@ -93,8 +94,9 @@ struct ClientState {
   bool authenticated = false;  // meaningless while no password is set
   int resp = 2;                // the protocol's version, for the replies from now on
   ReplyGate replies;
-  bool readonly = false;  // READONLY: stale reads from this node are welcome
-  bool asking = false;    // ASKING, for the next command
+  bool readonly = false;    // READONLY: stale reads from this node are welcome
+  bool asking = false;      // ASKING, for the next command
+  int migrating_slot = -1;  // CLUSTER SETSLOT … MIGRATING
   bool no_evict = false;
   bool no_touch = false;
   bool monitors = false;       // MONITOR

@@ -266,12 +266,44 @@ Reply cluster_getkeysinslot(Call& call) {
     return Reply::error("ERR Invalid slot or number of keys");
   }
   std::vector<Reply> keys;
+  if (slot.value == call.client.migrating_slot) return Reply::array({});
   const auto error = scan_slot(call, slot.value, [&](const std::string& key) {
     if (static_cast<std::int64_t>(keys.size()) == most.value) return false;
     keys.push_back(bulk(key));
     return true;
   });
   return error ? *error : Reply::array(std::move(keys));
+}
+
+// For `redis-cli --cluster reshard` and `rebalance`. They mark a slot, copy the keys that its
+// source lists, and name its new master. Here the source lists none, and the last step moves the
+// slot.
+Reply cluster_setslot(Call& call) {
+  const ClusterFacts cluster = call.context.cluster();
+  if (cluster.ranges.empty()) {
+    return errors::failed("the cluster has one group: see synchrodb-cli cluster split");
+  }
+  const Number slot = parse_number(call[2]);
+  if (slot.error || slot.value < 0 || slot.value > kLastSlot) {
+    return errors::failed("Invalid or out of range slot");
+  }
+  const std::string action = upper_case(call[3]);
+  const bool names_node = action == "IMPORTING" || action == "MIGRATING" || action == "NODE";
+  if (call.size() != (names_node ? 5U : 4U) || (!names_node && action != "STABLE")) {
+    return errors::failed(
+        "Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
+  }
+  const auto named = std::ranges::find_if(cluster.members, [&](const MemberFacts& member) {
+    return names_node && node_name(cluster.id, member.node) == call[4];
+  });
+  if (names_node && named == cluster.members.end())
+    return errors::failed("Unknown node " + call[4]);
+  call.client.migrating_slot = action == "MIGRATING" ? static_cast<int>(slot.value) : -1;
+  if (action != "NODE") return Reply::ok();
+  if (call.in_transaction) return errors::failed("Command not allowed inside a transaction");
+  const Result<> given =
+      call.context.give_slot(static_cast<std::uint16_t>(slot.value), named->node);
+  return given ? Reply::ok() : errors::failed(given.error().message);
 }
 
 Reply refuse_change(Call& call) {
@@ -327,6 +359,9 @@ constexpr ServerCommand kCluster[] = {
                    "[HARD | SOFT]", "Reset a Redis Cluster node.", "3.0.0",
                    "O(N) where N is the number of known nodes. The command may execute a FLUSHALL "
                    "as a side effect"),
+    server_command(kGroup, "cluster|setslot", -4, kGoverns | kMayPark, &cluster_setslot,
+                   "slot <IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE>",
+                   "Bind a hash slot to a specific node.", "3.0.0", "O(1)"),
     server_command(kGroup, "cluster|shards", 2, kStale, &cluster_shards, "",
                    "Get array of cluster slots to node mappings.", "7.0.0",
                    "O(N) where N is the total number of cluster nodes", "nondeterministic_output"),
@@ -356,6 +391,8 @@ constexpr std::string_view kHelp =
     "    <id> <ip:port> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...\n"
     "REPLICAS <node-id>\n"
     "    Return <node-id> replicas.\n"
+    "SETSLOT <slot> (IMPORTING <node-id>|MIGRATING <node-id>|STABLE|NODE <node-id>)\n"
+    "    Set slot state. NODE moves the slot, with its keys.\n"
     "SLOTS\n"
     "    Return information about slots range mappings. Each range is made of:\n"
     "    start, end, master and replicas IP addresses, ports and ids\n"

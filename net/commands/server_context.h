@@ -193,6 +193,8 @@ class ServerContext {
   // Returns once the messages that this node has acknowledged are with their subscribers.
   virtual void await_messages() = 0;
   virtual Result<> save_snapshot() = 0;  // returns when it is on disk
+  // Returns once a group that the node leads has the slot. The error's message is the reply.
+  virtual Result<> give_slot(std::uint16_t slot, NodeId node) = 0;
 };
 
 inline const MemberFacts* ClusterFacts::find(NodeId node) const {

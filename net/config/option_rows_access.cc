@@ -80,8 +80,17 @@ constexpr std::array kRows{
                .field = at<&S::cluster, &ClusterSettings::groups>,
                .example = "3",
                .help = "Raft groups that a new cluster spreads its slots over; the same on every "
-                       "founder. With more than one there is no backup and no typed API. A cluster "
+                       "founder. With more than one there is no typed API. A cluster "
                        "that exists gets more by `synchrodb-cli cluster split`"},
+    OptionSpec{.name = "auto-rebalance",
+               .group = kCluster,
+               .domain = kSwitch,
+               .field = at<&S::cluster, &ClusterSettings::auto_rebalance>,
+               .runtime = true,
+               .example = "yes",
+               .help =
+                   "while this node leads group 1, it runs `synchrodb-cli cluster rebalance` "
+                   "whenever the groups' slots have been uneven, and at rest, for five seconds"},
 
     OptionSpec{.name = "bind",
                .group = kNetwork,
@@ -109,6 +118,15 @@ constexpr std::array kRows{
                .resolve = resolve_rpc_port,
                .example = "17379",
                .help = "port for other nodes and administrators; auto: port + 10000"},
+    OptionSpec{.name = "forward-port",
+               .group = kNetwork,
+               .domain = integer(0, 65'535),
+               .field = at<&S::network, &NetworkSettings::forward_port>,
+               .example = "7389",
+               .help =
+                   "a further port for Redis clients, on which commands are forwarded whatever "
+                   "follower-mode says: for plain clients beside cluster clients. It speaks TLS "
+                   "if port is 0. 0: none"},
     OptionSpec{.name = "http-bind",
                .group = kNetwork,
                .domain = kList,

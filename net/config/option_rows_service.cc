@@ -31,7 +31,7 @@ constexpr std::array kRows{
                .example = "moved",
                .help = "what a follower does with a client's command. forward: passes it to the "
                        "leader. moved: answers -MOVED, as Redis Cluster does, so that cluster "
-                       "clients learn at once who leads"},
+                       "clients learn at once who leads. See forward-port"},
     OptionSpec{.name = "command-timeout-ms",
                .group = kRequests,
                .domain = integer(1, 3'600'000),

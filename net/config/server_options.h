@@ -49,6 +49,7 @@ struct ClusterSettings {
   std::vector<FoundingMember> initial_cluster;  // empty: this node alone, or see join
   std::vector<HostPort> join;                   // RPC addresses of nodes that are members
   std::int64_t groups = 1;                      // of a new cluster
+  bool auto_rebalance = false;
 
   bool operator==(const ClusterSettings&) const = default;
 };
@@ -56,6 +57,7 @@ struct ClusterSettings {
 struct NetworkSettings {
   std::vector<std::string> bind = {"127.0.0.1"};
   std::uint16_t port = 7379;                        // 0: no plain RESP
+  std::uint16_t forward_port = 0;                   // 0: none
   std::vector<std::string> rpc_bind;                // empty: as bind
   std::optional<std::uint16_t> rpc_port;            // port + 10000
   std::vector<std::string> http_bind;               // empty: as bind

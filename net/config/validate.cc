@@ -57,6 +57,7 @@ Result<> check_ports(const ServerOptions& options) {
     std::uint16_t port;
   };
   const std::array ports{Named{"port", network.port}, Named{"tls-port", options.tls.tls_port},
+                         Named{"forward-port", network.forward_port},
                          Named{"rpc-port", rpc_port(options)},
                          Named{"http-port", http_port(options)}};
   for (std::size_t i = 0; i < ports.size(); ++i) {

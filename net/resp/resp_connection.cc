@@ -282,7 +282,8 @@ void RespConnection::execute_data(std::vector<std::string> argv) {
   connection_.set_consistency(stale      ? ReadConsistency::kStale
                               : trusting ? ReadConsistency::kLease
                                          : ReadConsistency::kLinearizable);
-  connection_.set_led_here(server_.options_.requests.follower_mode == FollowerMode::kMoved);
+  connection_.set_led_here(!client_.forwarded &&
+                           server_.options_.requests.follower_mode == FollowerMode::kMoved);
   if (client_.session.may_wait(argv)) return take(std::move(argv));
   connection_.add(std::move(argv));
   // What of a transaction is not in the log is answered once the log has.

@@ -45,11 +45,11 @@ RespServer::RespServer(Loop& loop, Clock& clock, Gateway& gateway, ServerCommand
 
 RespServer::~RespServer() = default;
 
-void RespServer::serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* tls) {
+void RespServer::serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* tls, bool forwards) {
   while (true) {
     std::string failure;
     try {
-      take(loop_.await(listener->accept()), tls);
+      take(loop_.await(listener->accept()), tls, forwards);
     } catch (const kj::Exception& exception) {
       failure = words_of(exception);
     }
@@ -61,13 +61,13 @@ void RespServer::serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* t
   }
 }
 
-void RespServer::take(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls) {
+void RespServer::take(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls, bool forwards) {
   if (!accepting_) return;
   // In its own fiber from here on: a client that is gone already is nobody else's trouble.
   auto held = std::make_shared<kj::Own<kj::AsyncIoStream>>(kj::mv(stream));
-  loop_.spawn("connection", [this, held, tls] {
+  loop_.spawn("connection", [this, held, tls, forwards] {
     try {
-      serve_connection(kj::mv(*held), tls);
+      serve_connection(kj::mv(*held), tls, forwards);
     } catch (const kj::Exception& exception) {
       log_event(LogLevel::kDebug, "resp", "connection broke", {{"why", words_of(exception)}});
     }
@@ -82,7 +82,8 @@ std::string_view RespServer::refusal(kj::AsyncIoStream& stream) const {
   return open_to_all || is_loopback_peer(stream) ? std::string_view() : kProtected;
 }
 
-void RespServer::serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls) {
+void RespServer::serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls,
+                                  bool forwards) {
   if (const std::string_view no = refusal(*stream); !no.empty()) {
     ++counters_.rejected;
     // A client that expects TLS would not understand, and a handshake is more than it is owed.
@@ -99,6 +100,7 @@ void RespServer::serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTl
                             tls != nullptr ? stream_of(loop_, kj::mv(stream), fd)
                                            : plain_stream(sockets_, kj::mv(stream)),
                             std::move(names), tls != nullptr, ++last_id_);
+  connection.client().forwarded = forwards;
   connection.run();
 }
 

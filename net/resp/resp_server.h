@@ -50,8 +50,8 @@ class RespServer {
   ~RespServer();
 
   // Accepts connections until the fiber is cancelled. Parks for ever. `tls`: null, or what clients
-  // of this listener speak; outlives the server.
-  void serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* tls);
+  // of this listener speak; outlives the server. `forwards`: they are never redirected.
+  void serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* tls, bool forwards = false);
   // No new connections are accepted from now on.
   void stop_accepting() { accepting_ = false; }
   // Clients that wait for something to take, as BLPOP does, are told that this server ends.
@@ -72,10 +72,10 @@ class RespServer {
  private:
   friend class RespConnection;
 
-  void take(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls);
+  void take(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls, bool forwards);
   // Empty: it may come in. Otherwise why not.
   std::string_view refusal(kj::AsyncIoStream& stream) const;
-  void serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls);
+  void serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls, bool forwards);
   kj::Own<kj::AsyncIoStream> secure(kj::Own<kj::AsyncIoStream> stream, RenewableTls& tls);
 
   Loop& loop_;

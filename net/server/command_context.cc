@@ -17,6 +17,7 @@
 #include "net/disk/hex.h"
 #include "net/resp/client_wait.h"
 #include "net/server/allocator.h"
+#include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {
@@ -269,6 +270,10 @@ Result<> CommandContext::shut_down(const ShutdownRequest& request) {
 
 void CommandContext::release_memory() {
   release_unused_memory();
+}
+
+Result<> CommandContext::give_slot(std::uint16_t slot, NodeId node) {
+  return give_slot_to(parts_, slot, node);
 }
 
 Reply CommandContext::read(const std::vector<std::string>& argv, std::uint8_t database) {

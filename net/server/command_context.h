@@ -55,6 +55,7 @@ class CommandContext final : public ServerContext {
   void note_published(Index index) override;
   void await_messages() override;
   Result<> save_snapshot() override;
+  Result<> give_slot(std::uint16_t slot, NodeId node) override;
 
   // Called every so often: takes the rates of the last while, and notes who leads.
   void sample_rates();

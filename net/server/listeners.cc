@@ -44,12 +44,15 @@ void Listeners::rpc(const Serve& serve) const {
 }
 
 void Listeners::resp(const ServeResp& serve) const {
-  for (const bool with_tls : {false, true}) {
-    open(
-        with_tls ? "tls-port" : "port", options_.network.bind,
-        with_tls ? options_.tls.tls_port : options_.network.port,
-        [serve, with_tls](kj::Own<kj::ConnectionReceiver> door) { serve(kj::mv(door), with_tls); });
-  }
+  const auto open_resp = [&](const char* option, std::uint16_t port, RespPort kind) {
+    open(option, options_.network.bind, port,
+         [serve, kind](kj::Own<kj::ConnectionReceiver> door) { serve(kj::mv(door), kind); });
+  };
+  open_resp("port", options_.network.port, {});
+  open_resp("tls-port", options_.tls.tls_port, {.with_tls = true});
+  // A server that accepts only TLS must not get a plain port by this one.
+  open_resp("forward-port", options_.network.forward_port,
+            {.with_tls = options_.network.port == 0, .forwards = true});
 }
 
 void Listeners::http(const Serve& serve) const {

@@ -16,7 +16,11 @@ class Listeners {
  public:
   // What to do with a port, in a fiber of its own that never ends.
   using Serve = std::function<void(kj::Own<kj::ConnectionReceiver>)>;
-  using ServeResp = std::function<void(kj::Own<kj::ConnectionReceiver>, bool with_tls)>;
+  struct RespPort {
+    bool with_tls = false;
+    bool forwards = false;  // whatever follower-mode says
+  };
+  using ServeResp = std::function<void(kj::Own<kj::ConnectionReceiver>, RespPort)>;
 
   Listeners(Loop& loop, const ServerOptions& options) : loop_(loop), options_(options) {}
 

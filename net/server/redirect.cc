@@ -32,9 +32,9 @@ RespServer::Redirect make_redirect(const ServerParts& parts) {
   return [&parts](const ClientState& client,
                   const std::vector<std::string>& argv) -> std::optional<Reply> {
     const bool kept_out = parts.fence != nullptr && parts.fence->closed();
-    if (!kept_out && parts.options().requests.follower_mode == FollowerMode::kForward) {
-      return std::nullopt;
-    }
+    const bool forwards =
+        client.forwarded || parts.options().requests.follower_mode == FollowerMode::kForward;
+    if (!kept_out && forwards) return std::nullopt;
     const CommandSpec* command = find_command(argv.front());
     if (command == nullptr) return std::nullopt;
     if (kept_out) {

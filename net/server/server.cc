@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "engine/env/sync.h"
-#include "engine/replica/successor.h"
 #include "net/disk/data_directory.h"
 #include "net/disk/directory_disk.h"
 #include "net/disk/memory_disk.h"
@@ -29,6 +28,7 @@
 #include "net/server/descriptors.h"
 #include "net/server/folder_guard.h"
 #include "net/server/founding.h"
+#include "net/server/group_duties.h"
 #include "net/server/group_listener.h"
 #include "net/server/link_failures.h"
 #include "net/server/listeners.h"
@@ -36,13 +36,11 @@
 #include "net/server/node_service.h"
 #include "net/server/redirect.h"
 #include "net/server/rpc_server.h"
-#include "net/server/shard_administration.h"
 #include "net/tls/server_tls.h"
 
 namespace synchrodb::net {
 namespace {
 
-constexpr Duration kHandOverPatience = seconds(3);
 constexpr Duration kDrainPatience = seconds(3);
 // The transport tells at once when a leader is out of reach, or another one leads.
 constexpr Duration kWaitRenewal = seconds(15);
@@ -78,11 +76,9 @@ class Server {
   bool founds(const Membership& membership) const;
   void raise_guard();
   void compose(Membership membership);
-  void follow_groups_option(bool is_founder);
   void watch_options();
   void watch_news_options();
   void fit_maxclients();
-  void limit_memory();
   bool open_doors();
   void serve_at_doors();
   void keep_addresses();
@@ -92,8 +88,6 @@ class Server {
   void watch_signals();
   void renew_certificates();
   void shut_down(bool hand_over);
-  void hand_groups_over();
-  void hand_leadership_over(GroupId group, Instant deadline);
   void fail(const std::string& why);
   std::string not_ready() const;
 
@@ -235,7 +229,8 @@ void Server::main_fiber() {
   loop_.spawn("node", [this] { node_->run(); });
   loop_.spawn("addresses", [this] { keep_addresses(); });
   loop_.spawn("house", [this] { keep_house(); });
-  loop_.spawn("groups", [this, is_founder] { follow_groups_option(is_founder); });
+  loop_.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
+  loop_.spawn("rebalance", [this] { keep_slots_even(*parts_); });
   transport_->learn(membership_.book.all());
   serve_at_doors();
   if (membership_.settled) {
@@ -284,9 +279,6 @@ void Server::compose(Membership membership) {
       *env_, std::move(node),
       std::vector<GroupOptions>{GroupOptions{kFirstGroup, membership_.founders, &listener_}});
   GatewayOptions gateway;
-  gateway.command_timeout = milliseconds(options().requests.command_timeout_ms);
-  // The transport ends a call by itself when its connection breaks or another node leads.
-  gateway.read_attempt_timeout = gateway.command_timeout * 4 / 5;
   gateway.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;
   gateway.routes = &node_->routes();
@@ -343,24 +335,16 @@ void Server::raise_guard() {
       });
 }
 
-// No node's option may change a cluster that exists: that cannot be undone.
-void Server::follow_groups_option(bool is_founder) {
-  const auto wanted = static_cast<std::uint64_t>(options().cluster.groups);
-  if (wanted == 1) return;
-  if (is_founder) found_groups(*parts_, wanted);
-  while (!parts_->leader()) sleep_until(loop_, monotonic_now() + seconds(1));
-  sleep_until(loop_, monotonic_now() + seconds(2));  // in which the log is applied
-  const std::uint64_t groups = parts_->node.replicas().size();
-  if (groups == wanted) return;
-  log_event(
-      LogLevel::kWarning, "shards",
-      "the option groups only counts when a cluster is founded: see `synchrodb-cli cluster split`",
-      {{"option", wanted}, {"cluster", groups}});
-}
-
 void Server::watch_options() {
+  const auto limit_commands = [this](const ServerOptions& now) {
+    const Duration timeout = milliseconds(now.requests.command_timeout_ms);
+    // The transport ends a call by itself when its connection breaks or another node leads.
+    gateway_->set_timeouts(timeout, timeout * 4 / 5);
+  };
+  limit_commands(options());
+  config_.on_change("command-timeout-ms", limit_commands);
   config_.on_change("maxclients", [this](const ServerOptions&) { fit_maxclients(); });
-  config_.on_change("maxmemory", [this](const ServerOptions&) { limit_memory(); });
+  config_.on_change("maxmemory", [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();
   config_.on_change("loglevel",
                     [](const ServerOptions& now) { set_log_level(now.logging.loglevel); });
@@ -395,17 +379,6 @@ void Server::fit_maxclients() {
   SYNCHRODB_ASSERT(set.ok(), "fewer clients are always allowed");
 }
 
-// Each group may use what the others have left.
-void Server::limit_memory() {
-  const auto limit = static_cast<std::size_t>(options().limits.maxmemory_bytes);
-  std::size_t used = 0;
-  for (const Replica* replica : node_->replicas()) used += replica->state_machine().memory_bytes();
-  for (Replica* replica : node_->replicas()) {
-    const std::size_t others = used - replica->state_machine().memory_bytes();
-    replica->set_max_memory(limit == 0 ? 0 : limit - std::min(others, limit - 1));
-  }
-}
-
 // Whoever comes waits until serve_at_doors(). False: it has failed.
 bool Server::open_doors() {
   auto composed = kj::newPromiseAndFulfiller<void>();
@@ -417,9 +390,9 @@ bool Server::open_doors() {
       loop_.await(composed_.addBranch());
       rpc_->serve(kj::mv(door));
     });
-    listeners.resp([this](kj::Own<kj::ConnectionReceiver> door, bool with_tls) {
+    listeners.resp([this](kj::Own<kj::ConnectionReceiver> door, Listeners::RespPort port) {
       loop_.await(composed_.addBranch());
-      resp_->serve(kj::mv(door), with_tls ? tls_.clients() : nullptr);
+      resp_->serve(kj::mv(door), port.with_tls ? tls_.clients() : nullptr, port.forwards);
     });
     listeners.http([this](kj::Own<kj::ConnectionReceiver> door) {
       loop_.await(composed_.addBranch());
@@ -512,7 +485,7 @@ void Server::keep_house() {
   while (true) {
     sleep_until(loop_, monotonic_now() + seconds(1));
     context_->sample_rates();
-    limit_memory();  // of a node that has recovered since the option was set
+    share_out_memory(*parts_);  // of a node that has recovered since the option was set
     note_silence();
   }
 }
@@ -563,36 +536,16 @@ void Server::shut_down(bool hand_over) {
   loop_.spawn("shutdown", [this, hand_over] {
     resp_->stop_accepting();
     database_->shut_down();
-    if (hand_over) hand_groups_over();
+    if (hand_over) hand_groups_over(*parts_);
     const Instant deadline = monotonic_now() + kDrainPatience;
     while (resp_->busy() && monotonic_now() < deadline) {
       resp_->end_waits();
       sleep_until(loop_, monotonic_now() + milliseconds(5));
     }
-    if (hand_over && parts_->sharded()) hand_groups_over();  // one may have come back meanwhile
+    if (hand_over && parts_->sharded())
+      hand_groups_over(*parts_);  // one may have come back meanwhile
     loop_.stop();
   });
-}
-
-void Server::hand_groups_over() {
-  const Instant deadline = monotonic_now() + kHandOverPatience;
-  for (std::size_t i = node_->replicas().size(); i > 0; --i)
-    hand_leadership_over(GroupId{i}, deadline);
-}
-
-// So that the others need no election timeout to go on.
-void Server::hand_leadership_over(GroupId group, Instant deadline) {
-  while (monotonic_now() < deadline && !fence_->closed()) {
-    const Replica* replica = node_->replica(group);
-    if (replica == nullptr || replica->protocol().status().role != Role::kLeader) return;
-    const NodeId best = best_successor(replica->protocol());
-    if (!best) return;
-    ClientOptions client;
-    client.group = group;
-    client.call_timeout = milliseconds(500);
-    Client(clock_, loop_, *transport_, random_, client, {membership_.identity.node}).transfer(best);
-    sleep_until(loop_, monotonic_now() + milliseconds(50));
-  }
 }
 
 }  // namespace

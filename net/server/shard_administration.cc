@@ -7,7 +7,6 @@
 #include "engine/env/sync.h"
 #include "engine/kv/databases.h"
 #include "engine/kv/shards/shard_state.h"
-#include "net/log/log.h"
 #include "net/loop/refusal.h"
 
 namespace synchrodb::net {
@@ -67,6 +66,19 @@ void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder ou
   const std::vector<NodeId>& nodes = replica->protocol().configuration().voters;
   auto voters = out.initVoters(static_cast<unsigned>(nodes.size()));
   for (unsigned i = 0; i < voters.size(); ++i) voters.set(i, nodes[i].value);
+}
+
+// Until this node has caught up with the first group, and no slot is moving.
+bool await_rest(const ServerParts& parts) {
+  const Instant deadline = monotonic_now() + seconds(60);
+  const Outcome fresh =
+      parts.gateway.read(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
+  if (fresh.kind != Outcome::Kind::kOk || parts.replica() == nullptr) return false;
+  while (parts.replica()->completed() < fresh.index || first_group(parts).directory.move) {
+    if (monotonic_now() >= deadline) return false;
+    sleep_until(parts.loop, monotonic_now() + milliseconds(1));
+  }
+  return true;
 }
 
 }  // namespace
@@ -160,21 +172,28 @@ void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
   }
 }
 
-// Whichever founder leads asks, but not for long: if the first leader's option was another, a
-// fail-over must not split a cluster that is in use.
-void found_groups(const ServerParts& parts, std::uint64_t groups) {
-  for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
-    sleep_until(parts.loop, monotonic_now() + kShardsLook);
-    const Replica* first = parts.replica();
-    if (first == nullptr || first->state_machine().feature_level() < kShardsLevel) continue;
-    deadline = std::min(deadline, monotonic_now() + seconds(5));
-    if (parts.leader() != parts.identity.node) continue;
-    const ShardPlan plan{groups, first->protocol().configuration().voters,
-                         spread_evenly({}, groups)};
-    const Result<> asked =
-        ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
-    if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
+Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node) {
+  const auto unavailable = [](std::string why) {
+    return Error{ErrorCode::kUnavailable, std::move(why)};
+  };
+  if (!await_rest(parts)) return unavailable("slots are being moved, or this node is cut off");
+  const SlotMap& map = first_group(parts).map;
+  if (parts.leader(map.owner(slot)) == node) return {};
+  GroupId target;
+  for (GroupId id = kFirstGroup; id.value <= first_group(parts).directory.groups();
+       id = id.next()) {
+    if (parts.leader(id) == node && (!target || map.count_of(id) < map.count_of(target)))
+      target = id;
   }
+  if (!target) return Error{ErrorCode::kInvalid, "Target node is not a master"};
+  const ShardPlan plan{0, {}, {{{slot, slot}, target}}};
+  if (Result<> asked =
+          ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+      !asked) {
+    return asked;
+  }
+  if (await_rest(parts)) return {};
+  return unavailable("the slot is still moving: see `synchrodb-cli cluster groups`");
 }
 
 }  // namespace synchrodb::net

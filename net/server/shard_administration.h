@@ -30,7 +30,8 @@ void fill_moves(const ServerParts& parts, const ShardPlan& plan,
 // Returns once the other groups have the members that the first has by now.
 void await_members_in_all_groups(const ServerParts& parts, Duration patience);
 
-// The fiber of a founder whose option asks for several groups.
-void found_groups(const ServerParts& parts, std::uint64_t groups);
+// Moves a slot to the smallest of the groups that a node leads, unless one of them has it. Parks
+// until it is there.
+Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node);
 
 }  // namespace synchrodb::net

@@ -7,6 +7,7 @@ import pytest
 
 from client import Client
 from load import Load, pause_between
+from wire import ServerError
 
 FAULTS = 3
 
@@ -92,3 +93,13 @@ def test_civil_time_that_is_wrong_on_every_node(cluster_of, seed):
                 load.run_for(writes=20)
                 cluster.restart(leader)
         print(load.verify())
+
+
+def test_a_new_command_timeout_takes_effect_at_once(cluster_of):
+    with cluster_of(3, command_timeout_ms=60_000) as cluster:
+        node = cluster.nodes[cluster.followers()[0]]
+        assert node.call("GET", "key") is None
+        node.call("CONFIG", "SET", "command-timeout-ms", 200)
+        cluster.isolate(node.id)
+        with pytest.raises(ServerError, match="CLUSTERDOWN"):
+            node.call("GET", "key", timeout=3)

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from client import Client, Refused
 from load import Load, pause_between
+from redis import Redis
 from redis.cluster import ClusterNode, RedisCluster
 from wire import ServerError, read_resp_reply, resp_request
 
@@ -246,6 +247,66 @@ def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
         assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 500, "-t", "set", "-q")
 
 
+def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
+    cluster = cluster_of(3, groups=3)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        forward_port = free.getsockname()[1]
+    cluster.nodes[1].own_options["forward-port"] = forward_port
+    with cluster:
+        settle(cluster)
+        for node in cluster.running():
+            node.call("CONFIG", "SET", "follower-mode", "moved")
+        routing = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", cluster.nodes[2].port)])
+        plain = Redis(port=forward_port)
+        keys = [f"key{i}" for i in range(100)]
+        plain.flushall()
+        cluster.move_slots(2000, 9000, 3, wait=False)
+        for turn in range(2):
+            assert [(routing.incr(key), plain.incr(key)) for key in keys] == [(2 * turn + 1, 2 * turn + 2)] * 100
+        settle(cluster)
+        assert plain.mget(keys) == [b"4"] * len(keys)
+        assert plain.dbsize() == routing.dbsize(target_nodes="primaries") == len(keys)
+        assert len(list(plain.scan_iter())) == len(list(routing.scan_iter())) == len(keys)
+        answers = [answer(cluster.nodes[1], ["GET", key]) for key in keys]
+        assert any("MOVED" in str(one) for one in answers)
+
+
+def slot_counts(cluster):
+    return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
+
+
+def test_redis_cli_reshards_and_rebalances(sharded):
+    node = sharded.nodes[1]
+    keys = [f"key{i}" for i in range(5000)]
+    connect(node).call("MSET", *(word for key in keys for word in (key, key)))
+    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode() for group in sharded.groups()]
+
+    def manage(word, *flags):
+        done = subprocess.run(["redis-cli", "--cluster", word, f"127.0.0.1:{node.port}", *flags],
+                              capture_output=True, text=True, timeout=120, check=False)
+        assert done.returncode == 0 and "[ERR]" not in done.stdout, done.stdout + done.stderr
+
+    manage("reshard", "--cluster-from", names[0], "--cluster-to", names[2], "--cluster-slots", "12",
+           "--cluster-yes")
+    assert slot_counts(sharded) == [5450, 5461, 5473]
+    manage("rebalance", "--cluster-threshold", "0.01")
+    assert sorted(slot_counts(sharded)) == [5461, 5461, 5462]
+    manage("check")
+    assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
+    for words, said in [([16384, "STABLE"], "out of range slot"), ([1, "NODE", "f" * 40], "Unknown node"),
+                        ([1, "NODE"], "number of arguments"), ([1, "OTHER", names[0]], "action")]:
+        assert said in answer(node, ["CLUSTER", "SETSLOT", *words])
+
+
+def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
+    sharded.move_slots(0, 999, 2)
+    for node in sharded.running():
+        assert node.call("CONFIG", "GET", "auto-rebalance") == [b"auto-rebalance", b"no"]
+        node.call("CONFIG", "SET", "auto-rebalance", "yes")
+    assert slot_counts(sharded) == [4462, 6461, 5461]
+    sharded.wait(lambda: sorted(slot_counts(sharded)) == [5461, 5461, 5462], "the slots are even")
+
+
 def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(sharded, binaries):
     program = Path(binaries.server).parents[1] / "clients/node/sharded_counters.mjs"
     for node in sharded.running():
@@ -285,7 +346,7 @@ def test_all_groups_follow_a_change_of_members(sharded, seed):
     print(load.verify())
 
 
-def test_what_cannot_be_done_is_refused_in_words(sharded, tmp_path):
+def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]
     for words, said in [
@@ -295,12 +356,17 @@ def test_what_cannot_be_done_is_refused_in_words(sharded, tmp_path):
         (["move", "1,,2", 2], "are not slots"),
         (["split", 2], "none is ever removed"),
         (["remove", 1], "ask another node"),
-        (["backup", tmp_path / "backup"], "the cluster has several"),
     ]:
         done = node.cli("cluster", *words, check=False)
         assert done.returncode != 0 and said in done.stderr, words
     assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
     assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
+    assert "cannot be removed" in node.cli("cluster", "split", "--help")
+    client = connect(node)
+    client.call("MULTI")
+    client.call("DBSIZE")
+    with pytest.raises(Refused, match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
+        client.call("EXEC")
     assert "one group" in node.cli("watch", "k", check=False, timeout=20).stderr
     assert [group["slots"] for group in layout(node)["groups"]] == before
 
@@ -311,6 +377,3 @@ def test_what_cannot_be_done_is_refused_in_words(sharded, tmp_path):
     node.cli("cluster", "cancel-moves")
     owned = [sum(last - first + 1 for first, last in group["slots"]) for group in layout(node)["groups"]]
     assert sum(owned) == 16384 and owned[2] > 0
-
-    sharded.kill(3)
-    assert "several groups" in sharded.nodes[3].offline("recover", "--i-accept-data-loss").stderr

@@ -37,6 +37,14 @@ class Tls(Case):
 
 
 class Clients(Tls):
+    def test_forward_port_speaks_tls_where_no_plain_port_is_open(self):
+        ports = free_ports(5)
+        Server(self, "--tls-port", ports[3], "--forward-port", ports[4], *self.files(),
+               ports=[0, *ports[1:4]]).started()
+        client = Client(ports[4], tls=self.authority.context(self.authority.issue("client")))
+        self.addCleanup(client.close)
+        self.assertEqual(client.call("SET", "key", "value"), "OK")
+
     def test_a_client_with_a_certificate_reads_and_writes(self):
         server = self.tls_server()
         client = self.connect(server, self.authority.context(self.authority.issue("client")))

@@ -99,6 +99,9 @@ class FakeContext : public ServerContext {
   void note_published(Index) override {}
   void await_messages() override {}
   Result<> save_snapshot() override { return outcome("save snapshot"); }
+  Result<> give_slot(std::uint16_t slot, NodeId node) override {
+    return outcome("give slot " + std::to_string(slot) + " to " + std::to_string(node.value));
+  }
 
  private:
   void note(std::string what) { log.push_back(std::move(what)); }

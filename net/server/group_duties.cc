@@ -1,0 +1,110 @@
+#include "net/server/group_duties.h"
+
+#include <algorithm>
+
+#include "engine/env/sync.h"
+#include "engine/kv/shards/shard_state.h"
+#include "engine/replica/successor.h"
+#include "net/log/log.h"
+#include "net/server/shard_administration.h"
+
+namespace synchrodb::net {
+namespace {
+
+constexpr Duration kHandOverPatience = seconds(3);
+// An operator's moves, and those of `redis-cli --cluster reshard`, have shorter pauses.
+constexpr int kUnevenSeconds = 5;
+
+Result<> ask_for_plan(const ServerParts& parts, const ShardPlan& plan) {
+  return ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+}
+
+// Whichever founder leads asks, but not for long: if the first leader's option was another, a
+// fail-over must not split a cluster that is in use.
+void found_groups(const ServerParts& parts, std::uint64_t groups) {
+  for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
+    sleep_until(parts.loop, monotonic_now() + milliseconds(20));
+    const Replica* first = parts.replica();
+    if (first == nullptr || first->state_machine().feature_level() < kShardsLevel) continue;
+    deadline = std::min(deadline, monotonic_now() + seconds(5));
+    if (parts.leader() != parts.identity.node) continue;
+    const ShardPlan plan{groups, first->protocol().configuration().voters,
+                         spread_evenly({}, groups)};
+    const Result<> asked = ask_for_plan(parts, plan);
+    if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
+  }
+}
+
+void hand_leadership_over(const ServerParts& parts, GroupId group, Instant deadline) {
+  while (monotonic_now() < deadline && !parts.fence->closed()) {
+    const Replica* replica = parts.node.replica(group);
+    if (replica == nullptr || !leads(*replica)) return;
+    const NodeId best = best_successor(replica->protocol());
+    if (!best) return;
+    ClientOptions client;
+    client.group = group;
+    client.call_timeout = milliseconds(500);
+    Client(parts.clock, parts.loop, parts.transport, parts.random, client, {parts.identity.node})
+        .transfer(best);
+    sleep_until(parts.loop, monotonic_now() + milliseconds(50));
+  }
+}
+
+}  // namespace
+
+// No node's option may change a cluster that exists: that cannot be undone.
+void follow_groups_option(const ServerParts& parts, bool is_founder) {
+  const auto wanted = static_cast<std::uint64_t>(parts.options().cluster.groups);
+  if (wanted == 1) return;
+  if (is_founder) found_groups(parts, wanted);
+  while (!parts.leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
+  sleep_until(parts.loop, monotonic_now() + seconds(2));  // in which the log is applied
+  const std::uint64_t groups = parts.node.replicas().size();
+  if (groups == wanted) return;
+  log_event(
+      LogLevel::kWarning, "shards",
+      "the option groups only counts when a cluster is founded: see `synchrodb-cli cluster split`",
+      {{"option", wanted}, {"cluster", groups}});
+}
+
+void keep_slots_even(const ServerParts& parts) {
+  std::uint64_t counter = 0;  // the directory's: each move raises it
+  for (int at_rest = 0;;) {
+    sleep_until(parts.loop, monotonic_now() + seconds(1));
+    const bool in_charge = parts.options().cluster.auto_rebalance && parts.sharded() &&
+                           parts.leader() == parts.identity.node;
+    if (!in_charge) {
+      at_rest = 0;
+      continue;
+    }
+    const ShardState& shards = parts.replica()->state_machine().shards();
+    const bool moved = std::exchange(counter, shards.directory.counter) != shards.directory.counter;
+    at_rest = moved || shards.directory.move ? 0 : at_rest + 1;
+    if (at_rest < kUnevenSeconds) continue;
+    at_rest = 0;
+    const ShardPlan plan{0, {}, spread_evenly(shards.map, shards.directory.groups())};
+    if (!plan.assignments.empty() && ask_for_plan(parts, plan)) {
+      log_event(LogLevel::kInfo, "shards", "rebalancing: the groups' slots are uneven");
+    }
+  }
+}
+
+void share_out_memory(const ServerParts& parts) {
+  const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
+  std::size_t used = 0;
+  for (const Replica* replica : parts.node.replicas())
+    used += replica->state_machine().memory_bytes();
+  for (Replica* replica : parts.node.replicas()) {
+    const std::size_t others = used - replica->state_machine().memory_bytes();
+    replica->set_max_memory(limit == 0 ? 0 : limit - std::min(others, limit - 1));
+  }
+}
+
+void hand_groups_over(const ServerParts& parts) {
+  const Instant deadline = monotonic_now() + kHandOverPatience;
+  for (std::size_t id = parts.node.replicas().size(); id > 0; --id) {
+    hand_leadership_over(parts, GroupId{id}, deadline);
+  }
+}
+
+}  // namespace synchrodb::net
