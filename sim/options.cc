@@ -124,6 +124,9 @@ constexpr std::array kOptions{
         "flush-ms", "ms", 0, 0, 600'000,
         "with several groups, the operator fills a database of its own, counts its keys, and "
         "empties it about so often; 0: never"},
+    OptionSpec{"backup-ms", "ms", 0, 0, 600'000,
+               "with several groups, the operator takes a backup about so often, restores it and "
+               "checks it; 0: never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{"lock-patience-ms", "ms", 1'000, 1, 60'000,

@@ -46,6 +46,10 @@ class Client {
   Outcome read_index(GroupId id);
   // A shard step (engine/kv/shards/step.h) in one group's log. Sent again while the group is busy.
   Outcome run_step(GroupId id, std::vector<std::string> step);
+  // Locks every group, calls `meanwhile` with the lock's name and the number of groups, and unlocks
+  // them. It is not called if a group cannot be locked. A lock that is held for long is ended by
+  // its group (engine/shards/resolver.h).
+  void with_all_locked(const std::function<void(const TransactionId&, std::uint64_t)>& meanwhile);
 
   // For what is to go to one group, whatever it answers. Lives as long as this.
   GroupClient& group(GroupId id);
@@ -87,6 +91,7 @@ class Client {
   // two_phase_commit.cc
   Outcome commit_over_groups(const Request& request, const Reach& reach);
   Outcome commit_everywhere(const Request& request);
+  GroupClient& coordinator_of_all();
 
   Clock& clock_;
   Fibers& fibers_;

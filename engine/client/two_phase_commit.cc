@@ -41,6 +41,18 @@ class Client::Commit {
     return abort(std::move(outcome));
   }
 
+  // Begins, and locks every group as a whole. A failure, or nothing.
+  std::optional<Outcome> prepare_all() {
+    if (std::optional<Outcome> failed = begin()) return failed;
+    std::uint64_t groups = 1;
+    for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
+      Outcome prepared = prepare(id, Kind::kPrepareAll, {});
+      if (!outcomes::answered(prepared)) return prepared;
+      groups = std::max(groups, Layout::decode(prepared.reply).value_or(Layout{}).groups);
+    }
+    return std::nullopt;
+  }
+
   // The last of what the coordinator hands back is for all further participants as well.
   Outcome decide(Kind kind, const std::vector<std::string>& loans) {
     std::vector<std::string> first = step(kind).command();
@@ -64,6 +76,9 @@ class Client::Commit {
     for (GroupClient* participant : participants_) finish(*participant, "");
     return outcome;
   }
+
+  const TransactionId& id() const { return id_; }
+  std::size_t participants() const { return participants_.size(); }
 
  private:
   ShardStep step(Kind kind) const { return {.kind = kind, .transaction = id_}; }
@@ -106,18 +121,24 @@ Outcome Client::commit_over_groups(const Request& request, const Reach& reach) {
 }
 
 // The first group coordinates: it knows how many there are, and founds none while it is locked.
-Outcome Client::commit_everywhere(const Request& request) {
+GroupClient& Client::coordinator_of_all() {
   if (coordinator_ == nullptr) coordinator_ = make_group_client(kFirstGroup);
   if (first_) coordinator_->begin_with(first_(kFirstGroup));
-  Commit commit(*this, kFirstGroup, *coordinator_, request);
-  if (std::optional<Outcome> failed = commit.begin()) return *std::move(failed);
-  std::uint64_t groups = 1;
-  for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
-    Outcome prepared = commit.prepare(id, Commit::Kind::kPrepareAll, {});
-    if (!outcomes::answered(prepared)) return prepared;
-    groups = std::max(groups, Layout::decode(prepared.reply).value_or(Layout{}).groups);
-  }
+  return *coordinator_;
+}
+
+Outcome Client::commit_everywhere(const Request& request) {
+  Commit commit(*this, kFirstGroup, coordinator_of_all(), request);
+  if (std::optional<Outcome> failed = commit.prepare_all()) return *std::move(failed);
   return commit.decide(Commit::Kind::kDecideAll, {});
+}
+
+void Client::with_all_locked(
+    const std::function<void(const TransactionId&, std::uint64_t)>& meanwhile) {
+  Commit commit(*this, kFirstGroup, coordinator_of_all(), {});
+  if (commit.prepare_all()) return;
+  meanwhile(commit.id(), commit.participants());
+  commit.abort({});
 }
 
 }  // namespace synchrodb

@@ -48,6 +48,7 @@ struct StateMachineOptions {
 inline constexpr Duration kMaxStampJump = seconds(3600);
 
 struct MachineState;
+struct MergedGroups;
 struct ShardState;
 class Databases;
 
@@ -198,6 +199,7 @@ class StateMachine {
 
  private:
   friend class Lookahead;
+  friend MergedGroups merge_groups(std::vector<StateMachine> groups);
   using State = MachineState;
 
   void report_changes();

@@ -5,6 +5,7 @@
 
 #include "consensus/raft.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/shards/cut.h"
 
 namespace synchrodb {
 
@@ -113,6 +114,10 @@ Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
   replicas_.push_back(replica.get());
   hosted_.push_back(std::move(replica));
   return {};
+}
+
+Result<std::unique_ptr<SnapshotReader>> Node::take_cut() {
+  return synchrodb::take_cut(env_, *this);
 }
 
 void Node::on_message(PeerMessage message) {

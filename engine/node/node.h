@@ -59,6 +59,8 @@ class Node final : public PeerHandler, private ShardHost {
   // Where slots are, by the newest that any replica of this node has applied.
   Routes& routes() { return routes_; }
   const Routes& routes() const { return routes_; }
+  // A backup of several groups (engine/shards/cut.h). From any fiber of the node; parks.
+  Result<std::unique_ptr<SnapshotReader>> take_cut();
 
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest request, std::unique_ptr<Responder> responder) override;

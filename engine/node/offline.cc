@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "consensus/assert.h"
+#include "engine/kv/feature_level.h"
+#include "engine/replica/snapshot_intake.h"
 
 namespace synchrodb {
 namespace {
@@ -24,6 +26,25 @@ Result<> write_one(Storage& storage, GroupId group, AppendBatch batch,
 Result<> write_one(Storage& storage, GroupId group, AppendBatch batch) {
   std::vector<StagedSnapshot> none;
   return write_one(storage, group, std::move(batch), none);
+}
+
+Result<StateMachine> replay_group(Storage& storage, GroupId group, const DurableState& durable) {
+  StateMachine state({.group = group});
+  if (durable.snapshot) {
+    Result<std::unique_ptr<SnapshotReader>> reader = storage.open_snapshot(group);
+    if (!reader) return reader.error();
+    Result<StateMachine> loaded = load_snapshot(*reader.value(), state.options());
+    if (!loaded) return loaded.error();
+    state = std::move(loaded).value();
+  }
+  for (const EntryRef& entry : durable.entries) {
+    if (entry->kind() == EntryKind::kFeatureLevel &&
+        decode_feature_level(entry->payload()).value_or(kFeatureLevel + 1) > kFeatureLevel) {
+      return Error{ErrorCode::kUnsupported, "the log was written by a later release"};
+    }
+    state.apply(*entry);
+  }
+  return state;
 }
 
 }  // namespace
@@ -63,6 +84,40 @@ Result<> FirstState::finish() {
   batch.hard_state = HardState{meta_.term, NodeId{}};
   batch.install = meta_;
   return write_one(storage_, group_, std::move(batch));
+}
+
+Result<> write_sealed(StateMachine& state, const std::function<Result<>(std::string_view)>& take) {
+  constexpr std::size_t kSealedPieceBytes = std::size_t{1} << 20;
+  SnapshotSeal seal;
+  state.begin_snapshot();
+  for (bool last = false; !last;) {
+    std::string piece;
+    last = state.next_piece(kSealedPieceBytes, piece);
+    seal.add(piece);
+    if (last) piece += seal.bytes();
+    if (Result<> taken = take(piece); !taken) {
+      state.end_snapshot();
+      return taken;
+    }
+  }
+  return {};
+}
+
+Result<MergedGroups> salvage(Storage& storage, const std::map<GroupId, DurableState>& groups) {
+  const DurableState nothing;
+  const GroupId last = groups.empty() ? kFirstGroup : groups.rbegin()->first;
+  if (last.value > kMostGroups) return Error{ErrorCode::kUnsupported, "there are too many groups"};
+  std::vector<StateMachine> states;
+  for (GroupId id = kFirstGroup; id <= last; id = id.next()) {
+    Result<StateMachine> state =
+        replay_group(storage, id, groups.contains(id) ? groups.at(id) : nothing);
+    if (!state) {
+      return Error{state.error().code,
+                   "group " + std::to_string(id.value) + ": " + state.error().message};
+    }
+    states.push_back(std::move(state).value());
+  }
+  return merge_groups(std::move(states));
 }
 
 Result<TakenOver> make_sole_voter(Storage& storage, GroupId group, const DurableState& state,

@@ -5,9 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string_view>
 
 #include "consensus/protocol.h"
+#include "engine/kv/shards/merge.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -43,7 +46,14 @@ class FirstState {
   bool intact_ = false;
 };
 
+// Gives `take` the sealed snapshot of a state, piece by piece, until it fails.
+Result<> write_sealed(StateMachine& state, const std::function<Result<>(std::string_view)>& take);
+
 // ---- A group without its quorum.
+
+// Applies all of every group's log, committed or not, and merges the groups. Writes nothing.
+// `groups`: what storage recovered. kUnsupported: a log is of a later release.
+Result<MergedGroups> salvage(Storage& storage, const std::map<GroupId, DurableState>& groups);
 
 // The entry that made a node its group's only voter.
 struct TakenOver {

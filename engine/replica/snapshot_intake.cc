@@ -28,4 +28,16 @@ Result<> SnapshotIntake::finish() {
   return decoded_ ? state_.finish_restore() : decoded_;
 }
 
+Result<StateMachine> load_snapshot(SnapshotReader& reader, StateMachineOptions options) {
+  constexpr std::size_t kLoadBytes = std::size_t{256} << 10;
+  SnapshotIntake intake(reader.meta(), reader.size(), options);
+  while (intake.received() < reader.size()) {
+    Result<std::string> piece = reader.read(intake.received(), kLoadBytes);
+    if (!piece) return piece.error();
+    intake.add(piece.value());
+  }
+  if (Result<> whole = intake.finish(); !whole) return whole.error();
+  return intake.take_state();
+}
+
 }  // namespace synchrodb

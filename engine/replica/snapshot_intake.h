@@ -9,6 +9,7 @@
 #include "consensus/message.h"
 #include "engine/kv/state_machine.h"
 #include "engine/replica/snapshot_seal.h"
+#include "engine/storage/storage.h"
 
 namespace synchrodb {
 
@@ -36,5 +37,8 @@ class SnapshotIntake {
   std::string claimed_;  // the seal that came with the state
   Result<> decoded_;
 };
+
+// The state in a snapshot on the disk. Parks.
+Result<StateMachine> load_snapshot(SnapshotReader& reader, StateMachineOptions options);
 
 }  // namespace synchrodb

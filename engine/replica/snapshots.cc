@@ -9,8 +9,6 @@
 namespace synchrodb {
 namespace {
 
-// Read at once when a node starts.
-constexpr std::size_t kLoadBytes = 256 * 1024;
 // Keys and sessions freed in one turn: about half a millisecond's work.
 constexpr std::size_t kFreedPerTurn = 2'000;
 
@@ -211,17 +209,11 @@ std::optional<SnapshotMeta> Snapshots::restore(const SnapshotMeta& meta) {
 Result<> Snapshots::restore_from_disk(const SnapshotMeta& meta) {
   Result<std::unique_ptr<SnapshotReader>> reader = storage_.open_snapshot(group_);
   if (!reader) return reader.error();
-  const std::uint64_t total = reader.value()->size();
-  SnapshotIntake intake(meta, total, state_machine_.options());
-  while (intake.received() < total) {
-    Result<std::string> piece = reader.value()->read(intake.received(), kLoadBytes);
-    if (!piece) return piece.error();
-    intake.add(piece.value());
-  }
-  if (Result<> whole = intake.finish(); !whole) return whole;
-  state_machine_ = intake.take_state();
+  Result<StateMachine> loaded = load_snapshot(*reader.value(), state_machine_.options());
+  if (!loaded) return loaded.error();
+  state_machine_ = std::move(loaded).value();
   current_ = meta;
-  schedule_.became_current(total);
+  schedule_.became_current(reader.value()->size());
   return {};
 }
 

@@ -26,7 +26,8 @@ interface Administration {
   # The newest snapshot, piece by piece: what `synchrodb-cli cluster backup` saves. A piece is empty
   # at the end. `index` 0 in the first call chooses the newest, and makes one if there is none; later
   # calls name the one they got, which stays readable on this connection while newer ones come. Any
-  # other is gone, and refused.
+  # other is gone, and refused. With several groups, `index` 0 makes a snapshot of each, all of one
+  # moment, which needs their leaders; the index is the first group's.
   readSnapshot @6 (index :UInt64, offset :UInt64) -> (index :UInt64, total :UInt64, piece :Data);
   # In Prometheus' text format.
   metrics @7 () -> (text :Text);

@@ -44,9 +44,15 @@ std::string restored_text(const Restored& restored, const std::string& file,
       "  cluster   {}\n"
       "  voters    {}\n"
       "  index     {}\n"
-      "Every other voter needs the same: restore it from the same file. Then start the servers.\n",
+      "Every other voter needs the same: restore it from the same file. Then start the "
+      "servers.\n{}",
       options.node.dir, node_id(options).value, file, restored.cluster.hex(),
-      list(restored.members.voters), restored.backup.index);
+      list(restored.members.voters), restored.index.value,
+      restored.groups == 1
+          ? ""
+          : fmt::format("The backup's {0} groups were merged into one. To spread the slots again: "
+                        "synchrodb-cli cluster split {0}\n",
+                        restored.groups));
 }
 
 nlohmann::json restored_json(const Restored& restored, const std::string& file,
@@ -55,7 +61,8 @@ nlohmann::json restored_json(const Restored& restored, const std::string& file,
           {"node", node_id(options).value},
           {"backup", file},
           {"cluster", restored.cluster.hex()},
-          {"index", restored.backup.index},
+          {"index", restored.index.value},
+          {"groups_merged", restored.groups},
           {"voters", numbers(restored.members.voters)}};
 }
 
@@ -104,6 +111,37 @@ nlohmann::json recovered_json(const Recovered& recovered, const ServerOptions& o
           {"cluster", recovered.cluster.hex()},
           {"index", recovered.entry.index.value},
           {"term", recovered.entry.term.value}};
+}
+
+std::string salvaged_text(const Salvaged& salvaged, const std::string& file) {
+  std::string slots;
+  for (const SlotRange range : salvaged.incomplete) {
+    slots += fmt::format("{}{}-{}", slots.empty() ? "" : ", ", range.first, range.last);
+  }
+  return fmt::format(
+      "{} is a backup of what this node has\n"
+      "  groups    {}\n"
+      "  keys      {}\n"
+      "LOST: every acknowledged write that only other nodes had; of a command over groups, perhaps "
+      "a part.\n"
+      "{}{}"
+      "COMMITTED: every entry of this node's logs, whether or not a majority had it.\n"
+      "Found a new cluster with it: synchrodb-server restore --from FILE\n",
+      file, salvaged.groups, salvaged.keys,
+      salvaged.damaged ? "DAMAGED: entries that this node had are lost, too.\n" : "",
+      slots.empty()
+          ? ""
+          : "INCOMPLETE: slots " + slots + " were moving, and may lack keys or parts of them.\n");
+}
+
+nlohmann::json salvaged_json(const Salvaged& salvaged, const std::string& file) {
+  nlohmann::json slots = nlohmann::json::array();
+  for (const SlotRange range : salvaged.incomplete) slots.push_back({range.first, range.last});
+  return {{"backup", file},
+          {"groups", salvaged.groups},
+          {"keys", salvaged.keys},
+          {"damaged", salvaged.damaged},
+          {"incomplete_slots", slots}};
 }
 
 }  // namespace synchrodb::net

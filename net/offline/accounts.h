@@ -21,4 +21,7 @@ nlohmann::json survivor_json(const Survivor& survivor, const ServerOptions& opti
 std::string recovered_text(const Recovered& recovered, const ServerOptions& options);
 nlohmann::json recovered_json(const Recovered& recovered, const ServerOptions& options);
 
+std::string salvaged_text(const Salvaged& salvaged, const std::string& file);
+nlohmann::json salvaged_json(const Salvaged& salvaged, const std::string& file);
+
 }  // namespace synchrodb::net

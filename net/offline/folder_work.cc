@@ -32,7 +32,8 @@ Result<DurableState> OfflineStorage::recover() {
   if (!recovered) return recovered.error();
   if (recovered.value().upper_bound(kFirstGroup) != recovered.value().end()) {
     return Error{ErrorCode::kUnsupported,
-                 "the data folder is of a cluster of several groups, and this works on one"};
+                 "the data folder has several groups, and cannot be recovered in place: add --to "
+                 "FILE, and restore that backup"};
   }
   return std::move(recovered.value()[kFirstGroup]);
 }

@@ -1,9 +1,11 @@
 #include "net/offline/recovery.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "net/client/backup_file.h"
 #include "net/clock/real_clock.h"
 #include "net/offline/folder_work.h"
 #include "net/server/bootstrap.h"
@@ -43,14 +45,27 @@ Result<> forget_the_others(Disk& disk, NodeId self) {
   return save_addresses(disk, own);
 }
 
+Result<NodeIdentity> own_identity(Disk& disk, const ServerOptions& options) {
+  Result<NodeIdentity> identity = read_identity(disk, options.node.dir);
+  if (!identity) return identity;
+  const Result<> ours = check_identity(identity.value(), {node_id(options), {}}, options.node.dir);
+  return ours ? identity : ours.error();
+}
+
+Result<> work_on_existing(const ServerOptions& options,
+                          const std::function<Result<>(Disk&)>& work) {
+  std::error_code ignored;
+  if (!std::filesystem::is_directory(options.node.dir, ignored)) {
+    return Error{ErrorCode::kNotFound, "there is no folder " + options.node.dir};
+  }
+  return work_on_folder(options, work);
+}
+
 Result<> take_over(Disk& disk, const ServerOptions& options,
                    const std::function<void(const Survivor&)>& before, Recovered& recovered) {
   const NodeId self = node_id(options);
-  Result<NodeIdentity> identity = read_identity(disk, options.node.dir);
+  const Result<NodeIdentity> identity = own_identity(disk, options);
   if (!identity) return identity.error();
-  if (Result<> ours = check_identity(identity.value(), {self, {}}, options.node.dir); !ours) {
-    return ours;
-  }
   OfflineStorage offline(disk, options);
   Result<DurableState> state = offline.recover();
   if (!state) return state.error();
@@ -73,21 +88,52 @@ Result<> take_over(Disk& disk, const ServerOptions& options,
   return {};
 }
 
+Result<> save_salvage(Disk& disk, const ServerOptions& options, BackupWriter& out,
+                      Salvaged& salvaged) {
+  const Result<NodeIdentity> identity = own_identity(disk, options);
+  if (!identity) return identity.error();
+  OfflineStorage offline(disk, options);
+  const auto groups = offline.storage().recover();
+  if (!groups) return groups.error();
+  Result<MergedGroups> merged = salvage(offline.storage(), groups.value());
+  if (!merged) return merged.error();
+  StateMachine& state = merged.value().state;
+  if (!state.applied()) return Error{ErrorCode::kInvalid, "this node holds no data of a cluster"};
+  const auto is_whole = [](const auto& group) { return whole(group.second); };
+  salvaged = {groups.value().size(), state.key_count(),
+              !std::ranges::all_of(groups.value(), is_whole), merged.value().incomplete};
+  Result<> written = write_sealed(state, [&](std::string_view piece) { return out.append(piece); });
+  if (!written) return written;
+  BackupHeader header;
+  std::ranges::copy(identity.value().cluster.bytes, header.cluster.begin());
+  header.node = identity.value().node.value;
+  header.index = state.applied().value;
+  header.made_ms = static_cast<std::uint64_t>(RealClock().wall_now().latest.ns / 1'000'000);
+  const Result<BackupHeader> saved = out.commit(header);
+  return saved ? Result<>() : saved.error();
+}
+
 }  // namespace
 
 Result<Recovered> recover_alone(const ServerOptions& options,
                                 const std::function<void(const Survivor&)>& before) {
-  std::error_code ignored;
-  if (!std::filesystem::is_directory(options.node.dir, ignored)) {
-    return Error{ErrorCode::kNotFound, "there is no folder " + options.node.dir};
-  }
   Result<ClusterId> cluster = random_cluster();
   if (!cluster) return cluster.error();
   Recovered recovered{cluster.value(), {}};
-  Result<> done = work_on_folder(
+  Result<> done = work_on_existing(
       options, [&](Disk& disk) { return take_over(disk, options, before, recovered); });
   if (!done) return done.error();
   return recovered;
+}
+
+Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file) {
+  const Result<std::unique_ptr<BackupWriter>> out = BackupWriter::create(file, false);
+  if (!out) return out.error();
+  Salvaged salvaged;
+  const Result<> done = work_on_existing(
+      options, [&](Disk& disk) { return save_salvage(disk, options, *out.value(), salvaged); });
+  if (!done) return done.error();
+  return salvaged;
 }
 
 }  // namespace synchrodb::net

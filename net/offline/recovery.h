@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "consensus/protocol.h"
 #include "engine/node/offline.h"
@@ -32,5 +34,16 @@ struct Recovered {
 // the storage says. Blocks.
 Result<Recovered> recover_alone(const ServerOptions& options,
                                 const std::function<void(const Survivor&)>& before);
+
+struct Salvaged {
+  std::size_t groups = 0;
+  std::size_t keys = 0;
+  bool damaged = false;
+  std::vector<SlotRange> incomplete;  // as MergedGroups'
+};
+
+// Saves what the node has, of any number of groups, as a backup of one (salvage()). The node stays
+// a member of its cluster. Errors as above; kInvalid, too, if the file exists. Blocks.
+Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file);
 
 }  // namespace synchrodb::net

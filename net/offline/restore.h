@@ -14,6 +14,8 @@ struct Restored {
   BackupHeader backup;
   ClusterId cluster;
   Configuration members;
+  Index index;             // at which the log begins
+  std::size_t groups = 1;  // of the backup; the new cluster has one
 };
 
 // Makes the data folder that `options` name (absent, or empty) that of a founding member of a new

@@ -23,7 +23,8 @@ constexpr const char* kRestoreHelp =
     "--json: says what was done as one JSON object.\n";
 
 constexpr const char* kRecoverHelp =
-    "Usage: synchrodb-server recover --i-accept-data-loss [--json] [--OPTION VALUE]...\n"
+    "Usage: synchrodb-server recover --i-accept-data-loss [--to FILE] [--json] [--OPTION "
+    "VALUE]...\n"
     "\n"
     "For a cluster that lost a majority of its nodes FOR GOOD: makes the node (--node-id) whose "
     "data\n"
@@ -39,12 +40,15 @@ constexpr const char* kRecoverHelp =
     "Where\n"
     "the majority is only down, start it instead. A copy of the folder, made before, is the way "
     "back.\n"
+    "--to FILE: saves the node's data as a backup for `synchrodb-server restore` instead, and "
+    "leaves\n"
+    "it a member of the old cluster. A cluster of several groups can only be recovered this way.\n"
     "--json: says what was done as one JSON object, and the warning to standard error.\n";
 
 // What is left of a word's arguments when those that only it has are taken out.
 struct WordArguments {
   std::vector<std::string> options;
-  std::optional<std::string> from;
+  std::optional<std::string> file;  // of --from or --to
   bool accepted = false;
   bool json = false;
   bool help = false;
@@ -53,22 +57,23 @@ struct WordArguments {
 Result<WordArguments> take_own(std::span<const std::string> arguments) {
   WordArguments taken;
   const bool restore = arguments.front() == "restore";
+  const std::string flag = restore ? "--from" : "--to";
   for (std::size_t i = 1; i < arguments.size(); ++i) {
     const std::string& argument = arguments[i];
-    const bool from = restore && (argument == "--from" || argument.starts_with("--from="));
+    const bool names_file = argument == flag || argument.starts_with(flag + "=");
     if (argument == "--help" || argument == "-h") {
       taken.help = true;
     } else if (argument == "--json") {
       taken.json = true;
     } else if (!restore && argument == "--i-accept-data-loss") {
       taken.accepted = true;
-    } else if (from && taken.from) {
-      return Error{ErrorCode::kInvalid, "--from: given twice"};
-    } else if (from && argument != "--from") {
-      taken.from = argument.substr(argument.find('=') + 1);
-    } else if (from) {
-      if (i + 1 == arguments.size()) return Error{ErrorCode::kInvalid, "--from: needs a file"};
-      taken.from = arguments[++i];
+    } else if (names_file && taken.file) {
+      return Error{ErrorCode::kInvalid, flag + ": given twice"};
+    } else if (names_file && argument != flag) {
+      taken.file = argument.substr(argument.find('=') + 1);
+    } else if (names_file) {
+      if (i + 1 == arguments.size()) return Error{ErrorCode::kInvalid, flag + ": needs a file"};
+      taken.file = arguments[++i];
     } else {
       taken.options.push_back(argument);
     }
@@ -95,13 +100,23 @@ void say(const std::string& text, std::FILE* to = stdout) {
 }
 
 int restore(const WordArguments& arguments, const ServerOptions& options) {
-  if (!arguments.from || arguments.from->empty()) {
+  if (!arguments.file || arguments.file->empty()) {
     return fail("restore", {ErrorCode::kInvalid, "--from FILE is missing: which backup?"});
   }
-  Result<Restored> restored = restore_backup(*arguments.from, options);
+  Result<Restored> restored = restore_backup(*arguments.file, options);
   if (!restored) return fail("restore", restored.error());
-  say(arguments.json ? restored_json(restored.value(), *arguments.from, options).dump(2) + "\n"
-                     : restored_text(restored.value(), *arguments.from, options));
+  say(arguments.json ? restored_json(restored.value(), *arguments.file, options).dump(2) + "\n"
+                     : restored_text(restored.value(), *arguments.file, options));
+  return 0;
+}
+
+int recover_to(const WordArguments& arguments, const ServerOptions& options) {
+  const std::string& file = *arguments.file;
+  if (file.empty()) return fail("recover", {ErrorCode::kInvalid, "--to: needs a file"});
+  const Result<Salvaged> salvaged = recover_to_backup(options, file);
+  if (!salvaged) return fail("recover", salvaged.error());
+  say(arguments.json ? salvaged_json(salvaged.value(), file).dump(2) + "\n"
+                     : salvaged_text(salvaged.value(), file));
   return 0;
 }
 
@@ -113,6 +128,7 @@ int recover(const WordArguments& arguments, const ServerOptions& options) {
                  "nothing was done: this may lose acknowledged writes, so it wants to be "
                  "told --i-accept-data-loss"});
   }
+  if (arguments.file) return recover_to(arguments, options);
   nlohmann::json account;
   // Said before anything is done: whoever reads it may still turn the power off.
   const auto warn = [&](const Survivor& survivor) {

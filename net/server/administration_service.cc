@@ -396,18 +396,15 @@ kj::Promise<void> AdministrationService::takeSnapshot(TakeSnapshotContext contex
 
 kj::Promise<void> AdministrationService::readSnapshot(ReadSnapshotContext context) {
   const auto params = context.getParams();
-  return in_fiber([this, index = params.getIndex(), offset = params.getOffset(),
-                   context]() mutable {
-    require(
-        !parts_.sharded(),
-        "a snapshot holds one group, and the cluster has several: it has no backup of this kind");
-    const SnapshotDownload::Piece piece = download_.read(index, offset);
-    auto out = context.getResults();
-    out.setIndex(piece.index);
-    out.setTotal(piece.total);
-    out.setPiece(capnp::Data::Reader(reinterpret_cast<const kj::byte*>(piece.bytes.data()),
-                                     piece.bytes.size()));
-  });
+  return in_fiber(
+      [this, index = params.getIndex(), offset = params.getOffset(), context]() mutable {
+        const SnapshotDownload::Piece piece = download_.read(index, offset);
+        auto out = context.getResults();
+        out.setIndex(piece.index);
+        out.setTotal(piece.total);
+        out.setPiece(capnp::Data::Reader(reinterpret_cast<const kj::byte*>(piece.bytes.data()),
+                                         piece.bytes.size()));
+      });
 }
 
 kj::Promise<void> AdministrationService::metrics(MetricsContext context) {

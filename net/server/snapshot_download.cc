@@ -23,6 +23,7 @@ void take_snapshot(Loop& loop, Replica& replica) {
 void SnapshotDownload::open(std::uint64_t index) {
   Replica* replica = parts_.replica();
   require(replica != nullptr, "the node is recovering: try again in a moment");
+  if (parts_.sharded()) return open_cut(index);
   if (!replica->snapshot_index()) {
     require(static_cast<bool>(replica->state_machine().applied()),
             "the node holds nothing yet: no snapshot can be made");
@@ -35,6 +36,17 @@ void SnapshotDownload::open(std::uint64_t index) {
            " is gone, a newer one has replaced it: begin again with index 0");
   }
   reader_ = std::move(opened).value();
+}
+
+void SnapshotDownload::open_cut(std::uint64_t index) {
+  require(index == 0, "that snapshot is gone: begin again with index 0");
+  reader_.reset();
+  Result<std::unique_ptr<SnapshotReader>> cut = parts_.node.take_cut();
+  if (!cut) {
+    refuse("no backup was taken: " + cut.error().message +
+           ". Try again; if a majority is lost, see `synchrodb-server recover --help`");
+  }
+  reader_ = std::move(cut).value();
 }
 
 SnapshotDownload::Piece SnapshotDownload::read(std::uint64_t index, std::uint64_t offset) {

@@ -26,12 +26,14 @@ class SnapshotDownload {
 
   explicit SnapshotDownload(const ServerParts& parts) : parts_(parts), turn_(parts.loop) {}
 
-  // `index` 0: of the newest snapshot, which is made if there is none. Later calls name the one
-  // that they got; another than that and the newest is gone. Parks.
+  // `index` 0: of the newest snapshot, which is made if there is none; with several groups, of a
+  // new cut. Later calls name the one that they got; another than that and the newest is gone.
+  // Parks.
   Piece read(std::uint64_t index, std::uint64_t offset);
 
  private:
   void open(std::uint64_t index);
+  void open_cut(std::uint64_t index);
 
   const ServerParts& parts_;
   FiberMutex turn_;  // a reader is one fiber's at a time

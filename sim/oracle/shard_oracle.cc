@@ -19,18 +19,21 @@ std::string group_text(GroupId group) {
 
 }  // namespace
 
-void ShardOracle::on_executed(const StateMachine& machine) {
+std::vector<SlotMap::Run> ShardOracle::on_executed(const StateMachine& machine) {
   const ShardState& shards = machine.shards();
   Group& known = groups_[shards.self];
-  if (machine.applied().value <= known.ranks.size()) return;
+  if (machine.applied().value <= known.ranks.size()) return {};
   known.ranks.resize(machine.applied().value, ++entries_);
-  if (shards.map == known.map) return;
+  if (shards.map == known.map) return {};
+  std::vector<SlotMap::Run> switched;
   const SlotMap before = std::exchange(known.map, shards.map);
   for (const SlotMap::Run& run : shards.map.runs()) {
     const bool served = before.owner(run.slots.first) == shards.self;
-    if (served && run.group != shards.self) on_sealed(machine, run);
-    if (!served && run.group == shards.self) on_activated(machine, run);
+    if (served == (run.group == shards.self)) continue;
+    served ? on_sealed(machine, run) : on_activated(machine, run);
+    switched.push_back(run);
   }
+  return switched;
 }
 
 std::uint64_t ShardOracle::rank_of(GroupId group, Index index) const {

@@ -18,7 +18,8 @@ class ShardOracle {
       : on_violation_(std::move(on_violation)) {}
 
   // After each entry at any node; the first node to apply an entry speaks for the group.
-  void on_executed(const StateMachine& machine);
+  // Returns the slots that the group has sealed or activated by it, with their new owner.
+  std::vector<SlotMap::Run> on_executed(const StateMachine& machine);
   // How many entries of all groups had been applied with this one; 0: it has not been. For each key
   // this is the order of its operations, in whichever groups they were.
   std::uint64_t rank_of(GroupId group, Index index) const;

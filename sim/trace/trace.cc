@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <string_view>
 
 namespace synchrodb::sim {
 
@@ -13,6 +14,11 @@ std::string format(const TraceLine& line) {
                     static_cast<long long>(line.time_ns / 1'000'000'000),
                     static_cast<long long>(line.time_ns % 1'000'000'000), who.c_str(), line.event);
   std::string out(text.data(), static_cast<std::size_t>(length));
+  // These have their first and last slot in the place of term and index.
+  if (std::string_view(line.event).starts_with("slots-")) {
+    return out + " " + std::to_string(line.term) + "-" + std::to_string(line.index) + " in group " +
+           std::to_string(line.extra);
+  }
   const auto field = [&](const char* name, std::uint64_t value) {
     if (value != 0) out += std::string(" ") + name + " " + std::to_string(value);
   };

@@ -9,21 +9,13 @@
 namespace synchrodb::sim {
 
 Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint)
-    : world_(world),
-      cluster_(cluster),
-      owner_(world.kernel.add_owner("operator")),
-      clock_(world.kernel, owner_, endpoint.value, world.counters),
-      fibers_(world.kernel, owner_, clock_),
-      random_(world.streams.stream("operator")),
-      transport_(world.network.attach(endpoint, owner_, clock_)) {
-  transport_->open();
-}
+    : world_(world), cluster_(cluster), machine_(world, endpoint, "operator") {}
 
 Client Admin::make_client(NodeId preferred) {
   ClientOptions options;
   options.preferred = preferred;
   options.call_timeout = seconds(3);
-  return Client(clock_, fibers_, *transport_, random_, options, cluster_.ids());
+  return machine_.make_client(options, cluster_.ids());
 }
 
 bool Admin::already(const ConfigurationChange& step) const {
@@ -49,9 +41,9 @@ bool Admin::change_step(const ConfigurationChange& step, std::size_t fewest) {
   leaving_.insert(step.remove.begin(), step.remove.end());
   const bool done = ask_until_done(step, fewest);
   // As `synchrodb-cli cluster add` and `remove` do.
-  const Instant deadline = clock_.now() + seconds(15);
-  while (done && !stopped_ && !cluster_.groups_agree() && clock_.now() < deadline) {
-    sleep_until(fibers_, clock_.now() + milliseconds(100));
+  const Instant deadline = machine_.clock.now() + seconds(15);
+  while (done && !stopped_ && !cluster_.groups_agree() && machine_.clock.now() < deadline) {
+    sleep_until(machine_.fibers, machine_.clock.now() + milliseconds(100));
   }
   for (const NodeId id : step.remove) leaving_.erase(leaving_.find(id));
   return done;
@@ -64,7 +56,7 @@ bool Admin::ask_until_done(const ConfigurationChange& step, std::size_t fewest) 
     const Outcome outcome = make_client().change(step);
     if (outcome.kind == Outcome::Kind::kOk) return true;
     SOMETIMES(outcome.kind == Outcome::Kind::kUnknown, "a membership change's outcome was unknown");
-    sleep_until(fibers_, clock_.now() + milliseconds(500));
+    sleep_until(machine_.fibers, machine_.clock.now() + milliseconds(500));
   }
   return false;
 }
@@ -73,7 +65,7 @@ void Admin::change(std::vector<ConfigurationChange> steps, std::size_t fewest,
                    std::function<void()> done) {
   ++changes_begun_;
   ++under_way_;
-  fibers_.spawn("change", [this, steps = std::move(steps), fewest, done = std::move(done)] {
+  machine_.fibers.spawn("change", [this, steps = std::move(steps), fewest, done = std::move(done)] {
     bool all = true;
     for (const ConfigurationChange& step : steps) all = all && change_step(step, fewest);
     --under_way_;
@@ -84,7 +76,7 @@ void Admin::change(std::vector<ConfigurationChange> steps, std::size_t fewest,
 void Admin::ask(NodeId node, const ConfigurationChange& change, std::function<void()> done) {
   ++changes_begun_;
   ++under_way_;
-  fibers_.spawn("ask", [this, node, change, done = std::move(done)] {
+  machine_.fibers.spawn("ask", [this, node, change, done = std::move(done)] {
     const Outcome outcome = make_client(node).change(change);
     --under_way_;
     if (outcome.kind == Outcome::Kind::kOk) done();
@@ -92,7 +84,7 @@ void Admin::ask(NodeId node, const ConfigurationChange& change, std::function<vo
 }
 
 void Admin::transfer(NodeId target) {
-  fibers_.spawn("transfer", [this, target] {
+  machine_.fibers.spawn("transfer", [this, target] {
     const Outcome outcome = make_client().transfer(target);
     if (outcome.kind == Outcome::Kind::kOk) {
       world_.counters.strike(FaultKind::kLeadershipTransfer);

@@ -7,9 +7,8 @@
 #include <vector>
 
 #include "engine/client/client.h"
-#include "sim/clock/sim_clock.h"
-#include "sim/kernel/sim_fibers.h"
 #include "sim/world/cluster.h"
+#include "sim/world/operator_machine.h"
 
 namespace synchrodb::sim {
 
@@ -42,11 +41,7 @@ class Admin {
 
   Surroundings world_;
   Cluster& cluster_;
-  Owner owner_;
-  SimClock clock_;
-  SimFibers fibers_;
-  Stream random_;
-  std::unique_ptr<NodeTransport> transport_;
+  OperatorMachine machine_;
   bool stopped_ = false;
   std::uint64_t changes_begun_ = 0;
   std::uint64_t under_way_ = 0;

@@ -91,6 +91,10 @@ void Process::start() {
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
 }
 
+void Process::spawn_in_node(const char* name, std::function<void(Node&)> work) {
+  world_.kernel.spawn(owner_, name, [node = node_.get(), work = std::move(work)] { work(*node); });
+}
+
 // The oracle knows the engine's promises alone.
 void Process::start_guest() {
   env_ = std::make_unique<Env>(
@@ -242,7 +246,12 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
     record_in(group, "repetition", entry.term(), entry.index(), {}, before.value);
   });
   world_.oracles.requests(group).on_applied(entry);
-  if (world_.oracles.groups() > 1) world_.oracles.shards().on_executed(machine);
+  if (world_.oracles.groups() > 1) {
+    for (const SlotMap::Run& run : world_.oracles.shards().on_executed(machine)) {
+      record(run.group == group ? "slots-activated" : "slots-sealed", "", Term{run.slots.first},
+             Index{run.slots.last}, {}, group.value);
+    }
+  }
   world_.oracles.places(group).on_applied(entry, machine);
   if (subscriber_ != nullptr) subscriber_->on_applied(entry.index());
   work_.charge_applied(entry);

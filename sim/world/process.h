@@ -101,6 +101,9 @@ class Process final : public Observer {
   const ProtocolContents* contents() const;
   bool leads(GroupId group = kFirstGroup) const;
 
+  // A fiber of the running node, which ends with the process.
+  void spawn_in_node(const char* name, std::function<void(Node&)> work);
+
   // What the next loss of power does to unsynced writes; nothing: drawn.
   void set_crash_mode(std::optional<CrashMode> mode, std::uint32_t tear) {
     crash_mode_ = mode;

@@ -21,23 +21,19 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
       cluster_(cluster),
       plan_(plan),
       wrong_(std::move(wrong)),
-      owner_(world.kernel.add_owner("operator")),
-      clock_(world.kernel, owner_, endpoint.value, world.counters),
-      fibers_(world.kernel, owner_, clock_),
-      random_(world.streams.stream("shard-operator")),
-      transport_(world.network.attach(endpoint, owner_, clock_)) {
-  transport_->open();
-}
+      machine_(world, endpoint, "shard-operator"),
+      drill_(wrong_) {}
 
 void ShardOperator::start() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
+  if (option_value(plan_, "backup-ms") > 0) spawn("backups", &ShardOperator::count_and_back_up);
 }
 
 void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
   ++fibers_at_work_;
-  fibers_.spawn(name, [this, work] {
-    Client client(clock_, fibers_, *transport_, random_, {}, cluster_.ids());
+  machine_.fibers.spawn(name, [this, work] {
+    Client client = machine_.make_client({}, cluster_.ids());
     (this->*work)(client);
     --fibers_at_work_;
   });
@@ -45,9 +41,9 @@ void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)
 
 // A long pause ends with the run.
 void ShardOperator::pause(Duration mean) {
-  const Instant until = clock_.now() + random_.between(mean / 2, mean * 3 / 2);
-  while (!stopped_ && clock_.now() < until) {
-    sleep_until(fibers_, std::min(until, clock_.now() + milliseconds(500)));
+  const Instant until = machine_.clock.now() + machine_.random.between(mean / 2, mean * 3 / 2);
+  while (!stopped_ && machine_.clock.now() < until) {
+    sleep_until(machine_.fibers, std::min(until, machine_.clock.now() + milliseconds(500)));
   }
 }
 
@@ -67,17 +63,18 @@ void ShardOperator::found_and_move(Client& client) {
 
 // Up to a tenth of the slots. A workload has few keys: most moves begin at one of them.
 Assignment ShardOperator::draw_move() {
-  const auto anywhere = static_cast<std::uint16_t>(random_.below(kHashSlots));
+  const auto anywhere = static_cast<std::uint16_t>(machine_.random.below(kHashSlots));
   const std::uint16_t first =
-      random_.chance(3, 4) ? slot_of_some_key().value_or(anywhere) : anywhere;
-  const std::uint64_t more = random_.below(random_.chance(1, 4) ? kHashSlots / 10 : 8);
+      machine_.random.chance(3, 4) ? slot_of_some_key().value_or(anywhere) : anywhere;
+  const std::uint64_t more =
+      machine_.random.below(machine_.random.chance(1, 4) ? kHashSlots / 10 : 8);
   const auto last =
       static_cast<std::uint16_t>(std::min<std::uint64_t>(first + more, kHashSlots - 1));
-  return {{first, last}, GroupId{1 + random_.below(world_.oracles.groups())}};
+  return {{first, last}, GroupId{1 + machine_.random.below(world_.oracles.groups())}};
 }
 
 std::optional<std::uint16_t> ShardOperator::slot_of_some_key() {
-  const GroupId group{1 + random_.below(world_.oracles.groups())};
+  const GroupId group{1 + machine_.random.below(world_.oracles.groups())};
   const Process* leader = cluster_.leader(group);
   if (leader == nullptr || leader->replica(group)->mid_command()) return std::nullopt;
   std::vector<const Keyspace*> with_keys;
@@ -85,13 +82,14 @@ std::optional<std::uint16_t> ShardOperator::slot_of_some_key() {
     if (keys.size() > 0) with_keys.push_back(&keys);
   });
   if (with_keys.empty()) return std::nullopt;
-  const Keyspace& keys = *with_keys[random_.below(with_keys.size())];
-  return hash_slot(keys.at_rank(random_.below(keys.size())).key());
+  const Keyspace& keys = *with_keys[machine_.random.below(with_keys.size())];
+  return hash_slot(keys.at_rank(machine_.random.below(keys.size())).key());
 }
 
 void ShardOperator::fill_and_flush(Client& client) {
   const Duration mean = milliseconds(option_value(plan_, "flush-ms")) / 3;
-  for (std::uint8_t database = kFirstOwnDatabase; database < kDatabases && !stopped_; ++database) {
+  for (std::uint8_t database = kFirstOwnDatabase; database < BackupDrill::kDatabase && !stopped_;
+       ++database) {
     for (std::set<std::string> keys; !stopped_; pause(mean)) {
       client.set_nodes(cluster_.ids());
       if (!change_database(client, database, keys)) break;
@@ -100,13 +98,25 @@ void ShardOperator::fill_and_flush(Client& client) {
   }
 }
 
+// A backup begins amid some increments.
+void ShardOperator::count_and_back_up(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "backup-ms")); !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    drill_.increment(client);
+    drill_.begin_backup(
+        cluster_[static_cast<std::uint32_t>(machine_.random.below(cluster_.size()))]);
+    for (int i = 0; i < 3 && !stopped_; ++i) drill_.increment(client);
+  }
+}
+
 bool ShardOperator::change_database(Client& client, std::uint8_t database,
                                     std::set<std::string>& keys) {
-  const bool flushes = random_.chance(1, 3);
+  const bool flushes = machine_.random.chance(1, 3);
   std::set<std::string> after = flushes ? std::set<std::string>{} : keys;
   std::vector<std::string> argv{flushes ? "FLUSHDB" : "MSET"};
   for (int i = 0; i < 4 && !flushes; ++i) {
-    argv.insert(argv.end(), {"f" + std::to_string(random_.below(1000)), "x"});
+    argv.insert(argv.end(), {"f" + std::to_string(machine_.random.below(1000)), "x"});
     after.insert(argv[argv.size() - 2]);
   }
   Request request = one_command(std::move(argv), database);
@@ -118,7 +128,7 @@ bool ShardOperator::change_database(Client& client, std::uint8_t database,
 
 void ShardOperator::count_keys(Client& client, std::uint8_t database,
                                const std::set<std::string>& keys) {
-  const bool lists = random_.chance(1, 2);
+  const bool lists = machine_.random.chance(1, 2);
   const Request request =
       lists ? one_command({"KEYS", "*"}, database) : one_command({"DBSIZE"}, database);
   const Outcome outcome = client.read_request(encode(request), ReadConsistency::kLinearizable);

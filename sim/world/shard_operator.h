@@ -1,6 +1,6 @@
 // The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
 // as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
-// own.
+// own, and takes backups.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,9 @@
 #include <string>
 
 #include "engine/client/client.h"
+#include "sim/world/backup_drill.h"
 #include "sim/world/cluster.h"
+#include "sim/world/operator_machine.h"
 
 namespace synchrodb::sim {
 
@@ -33,6 +35,7 @@ class ShardOperator {
   Assignment draw_move();
   std::optional<std::uint16_t> slot_of_some_key();
   void fill_and_flush(Client& client);
+  void count_and_back_up(Client& client);
   // False: a write may still take effect, so nothing is known of the database any more.
   bool change_database(Client& client, std::uint8_t database, std::set<std::string>& keys);
   void count_keys(Client& client, std::uint8_t database, const std::set<std::string>& keys);
@@ -41,11 +44,8 @@ class ShardOperator {
   Cluster& cluster_;
   const Plan& plan_;
   std::function<void(std::string)> wrong_;
-  Owner owner_;
-  SimClock clock_;
-  SimFibers fibers_;
-  Stream random_;
-  std::unique_ptr<NodeTransport> transport_;
+  OperatorMachine machine_;
+  BackupDrill drill_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;
 };

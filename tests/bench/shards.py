@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What several groups cost on three nodes of this machine: a move, a transaction over two groups, and
-the throughput of plain and of cluster clients beside one group.
+"""What several groups cost on three nodes of this machine: a move, a backup, a transaction over two
+groups, and the throughput of plain and of cluster clients beside one group.
 
 usage: shards.py [--megabytes 300] [--seconds 3]
 """
@@ -76,6 +76,18 @@ def measure_move(options):
         during = latencies(node, write, mover.is_alive)
         print(f"a move of {megabytes:.0f} MB: {megabytes / (time.monotonic() - began):.0f} MB/s; p99 of a "
               f"write {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+        measure_backup(cluster, write)
+
+
+def measure_backup(cluster, write):
+    cluster.rebalance()
+    file = cluster.folder / "backup"
+    saver = threading.Thread(target=cluster.nodes[2].cli, args=("cluster", "backup", file))
+    began = time.monotonic()
+    saver.start()
+    during = latencies(cluster.nodes[1], write, saver.is_alive)
+    print(f"a backup of {file.stat().st_size / 1e6:.0f} MB: {time.monotonic() - began:.1f} s; p99 of a "
+          f"write {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
 
 
 def measure_transaction(options):

@@ -4,7 +4,10 @@
 #include <random>
 
 #include "engine/kv/shards/loan.h"
+#include "engine/kv/shards/merge.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/node/offline.h"
+#include "engine/shards/cut.h"
 #include "engine/shards/slot_export.h"
 #include "tests/engine/kv_support.h"
 
@@ -68,6 +71,37 @@ class TwoGroups : public ::testing::Test {
     const Reply decided = second_.apply(request);
     EXPECT_EQ(decided.elements().at(0), expected);
     return decided.elements().at(1).text();
+  }
+  static StateMachine copy_of(Machine& machine) {
+    std::string bytes;
+    machine.state().serialize(bytes);
+    StateMachine copy(machine.state().options());
+    EXPECT_TRUE(copy.restore(bytes).ok());
+    return copy;
+  }
+  static MergedGroups merge(StateMachine first, StateMachine second) {
+    std::vector<StateMachine> both;
+    both.push_back(std::move(first));
+    both.push_back(std::move(second));
+    return merge_groups(std::move(both));
+  }
+  MergedGroups merged() { return merge(copy_of(first_), copy_of(second_)); }
+  static std::string value_in(const MergedGroups& all, const char* key) {
+    return all.state.read(Argv{"GET", key}).text();
+  }
+  std::string cut() {
+    std::string head = "SDGS";
+    put_fixed64(2, head);
+    std::string snapshots;
+    for (Machine* machine : {&first_, &second_}) {
+      const std::size_t before = snapshots.size();
+      EXPECT_TRUE(write_sealed(machine->state(), [&](std::string_view piece) {
+                    snapshots += piece;
+                    return Result<>();
+                  }).ok());
+      put_fixed64(snapshots.size() - before, head);
+    }
+    return head + snapshots;
   }
   static void expect_restorable(Machine& machine) {
     std::string bytes;
@@ -199,6 +233,76 @@ TEST_F(TwoGroups, ASealWaitsForLocksAndLetsNoNewOneIn) {
   EXPECT_EQ(first_.run(step(Kind::kPrepare).command("d")), Refusal{}.reply());
   EXPECT_EQ(first_.run({"SET", "d", "still served"}), Reply::ok());
   EXPECT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
+}
+
+TEST_F(TwoGroups, AMergeTakesEachSlotFromTheGroupThatServedItLast) {
+  first_.run({"MSET", "a", "old", "b", "stays", "d", "deleted later"});
+  StateMachine source_before = copy_of(first_);
+  open();
+  send_parcel();
+  first_.run({"SET", "a", "sealed"});
+  EXPECT_EQ(value_in(merged(), "a"), "sealed");
+  StateMachine target_importing = copy_of(second_);
+  switch_over();
+  const MergedGroups target_behind = merge(copy_of(first_), std::move(target_importing));
+  EXPECT_EQ(value_in(target_behind, "a"), "sealed");
+  EXPECT_TRUE(target_behind.incomplete.empty());
+
+  second_.run({"SET", "a", "new"});
+  second_.run({"DEL", "d"});
+  for (const MergedGroups& all : {merged(), merge(std::move(source_before), copy_of(second_))}) {
+    EXPECT_EQ(value_in(all, "a"), "new");
+    EXPECT_EQ(value_in(all, "b"), "stays");
+    EXPECT_EQ(all.state.key_count(), 2U);
+    EXPECT_EQ(all.state.version_of("a"), second_.state().version_of("a"));
+    EXPECT_GE(all.state.applied().value, all.state.version_of("a"));
+    EXPECT_FALSE(all.state.shards().in_use());
+  }
+}
+
+TEST_F(TwoGroups, AMergeNamesSlotsThatTheSourceHasReleasedAndTheTargetNotActivated) {
+  first_.run({"SET", "a", "arrived"});
+  open();
+  send_parcel();
+  StateMachine target_importing = copy_of(second_);
+  switch_over();
+  first_.run(step(Kind::kRelease).command());
+  const MergedGroups all = merge(copy_of(first_), std::move(target_importing));
+  EXPECT_EQ(all.incomplete, std::vector{kUpperHalf});
+  EXPECT_EQ(value_in(all, "a"), "arrived");
+}
+
+TEST_F(TwoGroups, AMergeFinishesATransactionIfItIsDecided) {
+  open();
+  switch_over();
+  first_.run({"SET", "b", "before"});
+  StateMachine undecided = copy_of(second_);
+  decide({"MSET", "a", "after", "b", "after"}, Reply::ok());
+  EXPECT_EQ(value_in(merged(), "b"), "after");
+  EXPECT_GE(merged().state.applied().value, merged().state.version_of("b"));
+  EXPECT_EQ(value_in(merge(copy_of(first_), std::move(undecided)), "b"), "before");
+}
+
+TEST_F(TwoGroups, ACutIsReadInPiecesOfAnySizeAndRefusedIfAnyByteIsWrong) {
+  first_.run({"MSET", "a", "1", "b", "2"});
+  open();
+  switch_over();
+  const auto read = [](std::string_view bytes, std::size_t piece) {
+    CutIntake intake;
+    for (std::size_t at = 0; at < bytes.size(); at += piece) intake.add(bytes.substr(at, piece));
+    return intake.finish();
+  };
+  const std::string whole = cut();
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    const Result<StateMachine> state = read(whole, at + 1);
+    ASSERT_TRUE(state.ok()) << state.error().message;
+    EXPECT_EQ(state.value().digest(), merged().state.digest());
+    EXPECT_FALSE(read(whole.substr(0, at), 7).ok()) << at;
+    std::string damaged = whole;
+    damaged[at] = static_cast<char>(damaged[at] ^ (1 << (at % 8)));
+    EXPECT_FALSE(read(damaged, 7).ok()) << at;
+  }
+  EXPECT_FALSE(read(whole + "x", 7).ok());
 }
 
 TEST_F(TwoGroups, DamagedStepsLeaveAStateThatRestores) {

@@ -26,7 +26,8 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
   }
   for (const char* mark : {"keys moved to another group", "a sealed move was taken over",
                            "a participant presumed an abort", "all groups were flushed at once",
-                           "a participant asked for a commit that it had missed"}) {
+                           "a participant asked for a commit that it had missed",
+                           "a backup of several groups was restored"}) {
     EXPECT_TRUE(marks.contains(mark)) << mark;
   }
 }

@@ -102,7 +102,8 @@ int backup_command(Operator& op, const Arguments& arguments) {
   if (!node) return op.fail(node.error());
   Result<NodeStatus> status = op.ask(node.value()->status());
   if (!status) return op.fail(status.error());
-  if (!arguments.no_snapshot) {
+  // Of several groups, the node makes snapshots when they are read.
+  if (!arguments.no_snapshot && status.value().groups.size() <= 1) {
     Result<std::uint64_t> taken = op.ask(node.value()->take_snapshot());
     if (!taken) return op.fail(taken.error());
   }
@@ -133,8 +134,9 @@ void add_backup_words(CLI::App& cluster, Operator& op, int& exit_code) {
   CLI::App* backup = add_word(cluster, op, "backup");
   backup->add_option("file", arguments->file, "where to")->required();
   backup->add_flag("--replace", arguments->replace, "overwrites FILE, once the new one is whole");
-  backup->add_flag("--no-snapshot", arguments->no_snapshot,
-                   "saves the newest snapshot that the node has, however old");
+  backup->add_flag(
+      "--no-snapshot", arguments->no_snapshot,
+      "saves the newest snapshot that the node has, however old; no effect with several groups");
   backup->footer("`synchrodb-server restore` puts a backup into an empty data folder.");
   backup->callback([=, &op, &exit_code] { exit_code = backup_command(op, *arguments); });
 
