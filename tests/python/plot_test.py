@@ -26,6 +26,7 @@ RUN_FIGURES = {
     "rate": ("time (s)", "operations per second"),
     "availability": ("time (s)", "answered in time (%)"),
     "roles": ("time (s)", "node"),
+    "slots": ("time (s)", "slot"),
     "clocks": ("time (s)", "clock error (ms)"),
     "commit_lag": ("time (s)", "entries behind"),
     "timeline": ("time (s)", "process"),

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-_ENDS = ("killed", "power-lost", "ended-itself", "wiped")
+#: The events by which a node stops running.
+ENDS = ("killed", "power-lost", "ended-itself", "wiped")
 _BECAME = "became-"
 
 
@@ -32,10 +33,10 @@ def spans(run: Any) -> list[Span]:
     ...  if span.node == leader.node and span.end == leader.begin]
     [('candidate', True)]
     """
-    trace = _recorded(run, "trace")
+    trace = recorded(run, "trace")
     if trace is not None and any(word.startswith(_BECAME) for word in trace.categories("event")):
         return _of_trace(trace, end_of(run))
-    samples = _recorded(run, "samples")
+    samples = recorded(run, "samples")
     return [] if samples is None else _of_samples(samples)
 
 
@@ -53,13 +54,17 @@ def end_of(run: Any) -> int:
         return max(round(run.result.virtual_seconds * 1e9), *seen, 0)
     # Samples only where they are at hand: nobody must be run again for the length of an axis.
     for name in ("trace", *(("samples",) if "samples" in run.recorded else ())):
-        rows = _recorded(run, name)
+        rows = recorded(run, name)
         if rows is not None:
             seen.append(int(rows["time"].max()))
     return max(seen, default=0)
 
 
-def _recorded(run: Any, name: str) -> Any:
+def recorded(run: Any, name: str) -> Any:
+    """The run's table of that name; None if it has none, or an empty one.
+
+    >>> recorded(object(), "trace")
+    """
     try:
         table = getattr(run, name)
     except AttributeError:
@@ -71,7 +76,7 @@ def _of_trace(trace: Any, last: int) -> list[Span]:
     import numpy as np
 
     telling = [code for code, word in enumerate(trace.categories("event"))
-               if word in (*_ENDS, "started", "recovered") or word.startswith(_BECAME)]
+               if word in (*ENDS, "started", "recovered") or word.startswith(_BECAME)]
     events, times, nodes, terms = (trace[name] for name in ("event", "time", "node", "term"))
     open_spans: dict[int, Span] = {}
     made: list[Span] = []
@@ -91,7 +96,7 @@ def _of_trace(trace: Any, last: int) -> list[Span]:
     for row in np.flatnonzero(np.isin(trace.codes("event"), telling)).tolist():
         word, node = events[row], int(nodes[row])
         role = ("recovering" if word == "started" else "follower" if word == "recovered" else
-                None if word in _ENDS else word.removeprefix(_BECAME))
+                None if word in ENDS else word.removeprefix(_BECAME))
         turn(node, role, int(terms[row]), int(times[row]))
     made += [span for span in open_spans.values() if span.end > span.begin]
     return sorted(made, key=lambda span: (span.node, span.begin))

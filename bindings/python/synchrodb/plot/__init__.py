@@ -23,6 +23,7 @@ from .quantiles import quantiles
 from .rate import rate
 from .rates import rates
 from .roles import roles
+from .slots import slots
 from .spacetime import spacetime
 from .style import COLOURS, STYLE
 from .timeline import timeline
@@ -30,8 +31,8 @@ from .verdicts import verdicts
 
 __all__ = [
     "COLOURS", "STYLE", "CampaignPlots", "Plots", "availability", "clocks", "commit_lag", "latency",
-    "likelihood", "marks", "quantiles", "rate", "rates", "roles", "spacetime", "timeline",
-    "verdicts",
+    "likelihood", "marks", "quantiles", "rate", "rates", "roles", "slots", "spacetime",
+    "timeline", "verdicts",
 ]
 
 
@@ -62,10 +63,10 @@ def _bound(draw: Any) -> Any:
 
 class Plots(_Bound):
     """The figures of a run, as `run.plot`: `latency`, `quantiles`, `rate`, `availability`, `roles`,
-    `clocks`, `commit_lag`, `timeline`, `spacetime`, `likelihood`. Each is the function of that name
-    in this module."""
+    `slots`, `clocks`, `commit_lag`, `timeline`, `spacetime`, `likelihood`. Each is the function of
+    that name in this module."""
 
-    _figures = (latency, quantiles, rate, availability, roles, clocks, commit_lag, timeline,
+    _figures = (latency, quantiles, rate, availability, roles, slots, clocks, commit_lag, timeline,
                 spacetime)
 
     def likelihood(self, ax: Any = None, **how: Any) -> Any:

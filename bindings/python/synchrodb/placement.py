@@ -1,0 +1,93 @@
+"""Which group had which slots, and which node led it: what the event log of a run says of shards."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from .lanes import ENDS, end_of, recorded
+
+SLOTS = 16384
+
+
+class Tenure(NamedTuple):
+    """A group served the slots `first` to `last` from `begin` to `end` (nanoseconds). Group 0:
+    nobody did, between a move's seal and its activation."""
+
+    group: int
+    first: int
+    last: int
+    begin: int
+    end: int
+
+
+class Leadership(NamedTuple):
+    """A node (its index) led a group from `begin` to `end` (nanoseconds)."""
+
+    group: int
+    node: int
+    begin: int
+    end: int
+
+
+def tenures(run: Any) -> list[Tenure]:
+    """They cover every slot at every moment once.
+
+    >>> import synchrodb as sdb
+    >>> run = sdb.Test(nodes=3, time_limit=10, options={"groups": 2}).simulate(seed=1)
+    >>> sorted({tenure.group for tenure in tenures(run)})
+    [0, 1, 2]
+    """
+    owner, since = np.ones(SLOTS, np.int64), np.zeros(SLOTS, np.int64)
+    made: list[Tenure] = []
+
+    def close(first: int, last: int, now: int) -> None:
+        owners, times = owner[first:last + 1], since[first:last + 1]
+        borders = np.flatnonzero((np.diff(owners) != 0) | (np.diff(times) != 0)) + 1
+        edges = [0, *borders.tolist(), len(owners)]
+        made.extend(Tenure(int(owners[low]), first + low, first + high - 1, int(times[low]), now)
+                    for low, high in zip(edges, edges[1:], strict=False) if times[low] < now)
+
+    for row in _rows(run, "slots-sealed", "slots-activated"):
+        first, last = row["term"], row["index"]
+        close(first, last, row["time"])
+        owner[first:last + 1] = row["extra"] if row["event"] == "slots-activated" else 0
+        since[first:last + 1] = row["time"]
+    close(0, SLOTS - 1, end_of(run))
+    return made
+
+
+def leaderships(run: Any) -> list[Leadership]:
+    """By group and time. One ends when its node steps down or dies, or another is elected.
+
+    >>> import synchrodb as sdb
+    >>> run = sdb.Test(nodes=3, time_limit=10, options={"groups": 3}).simulate(seed=1)
+    >>> sorted({led.group for led in leaderships(run)})
+    [1, 2, 3]
+    """
+    current: dict[int, Leadership] = {}
+    made: list[Leadership] = []
+    last = end_of(run)
+    for row in _rows(run, "became-leader", "became-follower", "in-group", *ENDS):
+        further = row["event"] == "in-group"
+        word, group = (row["subject"], row["extra"]) if further else (row["event"], 1)
+        for led in list(current.values()):
+            own = led.node == row["node"]
+            replaced = word == "became-leader" or (own and word == "became-follower")
+            if (replaced and led.group == group) or (own and word in ENDS):
+                made.append(current.pop(led.group)._replace(end=row["time"]))
+        if word == "became-leader":
+            current[group] = Leadership(group, row["node"], row["time"], last)
+    return sorted([*made, *current.values()], key=lambda led: (led.group, led.begin))
+
+
+def _rows(run: Any, *events: str) -> list[dict[str, Any]]:
+    trace = recorded(run, "trace")
+    if trace is None:
+        return []
+    wanted = [code for code, word in enumerate(trace.categories("event")) if word in events]
+    chosen = np.isin(trace.codes("event"), wanted)
+    names = ("time", "node", "event", "subject", "term", "index", "extra")
+    columns = [trace[name][chosen].tolist() for name in names]
+    return [dict(zip(names, row, strict=True)) for row in zip(*columns, strict=True)]
