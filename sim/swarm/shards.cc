@@ -4,6 +4,7 @@
 #include <array>
 
 #include "consensus/defects.h"
+#include "sim/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
 
