@@ -127,6 +127,10 @@ constexpr std::array kOptions{
     OptionSpec{"backup-ms", "ms", 0, 0, 600'000,
                "with several groups, the operator takes a backup about so often, restores it and "
                "checks it; 0: never"},
+    OptionSpec{"typed-ms", "ms", 0, 0, 600'000,
+               "with several groups, the operator writes in a session of its own about so often, "
+               "through two gateways, and watches those keys, as users of the typed API do; 0: "
+               "never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{"lock-patience-ms", "ms", 1'000, 1, 60'000,

@@ -25,19 +25,22 @@ const char* kind_of(const WatchedChange& change) {
   return "";
 }
 
-void print_change(const WatchedChange& change, Format format) {
+// `group`: whose log the index is of; 0 where there is only one.
+void print_change(const WatchedChange& change, std::uint32_t group, Format format) {
   const Reply key = Reply::bulk(change.record.key);
   const Reply value = Reply::bulk(change.record.value);
   const bool has_key = change.kind != WatchedChange::Kind::kCleared;
   const bool has_value = change.kind == WatchedChange::Kind::kPut && !change.value_omitted;
   if (format == Format::kJson) {
     Json json = {{"index", change.index}, {"change", kind_of(change)}};
+    if (group != 0) json["group"] = group;
     if (has_key) json["key"] = to_json(key);
     if (has_value) json["value"] = to_json(value);
     if (has_value && change.record.expiry_ms >= 0) json["expiry_ms"] = change.record.expiry_ms;
     return print_json(json);
   }
-  std::string line = std::to_string(change.index) + " " + kind_of(change);
+  std::string line = group != 0 ? std::to_string(group) + ":" : "";
+  line += std::to_string(change.index) + " " + kind_of(change);
   for (const Reply* part : {has_key ? &key : nullptr, has_value ? &value : nullptr}) {
     if (part == nullptr) continue;
     std::string text = format_reply(*part, {}, format);
@@ -53,7 +56,8 @@ void print_changes(const WatchedChanges& told, Format format) {
   if (told.missed && format != Format::kJson) {
     complain("changes up to " + std::to_string(told.up_to) + " are not remembered any more");
   }
-  for (const WatchedChange& change : told.changes) print_change(change, format);
+  const std::uint32_t group = told.position.size() > 1 ? told.group : 0;
+  for (const WatchedChange& change : told.changes) print_change(change, group, format);
 }
 
 void say_failed(const std::string& why, Format format) {
@@ -103,7 +107,8 @@ int run_watch(const Context& context, std::span<const std::string> words) {
   CLI::App app{"Prints every change of the keys that begin with PREFIX, with its log index.",
                "synchrodb-cli watch"};
   app.add_option("PREFIX", prefix, "empty: all keys")->required();
-  app.add_option("--from", from, "begin at this log index, as far as it is remembered (now)");
+  app.add_option("--from", from,
+                 "begin at this log index, as far as it is remembered; needs one group (now)");
   std::vector<std::string> reversed(words.rbegin(), words.rend() - 1);
   try {
     app.parse(std::move(reversed));

@@ -1,4 +1,5 @@
-// Commands that visit the groups one after the other: DBSIZE, KEYS, RANDOMKEY, SCAN and SCRIPT.
+// Commands that visit the groups one after the other: DBSIZE, KEYS, RANDOMKEY, scans and SCRIPT;
+// and the position of all their logs.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -65,7 +66,44 @@ Reply known_to_both(const Reply& one, const Reply& other) {
   return Reply::array(std::move(both));
 }
 
+// No group believes that it serves slots which another has seen leave. `maps`: from the first on.
+bool agree(const std::vector<SlotMap>& maps) {
+  SlotMap newest;
+  for (const SlotMap& map : maps) newest.learn(map);
+  for (GroupId id = kFirstGroup; id.value <= maps.size(); id = id.next()) {
+    for (const SlotMap::Run& run : maps[id.value - 1].runs()) {
+      if (run.group != id) continue;
+      const SlotMap::Run& known = newest.at(run.slots.first);
+      if (known.epoch != run.epoch || known.slots.last < run.slots.last) return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
+
+// The first group is asked last, so that none is founded unnoticed. A group of several refuses
+// DBSIZE, and tells its map.
+Outcome Client::position(ReadConsistency consistency) {
+  std::uint64_t groups = 1;
+  for (Retry retry(*this);;) {
+    std::vector<Reply> indexes(groups);
+    std::vector<SlotMap> maps(groups);
+    std::uint64_t founded = 1;
+    for (std::uint64_t id = groups; id > 0; --id) {
+      Outcome told = group(GroupId{id}).read_request(encode_command({"DBSIZE"}), consistency);
+      if (told.kind != Outcome::Kind::kOk || told.reply.is_error()) return told;
+      const Reply detail = Refusal::in(told.reply).value_or(Refusal{}).detail;
+      Layout layout = Layout::decode(detail).value_or(Layout{});
+      indexes[id - 1] = Reply::integer(static_cast<std::int64_t>(told.index.value));
+      maps[id - 1] = std::move(layout.map);
+      founded = layout.groups;
+    }
+    if (founded <= groups && agree(maps)) return outcomes::of(Reply::array(std::move(indexes)));
+    if (founded <= groups && !retry.pause()) return outcomes::refused_too_long();
+    groups = std::max(groups, founded);
+  }
+}
 
 // It waits for the transactions that hold locks at its first try, and not for later ones.
 Outcome Client::survey_group(GroupId id, const Request& request, ReadConsistency consistency) {
@@ -81,7 +119,8 @@ Outcome Client::survey_group(GroupId id, const Request& request, ReadConsistency
 // Each group says which slots it has answered for. If some have moved meanwhile, all begins again.
 Outcome Client::survey(const Request& request, ReadConsistency consistency) {
   const std::string& command = request.commands.front().front();
-  if (equals_ignoring_case(command, "scan")) return scan(request, consistency);
+  if (equals_ignoring_case(command, "scan") || equals_ignoring_case(command, "synchrodb.scan"))
+    return scan(request, consistency);
   std::vector<Reply> parts;
   std::vector<SlotRange> covered;
   for (GroupId id = kFirstGroup; id.value <= kMostGroups; id = id.next()) {

@@ -152,7 +152,7 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
     case Reach::Scope::kKeys:
       if (reach.runs_script) return refuse_spread();
       if (asks_for_versions(request)) return read_versions(request);
-      return commit_over_groups(request, reach);
+      return commit_over_groups(request, keys_by_group(reach), Naming::kHere);
     case Reach::Scope::kSurvey:
       return survey(request, consistency);
     case Reach::Scope::kEverywhere:

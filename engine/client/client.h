@@ -37,13 +37,19 @@ class Client {
   // As GroupClient::wait. The keys must be of one group.
   Outcome wait(Request& request, Patience patience);
 
-  // These three ask the group of the options, as GroupClient's do.
-  Outcome execute_for(const Request& request) { return group(options_.group).execute_for(request); }
+  // As GroupClient::execute_for, whichever groups have the keys. A write is one command or a
+  // transaction, and runs no script.
+  Outcome execute_for(const Request& request);
+
+  // These two ask the group of the options, as GroupClient's do.
   Outcome change(const ConfigurationChange& change) { return group(options_.group).change(change); }
   Outcome transfer(NodeId target) { return group(options_.group).transfer(target); }
 
   // kOk: the index is at least that of every write which the group has acknowledged before.
   Outcome read_index(GroupId id);
+  // kOk: an array with such an index of each group, from the first on. No group is past the
+  // activation of slots whose source is not past their seal.
+  Outcome position(ReadConsistency consistency);
   // A shard step (engine/kv/shards/step.h) in one group's log. Sent again while the group is busy.
   Outcome run_step(GroupId id, std::vector<std::string> step);
   // Locks every group, calls `meanwhile` with the lock's name and the number of groups, and unlocks
@@ -64,7 +70,11 @@ class Client {
  private:
   // Paces the attempts at one call.
   class Retry;
-  class Commit;  // two_phase_commit.cc
+  class Commit;      // two_phase_commit.cc
+  class NamedWrite;  // named_writes.cc
+  using KeysByGroup = std::map<GroupId, std::vector<std::string_view>>;
+  // Whether a request has its session and sequence number already.
+  enum class Naming : std::uint8_t { kHere, kByCaller };
   // To one group.
   using Send = std::function<Outcome(GroupClient&)>;
 
@@ -88,8 +98,12 @@ class Client {
   Outcome scan(const Request& request, ReadConsistency consistency);
   Outcome run_in_script_caches(const Request& request);
 
+  // named_writes.cc
+  Outcome close_for(SessionId session);
+
   // two_phase_commit.cc
-  Outcome commit_over_groups(const Request& request, const Reach& reach);
+  KeysByGroup keys_by_group(const Reach& reach);
+  Outcome commit_over_groups(const Request& request, KeysByGroup keys, Naming naming);
   Outcome commit_everywhere(const Request& request);
   GroupClient& coordinator_of_all();
 

@@ -23,9 +23,10 @@ class Client::Retry {
     longest_ = std::min(longest_ * 3 / 2, client_.options_.backoff_max);
     return true;
   }
+  bool in_time() const { return client_.clock_.now() < deadline_; }
   // After a refusal: at once if it has told where to go.
   bool goes_on(const Refusal& refusal) {
-    return (client_.learn(refusal.detail) && client_.clock_.now() < deadline_) || pause();
+    return (client_.learn(refusal.detail) && in_time()) || pause();
   }
 
  private:
@@ -39,6 +40,15 @@ namespace outcomes {
 inline bool answered(const Outcome& outcome) {
   return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error() &&
          !Refusal::is(outcome.reply);
+}
+
+// To ShardStep::Kind::kDecide or kDecideAll. Sessions are not secret: a stranger's request may have
+// taken the decision's name.
+inline bool decided(const Outcome& outcome) {
+  if (!answered(outcome) || outcome.reply.kind() != Reply::Kind::kArray) return false;
+  const std::vector<Reply>& parts = outcome.reply.elements();
+  const auto is_bulk = [](const Reply& part) { return part.kind() == Reply::Kind::kBulk; };
+  return parts.size() > 1 && std::all_of(parts.begin() + 1, parts.end(), is_bulk);
 }
 
 inline bool busy(const Outcome& outcome) {
@@ -56,6 +66,12 @@ inline Outcome failed(std::string_view error) {
   Outcome outcome;
   outcome.kind = Outcome::Kind::kFailed;
   outcome.reply = Reply::error(std::string(error));
+  return outcome;
+}
+
+// Of a step that comes before a request, and has failed: whatever became of that, this has not run.
+inline Outcome not_executed(Outcome outcome) {
+  if (outcome.kind == Outcome::Kind::kUnknown) outcome.kind = Outcome::Kind::kFailed;
   return outcome;
 }
 

@@ -2,6 +2,7 @@
 // and say what they know.
 #pragma once
 
+#include "engine/client/known_sessions.h"
 #include "engine/kv/shards/reach.h"
 #include "engine/kv/shards/slot_map.h"
 
@@ -10,6 +11,7 @@ namespace synchrodb {
 struct Routes {
   SlotMap map;
   bool sharded = false;  // the cluster has several groups
+  KnownSessions sessions = {};
 
   // From a group of such a cluster. Whether any of it is news.
   bool learn(const SlotMap& other) {

@@ -17,12 +17,18 @@ class Client::Commit {
   using Kind = ShardStep::Kind;
 
   // `decision`: the request as it is asked for, in front of which a step is put.
-  Commit(Client& client, GroupId id, GroupClient& coordinator, Request decision)
-      : client_(client), coordinator_(coordinator), decision_(std::move(decision)), id_{id, {}} {}
+  Commit(Client& client, GroupId id, GroupClient& coordinator, Request decision,
+         Naming naming = Naming::kHere)
+      : client_(client),
+        coordinator_(coordinator),
+        decision_(std::move(decision)),
+        naming_(naming),
+        id_{id, {}} {}
 
   // A failure, or nothing.
   std::optional<Outcome> begin() {
-    std::optional<Outcome> failed = coordinator_.name(decision_);
+    std::optional<Outcome> failed =
+        naming_ == Naming::kHere ? coordinator_.name(decision_) : std::nullopt;
     id_.name = {decision_.session, decision_.sequence};
     return failed;
   }
@@ -37,8 +43,7 @@ class Client::Commit {
     Outcome outcome = participant.execute(request);
     while (outcomes::busy(outcome) && retry_.pause()) outcome = participant.execute(request);
     if (outcomes::answered(outcome)) return outcome;
-    if (outcome.kind == Outcome::Kind::kUnknown) outcome.kind = Outcome::Kind::kFailed;
-    return abort(std::move(outcome));
+    return abort(outcomes::not_executed(std::move(outcome)));
   }
 
   // Begins, and locks every group as a whole. A failure, or nothing.
@@ -58,12 +63,17 @@ class Client::Commit {
     std::vector<std::string> first = step(kind).command();
     first.insert(first.end(), loans.begin(), loans.end());
     decision_.commands.insert(decision_.commands.begin(), std::move(first));
-    Outcome outcome = coordinator_.execute_named(decision_);
+    Outcome outcome = naming_ == Naming::kHere ? coordinator_.execute_named(decision_)
+                                               : coordinator_.execute_for(decision_);
     if (outcome.reply == Reply::error(std::string(errors::kWriteReplyTooLarge))) {
       outcome.kind = Outcome::Kind::kUnknown;  // it has committed, and what it hands back is lost
     }
-    if (outcome.kind == Outcome::Kind::kUnknown) return outcome;
+    // A session that has gone on, or is gone, may have committed an earlier copy.
+    const bool forgotten = outcome.reply.has_error_code("SESSIONEXPIRED") ||
+                           outcome.reply == Reply::error(std::string(errors::kStaleSequence));
+    if (outcome.kind == Outcome::Kind::kUnknown || forgotten) return outcome;
     if (!outcomes::answered(outcome)) return abort(std::move(outcome));
+    if (!outcomes::decided(outcome)) return Outcome{};
     std::vector<Reply> answer = std::move(outcome.reply).elements();
     for (std::size_t i = 0; i < participants_.size(); ++i) {
       finish(*participants_[i], answer[std::min(i + 1, answer.size() - 1)].text());
@@ -91,20 +101,25 @@ class Client::Commit {
   Client& client_;
   GroupClient& coordinator_;
   Request decision_;
+  Naming naming_;
   TransactionId id_;
   Retry retry_{client_};
   std::vector<GroupClient*> participants_;
 };
 
-// The last group coordinates, and so needs no lock and no entry but the decision.
-Outcome Client::commit_over_groups(const Request& request, const Reach& reach) {
-  std::map<GroupId, std::vector<std::string_view>> keys;
+Client::KeysByGroup Client::keys_by_group(const Reach& reach) {
+  KeysByGroup keys;
   for (const std::string_view key : reach.keys) {
     keys[routes().map.owner(hash_slot(key))].push_back(key);
   }
+  return keys;
+}
+
+// The last group coordinates, and so needs no lock and no entry but the decision.
+Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Naming naming) {
   const GroupId last = keys.rbegin()->first;
   keys.erase(last);
-  Commit commit(*this, last, group(last), request);
+  Commit commit(*this, last, group(last), request, naming);
   if (std::optional<Outcome> failed = commit.begin()) return *std::move(failed);
   std::vector<std::string> loans;
   std::size_t bytes = 0;

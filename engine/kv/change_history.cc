@@ -17,6 +17,7 @@ bool keeps_value(const Change& change) {
 std::size_t text_size(std::span<const Change> changes) {
   std::size_t bytes = 0;
   for (const Change& change : changes) {
+    if (change.in_transit) continue;
     bytes += change.key.size() + (keeps_value(change) ? change.record->value.text().size() : 0);
   }
   return bytes;
@@ -51,28 +52,38 @@ std::shared_ptr<const RememberedEntry> ChangeHistory::at_or_after(Index from) co
 }
 
 void ChangeHistory::on_changes(const EntryChanges& changes) {
+  if (changes.database != 0) return;
   SYNCHRODB_ASSERT(entries_.empty() || changes.index > entries_.back()->index,
                    "changes are told of in the order of the log");
-  if (changes.too_many) return on_replaced(changes.index);
+  // Each group is cleared at its own moment, and a watcher cannot tell whose keys are gone.
+  if (changes.too_many || (changes.cleared && changes.sharded)) return on_replaced(changes.index);
+  const auto served =
+      static_cast<std::size_t>(std::ranges::count(changes.keys, false, &Change::in_transit));
+  if (served == 0 && !changes.cleared && !changes.follows) return;
   auto entry = std::make_shared<RememberedEntry>();
   entry->index = changes.index;
+  entry->version = changes.version;
+  entry->follows = changes.follows;
   entry->cleared = changes.cleared;
-  entry->changes.reserve(changes.keys.size());
+  entry->changes.reserve(served);
   entry->text.reserve(text_size(changes.keys));
   for (const Change& change : changes.keys) {
-    entry->changes.push_back(remember(change, entry->text));
+    if (!change.in_transit) entry->changes.push_back(remember(change, entry->text));
   }
-  entry->bytes =
-      sizeof(RememberedEntry) + changes.keys.size() * sizeof(RememberedChange) + entry->text.size();
+  entry->bytes = sizeof(RememberedEntry) + served * sizeof(RememberedChange) + entry->text.size();
   bytes_ += entry->bytes;
   entries_.push_back(std::move(entry));
   // The newest goes as well if it alone is too much: everybody has fallen behind then.
-  while (bytes_ > max_bytes_) {
-    begin_ = entries_.front()->index.next();
-    bytes_ -= entries_.front()->bytes;
-    entries_.pop_front();
-  }
+  while (bytes_ > max_bytes_) forget_oldest();
   news_();
+}
+
+std::size_t ChangeHistory::forget_oldest() {
+  const std::size_t freed = entries_.front()->bytes;
+  begin_ = entries_.front()->index.next();
+  bytes_ -= freed;
+  entries_.pop_front();
+  return freed;
 }
 
 void ChangeHistory::on_replaced(Index applied) {

@@ -1,6 +1,6 @@
-// The recent changes of a group's keys, as far as a fixed number of bytes holds them: what watches
-// are served from. Nothing is kept for a watch; it is a place in the history, and one that falls
-// off the history's end has fallen behind.
+// The recent changes of a group's first database, as far as a fixed number of bytes holds them:
+// what watches are served from. Nothing is kept for a watch; it is a place in the history, and one
+// that falls off the history's end has fallen behind.
 #pragma once
 
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,8 @@ struct RememberedEntry {
   RememberedEntry& operator=(const RememberedEntry&) = delete;
 
   Index index;
+  std::uint64_t version = 0;
+  std::optional<LogPlace> follows;
   bool cleared = false;
   std::vector<RememberedChange> changes;
   std::string text;
@@ -54,6 +57,8 @@ class ChangeHistory final : public ChangeListener {
   std::size_t bytes() const { return bytes_; }
   // The first remembered entry at or after `from`; null: there is none (yet).
   std::shared_ptr<const RememberedEntry> at_or_after(Index from) const;
+  // Makes room; the bytes that it has freed. Something is remembered.
+  std::size_t forget_oldest();
 
   void on_changes(const EntryChanges& changes) override;
   void on_replaced(Index applied) override;

@@ -2,7 +2,9 @@
 // API. A state machine without a listener pays one branch a write.
 #pragma once
 
+#include <cstdint>
 #include <limits>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +21,14 @@ namespace synchrodb {
 struct Change {
   std::string_view key;
   const Record* record;  // null: the key is gone; deleted, or expired and removed
+  // The group did not serve the key's slot: it has written or purged a copy, for a move.
+  bool in_transit = false;
+};
+
+// An entry of some group's log.
+struct LogPlace {
+  GroupId group;
+  Index index;
 };
 
 // What one entry changed in one database. Each key is named once, in the order in which the entry
@@ -34,6 +44,11 @@ struct EntryChanges {
   // The first so many of the keys may have been gone before the entry's own command, having
   // expired; it has written all others.
   std::size_t expired = 0;
+  std::uint64_t version = 0;  // no key that the entry wrote has a higher one
+  bool sharded = false;       // there are other groups
+  // The entry has activated slots, whose earlier changes end there. Told with the first database,
+  // even if no key has changed.
+  std::optional<LogPlace> follows = {};
 };
 
 // Called by the fiber that applies; must not park.

@@ -28,6 +28,7 @@ class EncodedReply {
   // It is large enough to be shared by its copies, and to be decoded in turns.
   bool is_shared() const { return large_ != nullptr; }
   bool is_error() const { return static_cast<Reply::Kind>(bytes()[0]) == Reply::Kind::kError; }
+  bool is_push() const { return static_cast<Reply::Kind>(bytes()[0]) == Reply::Kind::kPush; }
   void swap(EncodedReply& other) noexcept {
     small_.swap(other.small_);
     large_.swap(other.large_);

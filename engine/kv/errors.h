@@ -37,6 +37,8 @@ inline std::string held_back(std::string_view command) {
 }
 // In the place of a reply, to a request that waits (command.h): ask again. No client sees it.
 inline constexpr std::string_view kNothingYet = "NOTHINGYET";
+// To a request whose session has seen a later one.
+inline constexpr std::string_view kStaleSequence = "ERR session: stale sequence";
 // To the commands of a pipeline, which are not all of one group: none was executed. No client sees
 // it.
 inline constexpr std::string_view kAskApart = "ASKAPART";

@@ -184,6 +184,7 @@ std::optional<Reply> Lookahead::open_session() {
 
 bool Lookahead::runs_in_session(const RequestHead& head) const {
   if (!head.session) return true;
+  if (base_.shards.in_use() && shard_steps::has_moved(base_.sessions, head.session)) return false;
   const std::uint64_t* noted = sequences_.find(head.session.value);
   const std::optional<std::uint64_t> latest =
       noted != nullptr ? *noted : base_.sessions.latest(head.session);

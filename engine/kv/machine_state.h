@@ -36,6 +36,12 @@ struct MachineState {
   const Keyspace& first() const { return databases.at(0); }
   std::int64_t now_ms() const { return stamp.ns / kNanosPerMilli; }
   std::uint64_t version() const { return applied.value + shards.version_offset; }
+  // Of the entry being applied, and so of all later ones.
+  void raise_version_to(std::uint64_t least) {
+    if (least <= version()) return;
+    shards.version_offset += least - version();
+    shards.changed();
+  }
   std::uint64_t entropy() const {
     return hash_mix(applied.value, static_cast<std::uint64_t>(stamp.ns));
   }
@@ -83,6 +89,12 @@ struct MachineState {
   std::vector<PublishedRef> published;   // likewise
   bool mid_entry = false;                // an entry has begun, and may yet change the state
   std::optional<RequestHead> executing;  // of the request in `views`, while it runs
+  // The slots that the entry being applied has sealed or activated.
+  struct Switch {
+    SlotRange slots;
+    std::optional<LogPlace> seal = {};  // of activated ones
+  };
+  std::optional<Switch> switched;
   std::uint64_t announced = 0;
   std::optional<StateWriter> writer;
   std::optional<StateReader> reader;

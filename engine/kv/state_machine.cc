@@ -173,8 +173,7 @@ Reply MachineState::apply_request(std::string_view payload) {
     case RequestKind::kOpenSession:
       return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
     case RequestKind::kCloseSession:
-      sessions.close(head.session);
-      return Reply::ok();
+      return shard_steps::close_session(sessions, head.session);
     case RequestKind::kStamp:
       return Reply::nil();
     case RequestKind::kExecute:
@@ -193,7 +192,11 @@ Reply MachineState::apply_in_session(const RequestHead& head) {
     return Reply::error("SESSIONEXPIRED the session is unknown or was evicted");
   }
   if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
-    return Reply::error("ERR session: stale sequence");
+    return Reply::error(std::string(errors::kStaleSequence));
+  if (shards.in_use()) {
+    std::optional<Reply> moved = shard_steps::forward_session(*this, head, *session);
+    if (moved) return *std::move(moved);
+  }
   if (head.sequence == session->sequence && head.waiting == Waiting::kOver) {
     return end_wait(head, *session);
   }
@@ -357,6 +360,7 @@ Reply StateMachine::apply(const Entry& entry, Turns* turns) {
   }
   state.mid_entry = false;
   if (listener_ != nullptr) report_changes();
+  state.switched.reset();
   if (!state.published.empty() || state.databases.events().size() > 0) tell_news();
   return reply;
 }
@@ -380,19 +384,26 @@ void StateMachine::report_changes() {
   State& state = *state_;
   // Only entries are told of, not what a restoration does to the keys.
   state.databases.end_notes();
+  const bool sharded = state.shards.in_use();
+  const auto served_before = [&state](std::uint16_t slot) {
+    return state.shards.serves(slot) != (state.switched && state.switched->slots.contains(slot));
+  };
   state.databases.for_each([&](std::size_t number, const Keyspace& keys) {
     TouchedKeys& written = state.databases.written(number);
-    if (written.none()) return;
+    const auto follows = number == 0 && state.switched ? state.switched->seal : std::nullopt;
+    if (written.none() && !follows) return;
     const std::vector<std::string_view> names = written.keys();
     std::vector<Change> changes;
     changes.reserve(names.size());
     KeysAhead ahead(keys, names, 0);
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (state.turns != nullptr) state.turns->worked();
-      changes.push_back({names[i], keys.find(ahead.at(i))});
+      const KeyRef& key = ahead.at(i);
+      changes.push_back({names[i], keys.find(key), sharded && !served_before(key.slot)});
     }
     listener_->on_changes({state.applied, written.cleared(), changes, written.too_many(), number,
-                           std::min(written.expired(), changes.size())});
+                           std::min(written.expired(), changes.size()), state.version(), sharded,
+                           follows});
     written.reset();
   });
 }

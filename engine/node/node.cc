@@ -65,7 +65,8 @@ Result<> Node::host_new_groups() {
   for (GroupId id{2}; id.value <= first->state_machine().shards().directory.groups();
        id = id.next()) {
     if (replica(id) != nullptr) continue;
-    GroupOptions group{id, {}, options_.changes_of_others};
+    GroupOptions group{
+        id, {}, options_.changes_of_others ? options_.changes_of_others(id) : nullptr};
     group.founders.voters = first->state_machine().shards().directory.founders[id.value - 2];
     DurableState durable = std::move(dormant_[id]);
     dormant_.erase(id);

@@ -28,8 +28,9 @@ struct NodeOptions {
   std::function<std::unique_ptr<Protocol>(GroupId, std::unique_ptr<Raft>, Instant now)> wrap_raft =
       {};
   StewardOptions steward = {};
-  // Who is told of what the entries of further groups change; null: nobody. Outlives the node.
-  ChangeListener* changes_of_others = nullptr;
+  // Who is told of what the entries of a further group change, and outlives the node. Empty:
+  // nobody.
+  std::function<ChangeListener*(GroupId)> changes_of_others = {};
 };
 
 struct GroupOptions {

@@ -174,4 +174,9 @@ Outcome Gateway::write_for(Request request) {
   return counted(client->execute_for(request));
 }
 
+Outcome Gateway::position(ReadConsistency consistency) {
+  Lease client(*this, consistency == ReadConsistency::kStale);
+  return counted(client->position(consistency));
+}
+
 }  // namespace synchrodb

@@ -59,10 +59,13 @@ class Gateway {
   Outcome wait(Request& request, Patience patience);
   // In a session of the client's own (Client::execute_for). Parks.
   Outcome write_for(Request request);
+  // Client::position. Parks.
+  Outcome position(ReadConsistency consistency);
 
   // GatewayOptions' of these names, for requests that begin from here on.
   void set_timeouts(Duration command_timeout, Duration read_attempt_timeout);
 
+  const Routes& routes() const { return options_.routes != nullptr ? *options_.routes : routes_; }
   // Whether the cluster has several groups, as far as is known.
   bool sharded() const { return routes().sharded; }
   // The group that has all that a command needs; 0: none has.
@@ -82,7 +85,6 @@ class Gateway {
   class Lease;
   NodeId leader_of(GroupId group) const;
   NodeId leader_or_self(GroupId group) const;
-  const Routes& routes() const { return options_.routes != nullptr ? *options_.routes : routes_; }
   // What this node's state at `index` does not know yet of a request; empty: nothing. Parks.
   std::string_view held_back_at(Index index, const std::string& payload);
   // Nothing if the group knows all of the request. Parks.

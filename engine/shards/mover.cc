@@ -100,7 +100,7 @@ bool Mover::transfer(SlotExport& keys, bool sealed) {
   if (!copy_until_few_change(keys) || send(Kind::kSeal) != Answer::kOk) return false;
   if (!source_is_readable()) return false;
   if (!defect(Defect::kLastChangesNotSent)) keys.begin_round();
-  return copy_round(keys, Kind::kActivate);
+  return copy_round(keys, Kind::kActivate) || defect(Defect::kPurgedBeforeActivation);
 }
 
 bool Mover::copy_until_few_change(SlotExport& keys) {
@@ -142,11 +142,16 @@ bool Mover::source_is_readable() {
 Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
   const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
   const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
-  const ShardStep step{kind, move_, attempt_, {}, number, source_->state_machine().stamp()};
+  ShardStep step{kind, move_, attempt_, {}, number, source_->state_machine().stamp()};
+  if (kind == Kind::kActivate) step.sealed = source_index_;
   const std::vector<std::string> command =
       argument ? step.command(*std::move(argument)) : step.command();
   if (env_.buggify.buggify("mover.slow")) {
     sleep_until(env_.fibers, env_.clock.now() + env_.random.between({}, milliseconds(300)));
+  }
+  if (defect(Defect::kActivatedBeforeSealCommits) && kind == Kind::kSeal) {
+    client_.group(group).post(one_command(command));
+    return Answer::kOk;
   }
   Outcome outcome;
   do {

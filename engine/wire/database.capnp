@@ -15,6 +15,10 @@
 #   Versions and indexes are places in the replicated log: they grow, and those of all keys can be
 #   compared. A key's version is the index of the entry that wrote it last; 0: there is no such key.
 #
+#   A cluster that was split into several groups has a log for each (docs/shards.md). Then compare only
+#   versions of one key, and indexes of one group. A *position* is a list with an index for each group,
+#   from the first on; a group that it lacks is at 0.
+#
 #   Times are milliseconds since the Unix epoch, on the cluster's clock: the wall clock of the leader as
 #   it is recorded in the log, which never goes back.
 @0x9d1c2f7be86a4d05;
@@ -56,9 +60,13 @@ interface Database {
   # comes or goes meanwhile at most once; each answer is the state at its `index`. An answer may hold
   # no key and yet not be the last. `limit`: of keys an answer, at most 10,000; 0: 1,000. It may be
   # exceeded by a few (keys that no cursor tells apart), and undercut: an answer ends beyond 1 MiB.
+  #
+  # `group`: whose log `index` is of. `position`: with several groups, where to watch from afterwards; only
+  # in the answer to cursor 0.
   scan @5 (range :KeyRange, cursor :UInt64, limit :UInt32, keysOnly :Bool,
            consistency :Consistency)
-      -> (outcome :Outcome, records :List(Record), cursor :UInt64, index :UInt64);
+      -> (outcome :Outcome, records :List(Record), cursor :UInt64, index :UInt64,
+          group :UInt32 = 1, position :List(UInt64));
 
   # Tells `watcher` of each change of the keys of a range, in the order of the log, without gaps, from
   # the entry at `from` on; 0: of every change made after this call. The watch lasts until `watch` is
@@ -71,8 +79,12 @@ interface Database {
   # The asked node tells of what it has applied itself: it may be late by what replication takes, or by
   # more while it is cut off; after 5 seconds without a leader it ends the watch (`noLeader`).
   # A node serves at most 1,024 watches, 64 a connection: more are refused as `overloaded`.
-  watch @6 (range :KeyRange, from :UInt64, watcher :Watcher)
-      -> (outcome :Outcome, watch :Watch, begin :UInt64, complete :Bool);
+  #
+  # `after`, unless empty, is a position that takes the place of `from`; the watch begins behind
+  # `position`. With several groups only that resumes a watch: any `from` but 0 is not `complete`. Changes
+  # are then in order for each key and within each group, and a flush ends the watch (`fellBehind`).
+  watch @6 (range :KeyRange, from :UInt64, watcher :Watcher, after :List(UInt64))
+      -> (outcome :Outcome, watch :Watch, begin :UInt64, complete :Bool, position :List(UInt64));
 
   # Opens a session, for writes that are applied exactly once however often they are sent; see
   # RequestId. It lasts until it is closed, or until 65,536 others have been used since. Opening one
@@ -84,6 +96,7 @@ interface Database {
   # Executes operations that only read, all on the state at `index`: those of Operation that say so.
   # `results` has one element for each. If one of them cannot be done (see OperationResult.refusal), the
   # call is refused for its reason. From 1 to 1,024 operations, whose answers have at most 64 MiB.
+  # Keys of several groups are read by a linearizable transaction; `index` is of the last of them.
   read @9 (operations :List(Operation), consistency :Consistency)
       -> (outcome :Outcome, results :List(OperationResult), index :UInt64);
 }
@@ -101,6 +114,16 @@ struct Outcome {
   }
   # Of an `ok` from a node that does not lead: as Refusal.leader. Otherwise empty.
   leader @3 :Text;
+  # Of an `ok` to a write in a session, where there are several groups. Otherwise null.
+  route @4 :Route;
+}
+
+# The group that has the write's first key, and some hash slots around that key's. A hint: a write is
+# quickest in a session whose last write was to the same group.
+struct Route {
+  group @0 :UInt32;
+  firstSlot @1 :UInt16;
+  lastSlot @2 :UInt16;
 }
 
 struct Refusal {
@@ -377,7 +400,9 @@ interface Watcher {
   # the entry at `upTo` have been told now: to go on elsewhere, watch from `upTo` + 1. Changes of one
   # entry come in one call. The next call comes when this one has returned: take your time, but not
   # more than 30 seconds, nor more than the node remembers.
-  changes @0 (changes :List(Change), upTo :UInt64) -> ();
+  #
+  # The changes are all of `group`. `upTo` is the first group's part of `position`.
+  changes @0 (changes :List(Change), upTo :UInt64, group :UInt32 = 1, position :List(UInt64)) -> ();
   # The last call of a watch.
   end @1 (reason :Reason, why :Text) -> ();
 
@@ -404,6 +429,7 @@ struct Change {
   }
   index @3 :UInt64;  # of the entry
   valueOmitted @4 :Bool;
+  version @5 :UInt64;  # compares with the key's versions; 0: as `index`
 }
 
 # Drop it to end the watch.

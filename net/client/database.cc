@@ -44,6 +44,7 @@ struct Call {
   kj::TimePoint deadline;
   bool writes;
   bool named = false;           // in a session of the program's own
+  std::uint16_t slot = 0;       // of a write's first key
   Lease name = {};              // null: a read
   bool maybe_executed = false;  // an earlier attempt may have been
   std::string why = {};         // what became of the last one
@@ -69,6 +70,11 @@ kj::Promise<Attempted<A>> send(Request&& request, Read read) {
   });
 }
 
+std::uint16_t first_slot_of(const Transaction& transaction) {
+  if (!transaction.conditions.empty()) return hash_slot(transaction.conditions.front().key);
+  return transaction.steps.empty() ? 0 : hash_slot(transaction.steps.front().key);
+}
+
 template <class Request>
 void number(Request& request, const WriteName& name) {
   auto id = request.initRequest();
@@ -83,14 +89,15 @@ struct Database::State {
       : dialer(the_dialer),
         nodes(std::move(the_nodes)),
         options(std::move(the_options)),
-        link(dialer, nodes, options.password, options.attempt_timeout) {}
+        link(dialer, nodes, options.password, options.attempt_timeout),
+        idle(options.idle_sessions) {}
 
   kj::TimePoint now() { return dialer.timer().now(); }
 
   template <class A>
   kj::Promise<A> read(typename Call<A>::Send send, const CallOptions& asked);
   template <class A>
-  kj::Promise<A> write(typename Call<A>::Send send, const CallOptions& asked);
+  kj::Promise<A> write(std::uint16_t slot, typename Call<A>::Send send, const CallOptions& asked);
   // Until it is answered, or the deadline has come.
   template <class A>
   kj::Promise<A> pursue(kj::Own<Call<A>> call);
@@ -111,21 +118,22 @@ struct Database::State {
   kj::TimePoint deadline_of(const CallOptions& asked) {
     return now() + asked.timeout.value_or(options.call_timeout);
   }
-  Lease lend(const WriteName& name);
+  Lease lend(std::uint16_t slot, const WriteName& name);
+  kj::Own<DatabaseWatch> watch(KeysOf keys, WatchStart start, Quiet quiet);
 
   Dialer& dialer;
   std::vector<Destination> nodes;
   DatabaseOptions options;
   NodeLink link;
-  std::vector<WriteName> idle;
+  IdleSessions idle;
   std::size_t watches = 0;  // that were ever asked for
 };
 
 // An unknown write of the session will not be executed after the next one: so it is of use again
 // even when its call was given up.
-Lease Database::State::lend(const WriteName& name) {
-  return {new WriteName(name), [this](WriteName* used) {
-            if (used->session != 0 && idle.size() < options.idle_sessions) idle.push_back(*used);
+Lease Database::State::lend(std::uint16_t slot, const WriteName& name) {
+  return {new WriteName(name), [this, slot](WriteName* used) {
+            if (used->session != 0) idle.keep(slot, *used);
             delete used;
           }};
 }
@@ -137,17 +145,18 @@ kj::Promise<A> Database::State::read(typename Call<A>::Send send, const CallOpti
 }
 
 template <class A>
-kj::Promise<A> Database::State::write(typename Call<A>::Send send, const CallOptions& asked) {
+kj::Promise<A> Database::State::write(std::uint16_t slot, typename Call<A>::Send send,
+                                      const CallOptions& asked) {
   auto call = kj::heap<Call<A>>(Call<A>{std::move(send), deadline_of(asked), /*writes=*/true});
   if (asked.name.session != 0) {
     call->named = true;
     call->name = std::make_shared<WriteName>(asked.name);
     return pursue<A>(kj::mv(call));
   }
-  if (idle.empty()) return in_new_session<A>(kj::mv(call));
-  const WriteName last = idle.back();
-  idle.pop_back();
-  call->name = lend({last.session, last.sequence + 1});
+  call->slot = slot;
+  const std::optional<WriteName> last = idle.take(slot);
+  if (!last) return in_new_session<A>(kj::mv(call));
+  call->name = lend(slot, {last->session, last->sequence + 1});
   return pursue<A>(kj::mv(call));
 }
 
@@ -175,7 +184,7 @@ kj::Promise<A> Database::State::in_new_session(kj::Own<Call<A>> call) {
           static_cast<Answer&>(answer) = static_cast<const Answer&>(opened);
           return kj::mv(answer);
         }
-        call->name = lend({opened.session, 1});
+        call->name = lend(call->slot, {opened.session, 1});
         return pursue<A>(kj::mv(call));
       });
 }
@@ -252,6 +261,7 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
   if (options.follow_leader && !attempted.attempt.leader.empty()) {
     link.move_to(attempted.attempt.leader);
   }
+  idle.learn(call->slot, attempted.attempt.route);
   if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
   if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
   call->why = answer.why;
@@ -322,7 +332,9 @@ constexpr auto kReadPut = [](auto& results) {
 
 kj::Promise<PutAnswer> Database::put(std::string key, std::string value, WhenExpires expires,
                                      KeyIs condition, CallOptions call) {
+  const std::uint16_t slot = hash_slot(key);
   return state_->write<PutAnswer>(
+      slot,
       [key = std::move(key), value = std::move(value), expires, condition = std::move(condition)](
           wire::Database::Client& database, const WriteName& name) {
         auto request = database.putRequest();
@@ -337,7 +349,9 @@ kj::Promise<PutAnswer> Database::put(std::string key, std::string value, WhenExp
 }
 
 kj::Promise<DeleteAnswer> Database::remove(std::string key, KeyIs condition, CallOptions call) {
+  const std::uint16_t slot = hash_slot(key);
   return state_->write<DeleteAnswer>(
+      slot,
       [key = std::move(key), condition = std::move(condition)](wire::Database::Client& database,
                                                                const WriteName& name) {
         auto request = database.deleteRequest();
@@ -358,7 +372,9 @@ kj::Promise<PutAnswer> Database::compare_and_set(std::string key,
                                                  std::optional<std::string> expected,
                                                  std::optional<std::string> value,
                                                  CallOptions call) {
+  const std::uint16_t slot = hash_slot(key);
   return state_->write<PutAnswer>(
+      slot,
       [key = std::move(key), expected = std::move(expected), value = std::move(value)](
           wire::Database::Client& database, const WriteName& name) {
         auto request = database.compareAndSetRequest();
@@ -374,6 +390,7 @@ kj::Promise<PutAnswer> Database::compare_and_set(std::string key,
 kj::Promise<TransactionAnswer> Database::transact(Transaction transaction, CallOptions call) {
   auto asked = std::make_shared<const Transaction>(std::move(transaction));
   return state_->write<TransactionAnswer>(
+      first_slot_of(*asked),
       [asked](wire::Database::Client& database, const WriteName& name) {
         auto request = database.transactionRequest();
         write_transaction(request, *asked);
@@ -418,12 +435,20 @@ kj::Promise<ScanAnswer> Database::scan(KeysOf keys, std::uint64_t cursor, std::u
       call);
 }
 
+kj::Own<DatabaseWatch> Database::State::watch(KeysOf keys, WatchStart start, Quiet quiet) {
+  std::vector<Destination> in_turn = nodes;
+  const auto first = static_cast<std::ptrdiff_t>(watches++ % nodes.size());
+  std::rotate(in_turn.begin(), in_turn.begin() + first, in_turn.end());
+  return make_database_watch(dialer, std::move(in_turn), options, std::move(keys), std::move(start),
+                             quiet);
+}
+
 kj::Own<DatabaseWatch> Database::watch(KeysOf keys, std::uint64_t from, Quiet quiet) {
-  std::vector<Destination> nodes = state_->nodes;
-  const std::size_t first = state_->watches++ % nodes.size();
-  std::rotate(nodes.begin(), nodes.begin() + static_cast<std::ptrdiff_t>(first), nodes.end());
-  return make_database_watch(state_->dialer, std::move(nodes), state_->options, std::move(keys),
-                             from, quiet);
+  return state_->watch(std::move(keys), {.from = from}, quiet);
+}
+
+kj::Own<DatabaseWatch> Database::watch_after(KeysOf keys, Position after, Quiet quiet) {
+  return state_->watch(std::move(keys), {.after = std::move(after)}, quiet);
 }
 
 kj::Promise<SessionAnswer> Database::open_session(CallOptions call) {

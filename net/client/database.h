@@ -44,7 +44,7 @@ struct DatabaseOptions {
   kj::Duration attempt_timeout = 3 * kj::SECONDS;
   // Between attempts, while there is no leader.
   kj::Duration pause = 20 * kj::MILLISECONDS;
-  // Sessions kept for later writes; more are open while more writes are under way.
+  // Sessions kept for later writes, in each group; more are open while more writes are under way.
   std::size_t idle_sessions = 16;
   // Calls go to the leader, if it is among the nodes under the address that the cluster knows it
   // by. That saves a hop; stale reads then go there too.
@@ -78,6 +78,9 @@ struct Answer {
 
   bool ok() const { return kind == Kind::kOk; }
 };
+
+// An index for each group's log, from the first on: a cluster may have several (docs/shards.md).
+using Position = std::vector<std::uint64_t>;
 
 struct KeyRecord {
   std::string key;
@@ -130,6 +133,8 @@ struct ScanAnswer : Answer {
   std::vector<KeyRecord> records;
   std::uint64_t cursor = 0;  // to go on with; 0: that was all
   std::uint64_t index = 0;   // of the state that this is
+  std::uint32_t group = 1;   // whose log that is
+  Position position = {};    // of the first answer, with several groups: watch after this
 };
 
 struct SessionAnswer : Answer {
@@ -219,6 +224,7 @@ struct WatchedChange {
   KeyRecord record;
   bool value_omitted = false;  // it is above 1 MiB, or a collection: read it
   std::uint64_t index = 0;     // of the entry
+  std::uint64_t version = 0;   // compares with the key's versions
 };
 
 // What a watch gives out while nothing happens to its keys.
@@ -238,6 +244,8 @@ struct WatchedChanges {
   // Not empty: the watch cannot go on, and this is the last batch.
   std::string failed;
   bool unreachable = false;  // `failed` says why no node can be connected to
+  std::uint32_t group = 1;   // whose log the changes are of
+  Position position = {};    // to go on after; `up_to` is its first index
 };
 
 // A watch that goes on at another node when the one it had is lost, without gap or repetition.
@@ -246,6 +254,8 @@ class DatabaseWatch {
   virtual ~DatabaseWatch() noexcept(false) = default;
   // Fulfilled when the watch has begun: every change from this entry on will be told.
   virtual kj::Promise<std::uint64_t> begun() = 0;
+  // Once it has begun: the same for all groups. Every change behind this will be told.
+  virtual const Position& begun_after() const = 0;
   // The next changes; one call at a time. Who does not call for long (30 seconds, or more changes
   // than a node remembers) may find that some were missed.
   virtual kj::Promise<WatchedChanges> next() = 0;
@@ -281,8 +291,10 @@ class Database {
                                Freshness freshness = Freshness::kLinearizable,
                                CallOptions call = {});
   // `from`: the first log entry that is of interest; 0: from now on. Watches are spread over the
-  // nodes.
+  // nodes. With several groups, any other `from` than 0 begins with `missed`.
   kj::Own<DatabaseWatch> watch(KeysOf keys, std::uint64_t from = 0, Quiet quiet = Quiet::kNothing);
+  // Behind a position that a watch or a scan has told; empty: from now on.
+  kj::Own<DatabaseWatch> watch_after(KeysOf keys, Position after, Quiet quiet = Quiet::kNothing);
 
   // A session of the program's own, for WriteName.
   kj::Promise<SessionAnswer> open_session(CallOptions call = {});

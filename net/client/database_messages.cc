@@ -112,6 +112,8 @@ Attempt read_outcome(wire::Outcome::Reader outcome) {
     case wire::Outcome::OK:
       attempt.answer.kind = Answer::Kind::kOk;
       if (outcome.hasLeader()) attempt.leader = outcome.getLeader();
+      attempt.route = {outcome.getRoute().getGroup(), outcome.getRoute().getFirstSlot(),
+                       outcome.getRoute().getLastSlot()};
       return attempt;
     case wire::Outcome::NOT_EXECUTED: {
       const auto refusal = outcome.getNotExecuted();
@@ -132,6 +134,12 @@ Attempt read_outcome(wire::Outcome::Reader outcome) {
   return attempt;
 }
 
+Position read_position(capnp::List<std::uint64_t>::Reader position) {
+  Position read;
+  for (const std::uint64_t index : position) read.push_back(index);
+  return read;
+}
+
 KeyRecord read_record(wire::Record::Reader record) {
   return {string_of(record.getKey()), string_of(record.getValue()), record.getVersion(),
           record.getExpiryMs()};
@@ -150,12 +158,15 @@ ScanAnswer read_scan(wire::Database::ScanResults::Reader results) {
   for (const auto record : results.getRecords()) answer.records.push_back(read_record(record));
   answer.cursor = results.getCursor();
   answer.index = results.getIndex();
+  answer.group = results.getGroup();
+  answer.position = read_position(results.getPosition());
   return answer;
 }
 
 WatchedChange read_change(wire::Change::Reader change) {
   WatchedChange read;
   read.index = change.getIndex();
+  read.version = change.getVersion() != 0 ? change.getVersion() : read.index;
   read.value_omitted = change.getValueOmitted();
   switch (change.which()) {
     case wire::Change::PUT:

@@ -6,6 +6,7 @@
 
 #include "engine/wire/database.capnp.h"
 #include "net/client/database.h"
+#include "net/client/idle_sessions.h"
 
 namespace synchrodb::net {
 
@@ -38,10 +39,12 @@ struct Attempt {
   Answer answer;
   bool session_expired = false;
   std::string leader = {};  // if the node has forwarded the call
+  Route route = {};
 };
 Answer::Reason reason_of(wire::Refusal::Reason reason);
 Attempt read_outcome(wire::Outcome::Reader outcome);
 
+Position read_position(capnp::List<std::uint64_t>::Reader position);
 KeyRecord read_record(wire::Record::Reader record);
 TransactionAnswer read_transaction(wire::Database::TransactionResults::Reader results,
                                    const Transaction& asked);

@@ -17,10 +17,11 @@ constexpr kj::Duration kSilence = 5 * kj::SECONDS;
 class WatchClient final : public DatabaseWatch {
  public:
   WatchClient(Dialer& dialer, std::vector<Destination> nodes, const DatabaseOptions& options,
-              KeysOf keys, std::uint64_t from, Quiet quiet);
+              KeysOf keys, WatchStart start, Quiet quiet);
   ~WatchClient() noexcept(false) override;
 
   kj::Promise<std::uint64_t> begun() override { return begun_.addBranch(); }
+  const Position& begun_after() const override { return begun_after_; }
   kj::Promise<WatchedChanges> next() override;
 
  private:
@@ -38,17 +39,23 @@ class WatchClient final : public DatabaseWatch {
   kj::Promise<void> follow(NodeLink::Connection& connection, wire::Watch::Client watch);
   kj::Promise<void> watch_for_silence();
   kj::Promise<void> again();
+  // Fulfills begun(), the first time.
+  void start();
   kj::Promise<void> fail(const Error& error);
   // Fulfilled when the program has taken them.
   kj::Promise<void> deliver(WatchedChanges changes);
   void hand_over();
+  // A node of the first release tells no position, and has one group.
+  void reach(capnp::List<std::uint64_t>::Reader position, std::uint64_t up_to);
 
   kj::Timer& timer_;
   DatabaseOptions options_;
   NodeLink link_;
   KeysOf keys_;
   Quiet quiet_;
-  std::uint64_t next_;  // the first entry that was not told of; 0: from now on
+  std::uint64_t next_;  // the first group's first entry that was not told of; 0: from now on
+  Position position_;   // that was told last; empty: none yet
+  Position begun_after_;
   bool started_ = false;
   kj::Own<kj::PromiseFulfiller<std::uint64_t>> begin_;
   kj::ForkedPromise<std::uint64_t> begun_ = nullptr;
@@ -95,8 +102,10 @@ kj::Promise<void> WatchClient::Receiver::take(ChangesContext& context) {
   const auto params = context.getParams();
   WatchedChanges told;
   told.up_to = params.getUpTo();
+  told.group = params.getGroup();
   for (const auto change : params.getChanges()) told.changes.push_back(read_change(change));
-  owner.next_ = told.up_to + 1;
+  owner.reach(params.getPosition(), told.up_to);
+  told.position = owner.position_;
   context.releaseParams();
   const bool worth_telling = owner.quiet_ == Quiet::kSignsOfLife && owner.queue_.empty();
   if (told.changes.empty() && !worth_telling) return kj::READY_NOW;
@@ -110,14 +119,14 @@ kj::Promise<void> WatchClient::Receiver::end(EndContext) {
 }
 
 WatchClient::WatchClient(Dialer& dialer, std::vector<Destination> nodes,
-                         const DatabaseOptions& options, KeysOf keys, std::uint64_t from,
-                         Quiet quiet)
+                         const DatabaseOptions& options, KeysOf keys, WatchStart start, Quiet quiet)
     : timer_(dialer.timer()),
       options_(options),
       link_(dialer, std::move(nodes), options.password, options.attempt_timeout),
       keys_(std::move(keys)),
       quiet_(quiet),
-      next_(from),
+      next_(start.after.empty() ? start.from : start.after.front() + 1),
+      position_(std::move(start.after)),
       heard_(timer_.now()) {
   auto paf = kj::newPromiseAndFulfiller<std::uint64_t>();
   begin_ = kj::mv(paf.fulfiller);
@@ -154,6 +163,12 @@ void WatchClient::hand_over() {
   if (queue_.empty() && drained_.get() != nullptr) drained_->fulfill();
 }
 
+void WatchClient::reach(capnp::List<std::uint64_t>::Reader position, std::uint64_t up_to) {
+  position_ = read_position(position);
+  if (position_.empty()) position_ = {up_to};
+  next_ = up_to + 1;
+}
+
 kj::Promise<void> WatchClient::run() {
   return link_.get().then(
       [this](kj::Own<NodeLink::Connection> connection) { return subscribe(kj::mv(connection)); },
@@ -167,6 +182,7 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
   auto request = connection->database.watchRequest();
   write_range(request.initRange(), keys_);
   request.setFrom(next_);
+  request.setAfter(kj::arrayPtr<const std::uint64_t>(position_.data(), position_.size()));
   request.setWatcher(kj::heap<Receiver>(*this));
   auto paf = kj::newPromiseAndFulfiller<void>();
   ended_ = kj::mv(paf.fulfiller);
@@ -185,14 +201,19 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
               return again();
             }
             const std::uint64_t begin = response.getBegin();
+            reach(response.getPosition(), begin - 1);
             if (!response.getComplete()) {
               // Nobody waits for this to be taken: there is one at most for each attempt.
-              deliver({true, {}, begin - 1, {}}).detach([](kj::Exception&&) {});
+              deliver({.missed = true,
+                       .changes = {},
+                       .up_to = begin - 1,
+                       .failed = {},
+                       .position = position_})
+                  .detach([](kj::Exception&&) {});
             }
-            next_ = begin;
             heard_ = timer_.now();
             (*gate)->fulfill();
-            if (!std::exchange(started_, true)) begin_->fulfill(kj::cp(begin));
+            start();
             return follow(**line, response.getWatch())
                 .exclusiveJoin(kj::mv(*over))
                 .then([this, line] { link_.give_up(**line); })
@@ -229,8 +250,14 @@ kj::Promise<void> WatchClient::again() {
   });
 }
 
+void WatchClient::start() {
+  if (std::exchange(started_, true)) return;
+  begun_after_ = position_;
+  begin_->fulfill(kj::cp(next_));
+}
+
 kj::Promise<void> WatchClient::fail(const Error& error) {
-  if (!std::exchange(started_, true)) begin_->fulfill(kj::cp(next_));
+  start();
   WatchedChanges last;
   last.failed = error.message;
   last.unreachable = error.code == ErrorCode::kUnavailable;
@@ -242,8 +269,9 @@ kj::Promise<void> WatchClient::fail(const Error& error) {
 
 kj::Own<DatabaseWatch> make_database_watch(Dialer& dialer, std::vector<Destination> nodes,
                                            const DatabaseOptions& options, KeysOf keys,
-                                           std::uint64_t from, Quiet quiet) {
-  return kj::heap<WatchClient>(dialer, std::move(nodes), options, std::move(keys), from, quiet);
+                                           WatchStart start, Quiet quiet) {
+  return kj::heap<WatchClient>(dialer, std::move(nodes), options, std::move(keys), std::move(start),
+                               quiet);
 }
 
 }  // namespace synchrodb::net

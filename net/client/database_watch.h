@@ -7,8 +7,14 @@
 
 namespace synchrodb::net {
 
+// As `watch` of database.capnp has them.
+struct WatchStart {
+  std::uint64_t from = 0;
+  Position after = {};
+};
+
 kj::Own<DatabaseWatch> make_database_watch(Dialer& dialer, std::vector<Destination> nodes,
                                            const DatabaseOptions& options, KeysOf keys,
-                                           std::uint64_t from, Quiet quiet);
+                                           WatchStart start, Quiet quiet);
 
 }  // namespace synchrodb::net

@@ -105,6 +105,19 @@ Result<WriteName> read_name(const v1::WriteId& id) {
   return WriteName{id.session(), id.sequence()};
 }
 
+Position read_position(const v1::Position& position, bool present) {
+  if (!present) return {};
+  Position read{position.index()};
+  read.insert(read.end(), position.others().begin(), position.others().end());
+  return read;
+}
+
+void write_position(const Position& position, v1::Position& out) {
+  if (position.empty()) return;
+  out.set_index(position.front());
+  out.mutable_others()->Add(position.begin() + 1, position.end());
+}
+
 void write_record(KeyRecord record, v1::Record& out) {
   out.set_key(std::move(record.key));
   out.set_value(std::move(record.value));
@@ -113,7 +126,7 @@ void write_record(KeyRecord record, v1::Record& out) {
 }
 
 void write_change(WatchedChange change, v1::Change& out) {
-  out.set_version(change.index);
+  out.set_version(change.version);
   out.set_value_omitted(change.value_omitted);
   switch (change.kind) {
     case WatchedChange::Kind::kPut:

@@ -23,6 +23,9 @@ Result<> known(const google::protobuf::Message& message);
 // The same of all that is inside it.
 Result<> known_throughout(const google::protobuf::Message& message);
 
+// Empty if it is absent.
+Position read_position(const v1::Position& position, bool present);
+void write_position(const Position& position, v1::Position& out);
 void write_record(KeyRecord record, v1::Record& out);
 void write_change(WatchedChange change, v1::Change& out);
 

@@ -21,7 +21,7 @@ kj::Promise<grpc::Status> ScanStream::run() {
   keys_ = std::move(keys).value();
   freshness_ = freshness.value();
   cursor_ = request_.from().cursor();
-  since_ = request_.from().since().index();
+  since_ = read_position(request_.from().since(), request_.from().since().index() != 0);
   return next_page();
 }
 
@@ -40,15 +40,19 @@ kj::Promise<grpc::Status> ScanStream::next_page() {
 kj::Promise<grpc::Status> ScanStream::tell(ScanAnswer answer) {
   if (!answer.ok()) return status_of(answer, context());
   cursor_ = answer.cursor;
-  since_ = since_ == 0 ? answer.index : std::min(since_, answer.index);
+  if (since_.empty()) since_ = std::move(answer.position);
+  if (since_.empty()) since_ = {answer.group == 1 ? answer.index : 0};
+  if (const std::size_t at = answer.group - 1; at < since_.size()) {
+    since_[at] = std::min(since_[at], answer.index);
+  }
   told_ += static_cast<std::uint32_t>(answer.records.size());
   v1::ScanResponse page;
   page.mutable_records()->Reserve(static_cast<int>(answer.records.size()));
   for (KeyRecord& record : answer.records) write_record(std::move(record), *page.add_records());
-  page.mutable_since()->set_index(since_);
+  write_position(since_, *page.mutable_since());
   if (cursor_ != 0) {
     page.mutable_next()->set_cursor(cursor_);
-    page.mutable_next()->mutable_since()->set_index(since_);
+    *page.mutable_next()->mutable_since() = page.since();
   }
   return write(std::move(page)).then([this]() -> kj::Promise<grpc::Status> {
     const bool enough = request_.limit() != 0 && told_ >= request_.limit();

@@ -21,8 +21,8 @@ class ScanStream final : public AnswerStream<v1::ScanResponse> {
   KeysOf keys_;
   Freshness freshness_ = Freshness::kLinearizable;
   std::uint64_t cursor_ = 0;
-  std::uint64_t since_ = 0;  // the oldest state that was read; 0: none yet
-  std::uint32_t told_ = 0;   // records
+  Position since_;          // at or before every state that was read; empty: none yet
+  std::uint32_t told_ = 0;  // records
 };
 
 }  // namespace synchrodb::net

@@ -29,10 +29,11 @@ kj::Promise<grpc::Status> WatchStream::run() {
     return grpc::Status(grpc::StatusCode::RESOURCE_EXHAUSTED, "there are too many watches");
   }
   ++watches_;
-  const std::uint64_t from = request_.has_after() ? request_.after().index() + 1 : 0;
-  watch_ = host().database.watch(std::move(keys).value(), from, Quiet::kSignsOfLife);
-  auto told = watch_->begun().then([this](std::uint64_t begin) {
-    news_.up_to = begin - 1;
+  watch_ = host().database.watch_after(std::move(keys).value(),
+                                       read_position(request_.after(), request_.has_after()),
+                                       Quiet::kSignsOfLife);
+  auto told = watch_->begun().then([this](std::uint64_t) {
+    news_.position = watch_->begun_after();
     return tell_from(0).then([this] { return follow(); });
   });
   return told.exclusiveJoin(host().closing.addBranch().then([] {
@@ -67,8 +68,10 @@ kj::Promise<void> WatchStream::tell_from(std::size_t next) {
     write_change(std::move(change), *response.add_changes());
   }
   const bool rest = next < news_.changes.size();
+  Position position = news_.position;
   // The entry of the next change is not told to its end.
-  response.mutable_position()->set_index(rest ? news_.changes[next].index - 1 : news_.up_to);
+  if (rest) position.at(news_.group - 1) = news_.changes[next].index - 1;
+  write_position(position, *response.mutable_position());
   last_told_ = host().timer.now();
   auto written = write(std::move(response));
   if (!rest) return written;

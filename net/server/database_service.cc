@@ -49,9 +49,11 @@ class DatabaseHost::Room {
 
 namespace {
 
-// Its sessions, indexes and watches are those of one log.
-constexpr const char* kNeedsOneGroup =
-    "the typed API serves a cluster of one group, and this one has several: use the Redis protocol";
+bool is_position(capnp::List<std::uint64_t>::Reader indexes) {
+  bool sound = indexes.size() <= kMostGroups;
+  for (unsigned i = 0; sound && i < indexes.size(); ++i) sound = indexes[i] < UINT64_MAX;
+  return sound;
+}
 
 // The database as one client sees it.
 class DatabaseService final : public wire::Database::Server {
@@ -73,7 +75,7 @@ class DatabaseService final : public wire::Database::Server {
  private:
   const DatabaseParts& parts() const { return host_.parts(); }
   bool leads() const {
-    const Replica* replica = parts().replica();
+    const Replica* replica = parts().replica(kFirstGroup);
     return replica != nullptr && replica->protocol().status().role == Role::kLeader;
   }
 
@@ -83,6 +85,9 @@ class DatabaseService final : public wire::Database::Server {
   void judge_error(const Reply& error, wire::Outcome::Builder out) const;
 
   Outcome execute_reads(const Request& request, ReadConsistency consistency);
+  // The first page; with several groups, `position` is filled in.
+  Outcome begin_scan(const Request& request, ReadConsistency consistency, LogPosition& position);
+  void tell_route(const Request& request, wire::Outcome::Builder out) const;
   // In the session that the request names, if any.
   Outcome write(Request& request);
 
@@ -114,7 +119,7 @@ void DatabaseService::judge_error(const Reply& error, wire::Outcome::Builder out
   if (error.text() == errors::kWriteReplyTooLarge) return out.setUnknown(error.text());
   Reason reason = Reason::INVALID;
   if (error.has_error_code("SESSIONEXPIRED")) reason = Reason::SESSION_EXPIRED;
-  if (error.text().starts_with("ERR session: stale")) reason = Reason::STALE_SEQUENCE;
+  if (error.text() == errors::kStaleSequence) reason = Reason::STALE_SEQUENCE;
   if (errors::refused_before_the_log(error.text())) reason = Reason::OVERLOADED;
   if (error.text().starts_with(errors::kHeldBack)) reason = Reason::UPGRADING;
   refuse(out, reason, error.text());
@@ -123,10 +128,6 @@ void DatabaseService::judge_error(const Reply& error, wire::Outcome::Builder out
 bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) const {
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
-      if (Refusal::is(outcome.reply)) {
-        refuse(out, Reason::INVALID, kNeedsOneGroup);
-        return false;
-      }
       if (outcome.reply.is_error()) {
         judge_error(outcome.reply, out);
         return false;
@@ -151,13 +152,40 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
 }
 
 Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency consistency) {
-  if (consistency != ReadConsistency::kStale || parts().replica() != nullptr) {
-    return parts().gateway.read(encode(request), consistency);
+  if (consistency == ReadConsistency::kStale && parts().replica(kFirstGroup) == nullptr) {
+    Outcome outcome;
+    outcome.kind = Outcome::Kind::kFailed;
+    outcome.why = kRecovering;
+    return outcome;
   }
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kFailed;
-  outcome.why = kRecovering;
-  return outcome;
+  Outcome outcome = parts().gateway.read(encode(request), consistency);
+  if (!outcome.reply.has_error_code(errors::kAskApart)) return outcome;
+  Request together = request;
+  together.transaction = true;
+  return parts().gateway.write(together);
+}
+
+// The position is taken first, so that the scan has seen all that comes before it.
+Outcome DatabaseService::begin_scan(const Request& request, ReadConsistency consistency,
+                                    LogPosition& position) {
+  if (!parts().gateway.sharded()) {
+    Outcome page = execute_reads(request, consistency);
+    if (!parts().gateway.sharded()) return page;
+  }
+  Outcome now = parts().gateway.position(consistency);
+  position = position_in(now.reply);
+  return position.empty() ? now : execute_reads(request, consistency);
+}
+
+void DatabaseService::tell_route(const Request& request, wire::Outcome::Builder out) const {
+  if (!request.session || !parts().gateway.sharded()) return;
+  const Reach reach = reach_of(request);
+  if (reach.keys.empty()) return;
+  const SlotMap::Run& run = parts().gateway.routes().map.at(hash_slot(reach.keys.front()));
+  auto route = out.initRoute();
+  route.setGroup(static_cast<std::uint32_t>(run.group.value));
+  route.setFirstSlot(run.slots.first);
+  route.setLastSlot(run.slots.last);
 }
 
 Outcome DatabaseService::write(Request& request) {
@@ -168,10 +196,6 @@ Outcome DatabaseService::write(Request& request) {
 
 template <class Context>
 kj::Promise<void> DatabaseService::admit(Context context, std::function<void()> work) {
-  if (parts().gateway.sharded()) {
-    refuse(context.getResults().initOutcome(), Reason::INVALID, kNeedsOneGroup);
-    return kj::READY_NOW;
-  }
   const std::size_t bytes = context.getParams().totalSize().wordCount * sizeof(capnp::word);
   auto room = std::make_shared<DatabaseHost::Room>(host_, bytes);
   if (!room->granted()) {
@@ -193,14 +217,23 @@ kj::Promise<void> DatabaseService::read_call(Context context, Result<Request> re
     refuse(context.getResults().initOutcome(), Reason::INVALID, error.message);
     return kj::READY_NOW;
   }
+  constexpr bool kScans = std::is_same_v<Context, ScanContext>;
   return admit(context, [this, context, request = std::move(request).value(),
                          level = consistency.value(), write_reply]() mutable {
+    bool begins_scan = false;
+    if constexpr (kScans) begins_scan = context.getParams().getCursor() == 0;
     context.releaseParams();
-    const Outcome outcome = execute_reads(request, level);
+    LogPosition position;
+    const Outcome outcome =
+        begins_scan ? begin_scan(request, level, position) : execute_reads(request, level);
     auto results = context.getResults();
     if (!judge(outcome, results.initOutcome())) return;
     KJ_REQUIRE(write_reply(request, outcome.reply, results), "the answer was not understood");
     if constexpr (!std::is_same_v<Context, GetContext>) results.setIndex(outcome.index.value);
+    if constexpr (kScans) {
+      results.setGroup(static_cast<std::uint32_t>(outcome.group.value));
+      write_position(position, results.initPosition(static_cast<unsigned>(position.size())));
+    }
   });
 }
 
@@ -223,6 +256,7 @@ kj::Promise<void> DatabaseService::write_call(Context context, Result<Request> r
         const Outcome outcome = write(request);
         auto results = context.getResults();
         if (!judge(outcome, results.initOutcome())) return;
+        tell_route(request, results.getOutcome());
         KJ_REQUIRE(write_reply(request, outcome.reply, results), "the answer was not understood");
       });
 }
@@ -297,6 +331,10 @@ kj::Promise<void> DatabaseService::watch(WatchContext context) {
     refuse(outcome(), Reason::INVALID, range ? "watcher: there is none" : range.error().message);
     return kj::READY_NOW;
   }
+  if (!is_position(context.getParams().getAfter())) {
+    refuse(outcome(), Reason::INVALID, "after: no watch or scan has told this position");
+    return kj::READY_NOW;
+  }
   if (host_.watches().full() || *watches_ >= kMaxWatchesPerConnection) {
     refuse(outcome(), Reason::OVERLOADED, "this node, or this connection, has too many watches");
     return kj::READY_NOW;
@@ -308,30 +346,35 @@ kj::Promise<void> DatabaseService::watch(WatchContext context) {
 
 void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
   auto results = context.getResults();
-  if (parts().replica() == nullptr) {
+  if (parts().replica(kFirstGroup) == nullptr) {
     return refuse(results.initOutcome(), Reason::NO_LEADER, kRecovering);
   }
-  const Index from{context.getParams().getFrom()};
-  Index begin = from;
-  bool complete = true;
-  if (!from || from < parts().history.begin()) {
+  const std::uint64_t from = context.getParams().getFrom();
+  LogPosition after;
+  for (const std::uint64_t index : context.getParams().getAfter()) after.push_back(Index{index});
+  const bool resumes = from != 0 || !after.empty();
+  // One index says nothing of the other groups.
+  if (after.empty() && from != 0 && !parts().gateway.sharded()) after = {Index{from - 1}};
+  const bool remembered = !after.empty() && host_.watches().remembers(after);
+  if (!remembered) {
     // "Now" is what a linearizable read sees, however far this node has come itself.
-    Request any;
-    any.commands.push_back({"SYNCHRODB.VERSIONS", "now"});
-    const Outcome now = parts().gateway.read(encode(any), ReadConsistency::kLinearizable);
+    const Outcome now = parts().gateway.position(ReadConsistency::kLinearizable);
     if (!judge(now, results.initOutcome())) return;
-    begin = std::max(now.index.next(), parts().history.begin());
-    complete = !from;
+    after = position_in(now.reply);
+    const Index forgotten{parts().histories.of(kFirstGroup).begin().value - 1};
+    if (after.size() == 1) after[0] = std::max(after[0], forgotten);
   }
   // Others came while this one waited.
   if (host_.watches().full() || *watches_ >= kMaxWatchesPerConnection) {
     return refuse(results.initOutcome(), Reason::OVERLOADED, "too many watches, or a shutdown");
   }
   results.initOutcome().setOk();
-  results.setBegin(begin.value);
-  results.setComplete(complete);
+  results.setBegin(after.front().value + 1);
+  results.setComplete(remembered || !resumes);
+  write_position(after, results.initPosition(static_cast<unsigned>(after.size())));
   ++*watches_;
-  results.setWatch(host_.watches().start(std::move(range), begin, context.getParams().getWatcher(),
+  results.setWatch(host_.watches().start(std::move(range), std::move(after),
+                                         context.getParams().getWatcher(),
                                          [watches = watches_] { --*watches; }));
 }
 

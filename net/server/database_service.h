@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "engine/kv/change_history.h"
 #include "engine/replica/replica.h"
 #include "engine/session/gateway.h"
+#include "engine/session/group_histories.h"
 #include "engine/wire/database.capnp.h"
 #include "net/loop/loop.h"
 
@@ -17,9 +17,9 @@ namespace synchrodb::net {
 struct DatabaseParts {
   Loop& loop;
   Gateway& gateway;
-  ChangeHistory& history;
-  std::function<const Replica*()> replica;      // null while the node recovers
-  std::function<std::string()> leader_address;  // host:port; empty: unknown
+  GroupHistories& histories;
+  std::function<const Replica*(GroupId)> replica;  // null while the node recovers, or lacks it
+  std::function<std::string()> leader_address;     // host:port; empty: unknown
 };
 
 class WatchRegistry;

@@ -10,11 +10,6 @@
 namespace synchrodb::net {
 namespace {
 
-// A call to a watcher: so many bytes, exceeded by one entry at most.
-constexpr std::size_t kBatchBytes = std::size_t{256} << 10;
-constexpr std::size_t kBatchEntries = 4096;
-// Entries looked at in one go, whether or not they concern the watch.
-constexpr std::size_t kMostVisited = 10'000;
 constexpr Duration kSignOfLife = seconds(1);
 constexpr Duration kLeaderPatience = seconds(5);
 constexpr kj::Duration kWatcherPatience = 30 * kj::SECONDS;
@@ -24,23 +19,21 @@ capnp::Data::Reader bytes(std::string_view text) {
   return {reinterpret_cast<const kj::byte*>(text.data()), text.size()};
 }
 
-Index before(Index index) {
-  return Index{index.value - 1};
-}
+using Batch = WatchCursor::Batch;
 
-// The changes of some entries that concern a watch.
-struct Batch {
-  struct Item {
-    std::shared_ptr<const RememberedEntry> entry;  // keeps `change` alive
-    const RememberedChange* change;                // null: everything was cleared
+WatchCursor make_cursor(const DatabaseParts& parts, KeyRange range, LogPosition after) {
+  const auto completed = [&parts](GroupId group) {
+    const Replica* replica = parts.replica(group);
+    return replica != nullptr ? std::optional(replica->completed()) : std::nullopt;
   };
-  std::vector<Item> items;
-  Index up_to;
-  bool complete = true;  // up to what the node has applied
-};
+  auto wanted = [range = std::move(range)](std::string_view key) { return range.contains(key); };
+  return {parts.histories, completed, std::move(wanted), std::move(after)};
+}
 
 void fill(wire::Change::Builder out, const Batch::Item& item) {
   out.setIndex(item.entry->index.value);
+  const bool puts = item.change != nullptr && !item.change->gone;
+  out.setVersion(puts ? item.change->version : item.entry->version);
   if (item.change == nullptr) return out.setCleared();
   const RememberedChange& change = *item.change;
   if (change.gone) return out.setDeleted(bytes(change.key));
@@ -54,14 +47,17 @@ void fill(wire::Change::Builder out, const Batch::Item& item) {
 
 }  // namespace
 
+void write_position(const LogPosition& position, capnp::List<std::uint64_t>::Builder out) {
+  for (unsigned i = 0; i < out.size(); ++i) out.set(i, position[i].value);
+}
+
 // One watch. Shared by its fiber and by the capability that the client holds.
 class Watching {
  public:
-  Watching(WatchRegistry& registry, KeyRange range, Index begin, wire::Watcher::Client watcher)
+  Watching(WatchRegistry& registry, WatchCursor cursor, wire::Watcher::Client watcher)
       : registry_(registry),
         parts_(registry.parts_),
-        range_(std::move(range)),
-        next_(begin),
+        cursor_(std::move(cursor)),
         watcher_(kj::mv(watcher)),
         news_(parts_.loop) {}
 
@@ -82,7 +78,7 @@ class Watching {
   };
 
   std::optional<End> reason_to_end();
-  Batch gather() const;
+  bool knows_all_leaders() const;
   // False: the watcher is gone, or has not answered.
   bool tell(const Batch& batch);
   void say_farewell(const End& end);
@@ -90,8 +86,7 @@ class Watching {
 
   WatchRegistry& registry_;
   const DatabaseParts& parts_;
-  KeyRange range_;
-  Index next_;  // the first entry that the watcher has not been told of
+  WatchCursor cursor_;
   wire::Watcher::Client watcher_;
   Event news_;
   Instant told_;  // when the watcher last heard of us
@@ -103,15 +98,11 @@ void Watching::run() {
   told_ = leader_seen_ = monotonic_now();
   while (!dropped_) {
     if (const auto end = reason_to_end()) return say_farewell(*end);
-    const Batch batch = gather();
+    const Batch batch = cursor_.next();
     if (batch.items.empty()) {
-      next_ = std::max(next_, batch.up_to.next());
-      if (!batch.complete) {
-        sleep_until(parts_.loop, monotonic_now());  // others' turn
-        continue;
-      }
+      if (!batch.caught_up) sleep_until(parts_.loop, monotonic_now());  // others' turn
       if (monotonic_now() < told_ + kSignOfLife) {
-        sleep(told_ + kSignOfLife);
+        if (batch.caught_up) sleep(told_ + kSignOfLife);
         continue;
       }
     }
@@ -123,59 +114,39 @@ std::optional<Watching::End> Watching::reason_to_end() {
   if (registry_.closed()) {
     return End{wire::Watcher::Reason::SHUTDOWN, "the node shuts down"};
   }
-  if (parts_.gateway.sharded()) {
-    return End{wire::Watcher::Reason::FELL_BEHIND,
-               "the cluster has been split into several groups"};
-  }
-  if (next_ < parts_.history.begin()) {
+  if (cursor_.fell_behind()) {
     return End{wire::Watcher::Reason::FELL_BEHIND,
                "the changes that come next are not remembered any more"};
   }
   const Instant now = monotonic_now();
-  if (parts_.replica()->protocol().status().leader) leader_seen_ = now;
+  if (knows_all_leaders()) leader_seen_ = now;
   if (now - leader_seen_ > kLeaderPatience) {
     return End{wire::Watcher::Reason::NO_LEADER, "the node has known no leader for 5 seconds"};
   }
   return std::nullopt;
 }
 
-Batch Watching::gather() const {
-  Batch batch;
-  std::size_t taken = 0;
-  Index from = next_;
-  for (std::size_t visited = 0;; ++visited) {
-    const auto entry = parts_.history.at_or_after(from);
-    if (entry == nullptr) break;
-    if (taken >= kBatchBytes || batch.items.size() >= kBatchEntries || visited >= kMostVisited) {
-      batch.up_to = before(entry->index);
-      batch.complete = false;
-      return batch;
-    }
-    if (entry->cleared) batch.items.push_back({entry, nullptr});
-    for (const RememberedChange& change : entry->changes) {
-      if (!range_.contains(change.key)) continue;
-      batch.items.push_back({entry, &change});
-      taken += change.key.size() + change.value.size();
-    }
-    from = entry->index.next();
+bool Watching::knows_all_leaders() const {
+  for (GroupId group = kFirstGroup; parts_.replica(group) != nullptr; group = group.next()) {
+    if (!parts_.replica(group)->protocol().status().leader) return false;
   }
-  // Nothing is completed without being remembered, so everything has been told of.
-  batch.up_to = std::max(parts_.replica()->completed(), before(from));
-  return batch;
+  return true;
 }
 
 bool Watching::tell(const Batch& batch) {
   auto request = watcher_.changesRequest();
   auto changes = request.initChanges(static_cast<unsigned>(batch.items.size()));
   for (unsigned i = 0; i < changes.size(); ++i) fill(changes[i], batch.items[i]);
-  request.setUpTo(batch.up_to.value);
+  const LogPosition& position = cursor_.position();
+  request.setUpTo(position.front().value);
+  request.setGroup(static_cast<std::uint32_t>(batch.group.value));
+  write_position(position, request.initPosition(static_cast<unsigned>(position.size())));
   try {
     parts_.loop.await(
         parts_.loop.timer().timeoutAfter(kWatcherPatience, request.send().ignoreResult()));
   } catch (const kj::Exception&) {
     return false;
   }
-  next_ = batch.up_to.next();
   told_ = monotonic_now();
   return true;
 }
@@ -215,22 +186,28 @@ class Handle final : public wire::Watch::Server {
 }  // namespace
 
 WatchRegistry::WatchRegistry(const DatabaseParts& parts) : parts_(parts) {
-  parts_.history.on_news([this] {
+  parts_.histories.on_news([this] {
     for (Watching* watching : std::exchange(sleeping_, {})) watching->wake();
   });
 }
 
 WatchRegistry::~WatchRegistry() {
-  parts_.history.on_news([] {});
+  parts_.histories.on_news([] {});
 }
 
-wire::Watch::Client WatchRegistry::start(KeyRange range, Index begin, wire::Watcher::Client watcher,
+bool WatchRegistry::remembers(const LogPosition& position) const {
+  return !make_cursor(parts_, {}, position).fell_behind();
+}
+
+wire::Watch::Client WatchRegistry::start(KeyRange range, LogPosition after,
+                                         wire::Watcher::Client watcher,
                                          std::function<void()> ended) {
-  auto watching = std::make_shared<Watching>(*this, std::move(range), begin, kj::mv(watcher));
-  parts_.history.set_readers(++count_);
+  auto watching = std::make_shared<Watching>(
+      *this, make_cursor(parts_, std::move(range), std::move(after)), kj::mv(watcher));
+  parts_.histories.set_readers(++count_);
   // Counted while the fiber lives, however it ends.
   auto over = std::shared_ptr<void>(nullptr, [this, ended = std::move(ended)](void*) {
-    parts_.history.set_readers(--count_);
+    parts_.histories.set_readers(--count_);
     ended();
   });
   parts_.loop.spawn("watch", [watching, over] { watching->run(); });

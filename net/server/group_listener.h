@@ -2,7 +2,7 @@
 // them; events and messages to the subscribers.
 #pragma once
 
-#include "engine/kv/change_history.h"
+#include "engine/session/group_histories.h"
 #include "engine/session/key_news.h"
 #include "engine/session/key_notifications.h"
 #include "engine/session/subscriptions.h"
@@ -12,7 +12,7 @@ namespace synchrodb::net {
 
 // Who hears of the entries of all groups of a node.
 struct ChangeAudience {
-  ChangeHistory& watches;  // of the first group
+  GroupHistories& watches;
   Subscriptions& subscriptions;
   KeyNews& news;
   KeyNotifications& notifications;
@@ -24,12 +24,12 @@ struct ChangeAudience {
 
 class GroupListener final : public ChangeListener {
  public:
-  // `audience` outlives the listener. `first`: of the first group, else of all others.
-  GroupListener(ChangeAudience& audience, bool first) : audience_(audience), first_(first) {}
+  // `audience` outlives the listener.
+  GroupListener(ChangeAudience& audience, GroupId group)
+      : audience_(audience), history_(audience.watches.of(group)), first_(group == GroupId{1}) {}
 
-  // Watches are of the first database.
   void on_changes(const EntryChanges& changes) override {
-    if (first_ && changes.database == 0) audience_.watches.on_changes(changes);
+    history_.on_changes(changes);
     if (changes.too_many || changes.cleared) audience_.news.on_all();
     for (const Change& change : changes.keys)
       audience_.news.on_change(changes.database, change.key);
@@ -43,12 +43,12 @@ class GroupListener final : public ChangeListener {
     audience_.subscriptions.deliver(message);
   }
   void on_replaced(Index applied) override {
-    if (first_) audience_.watches.on_replaced(applied);
+    history_.on_replaced(applied);
     audience_.subscriptions.tell_gap();
     audience_.news.on_all();
     audience_.tracking.on_gap(place_of(applied));
   }
-  std::size_t most_keys() const override { return audience_.watches.most_keys(); }
+  std::size_t most_keys() const override { return history_.most_keys(); }
 
  private:
   Index place_of(Index index) {
@@ -59,6 +59,7 @@ class GroupListener final : public ChangeListener {
   }
 
   ChangeAudience& audience_;
+  ChangeHistory& history_;
   bool first_;
 };
 

@@ -8,6 +8,7 @@
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -111,14 +112,13 @@ class Server {
   std::unique_ptr<Fence> fence_;
   std::unique_ptr<FolderGuard> guard_;
   std::unique_ptr<Env> env_;
-  ChangeHistory changes_{kWatchHistoryBytes};
+  GroupHistories changes_{kWatchHistoryBytes};
   Subscriptions subscriptions_;
   KeyNews key_news_;
   KeyNotifications notifications_{subscriptions_};
   Tracking tracking_;
   ChangeAudience audience_{changes_, subscriptions_, key_news_, notifications_, tracking_};
-  GroupListener listener_{audience_, true};
-  GroupListener others_listener_{audience_, false};
+  std::map<GroupId, GroupListener> listeners_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
@@ -274,10 +274,13 @@ void Server::compose(Membership membership) {
   node.before_feature_level = [this](std::uint32_t level) {
     return raise_storage_format(*disk_, folder_, level, kSoftware);
   };
-  node.changes_of_others = &others_listener_;
+  node.changes_of_others = [this](GroupId group) {
+    return &listeners_.try_emplace(group, audience_, group).first->second;
+  };
+  ChangeListener* listener = node.changes_of_others(kFirstGroup);
   node_ = std::make_unique<Node>(
       *env_, std::move(node),
-      std::vector<GroupOptions>{GroupOptions{kFirstGroup, membership_.founders, &listener_}});
+      std::vector<GroupOptions>{GroupOptions{kFirstGroup, membership_.founders, listener}});
   GatewayOptions gateway;
   gateway.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;
@@ -295,9 +298,9 @@ void Server::compose(Membership membership) {
       *gateway_, *observer_, random_, subscriptions_, notifications_, tracking_, monotonic_now(),
       faulty_.get(), nullptr, nullptr, [this] { addresses_changed_->set(); },
       [this](bool hand_over) { shut_down(hand_over); }});
-  database_ = std::make_unique<DatabaseHost>(
-      DatabaseParts{loop_, *gateway_, changes_, [this] { return parts_->replica(); },
-                    [this] { return leader_address(*parts_); }});
+  database_ = std::make_unique<DatabaseHost>(DatabaseParts{
+      loop_, *gateway_, changes_, [this](GroupId group) { return node_->replica(group); },
+      [this] { return leader_address(*parts_); }});
   context_ = std::make_unique<CommandContext>(*parts_, start_.config_file);
   commands_ = std::make_unique<ServerCommands>(*context_);
   resp_ = std::make_unique<RespServer>(loop_, clock_, *gateway_, *commands_, options(),

@@ -45,10 +45,13 @@ std::unique_ptr<Responder> RequestRules::watch(const ClientRequest& request,
   write.waits = write.waits || request.kind == ClientRequest::Kind::kWait ||
                 (step && step->kind == ShardStep::Kind::kAbort);
   if (write.waits) return responder;
-  const std::uint64_t hash = stable_hash(request.payload);
-  if (write.hash != 0 && write.hash != hash)
-    broken("was sent another command as " + request_text(*name));
-  write.hash = hash;
+  // A session moves under the name of the write that it moves for.
+  if (!step || step->kind != ShardStep::Kind::kMoveSession) {
+    const std::uint64_t hash = stable_hash(request.payload);
+    if (write.hash != 0 && write.hash != hash)
+      broken("was sent another command as " + request_text(*name));
+    write.hash = hash;
+  }
   ++write.open;
   return std::make_unique<Watcher>(*this, *name, std::move(responder), broken);
 }

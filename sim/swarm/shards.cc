@@ -29,9 +29,8 @@ bool asks_for_groups(const PlanShape& shape) {
 
 PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape) {
   const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
-  const bool of_shards = named != kDefectNames.end() &&
-                         named->defect >= Defect::kReadIgnoresOwnership &&
-                         named->defect <= Defect::kFlushMissesMovingSlots;
+  const bool of_shards =
+      named != kDefectNames.end() && named->defect >= Defect::kReadIgnoresOwnership;
   if (of_shards && check_over_groups(shape.workload, {}, {{"groups", 2}})) {
     shape.options.try_emplace("groups", Draw(seed, "groups").between(2, 4));
   }
@@ -73,6 +72,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("split-after-ms", draw.chance(1, 4) ? late : 0);
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
+  set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
   // A decision carries the values that others lend, even of a read. In parts of a few bytes that
   // takes longer than an impatient client ever waits.
   if (option_value(plan, "client-timeout-ms") < 5'000 && option_value(plan, "part-bytes") < 512) {

@@ -77,7 +77,7 @@ void Process::start() {
   for (Oracle& oracle : world_.oracles.all()) oracle.on_start(index_, id_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
-  if (world_.audience != nullptr) subscriber_ = &world_.audience->emplace_back(id_);
+  ChangeListener* listener = make_listeners();
   watched_ =
       std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_, index_);
   watched_->on_snapshot_piece = [this] {
@@ -86,9 +86,17 @@ void Process::start() {
   env_ =
       std::make_unique<Env>(Env{id_, clock_, fibers_, *watched_, disk_, random_, buggify_, *this});
   node_ = std::make_unique<Node>(
-      *env_, options_,
-      std::vector<GroupOptions>{GroupOptions{kFirstGroup, founders_, subscriber_}});
+      *env_, options_, std::vector<GroupOptions>{GroupOptions{kFirstGroup, founders_, listener}});
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
+}
+
+// Subscribers need one group, and the watch drill several.
+ChangeListener* Process::make_listeners() {
+  if (world_.audience != nullptr) return subscriber_ = &world_.audience->emplace_back(id_);
+  if (world_.history_bytes == 0) return nullptr;
+  histories_ = std::make_unique<GroupHistories>(world_.history_bytes);
+  options_.changes_of_others = [this](GroupId group) { return &histories_->of(group); };
+  return &histories_->of(kFirstGroup);
 }
 
 void Process::spawn_in_node(const char* name, std::function<void(Node&)> work) {

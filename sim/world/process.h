@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/node/node.h"
+#include "engine/session/group_histories.h"
 #include "sim/clock/sim_clock.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/kernel.h"
@@ -47,6 +48,7 @@ struct Surroundings {
   std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
   // Told of each breach of sim/rules/, in words that begin with the node's name.
   std::function<void(std::string)> broken_rule = {};
+  std::size_t history_bytes = 0;  // that a node keeps for watches; 0: nobody watches
 };
 
 class Process final : public Observer {
@@ -99,6 +101,8 @@ class Process final : public Observer {
   bool recovering() const;
   // What the node of a protocol has in its storage; null as above, and for the engine's node.
   const ProtocolContents* contents() const;
+  // Of the process's latest life; null if nobody watches.
+  GroupHistories* histories() { return histories_.get(); }
   bool leads(GroupId group = kFirstGroup) const;
 
   // A fiber of the running node, which ends with the process.
@@ -131,6 +135,8 @@ class Process final : public Observer {
   void on_mark(const char* mark) override;
 
   void start_guest();
+  // Who hears of the first group's entries in the life that begins; may be null.
+  ChangeListener* make_listeners();
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
@@ -159,6 +165,7 @@ class Process final : public Observer {
   std::unique_ptr<NodeTransport> transport_;
   std::unique_ptr<WatchedTransport> watched_;
   std::unique_ptr<Env> env_;
+  std::unique_ptr<GroupHistories> histories_;
   std::unique_ptr<Node> node_;           // one of the two while the process runs
   std::unique_ptr<ProtocolNode> guest_;  // …
   NodeSubscriber* subscriber_ = nullptr;

@@ -22,12 +22,18 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
       plan_(plan),
       wrong_(std::move(wrong)),
       machine_(world, endpoint, "shard-operator"),
-      drill_(wrong_) {}
+      drill_(wrong_),
+      sessions_(machine_.random, wrong_),
+      watch_(sessions_, wrong_) {}
 
 void ShardOperator::start() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
   if (option_value(plan_, "backup-ms") > 0) spawn("backups", &ShardOperator::count_and_back_up);
+  if (option_value(plan_, "typed-ms") == 0) return;
+  spawn("named writes", &ShardOperator::write_in_session);
+  spawn("repeated writes", &ShardOperator::repeat_writes);
+  spawn("watch", &ShardOperator::watch);
 }
 
 void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
@@ -104,10 +110,42 @@ void ShardOperator::count_and_back_up(Client& client) {
        pause(mean)) {
     client.set_nodes(cluster_.ids());
     drill_.increment(client);
-    drill_.begin_backup(
-        cluster_[static_cast<std::uint32_t>(machine_.random.below(cluster_.size()))]);
+    drill_.begin_backup(some_process());
     for (int i = 0; i < 3 && !stopped_; ++i) drill_.increment(client);
   }
+}
+
+void ShardOperator::write_in_session(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")); !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    sessions_.write(client);
+  }
+}
+
+void ShardOperator::repeat_writes(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 2; !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    sessions_.repeat(client);
+  }
+}
+
+// Now and then it begins anew, since a beginning amid a move is hard to get right.
+void ShardOperator::watch(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 5; !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    if (watch_.has_begun() && machine_.random.chance(19, 20)) {
+      watch_.go_on_at(some_process());
+    } else {
+      watch_.begin(client);
+    }
+  }
+}
+
+Process& ShardOperator::some_process() {
+  return cluster_[static_cast<std::uint32_t>(machine_.random.below(cluster_.size()))];
 }
 
 bool ShardOperator::change_database(Client& client, std::uint8_t database,

@@ -1,6 +1,6 @@
 // The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
 // as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
-// own, and takes backups.
+// own, takes backups, and uses sessions and watches as the typed API does.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,8 @@
 #include "sim/world/backup_drill.h"
 #include "sim/world/cluster.h"
 #include "sim/world/operator_machine.h"
+#include "sim/world/session_drill.h"
+#include "sim/world/watch_drill.h"
 
 namespace synchrodb::sim {
 
@@ -36,6 +38,10 @@ class ShardOperator {
   std::optional<std::uint16_t> slot_of_some_key();
   void fill_and_flush(Client& client);
   void count_and_back_up(Client& client);
+  void write_in_session(Client& client);
+  void repeat_writes(Client& client);
+  void watch(Client& client);
+  Process& some_process();
   // False: a write may still take effect, so nothing is known of the database any more.
   bool change_database(Client& client, std::uint8_t database, std::set<std::string>& keys);
   void count_keys(Client& client, std::uint8_t database, const std::set<std::string>& keys);
@@ -46,6 +52,8 @@ class ShardOperator {
   std::function<void(std::string)> wrong_;
   OperatorMachine machine_;
   BackupDrill drill_;
+  SessionDrill sessions_;
+  WatchDrill watch_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;
 };

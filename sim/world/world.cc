@@ -95,6 +95,9 @@ World::World(const Plan& plan, const RunOptions& options)
   kernel_.digest().checkpoint_every(options.checkpoint_every);
   observe_messages();
   if (plan_.workload.name == "pubsub") surroundings_.audience = &audience_;
+  if (oracles_.groups() > 1 && option_value(plan_, "typed-ms") > 0) {
+    surroundings_.history_bytes = std::size_t{256} << 10;  // which some runs exceed
+  }
   if (!plan_.beyond_budget)
     surroundings_.audited_bytes_per_second = option_value(plan_, "audit-bytes-per-second");
   surroundings_.broken_rule = [this](std::string what) { note_broken_rule(std::move(what)); };

@@ -3,10 +3,13 @@
 
 #include <random>
 
+#include "engine/kv/lookahead.h"
 #include "engine/kv/shards/loan.h"
 #include "engine/kv/shards/merge.h"
+#include "engine/kv/shards/session_place.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/node/offline.h"
+#include "engine/session/watch_cursor.h"
 #include "engine/shards/cut.h"
 #include "engine/shards/slot_export.h"
 #include "tests/engine/kv_support.h"
@@ -31,6 +34,7 @@ class TwoGroups : public ::testing::Test {
     const ShardPlan plan{2, {NodeId{1}}, {}};
     EXPECT_EQ(first_.run(ShardStep{Kind::kPlan}.command(plan.encode())), Reply::ok());
     first_.state().listen(&tap_);
+    second_.state().listen(&histories_.of(kSecond));
     tap_.active = &keys_;
   }
 
@@ -40,7 +44,8 @@ class TwoGroups : public ::testing::Test {
             attempt_,
             transaction_,
             kind == Kind::kOpen ? 0 : first_.state().version(),
-            first_.state().stamp()};
+            first_.state().stamp(),
+            first_.state().applied()};
   }
   void open() {
     ASSERT_EQ(first_.run(step(Kind::kBegin).command()), Reply::ok());
@@ -71,6 +76,24 @@ class TwoGroups : public ::testing::Test {
     const Reply decided = second_.apply(request);
     EXPECT_EQ(decided.elements().at(0), expected);
     return decided.elements().at(1).text();
+  }
+  // Of all keys, at a node that has applied the first group's log up to `first`.
+  WatchCursor watch(LogPosition after, Index first) {
+    const auto completed = [this, first](GroupId group) -> std::optional<Index> {
+      if (group > kSecond) return std::nullopt;
+      return group == kSecond ? second_.state().applied() : first;
+    };
+    return {histories_, completed, [](std::string_view) { return true; }, std::move(after)};
+  }
+  static Argv changes_of(WatchCursor cursor) {
+    Argv told;
+    for (WatchCursor::Batch batch; !batch.caught_up;) {
+      batch = cursor.next();
+      for (const auto& [entry, change] : batch.items) {
+        told.push_back(std::string(change->key) + "=" + std::string(change->value));
+      }
+    }
+    return told;
   }
   static StateMachine copy_of(Machine& machine) {
     std::string bytes;
@@ -116,7 +139,8 @@ class TwoGroups : public ::testing::Test {
   std::uint64_t attempt_ = 2;
   TransactionId transaction_{kSecond, {SessionId{7}, 1}};
   SlotExport keys_{kUpperHalf};
-  ExportTap tap_{nullptr};
+  GroupHistories histories_{std::size_t{2} << 20};
+  ExportTap tap_{&histories_.of(kFirstGroup)};
   Machine first_;
   Machine second_{{.group = kSecond}};
 };
@@ -223,6 +247,88 @@ TEST_F(TwoGroups, AKeyThatTheCoordinatorSawExpiredIsGoneAtItsOwnGroupToo) {
   second_.tick(500);
   first_.run(step(Kind::kFinish).command(decide({"EXISTS", "b", "a"}, Reply::integer(0))));
   EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::nil());
+}
+
+TEST_F(TwoGroups, ATransactionGivesItsKeysOneVersionAboveThatOfEachGroup) {
+  open();
+  switch_over();
+  for (int i = 0; i < 20; ++i) first_.run({"SET", "b", "old"});
+  const std::uint64_t before = first_.state().version_of("b");
+  ASSERT_GT(before, second_.state().version() + 1);
+  const std::string carried = decide({"MSET", "a", "new", "b", "new"}, Reply::ok());
+  for (int i = 0; i < 5; ++i) first_.run({"SET", "c", "meanwhile"});
+  ASSERT_EQ(first_.run(step(Kind::kFinish).command(carried)), Reply::ok());
+  EXPECT_GT(first_.state().version_of("b"), before);
+  EXPECT_EQ(first_.state().version_of("b"), second_.state().version_of("a"));
+  expect_restorable(first_);
+  expect_restorable(second_);
+}
+
+TEST_F(TwoGroups, ASessionDoesNotMoveForAWriteThatItHasExecuted) {
+  const SessionId session = first_.open_session();
+  const SessionPlace there{kSecond, SessionId{9}, 1, 1};
+  ASSERT_EQ(first_.run({"INCR", "b"}, session, 1), Reply::integer(1));
+  EXPECT_EQ(first_.run(there.command(), session, 1), Reply::integer(1));
+  EXPECT_EQ(first_.run({"INCR", "b"}, session, 2), Reply::integer(2));
+}
+
+TEST_F(TwoGroups, ASessionThatHasMovedOnlyTellsItsLatestAddress) {
+  const SessionId session = first_.open_session();
+  const SessionPlace there{kSecond, SessionId{9}, 1, 2};
+  const SessionPlace rival{kSecond, SessionId{10}, 1, 2};
+  const SessionPlace later{kFirstGroup, SessionId{11}, 2, 4, true};
+  EXPECT_EQ(SessionPlace::in(first_.run(there.command(), session, 2)), there);
+  EXPECT_EQ(first_.run(rival.command(), session, 2), there.refusal());
+  EXPECT_TRUE(first_.run({"INCR", "b"}, session, 1).is_error());
+
+  Lookahead ahead(first_.state());
+  const Index next = first_.state().applied().next();
+  EXPECT_EQ(ahead.take(*make_entry(Term{1}, next, EntryKind::kCommand, wall_at_ms(first_.now_ms),
+                                   encode_command({"INCR", "b"}, session, 3))),
+            std::nullopt);
+  EXPECT_EQ(first_.run({"INCR", "b"}, session, 3), there.refusal());
+  EXPECT_EQ(first_.state().version_of("b"), 0U);
+
+  EXPECT_EQ(SessionPlace::in(first_.run(later.command(), session, 4)), later);
+  expect_restorable(first_);
+  Request close;
+  close.kind = RequestKind::kCloseSession;
+  close.session = session;
+  EXPECT_EQ(first_.apply(close), later.refusal());
+  EXPECT_EQ(first_.state().session_count(), 0U);
+}
+
+TEST_F(TwoGroups, AWatchSeesNoCopiesAndFollowsAKeyInOrder) {
+  const Index start = first_.state().applied();
+  for (int i = 0; i < 5000; ++i) first_.run({"SET", "a", "old"});  // more than one batch
+  open();
+  switch_over();
+  ASSERT_EQ(first_.run(step(Kind::kRelease).command()), Reply::ok());
+  second_.run({"SET", "a", "new"});
+  Argv expected(5000, "a=old");
+  expected.emplace_back("a=new");
+  EXPECT_EQ(changes_of(watch({start}, first_.state().applied())), expected);
+}
+
+TEST_F(TwoGroups, AWatchWaitsAtANodeThatHasTheActivationButNotTheSeal) {
+  const Index start = first_.state().applied();
+  open();
+  switch_over();
+  second_.run({"SET", "a", "new"});
+  EXPECT_EQ(changes_of(watch({start}, start)), Argv{});
+  EXPECT_EQ(changes_of(watch({start}, first_.state().applied())), Argv{"a=new"});
+}
+
+TEST_F(TwoGroups, ABusyGroupDoesNotPushAQuietOneOutOfTheHistory) {
+  open();
+  switch_over();
+  const LogPosition start{first_.state().applied(), second_.state().applied()};
+  second_.run({"SET", "a", std::string(400'000, 'x')});
+  for (int i = 0; i < 9; ++i) first_.run({"SET", "b", std::string(200'000, 'x')});
+  const Index end = first_.state().applied();
+  EXPECT_LE(histories_.of(kFirstGroup).bytes() + histories_.of(kSecond).bytes(), 2U << 20);
+  EXPECT_TRUE(watch(start, end).fell_behind());
+  EXPECT_FALSE(watch({end, start[1]}, end).fell_behind());
 }
 
 TEST_F(TwoGroups, ASealWaitsForLocksAndLetsNoNewOneIn) {

@@ -8,12 +8,13 @@ gtest_discover_tests(test_grpc DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 60 LABELS
 set(programs $<TARGET_FILE:synchrodb-grpc> $<TARGET_FILE:synchrodb-server> $<TARGET_FILE:synchrodb-cli>)
 python_test(grpc.database database_test.py ${programs})
 python_test(grpc.collections collections_test.py ${programs})
+python_test(grpc.shards shards_test.py ${programs})
 python_test(grpc.limits limits_test.py ${programs})
 python_test(grpc.security security_test.py ${programs})
 python_test(grpc.programs programs_test.py ${programs} ${CMAKE_BINARY_DIR}/clients/node
             $<TARGET_FILE:grpc_cpp_client>)
 set_tests_properties(grpc.programs PROPERTIES FIXTURES_REQUIRED npm)
-set(tests database collections limits security programs)
+set(tests database collections shards limits security programs)
 if(SYNCHRODB_PYTHON AND TARGET synchrodb-sim)
   python_test(grpc.kills kills_test.py ${programs} $<TARGET_FILE:synchrodb-sim>)
   set_tests_properties(grpc.kills PROPERTIES PROCESSORS 2

@@ -24,10 +24,12 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
         << seed << ": " << result.violated << ": " << result.detail;
     marks.insert(result.marks.begin(), result.marks.end());
   }
-  for (const char* mark : {"keys moved to another group", "a sealed move was taken over",
-                           "a participant presumed an abort", "all groups were flushed at once",
-                           "a participant asked for a commit that it had missed",
-                           "a backup of several groups was restored"}) {
+  for (const char* mark :
+       {"keys moved to another group", "a sealed move was taken over",
+        "a participant presumed an abort", "all groups were flushed at once",
+        "a participant asked for a commit that it had missed",
+        "a backup of several groups was restored", "a session followed its write to another group",
+        "two gateways answered one named write", "a watch followed a further group"}) {
     EXPECT_TRUE(marks.contains(mark)) << mark;
   }
 }

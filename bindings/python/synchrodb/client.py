@@ -395,7 +395,8 @@ class Client:
               timeout: float | str = 10.0) -> Watch:
         """Changes of the keys that begin with `prefix` (or from `start` up to `end`), from log
         entry `since` on; 0: from now on. It has begun when this returns; `Timeout` if no node
-        began it in time."""
+        began it in time. With several groups an index is one of the key's group, and any other
+        `since` than 0 begins with `"missed"`."""
         by_prefix = start is None
         begin = _bytes(prefix if by_prefix else start, "prefix" if by_prefix else "start")
         raw = self._database.watch(by_prefix, begin, _bytes(end, "end"), _natural(since, "since"))

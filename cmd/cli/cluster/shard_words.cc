@@ -211,7 +211,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   split->add_option("groups", arguments->wish.groups, "how many the cluster is to have")
       ->required()
       ->check(CLI::Range(1, 64));
-  split->footer("Groups cannot be removed. With more than one there is no typed API.");
+  split->footer("Groups cannot be removed: the way back to one is to restore a backup.");
   split->callback(rebalance);
   add_planning("rebalance")->callback(rebalance);
 

@@ -49,6 +49,16 @@ bool commit_for_all(MachineState& state, std::string_view payload) {
   return true;
 }
 
+bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::string_view carried) {
+  const std::optional<VersionedParcel> keys = VersionedParcel::decode(carried);
+  if (!keys) return false;
+  state.raise_version_to(keys->version);
+  const auto is_locked = [&lock](std::uint16_t slot) {
+    return std::ranges::binary_search(lock.slots, slot);
+  };
+  return unpack(keys->parcel, {state.databases, state.version(), true, is_locked, state.turns});
+}
+
 }  // namespace
 
 Reply prepare(const Call& call) {
@@ -70,7 +80,7 @@ Reply prepare(const Call& call) {
   std::optional<std::string> parcel = lend(call.state, call.arguments);
   if (!parcel) return Reply::error(std::string(kLoanTooLarge));
   shards.transactions.lock(call.step.transaction, {call.state.applied, std::move(slots)});
-  return Reply::bulk(*std::move(parcel));
+  return Reply::bulk(VersionedParcel{call.state.version(), *parcel}.encode());
 }
 
 // The lock is taken at once, so that no new transaction begins while the others end.
@@ -114,12 +124,8 @@ Reply finish(const Call& call) {
   if (lock == nullptr) return Reply::ok();  // it has heard before
   if (call.arguments.size() != 1) return malformed();
   const std::string_view carried = call.arguments[0];
-  const auto is_locked = [lock](std::uint16_t slot) {
-    return std::ranges::binary_search(lock->slots, slot);
-  };
-  const Unpacking into{state.databases, state.version(), false, is_locked, state.turns};
-  const bool sound =
-      carried.empty() || (lock->whole() ? commit_for_all(state, carried) : unpack(carried, into));
+  const bool sound = carried.empty() || (lock->whole() ? commit_for_all(state, carried)
+                                                       : take_back(state, *lock, carried));
   state.shards.transactions.unlock(call.step.transaction);
   if (!carried.empty()) ++state.announced;  // it may have added to a stream
   return sound ? Reply::ok() : malformed();

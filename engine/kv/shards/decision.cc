@@ -3,6 +3,8 @@
 // The commands run on a scratch state, with copies of the group's own keys and the keys that the
 // participants have lent. So any command works over groups without knowing of them, and nothing has
 // changed if the result is too large to be handed back.
+//
+// What they write gets one version in all groups, above that of each: the reply may tell it.
 #include <algorithm>
 #include <map>
 
@@ -16,16 +18,19 @@ namespace {
 
 class Scratch {
  public:
-  explicit Scratch(MachineState& real) : real_(real), state_(StateMachineOptions{}) {
+  // `version` is above that of every key.
+  Scratch(MachineState& real, std::uint64_t version) : real_(real), state_(StateMachineOptions{}) {
     state_.applied = real.applied;
     state_.stamp = real.stamp;
     state_.feature_level = real.feature_level;
     state_.turns = real.turns;
-    state_.shards.version_offset = kWritten - real.applied.value;
+    state_.shards.version_offset = version - real.applied.value;
   }
 
-  bool borrow(const Loan& loan) {
-    return unpack(loan.parcel, {state_.databases, kWritten - 1, true,
+  std::uint64_t version() const { return state_.version(); }
+
+  bool borrow(const VersionedParcel& lent) {
+    return unpack(lent.parcel, {state_.databases, lent.version, true,
                                 [](std::uint16_t) { return true; }, real_.turns});
   }
 
@@ -57,7 +62,7 @@ class Scratch {
     state_.databases.for_each([&](std::size_t database, Keyspace& keys) {
       if (real_.turns != nullptr) real_.turns->worked();
       const Record* record = ReadContext{keys, state_.now_ms(), 0}.peek(key);
-      if (record != nullptr ? record->version == kWritten
+      if (record != nullptr ? record->version == version()
                             : had_.find(name_in(database, name)) != nullptr) {
         visit(database, record);
       }
@@ -75,9 +80,6 @@ class Scratch {
   }
 
  private:
-  // Above the version of every real key.
-  static constexpr std::uint64_t kWritten = (std::uint64_t{1} << 63) - 1;
-
   MachineState& real_;
   MachineState state_;
   HashMap<std::string, char> had_;
@@ -100,7 +102,7 @@ std::optional<TransactionTable::Decision> hand_back(Scratch& scratch,
       if (!whole || parcel.size() >= room) return std::nullopt;
     }
     room -= parcel.size();
-    if (!parcel.empty()) decision[loan.group] = std::move(parcel);
+    if (!parcel.empty()) decision[loan.group] = VersionedParcel{scratch.version(), parcel}.encode();
   }
   return decision;
 }
@@ -131,10 +133,15 @@ void leave_out_lent(const std::vector<Loan>& loans, std::vector<std::string_view
 Reply decide(const Call& call) {
   MachineState& state = call.state;
   std::vector<Loan> loans;
+  std::vector<VersionedParcel> lent;
+  std::uint64_t version = state.version();
   for (const std::string_view bytes : call.arguments) {
     std::optional<Loan> loan = Loan::decode(bytes);
-    if (!loan) return malformed();
+    const auto keys = loan ? VersionedParcel::decode(loan->lent) : std::nullopt;
+    if (!keys) return malformed();
     loans.push_back(*std::move(loan));
+    lent.push_back(*keys);
+    if (!defect(Defect::kCommitVersionTooLow)) version = std::max(version, keys->version + 1);
   }
   RequestViews commands = commands_behind(state.views);
   Reach own = reach_of(commands, call.head.transaction);
@@ -142,15 +149,16 @@ Reply decide(const Call& call) {
   leave_out_lent(loans, own.keys);
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();
 
-  Scratch scratch(state);
-  for (const Loan& loan : loans) {
-    if (!scratch.borrow(loan)) return malformed();
+  Scratch scratch(state, version);
+  for (const VersionedParcel& keys : lent) {
+    if (!scratch.borrow(keys)) return malformed();
   }
   for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
   Reply reply = scratch.run(std::move(commands), call.head);
   std::optional<TransactionTable::Decision> decision = hand_back(scratch, loans);
   if (!decision) return Reply::error(std::string(kLoanTooLarge));
 
+  state.raise_version_to(version);
   for (const std::string_view key : own.keys) write_back(scratch, key, call);
   scratch.pass_on_news();
   std::vector<Reply> answer = replies_of(std::move(reply));

@@ -1,6 +1,7 @@
 // The steps of the first group's directory.
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "engine/kv/shards/steps.h"
 
 namespace synchrodb::shard_steps {
@@ -54,7 +55,7 @@ Reply claim(const Call& call) {
 Reply done(const Call& call) {
   ShardState& shards = call.state.shards;
   const Move& move = call.step.move;
-  if (shards.directory.move != move) return Reply::ok();
+  if (shards.directory.move != move && !defect(Defect::kOldStepEndsNextMove)) return Reply::ok();
   shards.map.learn({move.slots, move.target, move.id});
   shards.directory.advance(shards.map);
   ++call.state.announced;

@@ -3,9 +3,9 @@
 // Arriving keys are written into the target's keyspace, where nobody sees them until it serves
 // their slots. So they are in its snapshots like all others, and activation costs nothing.
 #include <algorithm>
-#include <limits>
 
 #include "consensus/defects.h"
+#include "engine/kv/shards/loan.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/steps.h"
 
@@ -78,6 +78,9 @@ Reply begin(const Call& call) {
   ShardState& shards = call.state.shards;
   const SlotRange slots = call.step.move.slots;
   if (!admit_attempt(call)) return say(kSuperseded);
+  if (defect(Defect::kSourceServesAfterTimeout) && shards.phase == Phase::kSealed) {
+    shards.map.learn({slots, shards.self, call.step.attempt});
+  }
   if (has_switched(call)) return say(kAlready);
   if (!shards.serves(slots.first) || shards.map.owned_from(slots.first).last < slots.last) {
     return malformed();
@@ -111,10 +114,8 @@ Reply import_keys(const Call& call) {
   MachineState& state = call.state;
   if (!continues(call, Phase::kImporting)) return say(kSuperseded);
   const std::uint64_t theirs = call.step.number;
-  if (call.arguments.size() != 1 || theirs > std::numeric_limits<std::int64_t>::max() / 2) {
-    return malformed();
-  }
-  if (theirs >= state.version()) state.shards.version_offset += theirs + 1 - state.version();
+  if (call.arguments.size() != 1 || theirs > kHighestVersion) return malformed();
+  state.raise_version_to(theirs + 1);
   const auto expects = [slots = call.step.move.slots](std::uint16_t slot) {
     return slots.contains(slot);
   };
@@ -139,6 +140,7 @@ Reply seal(const Call& call) {
   if (locked && !defect(Defect::kSealedUnderLock)) return Refusal{}.reply();
   shards.phase = Phase::kSealed;
   shards.map.learn({move.slots, move.target, move.id});
+  call.state.switched = {move.slots};
   ++call.state.announced;
   return Reply::ok();
 }
@@ -151,6 +153,7 @@ Reply activate(const Call& call) {
   if (!defect(Defect::kTargetStampNotRaised)) state.stamp = std::max(state.stamp, call.step.stamp);
   state.shards.phase = Phase::kIdle;
   state.shards.map.learn({call.step.move.slots, state.shards.self, call.step.move.id});
+  state.switched = {call.step.move.slots, LogPlace{call.step.move.source, call.step.sealed}};
   ++state.announced;
   return imported;
 }

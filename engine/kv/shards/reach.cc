@@ -16,6 +16,7 @@ Reach::Scope scope_of(const CommandSpec& command, Args args) {
   if (command.has(kMayStore) || command.name == "sort_ro") {
     return footprint_of(command, args).needs_more ? Scope::kUnknown : Scope::kKeys;
   }
+  if (command.name == "synchrodb.scan") return Scope::kSurvey;
   const bool keyless = command.key_step == 0 && command.key_count_at == 0;
   if (!keyless || command.has(kStateless) || command.has(kSession)) return Scope::kKeys;
   if (command.since.empty()) return Scope::kUnknown;

@@ -1,5 +1,6 @@
 #include "engine/kv/shards/shard_state.h"
 
+#include "consensus/defects.h"
 #include "consensus/hash.h"
 
 namespace synchrodb {
@@ -50,6 +51,7 @@ bool ShardState::restore(std::string_view bytes) {
   phase = static_cast<Phase>(in.byte());
   moving = read_range(in);
   directory = Directory::read(in);
+  if (defect(Defect::kStagingNotInSnapshot) && phase == Phase::kImporting) phase = Phase::kIdle;
   changed();
   transactions = TransactionTable::read(in);
   return in.ok() && in.at_end() && phase <= Phase::kImporting && in_use();

@@ -23,6 +23,7 @@ std::vector<std::string> ShardStep::command() const {
   put_transaction_id(transaction, out);
   put_varint(number, out);
   put_signed(stamp.ns, out);
+  if (sealed) put_varint(sealed.value, out);
   return {std::string(kShardCommand), std::move(out)};
 }
 
@@ -34,9 +35,10 @@ std::vector<std::string> ShardStep::command(std::string argument) const {
 
 std::optional<ShardStep> ShardStep::decode(std::string_view bytes) {
   ByteReader in(bytes);
-  const ShardStep step{static_cast<Kind>(in.byte()), read_move(in), in.varint(),
-                       read_transaction_id(in),      in.varint(),   WallTime{in.signed_varint()}};
-  const bool sound = in.ok() && in.at_end() && step.kind <= Kind::kMembers;
+  ShardStep step{static_cast<Kind>(in.byte()), read_move(in), in.varint(),
+                 read_transaction_id(in),      in.varint(),   WallTime{in.signed_varint()}};
+  if (in.ok() && !in.at_end()) step.sealed = Index{in.varint()};
+  const bool sound = in.ok() && in.at_end() && step.kind <= Kind::kMoveSession;
   return sound ? std::optional(step) : std::nullopt;
 }
 
@@ -68,7 +70,7 @@ Reply Refusal::reply() const {
 
 std::optional<Refusal> Refusal::in(const Reply& reply) {
   if (!is(reply)) return std::nullopt;
-  for (const Why why : {Why::kElsewhere, Why::kGiveBack}) {
+  for (const Why why : {Why::kElsewhere, Why::kGiveBack, Why::kSessionMoved}) {
     const std::vector<Reply>& parts = reply.elements();
     if (parts.size() == 2 && parts[0] == Reply::integer(static_cast<std::int64_t>(why))) {
       return Refusal{why, parts[1]};

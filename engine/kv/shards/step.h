@@ -48,10 +48,10 @@ struct ShardStep {
     kOpen = 8,       // target; `number` 1: sealed; the source's functions; kAlready: it is active
     kImport = 9,     // target; `number`: the source's version; a parcel
     kSeal = 10,      // source
-    kActivate = 11,  // target; the same as kImport, and `stamp`
+    kActivate = 11,  // target; the same as kImport, `stamp` and `sealed`
     kRelease = 12,   // source
     // Of two-phase commit, all with `transaction`.
-    kPrepare = 13,     // keys; a bulk: their parcel
+    kPrepare = 13,     // keys; a bulk: their VersionedParcel
     kPrepareAll = 14,  // locks the whole group; a bulk: Layout
     kDecide = 15,      // a Loan of each participant; [the reply of the commands that follow, what
                        // the kFinish of each participant must carry]
@@ -62,12 +62,16 @@ struct ShardStep {
     kLocal = 20,       // the reply of the next command, which changes this group's scripts
     // A read that the replica answers.
     kMembers = 21,  // a bulk: the configuration as of the read's index (consensus/configuration.h)
+    // Under the name of a write; see SessionPlace. Its reply if it was executed here, else a
+    // refusal.
+    kMoveSession = 22,
   } kind = Kind::kLayout;
   Move move = {};
   std::uint64_t attempt = 0;
   TransactionId transaction = {};
   std::uint64_t number = 0;
   WallTime stamp = {};
+  Index sealed = {};  // the source's log has the seal at or before this index
 
   // The command, to which the further arguments are appended.
   std::vector<std::string> command() const;
@@ -102,6 +106,7 @@ struct Refusal {
     kBusy = 0,       // a transaction holds a slot: ask again
     kElsewhere = 1,  // not every slot is here; `detail` is a Layout
     kGiveBack = 2,   // to the end of a wait: it had taken `detail`, which the client must put back
+    kSessionMoved = 3,  // `detail` says where to: SessionPlace
   } why = Why::kBusy;
   Reply detail = {};
 

@@ -28,6 +28,14 @@ Reply apply(MachineState& state, const RequestHead& head);
 // survey.cc: steps that only read. `context` is of the request's database.
 Reply read(const ShardState& shards, const ReadContext& context, const RequestViews& request);
 
+// session_steps.cc. The refusal of a session that has moved, or moves by this request; nothing: the
+// request goes its usual way.
+std::optional<Reply> forward_session(MachineState& state, const RequestHead& head,
+                                     ClientSessions::Session& session);
+bool has_moved(const ClientSessions& sessions, SessionId id);
+// OK, or such a refusal: the session's next place is to be closed, too.
+Reply close_session(ClientSessions& sessions, SessionId id);
+
 // directory_steps.cc
 Reply plan(const Call& call);
 Reply cancel(const Call& call);

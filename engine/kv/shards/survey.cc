@@ -1,4 +1,4 @@
-// The steps that only read. A survey is DBSIZE, KEYS, RANDOMKEY or SCAN over the slots that the
+// The steps that only read. A survey is DBSIZE, KEYS, RANDOMKEY or a scan over the slots that the
 // group serves: it also holds keys that are arriving, or have left.
 #include <algorithm>
 
@@ -18,13 +18,18 @@ std::size_t count_served(const ShardState& shards, const Keyspace& keys) {
   return count;
 }
 
+// `width`: the elements that each key has, itself first.
 template <class Wanted>
-Reply keep_keys(Reply found, const ReadContext& context, Wanted wanted) {
+Reply keep_keys(Reply found, std::size_t width, const ReadContext& context, Wanted wanted) {
   std::vector<Reply> keys = std::move(found).elements();
-  std::erase_if(keys, [&](const Reply& key) {
+  std::size_t kept = 0;
+  for (std::size_t at = 0; at < keys.size(); at += width) {
     context.step();
-    return !wanted(hash_slot(key.text()));
-  });
+    if (!wanted(hash_slot(keys[at].text()))) continue;
+    for (std::size_t i = 0; i < width && kept != at; ++i) keys[kept + i] = std::move(keys[at + i]);
+    kept += width;
+  }
+  keys.resize(kept);
   return Reply::array(std::move(keys));
 }
 
@@ -52,18 +57,20 @@ Reply draw_served(const ShardState& shards, const ReadContext& context, std::siz
 }
 
 // A page ends where another group's slots begin.
-Reply scan_served(const ShardState& shards, const ReadContext& context, Args args) {
+Reply scan_served(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
+                  Args args) {
   const std::uint16_t from = slot_of_cursor(args[1]).value_or(0);
   if (!shards.serves(from)) return shards.elsewhere().reply();
   const SlotRange slots = shards.map.owned_from(from);
-  Reply page = commands::scan(context, args);
+  Reply page = command.read(context, args);
   if (page.is_error()) return page;
   std::vector<Reply> parts = std::move(page).elements();
   const std::string& next = parts[0].text();
   if (next == "0" || slot_of_cursor(next) > slots.last) {
     parts[0] = Reply::bulk(cursor_behind_slot(slots.last));
   }
-  parts[1] = keep_keys(std::move(parts[1]), context,
+  const std::size_t width = command.name == "scan" ? 1 : 4;  // value, version and expiry, too
+  parts[1] = keep_keys(std::move(parts[1]), width, context,
                        [slots](std::uint16_t slot) { return slots.contains(slot); });
   return Reply::array(std::move(parts));
 }
@@ -71,9 +78,9 @@ Reply scan_served(const ShardState& shards, const ReadContext& context, Args arg
 // RANDOMKEY answers with the number of keys, too: by it the client weighs the groups.
 Reply survey(const ShardState& shards, const ReadContext& context, Args args) {
   const CommandSpec& command = *find_command(args[0]);
-  if (command.name == "scan") return scan_served(shards, context, args);
+  if (command.name.ends_with("scan")) return scan_served(shards, context, command, args);
   if (command.name == "keys") {
-    return keep_keys(commands::keys(context, args), context,
+    return keep_keys(commands::keys(context, args), 1, context,
                      [&](std::uint16_t slot) { return shards.serves(slot); });
   }
   const std::size_t count = count_served(shards, context.keys);

@@ -1,0 +1,34 @@
+// The recent changes of all groups of a node, within one budget of bytes.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+
+#include "engine/kv/change_history.h"
+
+namespace synchrodb {
+
+class GroupHistories {
+ public:
+  explicit GroupHistories(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+  GroupHistories(const GroupHistories&) = delete;
+  GroupHistories& operator=(const GroupHistories&) = delete;
+
+  // Made when it is first asked for, and lives as long as this.
+  ChangeHistory& of(GroupId group);
+
+  // As ChangeHistory's, for all groups.
+  void on_news(std::function<void()> callback) { news_ = std::move(callback); }
+  void set_readers(std::size_t count);
+
+ private:
+  void trim();
+
+  std::size_t max_bytes_;
+  std::size_t readers_ = 0;
+  std::deque<ChangeHistory> histories_;  // from the first group on
+  std::function<void()> news_ = [] {};
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,191 @@
+#!/usr/bin/python3
+"""The typed API of a cluster that is split into several groups, and whose slots move.
+
+usage: shards_test.py SYNCHRODB_GRPC SERVER CLI
+"""
+
+import binascii
+import itertools
+import threading
+
+import grpc
+import grpc_support
+from grpc_support import DEADLINE, Case, GrpcServer, v1
+
+CODES = grpc.StatusCode
+# One in each third of the slots.
+KEYS = (b"b", b"c", b"a")
+
+
+def slot_of(key):
+    return binascii.crc_hqx(key, 0) % 16384
+
+
+def increment(key):
+    return v1.Operation(key=key, hash_increment={"name": b"n", "by": 1})
+
+
+def get(key):
+    return v1.Operation(key=key, get={})
+
+
+def changes_of(watch):
+    """Each change with its message."""
+    for message in watch:
+        assert not message.missed
+        for change in message.changes:
+            yield change, message
+
+
+class Shards(Case):
+    failure = grpc_support.GrpcCase.failure
+
+    def setUp(self):
+        super().setUp()
+        self.nodes = self.cluster(3)
+        self.leader_of(self.nodes)
+        # Each asks a node of its own, so that what one has learnt is news to the others.
+        self.databases = [GrpcServer(self, [node.rpc]).started().database() for node in self.nodes]
+        self.database = self.databases[0]
+
+    def split(self):
+        self.nodes[0].cli("cluster", "split", "3")
+
+    def move(self, key, group):
+        self.nodes[1].cli("cluster", "move", str(slot_of(key)), str(group))
+
+    def open_session(self):
+        return self.database.OpenSession(v1.OpenSessionRequest(), timeout=DEADLINE).session
+
+    def put(self, key, value):
+        return self.database.Put(v1.PutRequest(key=key, value=value), timeout=DEADLINE).version
+
+    def watch(self, database, after=None):
+        watch = database.Watch(v1.WatchRequest(after=after), timeout=4 * DEADLINE)
+        self.addCleanup(watch.cancel)
+        return watch
+
+    def counts(self, database, request):
+        answer = database.Transact(request, timeout=DEADLINE)
+        return [int(result.fields[0].value) for result in answer.results]
+
+    def test_a_named_write_counts_once_wherever_its_keys_go(self):
+        session = self.open_session()
+
+        def write(sequence, *keys):
+            return v1.TransactRequest(operations=map(increment, keys),
+                                      id=v1.WriteId(session=session, sequence=sequence))
+
+        self.assertEqual(self.counts(self.database, write(1, *KEYS)), [1, 1, 1])
+        self.split()
+        steps = [(write(1, *KEYS), [1, 1, 1]), (write(2, b"a"), [2]), (write(3, b"c"), [2]),
+                 (write(4, *KEYS), [2, 3, 3]), (write(9, b"b"), [3])]
+        for (request, expected), group in zip(steps, itertools.cycle((2, 1, 3))):
+            self.assertEqual(self.counts(self.database, request), expected)
+            self.move(request.operations[0].key, group)
+            for database in self.databases:
+                self.assertEqual(self.counts(database, request), expected)
+        for database in self.databases:
+            self.assertEqual(self.failure(database.Transact, write(8, b"a"))[:2],
+                             (CODES.FAILED_PRECONDITION, "not-executed"))
+
+        self.assertEqual(self.counts(self.database, write(10, b"a")), [4])
+        self.databases[1].CloseSession(v1.CloseSessionRequest(session=session), timeout=DEADLINE)
+        for database in self.databases:
+            code, _, why = self.failure(database.Transact, write(11, b"a"))
+            self.assertEqual(code, CODES.FAILED_PRECONDITION)
+            self.assertIn("SESSIONEXPIRED", why)
+
+    def test_a_transaction_over_groups_tells_the_versions_that_its_keys_have(self):
+        self.split()
+        for _ in range(20):  # the first group's log gets ahead of the coordinator's
+            before = self.put(b"b", b"old")
+        request = v1.TransactRequest(
+            conditions=[v1.KeyCondition(key=b"b", condition={"version": before})],
+            operations=[v1.Operation(key=key, put={"value": b"new"}) for key in KEYS])
+        told = [result.record.version
+                for result in self.database.Transact(request, timeout=DEADLINE).results]
+        self.assertGreater(told[0], before)
+        read = self.databases[1].Read(v1.ReadRequest(operations=map(get, KEYS)), timeout=DEADLINE)
+        self.assertEqual([(result.record.value, result.record.version) for result in read.results],
+                         [(b"new", version) for version in told])
+        self.assertFalse(self.database.Transact(request, timeout=DEADLINE).applied)
+
+    def test_a_watch_sees_each_write_in_order_through_a_split_moves_and_a_change_of_server(self):
+        watch = self.watch(self.databases[1])
+        next(watch)
+        written, stop = {key: [] for key in KEYS}, threading.Event()
+
+        def write():
+            for value, key in enumerate(itertools.cycle(KEYS)):
+                written[key].append((b"%d" % value, self.put(key, b"%d" % value)))
+                if stop.wait(0.002):
+                    return
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            self.split()
+            for key, group in itertools.product(KEYS, (3, 1, 2)):
+                self.move(key, group)
+        finally:
+            stop.set()
+            writer.join()
+
+        seen, left = {key: [] for key in KEYS}, sum(map(len, written.values()))
+        self.assertGreater(left, 30)
+        for database in itertools.cycle(self.databases):
+            message = next(message for message in watch if message.changes or message.missed)
+            self.assertFalse(message.missed)
+            for change in message.changes:
+                seen[change.put.key].append((change.put.value, change.version))
+            left -= len(message.changes)
+            if left <= 0:
+                break
+            watch.cancel()
+            watch = self.watch(database, message.position)
+        self.assertEqual(seen, written)
+
+    def test_a_scan_gives_each_key_once_while_slots_move_and_a_watch_follows_it(self):
+        keys = [b"key:%d" % i for i in range(300)]
+        puts = [v1.Operation(key=key, put={"value": key}) for key in keys]
+        self.database.Transact(v1.TransactRequest(operations=puts), timeout=DEADLINE)
+        self.split()
+        found, place = [], None
+        for turn in itertools.count():
+            request = v1.ScanRequest(limit=70, **{"from": place})
+            pages = list(self.databases[turn % 3].Scan(request, timeout=DEADLINE))
+            found += [(record.key, record.value) for page in pages for record in page.records]
+            if turn == 0:
+                self.put(keys[0], keys[0])
+            if not pages[-1].HasField("next"):
+                break
+            place = pages[-1].next
+            self.nodes[0].cli("cluster", "move", f"{turn * 3000}-{turn * 3000 + 3500}", "2")
+        self.assertEqual(sorted(found), sorted(zip(keys, keys)))
+
+        self.database.Delete(v1.DeleteRequest(key=keys[0]), timeout=DEADLINE)
+        changes = changes_of(self.watch(self.databases[2], pages[-1].since))
+        self.assertEqual(next(changes)[0].put.key, keys[0])
+        self.assertEqual(next(changes)[0].deleted, keys[0])
+
+    def test_a_flush_is_told_as_missed(self):
+        self.split()
+        self.put(b"a", b"1")
+        watch = self.watch(self.database)
+        next(watch)
+        with self.nodes[0].client() as client:
+            self.assertEqual(client.call("FLUSHALL"), "OK")
+        message = next(message for message in watch if message.changes or message.missed)
+        self.assertTrue(message.missed)
+
+    def test_a_position_that_nobody_told_is_refused(self):
+        request = v1.WatchRequest(after=v1.Position(index=1, others=[1] * 64))
+        watch = self.database.Watch(request, timeout=DEADLINE)
+        with self.assertRaises(grpc.RpcError) as raised:
+            list(watch)
+        self.assertEqual(raised.exception.code(), CODES.INVALID_ARGUMENT)
+
+
+if __name__ == "__main__":
+    grpc_support.main()
