@@ -30,7 +30,7 @@ bool cover_each_slot_once(std::vector<SlotRange> ranges) {
 }
 
 // Of [the number of keys, one of them] from each group.
-Reply draw_among(std::vector<Reply> parts, RandomStream& random) {
+Reply draw_among(const std::vector<Reply>& parts, RandomStream& random) {
   Reply drawn;
   std::uint64_t keys = 0;
   for (const Reply& part : parts) {
@@ -43,7 +43,7 @@ Reply draw_among(std::vector<Reply> parts, RandomStream& random) {
 }
 
 Reply add_up(std::string_view command, std::vector<Reply> parts, RandomStream& random) {
-  if (equals_ignoring_case(command, "randomkey")) return draw_among(std::move(parts), random);
+  if (equals_ignoring_case(command, "randomkey")) return draw_among(parts, random);
   if (equals_ignoring_case(command, "dbsize")) {
     std::int64_t keys = 0;
     for (const Reply& part : parts) keys += part.number();

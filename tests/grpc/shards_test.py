@@ -169,6 +169,19 @@ class Shards(Case):
         self.assertEqual(next(changes)[0].put.key, keys[0])
         self.assertEqual(next(changes)[0].deleted, keys[0])
 
+    def test_a_write_without_a_name_takes_one_entry_whichever_group_came_before(self):
+        def entries():
+            since = next(self.database.Scan(v1.ScanRequest(limit=1), timeout=DEADLINE)).since
+            return since.index + sum(since.others)
+
+        self.split()
+        for key in KEYS * 2:  # the server learns where they are
+            self.put(key, b"x")
+        before = entries()
+        for key in KEYS * 50:
+            self.put(key, b"x")
+        self.assertIn(entries() - before, range(150, 200))
+
     def test_a_flush_is_told_as_missed(self):
         self.split()
         self.put(b"a", b"1")
