@@ -3,6 +3,7 @@
 import itertools
 import json
 import random
+import re
 import socket
 import subprocess
 import threading
@@ -346,6 +347,27 @@ def test_all_groups_follow_a_change_of_members(sharded, seed):
     print(load.verify())
 
 
+def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(sharded):
+    node, stop = sharded.nodes[1], threading.Event()
+    client = connect(node)
+
+    def write():
+        while not stop.wait(0.05):
+            client.call("MSET", "k{b}", "x", "k{c}", "x", "k{a}", "x")
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        with pytest.raises(subprocess.TimeoutExpired) as ended:
+            node.cli("watch", "k", "--from", 1, timeout=4)
+    finally:
+        stop.set()
+        writer.join()
+    assert b"not remembered" in ended.value.stderr
+    told = re.findall(rb"^(\d):\d+ put \W?(k\{.\})", ended.value.stdout, re.MULTILINE)
+    assert set(told) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]
@@ -367,7 +389,6 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
     client.call("DBSIZE")
     with pytest.raises(Refused, match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
         client.call("EXEC")
-    assert "one group" in node.cli("watch", "k", check=False, timeout=20).stderr
     assert [group["slots"] for group in layout(node)["groups"]] == before
 
     for one in sharded.nodes:
