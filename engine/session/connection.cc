@@ -199,6 +199,7 @@ void Connection::wait(WaitStep step) {
   const std::size_t place = replies_.size() - 1;
   Patience patience = patience_;
   patience.timeout = step.timeout;
+  on_block_();
   Reply reply = settled(gateway_.wait(step.request, std::move(patience)), place);
   if (lost_) return;
   // What waits on purpose is not slow.

@@ -49,6 +49,9 @@ class Connection {
 
   // For commands that wait, such as BLPOP: whether the client still does. They say for how long.
   void set_patience(Patience patience) { patience_ = std::move(patience); }
+  // Told when such a command blocks: one for streams has then looked once and fixed what "$" means,
+  // so it will see whatever is added later. Must not park.
+  void set_on_block(std::function<void()> on_block) { on_block_ = std::move(on_block); }
 
   // Who notes what the client reads, and so may keep; null: nobody. Outlives the connection.
   void set_tracking(TrackingClient* tracking) { tracking_ = tracking; }
@@ -85,6 +88,7 @@ class Connection {
   Clock& clock_;
   Completed completed_;
   Patience patience_;
+  std::function<void()> on_block_ = [] {};
   TrackingClient* tracking_ = nullptr;
   ReadConsistency consistency_ = ReadConsistency::kLinearizable;
   std::vector<Reply> replies_;

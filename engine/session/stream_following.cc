@@ -50,6 +50,7 @@ Reply Connection::read_when_there_is_more(FollowStep& step, Instant until) {
     if (!first && found.has_error_code("WRONGTYPE")) found = Reply::nil_array();
     if (!found.is_nil() || clock_.now() >= until) return found;
     if (tracks()) tracking_->settle();  // there may be no reply for long
+    if (first) on_block_();
     if (!await_news(*news, until)) return found;
   }
 }
@@ -77,6 +78,7 @@ Reply Connection::take_for_group(const FollowStep& step, Instant until, std::siz
   Patience patience = patience_;
   patience.timeout = until == kNever ? Duration{} : until - now;
   request = step.request;
+  on_block_();
   found = settled(gateway_.wait(request, std::move(patience)), place);
   if (found.is_error()) return vanished(step, std::move(found));
   return found;

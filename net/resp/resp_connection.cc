@@ -301,17 +301,19 @@ void RespConnection::take(std::vector<std::string> argv) {
     news_ = std::make_shared<Event>(server_.loop_);
     const Duration look = stream_->tell_end(news_) ? Duration{} : kLookAtWaiter;
     connection_.set_patience({{}, [this] { return client_waits(); }, look, news_});
+    connection_.set_on_block([this] { client_.blocked = true; });
   }
   struct Taking {
     explicit Taking(RespConnection& one) : connection(one) { set(true); }
     ~Taking() { set(false); }
     void set(bool takes) {
+      connection.client_.blocked = false;
       connection.takes_ = takes;
       connection.deliveries_->expect_reply(takes);
     }
     RespConnection& connection;
   } const taking(*this);
-  const BlockedClient blocked(client_);
+  client_.unblocked = Unblocked::kNo;
   connection_.add(std::move(argv));
   if (connection_.lost() || !connection_.last_reply().is_nil()) return;
   if (client_.unblocked == Unblocked::kWithError) {

@@ -34,6 +34,21 @@ class Streams(RedisPyTest):
         self.assertLess(time.monotonic() - begin, FAIL_OVER_SECONDS / 2, "they were told, and did not look by chance")
         self.assertEqual(heard, {node: [["s", [(entry, {"new": "2"})]]] for node in range(3)})
 
+    def test_a_reader_that_is_shown_as_blocked_gets_the_next_entry(self):
+        # Each "$" takes a round trip to the leader, so that the last one is looked up late.
+        keys = [f"idle{number}" for number in range(200)] + ["s"]
+        node = self.follower()
+        writer, observer = self.connect(self.cluster.leader()), self.connect(node)
+        heard = []
+        reader = threading.Thread(
+            target=lambda: heard.extend(self.connect(node).xread(dict.fromkeys(keys, "$"), block=10_000)))
+        reader.start()
+        while reader.is_alive() and not observer.info("clients")["blocked_clients"]:
+            pass
+        entry = writer.xadd("s", {"n": 1})
+        reader.join()
+        self.assertEqual(heard, [["s", [(entry, {"n": "1"})]]])
+
     def test_the_consumer_that_has_waited_longest_is_served_first_at_whichever_node(self):
         leader = self.cluster.leader()
         writer = self.connect(leader)
@@ -50,7 +65,7 @@ class Streams(RedisPyTest):
             thread.start()
             while sum(self.connect(node).info("clients")["blocked_clients"] for node in range(3)) <= place:
                 time.sleep(0.01)
-            self.settled_offset(writer)  # its first try has been answered
+            self.settled_offset(writer)  # it has reached the leader's queue
         added = [writer.xadd("s", {"n": number}) for number in range(len(nodes))]
         for thread in threads:
             thread.join()
