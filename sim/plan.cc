@@ -358,8 +358,7 @@ Result<> validate(const Plan& plan) {
   if (Result<> r = check_strategy(plan.strategy); !r) return r;
   if (Result<> r = validate_options(plan.options); !r) return r;
   if (Result<> r = check_workload(plan.workload); !r) return r;
-  if (Result<> r = check_over_groups(plan.workload.name, plan.workload.mix, plan.options); !r)
-    return r;
+  if (Result<> r = check_over_groups(plan.workload.mix, plan.options); !r) return r;
   if (Result<> r = check_faults(plan); !r) return r;
   if (Result<> r = check_code(plan); !r) return r;
   if (Result<> r = check_branches(plan); !r) return r;
@@ -377,7 +376,6 @@ Result<> validate(const PlanShape& shape) {
   if (Result<> r = check_range("clients", shape.clients, 0, kMaxClients); !r) return r;
   if (Result<> r = check_fault_words(shape); !r) return r;
   if (Result<> r = validate_options(shape.options); !r) return r;
-  if (Result<> r = check_over_groups(shape.workload, {}, shape.options); !r) return r;
   if (!shape.strategy.empty()) {
     if (Result<> r = check_strategy(shape.strategy); !r) return r;
   }

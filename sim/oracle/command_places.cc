@@ -25,6 +25,8 @@ void CommandPlaces::on_applied(const Entry& entry, const StateMachine& state) {
   if (place.index) return;
   place = {entry.term(), entry.index(), state.feature_level(), *reply,
            head->waiting == Waiting::kOver};
+  if (const std::optional<ShardStep> step = step_in(requests_.payload(entry)))
+    place.step = step->kind;
 }
 
 std::optional<CommandPlaces::Place> CommandPlaces::find(SessionId session,

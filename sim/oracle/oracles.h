@@ -36,7 +36,18 @@ class Oracles {
   const std::deque<Oracle>& all() const { return logs_; }
   RequestRules& requests(GroupId group) { return requests_.at(group.value - 1); }
   CommandPlaces& places(GroupId group) { return places_.at(group.value - 1); }
+  const CommandPlaces& places(GroupId group) const { return places_.at(group.value - 1); }
   ShardOracle& shards() { return shards_; }
+
+  // One order of the committed entries of all groups, which respects real time. With one group it
+  // is the log. A transaction over groups stands where it was decided: its keys are locked from
+  // before that until after it.
+  Index position_of(GroupId group, Index index) const {
+    return groups() == 1 ? index : Index{shards_.rank_of(group, index)};
+  }
+  Index last_position() const {
+    return groups() == 1 ? first().commit_index() : Index{shards_.last_rank()};
+  }
 
  private:
   std::deque<Oracle> logs_;

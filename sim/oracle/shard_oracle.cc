@@ -22,8 +22,9 @@ std::string group_text(GroupId group) {
 std::vector<SlotMap::Run> ShardOracle::on_executed(const StateMachine& machine) {
   const ShardState& shards = machine.shards();
   Group& known = groups_[shards.self];
-  if (machine.applied().value <= known.ranks.size()) return {};
-  known.ranks.resize(machine.applied().value, ++entries_);
+  if (machine.applied() <= known.applied) return {};
+  known.applied = machine.applied();
+  on_committed(shards.self, known.applied);
   if (shards.map == known.map) return {};
   std::vector<SlotMap::Run> switched;
   const SlotMap before = std::exchange(known.map, shards.map);
@@ -36,10 +37,16 @@ std::vector<SlotMap::Run> ShardOracle::on_executed(const StateMachine& machine) 
   return switched;
 }
 
+void ShardOracle::on_committed(GroupId group, Index index) {
+  std::vector<std::uint64_t>& ranks = groups_[group].ranks;
+  while (ranks.size() < index.value) ranks.push_back(++entries_);
+}
+
 std::uint64_t ShardOracle::rank_of(GroupId group, Index index) const {
   const auto known = groups_.find(group);
-  const bool applied = known != groups_.end() && index && index.value <= known->second.ranks.size();
-  return applied ? known->second.ranks[index.value - 1] : 0;
+  const bool committed =
+      known != groups_.end() && index && index.value <= known->second.ranks.size();
+  return committed ? known->second.ranks[index.value - 1] : 0;
 }
 
 ShardOracle::Contents ShardOracle::contents_of(const StateMachine& machine, SlotRange slots) {

@@ -20,9 +20,12 @@ class ShardOracle {
   // After each entry at any node; the first node to apply an entry speaks for the group.
   // Returns the slots that the group has sealed or activated by it, with their new owner.
   std::vector<SlotMap::Run> on_executed(const StateMachine& machine);
-  // How many entries of all groups had been applied with this one; 0: it has not been. For each key
-  // this is the order of its operations, in whichever groups they were.
+  // A leader of the group has committed its log up to here. It may answer before it applies.
+  void on_committed(GroupId group, Index index);
+  // How many entries of all groups had been committed with this one; 0: it has not been. For each
+  // key this is the order of its operations, in whichever groups they were.
   std::uint64_t rank_of(GroupId group, Index index) const;
+  std::uint64_t last_rank() const { return entries_; }
 
  private:
   struct Key {
@@ -35,6 +38,7 @@ class ShardOracle {
   };
   struct Group {
     std::vector<std::uint64_t> ranks;  // by index - 1
+    Index applied;
     SlotMap map;
   };
 

@@ -11,10 +11,14 @@
 namespace synchrodb::sim {
 namespace {
 
-// The checkers of the others replay one log. Repeated ones are likelier.
+// Repeated ones are likelier.
 constexpr std::array<std::string_view, 13> kShardedWorkloads{
     "cas-register", "register", "kv",          "counter",     "append",   "queues",  "streams",
     "list-append",  "own-keys", "rw-register", "list-append", "own-keys", "own-keys"};
+// A third of the seeds goes to these.
+constexpr std::array<std::string_view, 12> kFurtherWorkloads{
+    "hashes", "lists",           "sets",   "sorted-sets", "bitmaps", "hyperloglogs",
+    "geo",    "stream-commands", "pubsub", "lists",       "expiry",  "expiry"};
 
 bool has_groups(const std::map<std::string, std::int64_t>& options) {
   const auto groups = options.find("groups");
@@ -31,13 +35,13 @@ PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape) {
   const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
   const bool of_shards =
       named != kDefectNames.end() && named->defect >= Defect::kReadIgnoresOwnership;
-  if (of_shards && check_over_groups(shape.workload, {}, {{"groups", 2}})) {
-    shape.options.try_emplace("groups", Draw(seed, "groups").between(2, 4));
-  }
+  if (of_shards) shape.options.try_emplace("groups", Draw(seed, "groups").between(2, 4));
   return shape;
 }
 
 const WorkloadSpec& draw_sharded_spec(std::uint64_t seed) {
+  Draw further(seed, "workload/sharded/further");
+  if (further.chance(1, 3)) return *find_workload(further.pick(kFurtherWorkloads));
   return *find_workload(Draw(seed, "workload/sharded").pick(kShardedWorkloads));
 }
 
@@ -46,14 +50,9 @@ bool runs_over_groups(const OperationKind& operation) {
   return operation.name != "script";
 }
 
-Result<> check_over_groups(std::string_view workload,
-                           const std::map<std::string, std::int64_t>& mix,
+Result<> check_over_groups(const std::map<std::string, std::int64_t>& mix,
                            const std::map<std::string, std::int64_t>& options) {
-  if (!has_groups(options) || workload.empty()) return {};
-  if (std::ranges::count(kShardedWorkloads, workload) == 0) {
-    return Error{ErrorCode::kInvalid, "workload: " + std::string(workload) +
-                                          " needs one group, for it is judged by one log"};
-  }
+  if (!has_groups(options)) return {};
   const auto scripts = mix.find("script");
   if (scripts == mix.end() || scripts->second == 0) return {};
   return Error{ErrorCode::kInvalid, "workload.mix.script: its scripts need all keys in one group"};

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "sim/plan.h"
 #include "sim/workload/workload_table.h"
@@ -17,9 +16,7 @@ PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape);
 
 const WorkloadSpec& draw_sharded_spec(std::uint64_t seed);
 bool runs_over_groups(const OperationKind& operation);
-// `workload` may be empty: it is drawn.
-Result<> check_over_groups(std::string_view workload,
-                           const std::map<std::string, std::int64_t>& mix,
+Result<> check_over_groups(const std::map<std::string, std::int64_t>& mix,
                            const std::map<std::string, std::int64_t>& options);
 
 void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan);

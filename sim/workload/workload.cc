@@ -145,16 +145,17 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
   }
   if (plan.name == "streams") workers_ = std::make_unique<JobStreams>(plan.keys, now_);
   if (const Repertoire* repertoire = find_repertoire(plan.name)) {
-    collections_ = std::make_unique<Collections>(*repertoire, CommandDraw(plan.keys, values_.bytes),
-                                                 witnesses_.committed, witnesses_.read);
+    collections_ = std::make_unique<Collections>(
+        *repertoire, CommandDraw(plan.keys, values_.bytes, !witnesses_.one_log),
+        witnesses_.committed, witnesses_.read);
   }
 }
 
-std::optional<std::string> Workload::wrong_answer(const CommandPlaces& places,
+std::optional<std::string> Workload::wrong_answer(const Oracles& oracles,
                                                   const Audience& audience) {
   if (own_keys_ != nullptr) return own_keys_->contradiction();
   if (workers_ != nullptr) return workers_->contradiction();
-  if (collections_ != nullptr) return collections_->judge(places, audience);
+  if (collections_ != nullptr) return collections_->judge(oracles, audience);
   return std::nullopt;
 }
 

@@ -30,7 +30,7 @@ class Workload {
   // Who judges operations by their place in the log, beside the checkers.
   struct Witnesses {
     std::function<void(const Outcome&)> acknowledged;  // a write is the entry that it names
-    std::function<Index()> committed;                  // how far the log is committed now
+    std::function<Index()> committed;                  // Oracles::last_position()
     // A linearizable read, invoked when `floor` was committed, saw the state at `seen`.
     std::function<void(Index floor, Index seen)> read;
     // See ExpiryWatch.
@@ -77,7 +77,7 @@ class Workload {
   }
   const ExpiryWatch& expiry() const { return expiry_; }
   // The first wrong reply, in a workload that checks replies itself. Once, at the end.
-  std::optional<std::string> wrong_answer(const CommandPlaces& places, const Audience& audience);
+  std::optional<std::string> wrong_answer(const Oracles& oracles, const Audience& audience);
   // Of a workload of transactions, which has no other history; null: of another one.
   const check::TransactionHistory* transactions() const {
     return transactions_ == nullptr ? nullptr : &transactions_->history();

@@ -77,7 +77,9 @@ void Process::start() {
   for (Oracle& oracle : world_.oracles.all()) oracle.on_start(index_, id_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
-  ChangeListener* listener = make_listeners();
+  if (world_.history_bytes > 0) histories_ = std::make_unique<GroupHistories>(world_.history_bytes);
+  options_.changes_of_others = [this](GroupId group) { return make_listener(group); };
+  ChangeListener* listener = make_listener(kFirstGroup);
   watched_ =
       std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_, index_);
   watched_->on_snapshot_piece = [this] {
@@ -90,13 +92,10 @@ void Process::start() {
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
 }
 
-// Subscribers need one group, and the watch drill several.
-ChangeListener* Process::make_listeners() {
-  if (world_.audience != nullptr) return subscriber_ = &world_.audience->emplace_back(id_);
-  if (world_.history_bytes == 0) return nullptr;
-  histories_ = std::make_unique<GroupHistories>(world_.history_bytes);
-  options_.changes_of_others = [this](GroupId group) { return &histories_->of(group); };
-  return &histories_->of(kFirstGroup);
+ChangeListener* Process::make_listener(GroupId group) {
+  ChangeListener* history = histories_ == nullptr ? nullptr : &histories_->of(group);
+  if (world_.audience == nullptr) return history;
+  return subscribers_[group] = &world_.audience->emplace_back(id_, group, history);
 }
 
 void Process::spawn_in_node(const char* name, std::function<void(Node&)> work) {
@@ -223,6 +222,9 @@ void Process::record_in(GroupId group, const char* event, Term term, Index index
 void Process::on_trace(GroupId group, const TraceEvent& event) {
   record_in(group, name_of(event.kind), event.term, event.index, event.peer, event.a);
   world_.oracles.of(group).on_trace(index_, *protocol(group), event);
+  if (world_.oracles.groups() > 1) {
+    world_.oracles.shards().on_committed(group, world_.oracles.of(group).commit_index());
+  }
   if (group != kFirstGroup) return;
   mark_event(event);
   note_transfer(event.kind);
@@ -261,7 +263,9 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
     }
   }
   world_.oracles.places(group).on_applied(entry, machine);
-  if (subscriber_ != nullptr) subscriber_->on_applied(entry.index());
+  if (world_.audience != nullptr) {
+    subscribers_.at(group)->on_applied(world_.oracles.position_of(group, entry.index()));
+  }
   work_.charge_applied(entry);
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -135,8 +136,8 @@ class Process final : public Observer {
   void on_mark(const char* mark) override;
 
   void start_guest();
-  // Who hears of the first group's entries in the life that begins; may be null.
-  ChangeListener* make_listeners();
+  // Who hears of a group's entries in this life; may be null.
+  ChangeListener* make_listener(GroupId group);
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
@@ -168,7 +169,7 @@ class Process final : public Observer {
   std::unique_ptr<GroupHistories> histories_;
   std::unique_ptr<Node> node_;           // one of the two while the process runs
   std::unique_ptr<ProtocolNode> guest_;  // …
-  NodeSubscriber* subscriber_ = nullptr;
+  std::map<GroupId, NodeSubscriber*> subscribers_;
   std::optional<CrashMode> crash_mode_;
   std::uint32_t tear_ = 512;
   std::uint64_t life_ = 0;  // counts starts

@@ -153,7 +153,7 @@ Workload::Witnesses World::witnesses() {
   return {[this](const Outcome& write) {
             oracles_.of(write.group).on_acknowledged(write.term, write.index);
           },
-          [this] { return oracles_.first().commit_index(); },
+          [this] { return oracles_.last_position(); },
           [this, one_log](Index floor, Index seen) {
             if (one_log) oracles_.first().on_read(floor, seen);
           },

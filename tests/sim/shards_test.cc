@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/run.h"
+#include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -54,12 +55,31 @@ TEST(Shards, TheSamePlanGivesTheSameRun) {
   }
 }
 
-TEST(Shards, AWorkloadThatIsJudgedByOneLogIsRefused) {
+TEST(Shards, EveryWorkloadRunsWhileSlotsMove) {
+  PlanShape shape = sharded(3);
+  shape.time = seconds(5);
+  shape.faults = {"none"};
+  shape.options["slot-move-ms"] = 50;
+  std::set<std::string> marks;
+  for (const WorkloadSpec& workload : workload_table()) {
+    shape.workload = workload.name;
+    const RunResult result = run(generate_plan(1, shape));
+    EXPECT_EQ(result.verdict, Verdict::kOk) << workload.name << ": " << result.detail;
+    EXPECT_GT(result.ok, 10 * (result.fail + result.info)) << workload.name;
+    marks.insert(result.marks.begin(), result.marks.end());
+  }
+  EXPECT_TRUE(marks.contains("a command on collections ran over several groups"));
+  EXPECT_TRUE(marks.contains("all replies over groups were checked by the model"));
+}
+
+TEST(Shards, ScriptsOverGroupsAreRefused) {
   PlanShape shape = sharded(2);
-  shape.workload = "hashes";
-  ASSERT_FALSE(validate(shape).ok());
-  EXPECT_EQ(validate(shape).error().message,
-            "workload: hashes needs one group, for it is judged by one log");
+  shape.workload = "list-append";
+  Plan plan = generate_plan(1, shape);
+  plan.workload.mix["script"] = 1;
+  ASSERT_FALSE(validate(plan).ok());
+  EXPECT_EQ(validate(plan).error().message,
+            "workload.mix.script: its scripts need all keys in one group");
 }
 
 }  // namespace

@@ -7,7 +7,8 @@
 
 namespace synchrodb::sim {
 
-NodeSubscriber::NodeSubscriber(NodeId node) : node_(node) {
+NodeSubscriber::NodeSubscriber(NodeId node, GroupId group, ChangeListener* history)
+    : node_(node), group_(group), history_(history) {
   subscriptions_.add(*this, Topic::kPattern, "c*");
   subscriptions_.add(*this, Topic::kChannel, "other");
 }
@@ -16,6 +17,15 @@ void NodeSubscriber::on_applied(Index index) {
   Stretch& stretch = stretches_.back();
   if (!stretch.first) stretch.first = index;
   stretch.last = index;
+}
+
+void NodeSubscriber::on_changes(const EntryChanges& changes) {
+  if (history_ != nullptr) history_->on_changes(changes);
+}
+
+void NodeSubscriber::on_replaced(Index applied) {
+  if (history_ != nullptr) history_->on_replaced(applied);
+  subscriptions_.tell_gap();
 }
 
 void NodeSubscriber::on_delivery(Delivery delivery) {
@@ -27,7 +37,8 @@ void NodeSubscriber::on_gap() {
   stretches_.emplace_back();
 }
 
-std::optional<std::string> NodeSubscriber::judge(const std::vector<PlacedWrite>& writes) const {
+std::optional<std::string> NodeSubscriber::judge(const std::vector<PlacedWrite>& writes,
+                                                 Index horizon) const {
   const std::string who = "the subscriber at n" + std::to_string(node_.value);
   for (const Stretch& stretch : stretches_) {
     auto heard = stretch.heard.begin();
@@ -36,7 +47,7 @@ std::optional<std::string> NodeSubscriber::judge(const std::vector<PlacedWrite>&
     });
     for (; write != writes.end() && write->index <= stretch.last; ++write) {
       for (const Argv& argv : write->commands) {
-        if (argv[0] != "PUBLISH") continue;
+        if (argv[0] != "PUBLISH" || write->group != group_) continue;
         const bool silence = heard == stretch.heard.end();
         if (silence || **heard != PublishedMessage{argv[1], argv[2]}) {
           return who + " heard " + (silence ? "nothing" : (*heard)->text) + " instead of " +
@@ -45,7 +56,9 @@ std::optional<std::string> NodeSubscriber::judge(const std::vector<PlacedWrite>&
         ++heard;
       }
     }
-    if (heard != stretch.heard.end()) return who + " heard " + (*heard)->text + " once too often";
+    if (heard != stretch.heard.end() && stretch.last < horizon) {
+      return who + " heard " + (*heard)->text + " once too often";
+    }
   }
   return std::nullopt;
 }

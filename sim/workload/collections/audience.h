@@ -1,5 +1,5 @@
 // A subscriber to all channels at every node. It must hear each message that its node applies, once
-// and in the order of the log, or be told that it has missed some.
+// and in the order of its group's log, or be told that it has missed some.
 #pragma once
 
 #include <deque>
@@ -13,17 +13,21 @@
 
 namespace synchrodb::sim {
 
-// Subscribed for one life of a node's process.
+// Subscribed to one group, for one life of a node's process.
 class NodeSubscriber final : public ChangeListener, private Subscriber {
  public:
-  explicit NodeSubscriber(NodeId node);
+  // `history`: is told of changes in its turn, while the process lives; null: nobody is.
+  explicit NodeSubscriber(NodeId node, GroupId group = kFirstGroup,
+                          ChangeListener* history = nullptr);
   NodeSubscriber(const NodeSubscriber&) = delete;
   NodeSubscriber& operator=(const NodeSubscriber&) = delete;
 
   // The node has applied this entry, and delivered its messages.
   void on_applied(Index index);
-  // The first message that is missing or out of place. `writes`: all that took effect, by index.
-  std::optional<std::string> judge(const std::vector<PlacedWrite>& writes) const;
+  // The first message that is missing or out of place. `writes`: all that took effect,
+  // before `horizon`, by index.
+  std::optional<std::string> judge(const std::vector<PlacedWrite>& writes,
+                                   Index horizon = kNoHorizon) const;
 
  private:
   // From one gap to the next.
@@ -33,13 +37,15 @@ class NodeSubscriber final : public ChangeListener, private Subscriber {
     std::vector<PublishedRef> heard;
   };
 
-  void on_changes(const EntryChanges&) override {}
-  void on_replaced(Index) override { subscriptions_.tell_gap(); }
+  void on_changes(const EntryChanges& changes) override;
+  void on_replaced(Index applied) override;
   void on_published(const PublishedRef& message) override { subscriptions_.deliver(message); }
   void on_delivery(Delivery delivery) override;
   void on_gap() override;
 
   NodeId node_;
+  GroupId group_;
+  ChangeListener* history_;
   Subscriptions subscriptions_;
   std::vector<Stretch> stretches_{1};
 };

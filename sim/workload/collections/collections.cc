@@ -8,6 +8,15 @@
 #include "sim/workload/workers.h"
 
 namespace synchrodb::sim {
+namespace {
+
+// What a client would have got.
+std::string reply_at(const CommandPlaces::Place& place) {
+  const Reply kept = place.reply.decode(nullptr);
+  return flatten(place.step && kept.has_elements() ? kept.elements().front() : kept);
+}
+
+}  // namespace
 
 Collections::Collections(const Repertoire& repertoire, CommandDraw draw,
                          std::function<Index()> committed,
@@ -39,6 +48,13 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
       blocks ? client.wait(request, {random.between(milliseconds(10), milliseconds(300))})
              : client.execute(request);
   write.ceiling = committed_();
+  write.ended = true;
+  if (draw_.sharded()) {
+    // Each attempt has a name of its own, and only the last can have been executed.
+    write.group = outcome.group;
+    request.session = outcome.session;
+    request.sequence = outcome.sequence;
+  }
   // A leader of the first release lets the end of a wait into the log, where nobody can read it
   // yet.
   const bool unreadable = blocks && outcome.reply == Reply::error("ERR malformed log entry");
@@ -59,6 +75,10 @@ Collections::End Collections::read(Client& client, Argv argv, ReadConsistency co
   const Outcome outcome = client.read(argv, consistency);
   if (comes_too_early(outcome.reply)) return End::kOk;
   if (outcome.kind != Outcome::Kind::kOk) return End::kFailed;
+  if (draw_.sharded()) {
+    reads_.push_back({floor, committed_(), std::move(argv), flatten(outcome.reply)});
+    return End::kOk;
+  }
   on_read_(floor, outcome.index);
   // Where a plan tolerates an old index, the reply must still be that of a state it may have seen.
   const Index seen = std::max(floor, outcome.index);
@@ -70,17 +90,19 @@ Collections::End Collections::read_all(Client& client) {
   Argv argv;
   for_each_word(repertoire_.reads.front(), [&](std::string_view word) { argv.emplace_back(word); });
   for (std::uint32_t key = 0; key < draw_.keys(); ++key) {
-    argv[1] = CommandDraw::key(key);
+    argv[1] = draw_.key(key);
     if (read(client, argv, ReadConsistency::kLinearizable) != End::kOk) return End::kFailed;
   }
   return End::kOk;
 }
 
-std::optional<std::string> Collections::place(Write& write, const CommandPlaces& places,
+std::optional<std::string> Collections::place(Write& write, const Oracles& oracles,
                                               std::vector<PlacedWrite>& placed) {
   Request& request = write.request;
   const bool answered = write.outcome == Outcome::Kind::kOk;
-  const auto at = places.find_executed(request.session, request.sequence);
+  auto at = oracles.places(write.group).find_executed(request.session, request.sequence);
+  // A transaction over groups that fails early has the name of another of its steps.
+  if (at && at->step && at->step != ShardStep::Kind::kDecide) at.reset();
   if (!at) {
     if (!answered) return std::nullopt;
     if (request.waiting == Waiting::kNot || write.reply != flatten(Reply::nil())) {
@@ -93,25 +115,37 @@ std::optional<std::string> Collections::place(Write& write, const CommandPlaces&
   }
   // The first release has no collections; a wait that was called off takes nothing.
   if (at->feature_level == 0 || at->called_off) return std::nullopt;
+  const Index index = oracles.position_of(write.group, at->index);
+  SOMETIMES(at->step.has_value(), "a command on collections ran over several groups");
   const auto executed = [&](const char* although) {
-    return spell(request.commands) + " was executed at index " + std::to_string(at->index.value) +
+    return spell(request.commands) + " was executed at index " + std::to_string(index.value) +
            ", " + although;
   };
   if (write.outcome == Outcome::Kind::kFailed) return executed("but reported as failed");
-  if (at->index <= write.floor) return executed("which was committed before it was sent");
-  if (answered && at->index > write.ceiling) return executed("after it had been acknowledged");
-  placed.push_back({at->index, std::move(request.commands),
-                    answered ? std::move(write.reply) : flatten(at->reply.decode(nullptr))});
+  if (index <= write.floor) return executed("which was committed before it was sent");
+  if (answered && index > write.ceiling) return executed("after it had been acknowledged");
+  placed.push_back({index, std::move(request.commands),
+                    answered ? std::move(write.reply) : reply_at(*at), write.group});
   return std::nullopt;
 }
 
-std::optional<std::string> Collections::judge(const CommandPlaces& places,
-                                              const Audience& audience) {
+// Only the end of a call tells its name and group. The end of a wait may give an element back.
+Index Collections::horizon_over_groups() const {
+  const auto hidden = std::ranges::find_if(writes_, [](const Write& write) {
+    return !write.ended || write.request.waiting == Waiting::kOver;
+  });
+  return hidden == writes_.end() ? kNoHorizon : hidden->floor.next();
+}
+
+std::optional<std::string> Collections::judge(const Oracles& oracles, const Audience& audience) {
   std::vector<PlacedWrite> placed;
-  Index horizon{~std::uint64_t{0}};
+  Index horizon = draw_.sharded() ? horizon_over_groups() : kNoHorizon;
+  SOMETIMES(draw_.sharded() && horizon == kNoHorizon,
+            "all replies over groups were checked by the model");
   for (Write& write : writes_) {
+    if (draw_.sharded() && !write.ended) continue;
     const std::size_t before = placed.size();
-    if (auto wrong = place(write, places, placed)) return wrong;
+    if (auto wrong = place(write, oracles, placed)) return wrong;
     // A deposed leader from before an upgrade can refuse a wait that has taken something already.
     // The library then gives it back, at an index that no client learns.
     if (write.request.waiting == Waiting::kOver && placed.size() > before) {
@@ -123,7 +157,7 @@ std::optional<std::string> Collections::judge(const CommandPlaces& places,
   std::stable_sort(placed.begin(), placed.end(),
                    [](const PlacedWrite& a, const PlacedWrite& b) { return a.index < b.index; });
   for (const NodeSubscriber& subscriber : audience) {
-    if (auto wrong = subscriber.judge(placed)) return wrong;
+    if (auto wrong = subscriber.judge(placed, horizon)) return wrong;
   }
   return replay(placed, std::move(reads_));
 }

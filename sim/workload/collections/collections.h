@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/client/client.h"
-#include "sim/oracle/command_places.h"
+#include "sim/oracle/oracles.h"
 #include "sim/workload/collections/audience.h"
 #include "sim/workload/collections/commands.h"
 #include "sim/workload/collections/replay.h"
@@ -22,8 +22,8 @@ class Collections {
   enum class Kind : std::uint8_t { kCommand, kTransaction, kBlockingPop, kRead, kLeaseRead };
   using End = Transactions::End;
 
-  // `committed`: how far the log is committed now. `on_read`: a read that began when `floor` was
-  // committed saw the state at `seen`.
+  // `committed`: Oracles::last_position(). `on_read`: a read that began when `floor` was committed
+  // saw the state at `seen`.
   Collections(const Repertoire& repertoire, CommandDraw draw, std::function<Index()> committed,
               std::function<void(Index floor, Index seen)> on_read);
 
@@ -32,7 +32,7 @@ class Collections {
   End read_all(Client& client);
 
   // The first contradiction, in words. Once, at the end; clients may still be amid their commands.
-  std::optional<std::string> judge(const CommandPlaces& places, const Audience& audience);
+  std::optional<std::string> judge(const Oracles& oracles, const Audience& audience);
 
  private:
   struct Write {
@@ -41,12 +41,16 @@ class Collections {
     Index ceiling = {};  // committed when it ended
     Outcome::Kind outcome = Outcome::Kind::kUnknown;
     std::string reply = {};
+    GroupId group = kFirstGroup;  // of the request's name
+    bool ended = false;
   };
 
   End write(Client& client, RandomStream& random, Kind kind);
+  // From this position on, the writes that took effect cannot all be found.
+  Index horizon_over_groups() const;
   End read(Client& client, Argv argv, ReadConsistency consistency);
   // Adds it to `placed` if it took effect. Returns what contradicts its outcome or real time.
-  std::optional<std::string> place(Write& write, const CommandPlaces& places,
+  std::optional<std::string> place(Write& write, const Oracles& oracles,
                                    std::vector<PlacedWrite>& placed);
 
   const Repertoire& repertoire_;

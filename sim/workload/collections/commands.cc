@@ -9,6 +9,7 @@ namespace {
 
 // So few that each command often finds what another has left.
 constexpr std::uint32_t kMostCollections = 4;
+constexpr std::uint32_t kTaggedKeys = 2;
 constexpr std::uint64_t kDistinctMembers = 8;
 // A member of this size takes a hash, set or sorted set out of its compact form.
 constexpr std::size_t kLongMemberBytes = 70;
@@ -51,9 +52,9 @@ constexpr std::string_view kListReads[] = {
     "LRANGE A 0 -1", "LRANGE A N N", "LINDEX A N", "LLEN A", "EXISTS A",
 };
 constexpr std::string_view kListWaits[] = {
-    "BLPOP K K 1",
+    "BLPOP Q Q 1",
     "BRPOP K 1",
-    "BLMOVE K K LEFT RIGHT 1",
+    "BLMOVE Q Q LEFT RIGHT 1",
 };
 
 constexpr std::string_view kSetWrites[] = {
@@ -100,7 +101,7 @@ constexpr std::string_view kSortedSetReads[] = {
     "ZCARD A",
     "EXISTS A",
 };
-constexpr std::string_view kSortedSetWaits[] = {"BZPOPMIN K K 1", "BZPOPMAX K 1"};
+constexpr std::string_view kSortedSetWaits[] = {"BZPOPMIN Q Q 1", "BZPOPMAX K 1"};
 
 constexpr std::string_view kBitmapWrites[] = {
     "SETBIT A O B",
@@ -210,9 +211,14 @@ const Repertoire* find_repertoire(std::string_view workload) {
   return nullptr;
 }
 
-CommandDraw::CommandDraw(std::uint32_t keys, std::size_t value_bytes)
+CommandDraw::CommandDraw(std::uint32_t keys, std::size_t value_bytes, bool sharded)
     : keys_(std::min(keys, kMostCollections)),
+      sharded_(sharded),
       long_member_(std::max(value_bytes, kLongMemberBytes), 'm') {}
+
+std::string CommandDraw::key(std::uint64_t number) const {
+  return "c" + std::to_string(number) + (sharded_ && number < kTaggedKeys ? "{c}" : "");
+}
 
 Argv CommandDraw::draw(RandomStream& random, std::span<const std::string_view> patterns) {
   Argv argv;
@@ -224,6 +230,7 @@ Argv CommandDraw::draw(RandomStream& random, std::span<const std::string_view> p
 std::string CommandDraw::fill(RandomStream& random, std::string_view word) {
   if (word == "A" && random.chance(1, 10)) return "other";
   if (word == "A" || word == "K") return key(random.below(keys_));
+  if (word == "Q") return key(random.below(sharded_ ? std::min(keys_, kTaggedKeys) : keys_));
   if (word == "N") return std::to_string(static_cast<int>(random.below(11)) - 5);
   if (word == "C") return std::to_string(1 + random.below(3));
   if (word == "U") return "u" + std::to_string(unique_++);

@@ -25,21 +25,24 @@ const Repertoire* find_repertoire(std::string_view workload);
 class CommandDraw {
  public:
   // `value_bytes`: the least size of the one long member.
-  CommandDraw(std::uint32_t keys, std::size_t value_bytes);
+  // `sharded`: the first two keys get one hash tag, as those of a blocking command must have.
+  CommandDraw(std::uint32_t keys, std::size_t value_bytes, bool sharded);
 
-  // Fills in one of the patterns. K: a key; A: a key, now and then one of another type; M: a
-  // member, field or element; N: a small number of either sign; C: a count; U: a text never drawn
-  // before; B: a bit; O: a bit's offset; E: an element of a HyperLogLog; P: a longitude; I: a
-  // stream id; W: a consumer.
+  // Fills in one of the patterns. K: a key; Q: one of those that are in one slot; A: a key, now and
+  // then one of another type; M: a member, field or element; N: a small number of either sign; C: a
+  // count; U: a text never drawn before; B: a bit; O: a bit's offset; E: an element of a
+  // HyperLogLog; P: a longitude; I: a stream id; W: a consumer.
   Argv draw(RandomStream& random, std::span<const std::string_view> patterns);
 
+  bool sharded() const { return sharded_; }
   std::uint32_t keys() const { return keys_; }
-  static std::string key(std::uint64_t number) { return "c" + std::to_string(number); }
+  std::string key(std::uint64_t number) const;
 
  private:
   std::string fill(RandomStream& random, std::string_view word);
 
   std::uint32_t keys_;
+  bool sharded_;
   std::string long_member_;
   std::uint64_t unique_ = 0;
 };

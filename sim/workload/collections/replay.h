@@ -3,7 +3,7 @@
 // The simulator knows the index at which each write took effect, so no order has to be searched
 // for: that order must respect real time, and the sequential model must give every reply that a
 // client got. Apart from sorting this takes linear time, for any commands and any number of
-// clients.
+// clients. With several groups, "index" means Oracles::position_of().
 #pragma once
 
 #include <optional>
@@ -11,14 +11,19 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "engine/kv/shards/slot_map.h"
 #include "sim/workload/collections/model.h"
 
 namespace synchrodb::sim {
 
+// A horizon is the index from which on not all writes are known.
+inline constexpr Index kNoHorizon{~std::uint64_t{0}};
+
 struct PlacedWrite {
   Index index;
-  std::vector<Argv> commands;  // executed as one step
-  std::string reply;           // flattened; its session's, if the client got none
+  std::vector<Argv> commands;   // executed as one step
+  std::string reply;            // flattened; its session's, if the client got none
+  GroupId group = kFirstGroup;  // that executed it
 };
 
 // Must hold in some state from index `from` to index `to`.
