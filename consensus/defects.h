@@ -135,6 +135,11 @@ enum class Defect : std::uint8_t {
   kSessionLeavesReplyBehind,
   kCommitVersionTooLow,
   kWatchOvertakesMove,
+  kMapIgnoresEpochs,
+  kSleeperTrustsNode,
+  kSleepsBeforeCommitIsKnown,
+  kDecisionDropsExpiry,
+  kDecisionDropsMessages,
   kCount,
 };
 
@@ -429,6 +434,20 @@ inline constexpr std::array kDefectNames{
                "none known"},
     DefectName{Defect::kWatchOvertakesMove, "watch-overtakes-move",
                "a watch reports a moved key's new changes before its old ones", "none known"},
+    DefectName{Defect::kMapIgnoresEpochs, "map-ignores-epochs",
+               "a map of slots believes the latest message, not the highest epoch", "redis#3776"},
+    DefectName{
+        Defect::kSleeperTrustsNode, "sleeper-trusts-node",
+        "followers sleep on while their leader's node lives, although it has stopped leading",
+        "tikv#16429"},
+    DefectName{Defect::kSleepsBeforeCommitIsKnown, "sleeps-before-commit-is-known",
+               "a leader falls asleep before its followers know that the log is committed",
+               "none known"},
+    DefectName{Defect::kDecisionDropsExpiry, "decision-drops-expiry",
+               "a transaction over groups removes the time to live of the coordinator's keys",
+               "none known"},
+    DefectName{Defect::kDecisionDropsMessages, "decision-drops-messages",
+               "what a transaction over groups publishes reaches nobody", "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

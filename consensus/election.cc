@@ -266,6 +266,7 @@ bool Raft::transfer(const Now& now, NodeId target) {
   auto* leader = std::get_if<role::Leader>(&role_);
   if (!leader) return false;
   if (target == self_) return true;
+  wake(now);
   const Configuration& members = configuration();
   if (std::find(members.voters.begin(), members.voters.end(), target) == members.voters.end()) {
     return false;

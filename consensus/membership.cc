@@ -69,6 +69,7 @@ Configuration left_behind(const Configuration& joint) {
 }  // namespace
 
 ProposeResult Raft::change(const Now& now, const ConfigurationChange& change) {
+  wake(now);
   auto* leader = std::get_if<role::Leader>(&role_);
   if (!leader) return NotLeader{leader_};
   if (leader->transfer) return Refused{Refused::Why::kTransferring};

@@ -46,6 +46,7 @@ struct Progress {
   bool paused = false;     // kProbe: the probe is out; a reply or the next heartbeat frees it
   bool active = true;      // a reply came since the last look (check-quorum)
   bool departing = false;  // no longer a member; told until that is committed
+  bool level = false;      // its answer to `acked_round` confirmed the whole log
   Index match;    // durable there and equal to ours; never falls within a term, but for recovery
   Index next{1};  // the next entry to send; above match
   std::uint64_t asked_round = 0;  // the latest round that the peer is to answer

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -90,6 +91,7 @@ struct ProtocolStatus {
   Index durable;  // last index known durable on this node
   Term durable_term;
   bool recovering = false;
+  bool asleep = false;
   std::size_t log_bytes = 0;  // of the entries in memory
 };
 
@@ -145,6 +147,18 @@ class Protocol {
   virtual void on_snapshot_taken(const SnapshotMeta& meta) = 0;
   // All pieces of the snapshot are staged durably; `intact`: its checksum matched.
   virtual void on_snapshot_staged(const Now& now, const SnapshotMeta& meta, bool intact) = 0;
+
+  // Asleep, a node has no deadline and sends no heartbeats, until wake() or an input that needs
+  // them. The driver vouches for the other nodes meanwhile. False: it cannot sleep now, and must be
+  // woken if it does.
+  //
+  // A leader sleeps if it has nothing to do, and the members that are `present` are a quorum and
+  // lack nothing.
+  virtual bool sleep_as_leader(std::span<const NodeId> /*present*/) { return false; }
+  // A follower sleeps if its leader did at `heard`. Once woken, the followers campaign one after
+  // the other; `turn`, the same at all of them, says who is first.
+  virtual bool sleep_as_follower(Instant /*heard*/, std::uint64_t /*turn*/) { return false; }
+  virtual void wake(const Now&) {}
 
   // The meta data for a snapshot of the state machine at `applied`.
   virtual SnapshotMeta snapshot_meta(Index applied) const = 0;

@@ -58,6 +58,7 @@ Raft::Raft(NodeId self, const RaftOptions& options, const Configuration& initial
 
 void Raft::step(const Now& now, NodeId from, Message message) {
   if (!from || from == self_ || !is_well_formed(message)) return;
+  if (asleep_ && disturbs_sleep(from, message)) wake(now);
   if (const auto* request = std::get_if<VoteRequest>(&message)) {
     return on_message(now, from, *request);
   }
@@ -103,6 +104,7 @@ void Raft::step(const Now& now, NodeId from, Message message) {
 }
 
 void Raft::timeout(const Now& now) {
+  if (asleep_) return;
   if (auto* leader = std::get_if<role::Leader>(&role_)) return leader_timeout(now, *leader);
   if (now.mono >= election_deadline_) return election_timeout(now);
   if (auto* rehearsal = std::get_if<role::PreCandidate>(&role_)) {
@@ -125,6 +127,7 @@ ProposeResult Raft::propose(const Now& now, EntryKind kind, std::string payload)
   if (!leader) return NotLeader{leader_};
   if (leader->transfer) return Refused{Refused::Why::kTransferring};
   if (!has_room(payload.size())) return Refused{Refused::Why::kTooMuchUncommitted};
+  wake(now);
   append_own(now, *leader, kind, std::move(payload));
   return Proposed{term(), log_.last()};
 }
@@ -224,6 +227,7 @@ ProtocolStatus Raft::status() const {
   status.durable = durable_;
   status.durable_term = log_.term_at(durable_).value_or(Term{});
   status.recovering = recovering();
+  status.asleep = asleep_;
   status.log_bytes = log_.bytes();
   return status;
 }
@@ -245,6 +249,7 @@ void Raft::drain(const Now& now, Effects& effects) {
 
 Instant Raft::deadline(const Now& now) const {
   if (log_.base() < compaction_goal_ || more_to_apply()) return now.mono;
+  if (asleep_) return kNever;
   if (const auto* leader = std::get_if<role::Leader>(&role_)) return leader_deadline(now, *leader);
   if (!may_campaign()) return leader_ ? election_deadline_ : kNever;
   if (const auto* rehearsal = std::get_if<role::PreCandidate>(&role_)) {

@@ -2,7 +2,7 @@
 //
 // The subjects, each in a file of its own: election, replication (the leader's side), following
 // (the follower's), reads, membership, snapshot_transfer, recovery, durability (batches and what
-// waits for them). What they rest on: log, progress, quorum, configuration.
+// waits for them), sleep. What they rest on: log, progress, quorum, configuration.
 #pragma once
 
 #include <memory>
@@ -61,6 +61,7 @@ struct Leader {
   std::uint64_t round = 0;    // the latest; a message carries it, a reply echoes it
   bool round_wanted = false;  // begin one that asks everyone at the next drain
   std::size_t uncommitted_bytes = 0;
+  std::uint64_t level_after_round = 0;  // answers to later rounds can show that a peer is level
 
   std::vector<PendingRead> reads;   // rounds never fall
   std::vector<ReadId> early_reads;  // asked before an entry of the own term was committed
@@ -110,6 +111,9 @@ class Raft final : public Protocol {
   void on_storage_fault(const Now& now, const StorageFault& fault) override;
   void on_snapshot_taken(const SnapshotMeta& meta) override;
   void on_snapshot_staged(const Now& now, const SnapshotMeta& meta, bool intact) override;
+  bool sleep_as_leader(std::span<const NodeId> present) override;
+  bool sleep_as_follower(Instant heard, std::uint64_t turn) override;
+  void wake(const Now& now) override;
   SnapshotMeta snapshot_meta(Index applied) const override;
   ProtocolStatus status() const override;
   std::vector<PeerStatus> peers() const override;
@@ -246,6 +250,10 @@ class Raft final : public Protocol {
   void finish_recovery_if_whole(Index verified);
   bool accept_incarnation(role::Leader& leader, Progress& peer, const AppendReply& reply);
 
+  // sleep.cc
+  bool is_level(const role::Leader& leader, const Progress& peer) const;
+  bool disturbs_sleep(NodeId from, const Message& message) const;
+
   // durability.cc
   bool hard_state_durable() const {
     return hard_state_ == handed_hard_state_ && hard_state_io_ <= durable_io_;
@@ -280,7 +288,8 @@ class Raft final : public Protocol {
   std::optional<Instant> heard_leader_;  // when; for stickiness
   bool declined_ = false;                // to a lower priority, since a leader was last heard
   unsigned absences_ = 0;                // excused since the leader, or a quorum, was last heard
-  Instant next_sign_of_life_;            // to the leader, at the earliest
+  bool asleep_ = false;
+  Instant next_sign_of_life_;  // to the leader, at the earliest
 
   Log log_;
   Index base_;          // log_.base() at the last look, and ...

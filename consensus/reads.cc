@@ -123,6 +123,7 @@ void Raft::read(const Now& now, ReadId id, ReadMode mode) {
     out_.reads.push_back({id, false, {}});
     return;
   }
+  wake(now);
   // Before that, the leader may not know all that earlier leaders committed.
   if (!has_committed_in_term(*leader) && !defect(Defect::kReadBeforeOwnTerm)) {
     leader->early_reads.push_back(id);

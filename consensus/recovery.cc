@@ -78,7 +78,8 @@ bool Raft::accept_incarnation(role::Leader& leader, Progress& peer, const Append
 
 // Entries that storage can no longer read are still here, in memory: they are written again. Should
 // the node crash before that, recovery starts from what storage then reports.
-void Raft::on_storage_fault(const Now&, const StorageFault& fault) {
+void Raft::on_storage_fault(const Now& now, const StorageFault& fault) {
+  wake(now);
   const Index intact = std::max(fault.intact, log_.base());
   if (intact >= log_.last()) return;
   handed_ = std::min(handed_, intact);

@@ -120,7 +120,10 @@ void Raft::on_message(const Now& now, NodeId from, const AppendReply& reply) {
   if (!peer || !accept_incarnation(*leader, *peer, reply)) return;
   peer->active = true;
   // A reply that was overtaken may be of the software before a restart.
-  if (reply.round >= peer->acked_round) peer->feature_level = reply.feature_level;
+  if (reply.round >= peer->acked_round) {
+    peer->feature_level = reply.feature_level;
+    peer->level = reply.success && reply.index == log_.last();
+  }
   if (reply.round <= leader->round && peer->answer(reply.round, now.mono)) {
     answer_round(now, *leader);
   }
@@ -175,6 +178,7 @@ void Raft::maybe_commit(const Now& now, role::Leader& leader) {
   if (commits_deferred(now, leader)) return;
   const Index before = commit_;
   commit_to(reached);
+  leader.level_after_round = leader.round;
   after_leader_commit(now, leader, before);
 }
 

@@ -88,6 +88,12 @@ constexpr std::array kOptions{
         "work-ns-per-unit", "ns", 0, 0, 1'000'000'000,
         "the same for each unit of a command's work: a key or an element that it visits, 256 "
         "bytes that it copies, 32 steps of a script"},
+    OptionSpec{"work-ns-per-request", "ns", 0, 0, 1'000'000'000,
+               "the same for each request of a client that it receives"},
+    OptionSpec{"work-ns-per-message", "ns", 0, 0, 1'000'000'000,
+               "the same for each message that it sends to another node, or receives from one"},
+    OptionSpec{"work-ns-per-entry", "ns", 0, 0, 1'000'000'000,
+               "the same for each entry that it applies"},
     OptionSpec{"long-command-ms", "ms", 0, 0, 5'000,
                "while faults last, one write in 500 computes for so long without a pause, on every "
                "node that applies it"},
@@ -133,12 +139,16 @@ constexpr std::array kOptions{
                "never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
+    OptionSpec{
+        "sleep-after-ms", "ms", 0, 0, 600'000,
+        "a group other than the first falls asleep when it has been idle for so long; 0: never"},
     OptionSpec{"lock-patience-ms", "ms", 1'000, 1, 60'000,
                "a transaction over groups that holds its locks for so long is aborted"},
     OptionSpec{"value-bytes", "bytes", 0, 0, 1024 * kKiB,
                "least length of a written value; a long one makes batches of several sectors"},
     OptionSpec{"max-forwarded-elements", "elements", 16'384, 1, 1'000'000,
                "a larger reply travels from the leader in pieces"},
+    OptionSpec{"clients-begin-ms", "ms", 0, 0, 600'000'000, "clients are silent until then"},
     OptionSpec{"client-attempt-ms", "ms", 500, 1, 60'000,
                "a client's request without an answer is sent again after this"},
     OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000, "a client's call gives up after this"},
@@ -255,6 +265,7 @@ NodeOptions node_options(const Plan& plan) {
   node.replica.part_bytes = size_option(plan, "part-bytes");
   node.replica.max_pending_requests = size_option(plan, "max-pending-requests");
   node.steward.parcel_bytes = size_option(plan, "parcel-bytes");
+  node.steward.sleep_after = ms_option(plan, "sleep-after-ms");
   node.steward.lock_patience = ms_option(plan, "lock-patience-ms");
   return node;
 }

@@ -13,6 +13,16 @@
 namespace synchrodb {
 
 // A message of one group between two nodes.
+// Stands for the heartbeats of sleeping groups (engine/shards/sleepers.h). Both are sets of groups:
+// group g is bit g % 8 of byte g / 8.
+struct NodeHeartbeat {
+  static constexpr std::size_t kMostBytes = 4096;  // of each
+  std::string leads;    // the sender leads them asleep, and the receiver lacks nothing of them
+  std::string follows;  // the sender takes the receiver for their leader
+
+  bool operator==(const NodeHeartbeat&) const = default;
+};
+
 struct PeerMessage {
   GroupId group;
   NodeId from;
@@ -21,7 +31,13 @@ struct PeerMessage {
   // What time it was at the sender: for a leader the group's, for others their own civil time.
   // Zero: it does not say.
   WallTime sent = {};
+  // Not null: this is sent in the place of `message`, and to the node rather than to a group.
+  std::shared_ptr<const NodeHeartbeat> node_heartbeat = {};
 };
+
+inline const char* name_of(const PeerMessage& message) {
+  return message.node_heartbeat != nullptr ? "node-heartbeat" : name_of(message.message);
+}
 
 // What a client asks of a group.
 struct ClientRequest {

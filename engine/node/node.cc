@@ -15,6 +15,8 @@ Node::Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups)
 Node::~Node() = default;
 
 const Replica* Node::replica(GroupId group) const {
+  const std::size_t usual = group.value - 1;
+  if (usual < replicas_.size() && replicas_[usual]->group() == group) return replicas_[usual];
   for (const Replica* hosted : replicas_) {
     if (hosted->group() == group) return hosted;
   }
@@ -33,7 +35,7 @@ void Node::run() {
   }
   for (Replica* replica : replicas_) run_replica(*replica);
   serving_ = true;
-  note_placement();
+  for (const Replica* replica : replicas_) note_placement(*replica);
   env_.transport.serve(this);
   const Error failure = writer_->run();
   env_.transport.serve(nullptr);
@@ -41,19 +43,17 @@ void Node::run() {
 }
 
 void Node::run_replica(Replica& replica) {
-  replica.on_placement = [this] { note_placement(); };
+  replica.on_placement = [this, &replica] { note_placement(replica); };
   env_.fibers.spawn("replica", [&replica] { replica.run(); });
 }
 
-void Node::note_placement() {
-  for (const Replica* replica : replicas_) {
-    const ShardState& shards = replica->state_machine().shards();
-    if (shards.in_use()) routes_.learn(shards.map);
-  }
+void Node::note_placement(const Replica& changed) {
+  const ShardState& shards = changed.state_machine().shards();
+  if (shards.in_use()) routes_.learn(shards.map);
   if (!routes_.sharded || replica(kFirstGroup) == nullptr) return;
   if (steward_ == nullptr) {
     ShardHost& host = *this;
-    steward_ = std::make_unique<Steward>(env_, host, options_.steward);
+    steward_ = std::make_unique<Steward>(env_, host, options_.steward, options_.raft);
   }
   steward_->wake();
 }
@@ -73,7 +73,7 @@ Result<> Node::host_new_groups() {
     if (Result<> started = start_group(group, std::move(durable)); !started) return started;
     if (!serving_) continue;
     run_replica(*replicas_.back());
-    note_placement();
+    note_placement(*replicas_.back());
     first->request_snapshot();  // so that the next start need not wait for an election
   }
   return {};
@@ -122,7 +122,10 @@ Result<std::unique_ptr<SnapshotReader>> Node::take_cut() {
 }
 
 void Node::on_message(PeerMessage message) {
-  if (Replica* replica = this->replica(message.group)) {
+  if (message.node_heartbeat != nullptr) {
+    if (steward_ != nullptr)
+      steward_->sleepers().hear(message.from, std::move(message.node_heartbeat));
+  } else if (Replica* replica = this->replica(message.group)) {
     replica->hear_time(message);
     replica->receive(message.from, std::move(message.message));
   }
@@ -130,6 +133,7 @@ void Node::on_message(PeerMessage message) {
 
 void Node::on_sign_of_life(NodeId from) {
   for (Replica* replica : replicas_) replica->hear(from);
+  if (steward_ != nullptr) steward_->sleepers().on_sign_of_life(from);
 }
 
 void Node::on_request(ClientRequest request, std::unique_ptr<Responder> responder) {

@@ -71,7 +71,7 @@ class Node final : public PeerHandler, private ShardHost {
   Result<> recover();
   Result<> start_group(const GroupOptions& group, DurableState durable);
   void run_replica(Replica& replica);
-  void note_placement();
+  void note_placement(const Replica& changed);
   Result<> host_new_groups() override;
 
   Env& env_;

@@ -88,6 +88,12 @@ void GroupClock::advance(const Now& now, WallTime stamp, const std::vector<NodeI
   far_ = known_ && size_of(own_ahead()) > (far_ ? kNear / 2 : kNear);
 }
 
+void GroupClock::copy(const GroupClock& awake, Instant at, WallTime floor) {
+  if (!awake.known_) return;
+  offset_ = std::max(awake.offset_, Duration{floor.ns - at.ns});
+  advanced_ = at;
+}
+
 // The predecessor's time may be unknown, or old: this machine slept. The lowest clock of a majority
 // is not ahead of the true time while fewer than half of them are wrong.
 void GroupClock::settle(Instant at, const Clocks& clocks, std::size_t voters) {

@@ -30,6 +30,10 @@ class GroupClock {
   // applied.
   void advance(const Now& now, WallTime stamp, const std::vector<NodeId>& voters, bool leads);
 
+  // After the group has slept and heard nothing: takes the time of a group that
+  // is awake, but none before `floor`.
+  void copy(const GroupClock& awake, Instant at, WallTime floor);
+
   // The group's time, as far as this node knows.
   WallTime read(Instant at) const { return WallTime{at.ns + offset_.ns}; }
   // How far this node's civil clock was ahead of it at the last advance().

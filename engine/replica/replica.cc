@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/replica/client_replies.h"
 
 namespace synchrodb {
@@ -34,7 +35,13 @@ void Replica::receive(NodeId from, Message message) {
   input_.set();
 }
 
+void Replica::hear_time(const PeerMessage& message) {
+  prepare_for_input();
+  stamps_.hear(message);
+}
+
 void Replica::hear(NodeId from) {
+  if (protocol_->status().asleep) return;
   if (std::find(heard_.begin(), heard_.end(), from) == heard_.end()) heard_.push_back(from);
   input_.set();
 }
@@ -59,6 +66,31 @@ NextPiece Replica::next_snapshot_piece(std::string& out) {
 
 void Replica::on_snapshot_ended(const SnapshotMeta& meta, bool saved) {
   snapshots_.on_ended(meta, saved);
+}
+
+// ---- sleep -----------------------------------------------------------------------------------
+
+bool Replica::sleep_as_leader(std::span<const NodeId> present) {
+  return may_sleep() && protocol_->sleep_as_leader(present);
+}
+
+bool Replica::sleep_as_follower(Instant heard) {
+  return may_sleep() && protocol_->sleep_as_follower(heard, group_.value);
+}
+
+bool Replica::may_sleep() const {
+  const ProtocolStatus status = protocol_->status();
+  return !mid_command_ && status.applied == status.last && !state_machine_.earliest_expiry();
+}
+
+void Replica::prepare_for_input() {
+  if (prepare_) std::exchange(prepare_, nullptr)();
+}
+
+void Replica::wake() {
+  prepare_for_input();
+  protocol_->wake(env_.clock.both());
+  input_.set();
 }
 
 // ---- the loop --------------------------------------------------------------------------------
@@ -134,6 +166,7 @@ void Replica::serve_others(Duration after) {
 }
 
 void Replica::take_input(const Now& now) {
+  prepare_for_input();
   note_absence(now);
   stamps_.begin_turn(now);
   take_written(now);
@@ -234,8 +267,16 @@ void Replica::take_read_indexes(const std::vector<ReadReady>& reads) {
   }
 }
 
+// The leader of another group may know none of this one's present members, and has to follow them.
+// So a node that was removed points to one of its successors.
 ClientReply Replica::not_leader() const {
-  return synchrodb::not_leader(protocol_->status().leader);
+  const NodeId leader = protocol_->status().leader;
+  const Configuration& members = protocol_->configuration();
+  if (leader || members.voters.empty() || members.contains(env_.self) ||
+      !state_machine_.shards().in_use()) {
+    return synchrodb::not_leader(leader);
+  }
+  return synchrodb::not_leader(members.voters[env_.random.below(members.voters.size())]);
 }
 
 }  // namespace synchrodb

@@ -85,7 +85,16 @@ class Replica final : public WriterClient, private Turns {
   void hear(NodeId from);
   void request(ClientRequest request, std::unique_ptr<Responder> responder);
   // What the message says of the time; before receive().
-  void hear_time(const PeerMessage& message) { stamps_.hear(message); }
+  void hear_time(const PeerMessage& message);
+  // See Protocol::sleep_as_leader. A group stays awake while any of its keys has a time to live:
+  // its members must agree on the time.
+  bool sleep_as_leader(std::span<const NodeId> present);
+  bool sleep_as_follower(Instant heard);
+  void wake();
+  // Called once, while it still sleeps, before it takes any input or is woken. Must not park.
+  void before_next_input(std::function<void()> prepare) { prepare_ = std::move(prepare); }
+  // See GroupClock::copy.
+  void keep_time_by(const GroupClock& awake) { stamps_.keep_time_by(awake); }
   // Makes a snapshot of what is visible(), soon.
   void request_snapshot();
   // See ReplicaOptions::max_memory_bytes; at once.
@@ -130,6 +139,8 @@ class Replica final : public WriterClient, private Turns {
   void on_snapshot_ended(const SnapshotMeta& meta, bool saved) override;
 
   // The loop: replica.cc.
+  bool may_sleep() const;
+  void prepare_for_input();
   bool has_work_left() const;
   void pause() override;
   void serve_others(Duration after);
@@ -193,6 +204,7 @@ class Replica final : public WriterClient, private Turns {
   std::uint64_t placement_ = 0;  // its digest, as last told
 
   Event input_;
+  std::function<void()> prepare_;
   std::vector<std::pair<NodeId, Message>> messages_;
   std::vector<std::pair<NodeId, Message>> stepping_;
   std::vector<NodeId> heard_;

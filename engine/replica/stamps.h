@@ -21,6 +21,8 @@ class Stamps {
   void hear(const PeerMessage& message);
   // Once a turn, before messages are stepped and anything is proposed.
   void begin_turn(const Now& now);
+  // See GroupClock::copy.
+  void keep_time_by(const GroupClock& awake) { clock_.copy(awake, env_.clock.now(), time_); }
   // The group's time when the turn began, as far as this node knows; never behind the log.
   WallTime time() const { return time_; }
   // What a message to another node says of the time.

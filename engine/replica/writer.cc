@@ -11,14 +11,13 @@ Writer::Writer(Env& env, Storage& storage, const StorageOptions& options)
     : env_(env), storage_(storage), confirm_after_(options.confirm_after), work_(env.fibers) {}
 
 void Writer::attach(GroupId group, WriterClient* client) {
-  clients_.emplace_back(group, client);
+  clients_.emplace(group, client);
 }
 
 WriterClient& Writer::client(GroupId group) {
-  for (auto& [id, client] : clients_) {
-    if (id == group) return *client;
-  }
-  assertion_failed("attached", "a batch of a group that nobody attached", __FILE__, __LINE__);
+  const auto attached = clients_.find(group);
+  SYNCHRODB_ASSERT(attached != clients_.end(), "a batch is of a group that was attached");
+  return *attached->second;
 }
 
 void Writer::submit(GroupId group, AppendBatch batch) {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "engine/env/env.h"
@@ -73,7 +73,7 @@ class Writer {
   bool begun_ = false;  // the first of them
   std::string piece_;
   std::vector<StagedSnapshot> staged_;
-  std::vector<std::pair<GroupId, WriterClient*>> clients_;
+  std::map<GroupId, WriterClient*> clients_;
 };
 
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 namespace synchrodb {
 namespace {
 
+constexpr Duration kBetweenLooks = milliseconds(100);
 // A handover holds up the group's clients, and the other nodes must hear of it before the next.
 constexpr Duration kBetweenHandovers = milliseconds(500);
 constexpr Duration kLongestBetweenHandovers = seconds(30);
@@ -40,7 +41,10 @@ std::optional<ConfigurationChange> next_change(const Configuration& own,
 Balancer::Balancer(Env& env, ShardHost& host)
     : env_(env), host_(host), client_(make_host_client(env, host)) {}
 
+// Many groups are looked at less often, unless there is something to do.
 void Balancer::look() {
+  if (env_.clock.now() < next_look_) return;
+  next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
   for (const Replica* replica : std::vector(host_.replicas())) {
     if (replica->group() != kFirstGroup && leads(*replica)) follow_first_group(*replica);
   }
@@ -66,6 +70,7 @@ void Balancer::follow_first_group(const Replica& replica) {
   const Protocol& first = host_.replica(kFirstGroup)->protocol();
   const Configuration& own = replica.protocol().configuration();
   if (own.joint() || (first.status().leader && first.configuration() == own)) return;
+  next_look_ = {};
   std::vector<NodeId> nodes = own.members();
   std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
@@ -106,7 +111,10 @@ std::vector<NodeId> Balancer::successors(const Replica& replica,
 
 // The first group stays where it is: operators hand that one over.
 void Balancer::share_leadership() {
-  if (env_.clock.now() < next_handover_) return;
+  if (env_.clock.now() < next_handover_) {
+    next_look_ = {};
+    return;
+  }
   std::map<NodeId, int> led;
   const Replica* last = nullptr;
   for (const Replica* replica : host_.replicas()) {
@@ -130,6 +138,7 @@ void Balancer::share_leadership() {
   const bool again = std::exchange(handed_over_, last->group()) == last->group();
   pause_ = again ? std::min(pause_ * 2, kLongestBetweenHandovers) : kBetweenHandovers;
   next_handover_ = env_.clock.now() + env_.random.between(pause_, pause_ * 2);
+  next_look_ = {};
   client_.group(last->group()).transfer(idlest);
 }
 

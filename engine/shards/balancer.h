@@ -40,6 +40,7 @@ class Balancer {
   GroupId handed_over_;                 // last
   Duration pause_;
   Instant next_handover_;
+  Instant next_look_;
 };
 
 }  // namespace synchrodb

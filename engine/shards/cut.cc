@@ -111,8 +111,9 @@ class Cutting {
   // Each state has all that was acknowledged when the last lock was taken. If it still has its own
   // lock, then all were locked at that moment, and none has changed since.
   Result<> begin_snapshots(const TransactionId& lock, std::uint64_t groups) {
-    const Instant deadline = env_.clock.now() + kLongestHold;
-    if (Result<> level = catch_up(groups, kLongestHold); !level) return level;
+    const Duration hold = patience_with_all(host_, kLongestHold);
+    const Instant deadline = env_.clock.now() + hold;
+    if (Result<> level = catch_up(groups, hold); !level) return level;
     for (Part& part : parts_) {
       const Replica& replica = *part.replica;
       if (!begin_snapshot(part, deadline)) return failure(replica.group(), "began no snapshot");

@@ -23,7 +23,8 @@ Resolver::Resolver(Env& env, ShardHost& host, Duration patience)
 
 void Resolver::look() {
   for (const Replica* replica : std::vector(host_.replicas())) {
-    if (!leads(*replica)) continue;
+    const TransactionTable& table = replica->state_machine().shards().transactions;
+    if ((table.locks().empty() && table.decisions().empty()) || !leads(*replica)) continue;
     client_.set_nodes(replica->protocol().configuration().members());
     resolve_old_locks(*replica);
     spread_decisions(*replica);
@@ -33,7 +34,8 @@ void Resolver::look() {
 void Resolver::resolve_old_locks(const Replica& replica) {
   const Mark now{env_.clock.now(), replica.state_machine().applied()};
   Mark& mark = marks_.try_emplace(replica.group(), now).first->second;
-  if (now.at - mark.at < patience_) return;
+  const bool whole = replica.state_machine().shards().transactions.locks_all();
+  if (now.at - mark.at < (whole ? patience_with_all(host_, patience_) : patience_)) return;
   const Index old = std::exchange(mark, now).applied;
   std::vector<TransactionId> overdue;
   for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {

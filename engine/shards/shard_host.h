@@ -25,6 +25,11 @@ inline bool leads(const Replica& replica) {
   return replica.protocol().status().role == Role::kLeader;
 }
 
+// Locking all groups takes a commit in each, one after the other: `few` is for up to 64 of them.
+inline Duration patience_with_all(const ShardHost& host, Duration few) {
+  return few * static_cast<std::int64_t>((host.replicas().size() + 63) / 64);
+}
+
 // For one fiber's requests. It begins with the leaders that the node knows.
 inline Client make_host_client(Env& env, ShardHost& host) {
   ClientOptions options;

@@ -17,18 +17,20 @@ void Steward::repeat(const char* name, Job& job) {
   });
 }
 
-Steward::Steward(Env& env, ShardHost& host, const StewardOptions& options)
+Steward::Steward(Env& env, ShardHost& host, const StewardOptions& options, const RaftOptions& raft)
     : env_(env),
       host_(host),
       founded_(env.fibers),
       move_due_(env.fibers),
       mover_(env, host, options.parcel_bytes),
       resolver_(env, host, options.lock_patience),
-      balancer_(env, host) {
+      balancer_(env, host),
+      sleepers_(env, host, raft, options.sleep_after) {
   env_.fibers.spawn("groups", [this] { host_groups(); });
   env_.fibers.spawn("mover", [this] { move_slots(); });
   repeat("resolver", resolver_);
   repeat("balancer", balancer_);
+  if (options.sleep_after > Duration{}) env_.fibers.spawn("sleepers", [this] { sleepers_.run(); });
 }
 
 void Steward::wake() {

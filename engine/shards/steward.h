@@ -6,6 +6,7 @@
 #include "engine/shards/balancer.h"
 #include "engine/shards/mover.h"
 #include "engine/shards/resolver.h"
+#include "engine/shards/sleepers.h"
 
 namespace synchrodb {
 
@@ -14,16 +15,19 @@ struct StewardOptions {
   std::size_t parcel_bytes = std::size_t{512} << 10;
   // A transaction whose client is gone holds its locks for one to two of these.
   Duration lock_patience = seconds(1);
+  // A group whose log has stood still for so long falls asleep; zero: none does.
+  Duration sleep_after = {};
 };
 
 // Destroyed after its fibers have unwound.
 class Steward {
  public:
   // Starts the fibers. References outlive the steward.
-  Steward(Env& env, ShardHost& host, const StewardOptions& options);
+  Steward(Env& env, ShardHost& host, const StewardOptions& options, const RaftOptions& raft);
 
   // Groups were founded, or a move is due. Never parks.
   void wake();
+  Sleepers& sleepers() { return sleepers_; }
 
  private:
   void host_groups();
@@ -38,6 +42,7 @@ class Steward {
   Mover mover_;
   Resolver resolver_;
   Balancer balancer_;
+  Sleepers sleepers_;
 };
 
 }  // namespace synchrodb

@@ -113,6 +113,11 @@ void write(wire::TimeoutNow::Builder out, const TimeoutNow& in) {
   out.setTerm(in.term.value);
 }
 
+void write(wire::NodeHeartbeat::Builder out, const NodeHeartbeat& in) {
+  out.setLeads(as_data(in.leads));
+  out.setFollows(as_data(in.follows));
+}
+
 // The schema's enumerators are the code's, so that a cast converts.
 static_assert(static_cast<int>(EntryKind::kFeatureLevel) ==
               static_cast<int>(wire::EntryKind::FEATURE_LEVEL));
@@ -124,6 +129,7 @@ void write(wire::PeerMessage::Builder out, const PeerMessage& in) {
   out.setFrom(in.from.value);
   out.setTo(in.to.value);
   out.setSent(in.sent.ns);
+  if (in.node_heartbeat != nullptr) return write(out.initNodeHeartbeat(), *in.node_heartbeat);
   std::visit(
       [&](const auto& message) {
         using T = std::decay_t<decltype(message)>;
@@ -268,6 +274,15 @@ TimeoutNow read(wire::TimeoutNow::Reader in, FieldCheck& check) {
   return TimeoutNow{check.term(in.getTerm(), "timeout now.term")};
 }
 
+NodeHeartbeat read(wire::NodeHeartbeat::Reader in, FieldCheck& check) {
+  const auto groups = [&](capnp::Data::Reader bits, const char* field) {
+    check.require(bits.size() <= NodeHeartbeat::kMostBytes, field, "too long");
+    return std::string(bits.asChars().begin(), std::min(bits.size(), NodeHeartbeat::kMostBytes));
+  };
+  return {groups(in.getLeads(), "node heartbeat.leads"),
+          groups(in.getFollows(), "node heartbeat.follows")};
+}
+
 PeerMessage read_envelope(wire::PeerMessage::Reader in, FieldCheck& check) {
   PeerMessage out;
   out.group = GroupId{in.getGroup()};
@@ -297,21 +312,30 @@ PeerMessage read_envelope(wire::PeerMessage::Reader in, FieldCheck& check) {
     case Kind::TIMEOUT_NOW:
       out.message = read(in.getTimeoutNow(), check);
       break;
+    case Kind::NODE_HEARTBEAT:
+      out.node_heartbeat = std::make_shared<NodeHeartbeat>(read(in.getNodeHeartbeat(), check));
+      break;
     default:
       check.unknown("message", static_cast<std::uint64_t>(in.which()));
   }
   return out;
 }
 
+std::size_t frame_words(const PeerMessage& message) {
+  const NodeHeartbeat* heartbeat = message.node_heartbeat.get();
+  if (heartbeat == nullptr) return kFixedWords + content_words(message.message);
+  return kFixedWords + (heartbeat->leads.size() + heartbeat->follows.size()) / 8 + 2;
+}
+
 }  // namespace
 
 bool fits_frame(const PeerMessage& message) {
-  return wire::words_fit_frame(kFixedWords + content_words(message.message));
+  return wire::words_fit_frame(frame_words(message));
 }
 
 std::string encode_frame(const PeerMessage& message) {
   SYNCHRODB_ASSERT(fits_frame(message), "a message must fit its frame");
-  wire::FrameBuilder builder(kFixedWords + content_words(message.message));
+  wire::FrameBuilder builder(frame_words(message));
   write(builder.initRoot<wire::PeerMessage>(), message);
   return builder.finish(FrameKind::kPeer);
 }

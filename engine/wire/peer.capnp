@@ -17,6 +17,7 @@ struct PeerMessage {
     snapshotChunk @7 :SnapshotChunk;
     snapshotReply @8 :SnapshotReply;
     timeoutNow @9 :TimeoutNow;
+    nodeHeartbeat @11 :NodeHeartbeat;  # only in a cluster of several groups
   }
   sent @10 :Int64;  # civil time, nanoseconds since the Unix epoch; 0: not told
 }
@@ -103,6 +104,11 @@ struct SnapshotReply {
     installed @1;
     rejected @2;
   }
+}
+
+struct NodeHeartbeat {  # engine/env/transport.h
+  leads @0 :Data;
+  follows @1 :Data;
 }
 
 struct TimeoutNow {

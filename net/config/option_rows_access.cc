@@ -76,12 +76,11 @@ constexpr std::array kRows{
                        "the others are by now: all may have moved"},
     OptionSpec{.name = "groups",
                .group = kCluster,
-               .domain = integer(1, 64),
+               .domain = integer(1, 1024),
                .field = at<&S::cluster, &ClusterSettings::groups>,
                .example = "3",
                .help = "Raft groups that a new cluster spreads its slots over; the same on every "
-                       "founder. With more than one there is no typed API. A cluster "
-                       "that exists gets more by `synchrodb-cli cluster split`"},
+                       "founder. A cluster that exists gets more by `synchrodb-cli cluster split`"},
     OptionSpec{.name = "auto-rebalance",
                .group = kCluster,
                .domain = kSwitch,

@@ -125,6 +125,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.replica.snapshot.policy.quiet = seconds(10);
   // One entry, and no parts: what clients write to the target waits behind less.
   node.steward.parcel_bytes = as_size(120 * kKiB);
+  node.steward.sleep_after = milliseconds(250);
   node.replica.max_memory_bytes = as_size(options.limits.maxmemory_bytes);
   node.replica.repeated_writes_wait = true;
   node.replica.max_pending_requests = as_size(options.limits.max_pending_requests);

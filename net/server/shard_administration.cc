@@ -85,7 +85,7 @@ bool await_rest(const ServerParts& parts) {
 
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
   ShardWish wish{params.getGroups(), params.getRebalance(), {}};
-  require(wish.groups <= kMostGroups, "a cluster has at most 64 groups: nothing was changed");
+  require(wish.groups <= kMostGroups, "a cluster has at most 1024 groups: nothing was changed");
   require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
   require(!wish.rebalance || params.getMoves().size() == 0,
           "slots are either moved or rebalanced: nothing was changed");

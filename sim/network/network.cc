@@ -180,7 +180,7 @@ void Network::remove_rule(RuleId rule) {
 
 RuleId Network::lose_type(std::string_view type, std::uint64_t ppm, std::vector<NodeId> to) {
   const auto matches = [type = std::string(type), to = std::move(to)](const PacketView& packet) {
-    if (packet.message == nullptr || type != name_of(packet.message->message)) return false;
+    if (packet.message == nullptr || type != name_of(*packet.message)) return false;
     return to.empty() || std::find(to.begin(), to.end(), packet.to) != to.end();
   };
   return add_rule(FaultKind::kMessageTypeLoss,

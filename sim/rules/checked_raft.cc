@@ -85,13 +85,23 @@ class CheckedRaft final : public Protocol {
     for (const GatedMessage& out : effects.gated) check_sent(out.message, out.after);
     catch_up_.check(effects);
     reads_.check(now, effects);
-    elections_.check_timer(now.mono, effects.deadline);
+    if (!raft_->status().asleep) elections_.check_timer(now.mono, effects.deadline);
     if (const InvariantResult wrong = invariants_.check(*raft_)) {
       broken_("breaks the invariant " + wrong->property + ": " + wrong->what);
     }
   }
 
+  bool sleep_as_follower(Instant heard, std::uint64_t turn) override {
+    if (!raft_->sleep_as_follower(heard, turn)) return false;
+    elections_.excuse_silence_until(heard);
+    return true;
+  }
+
   // No rule speaks of the rest.
+  bool sleep_as_leader(std::span<const NodeId> present) override {
+    return raft_->sleep_as_leader(present);
+  }
+  void wake(const Now& now) override { raft_->wake(now); }
   ProposeResult propose(const Now& now, std::string payload) override {
     return raft_->propose(now, std::move(payload));
   }

@@ -1,6 +1,7 @@
 // Terms, votes and campaigns (thesis 3.3, 3.4, 4.2.2, 9.6).
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -18,6 +19,7 @@ class ElectionRules {
   void check_timer(Instant now, Instant deadline);
   // The node has a reason to let its election timer run anew.
   void excuse_silence(Instant now) { quiet_since_ = now; }
+  void excuse_silence_until(Instant then) { quiet_since_ = std::max(quiet_since_, then); }
 
  private:
   void check_term(const Transition& step);

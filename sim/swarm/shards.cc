@@ -72,6 +72,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
+  set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
   // A decision carries the values that others lend, even of a read. In parts of a few bytes that
   // takes longer than an impatient client ever waits.
   if (option_value(plan, "client-timeout-ms") < 5'000 && option_value(plan, "part-bytes") < 512) {

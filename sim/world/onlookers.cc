@@ -18,7 +18,7 @@ const char* type_of(const PacketView& packet) {
   switch (packet.kind) {
     case PacketKind::kMessage:
       if (packet.message == nullptr) return "";
-      return name_of(packet.message->message);
+      return name_of(*packet.message);
     case PacketKind::kRequest:
       return "request";
     case PacketKind::kReply:

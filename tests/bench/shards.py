@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """What several groups cost on three nodes of this machine: a move, a backup, a transaction over two
-groups, and the throughput of plain and of cluster clients beside one group.
+groups, the throughput of plain and of cluster clients beside one group, and many idle groups.
 
-usage: shards.py [--megabytes 300] [--seconds 3]
+usage: shards.py [--megabytes 300] [--seconds 3] [--only idle]
 """
 
 import argparse
 import csv
 import json
+import os
 import statistics
 import subprocess
 import sys
@@ -116,14 +117,68 @@ def measure_throughput():
               f"{rates[1] / rates[0]:.2f} times for plain and {rates[2] / rates[0]:.2f} for cluster clients")
 
 
+def groups_at(node):
+    return json.loads(node.cli("cluster", "groups", "--json"))
+
+
+def cpu_seconds(node):
+    tasks = Path(f"/proc/{node.process.pid}/task").iterdir()
+    return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+
+
+def resident_mib(node):
+    return int(Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
+def await_rest(cluster, groups):
+    """Until each node leads its share, and the snapshots that follow the last writes are over."""
+    def even():
+        seen = groups_at(cluster.nodes[1])
+        leaders = [one["leader"] for one in seen["groups"]]
+        shares = [leaders.count(node) for node in cluster.nodes]
+        return not seen["slots_to_move"] and sum(shares) == groups and max(shares) - min(shares) <= 1
+    while not even():
+        time.sleep(1)
+    time.sleep(15)
+
+
+def fail_over(cluster):
+    """Seconds from the death of the first group's leader until every group has another."""
+    dead = cluster.leader()
+    witness = next(node for number, node in cluster.nodes.items() if number != dead)
+    began = time.monotonic()
+    cluster.kill(dead)
+    while {one["leader"] for one in groups_at(witness)["groups"]} & {0, dead}:
+        time.sleep(0.02)
+    return time.monotonic() - began
+
+
+def measure_idle(options):
+    for groups in (1, options.groups):
+        with start(groups) as cluster:
+            await_rest(cluster, groups)
+            before = [cpu_seconds(node) for node in cluster.running()]
+            time.sleep(options.seconds)
+            cpu = max(cpu_seconds(node) - then for node, then in zip(cluster.running(), before)) / options.seconds
+            memory = max(map(resident_mib, cluster.running()))
+            print(f"idle, {groups} group{'s' * (groups > 1)}: {cpu:.1%} of a core and {memory:.0f} MiB a node; "
+                  f"all led again {fail_over(cluster):.2f} s after a node's death", flush=True)
+
+
+MEASUREMENTS = {"move": measure_move, "transaction": measure_transaction,
+                "throughput": lambda _: measure_throughput(), "idle": measure_idle}
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--megabytes", type=int, default=300, help="that are moved")
-    parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency")
+    parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency or idle time")
+    parser.add_argument("--groups", type=int, default=1000, help="that are idle")
+    parser.add_argument("--only", choices=MEASUREMENTS)
     options = parser.parse_args()
-    measure_move(options)
-    measure_transaction(options)
-    measure_throughput()
+    for name, measure in MEASUREMENTS.items():
+        if options.only in (None, name):
+            measure(options)
 
 
 if __name__ == "__main__":

@@ -65,8 +65,12 @@ inline bool same(const TimeoutNow& a, const TimeoutNow& b) {
 }
 
 inline bool same(const PeerMessage& a, const PeerMessage& b) {
-  const auto& [group, from, to, message, sent] = a;
+  const auto& [group, from, to, message, sent, node_heartbeat] = a;
   if (std::tie(group, from, to, sent) != std::tie(b.group, b.from, b.to, b.sent)) return false;
+  if (node_heartbeat != nullptr || b.node_heartbeat != nullptr) {
+    return node_heartbeat != nullptr && b.node_heartbeat != nullptr &&
+           *node_heartbeat == *b.node_heartbeat;
+  }
   if (message.index() != b.message.index()) return false;
   return std::visit(
       [&](const auto& value) {

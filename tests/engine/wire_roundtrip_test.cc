@@ -72,6 +72,23 @@ TEST(WireRoundTrip, DefaultsOfEveryKind) {
   check(TimeoutNow{});
 }
 
+TEST(WireRoundTrip, ANodeHeartbeatUpToItsLimit) {
+  const auto with = [](std::size_t bytes) {
+    PeerMessage message{GroupId{1}, NodeId{1}, NodeId{2}, {}};
+    message.node_heartbeat =
+        std::make_shared<NodeHeartbeat>(NodeHeartbeat{std::string(bytes, '\x81'), "\x02"});
+    return message;
+  };
+  for (const std::size_t bytes : {std::size_t{0}, std::size_t{129}, NodeHeartbeat::kMostBytes}) {
+    const auto received = decode_frame(encode_frame(with(bytes)));
+    ASSERT_TRUE(received.ok()) << received.error().message;
+    EXPECT_TRUE(same(with(bytes), received.value()));
+  }
+  const auto refused = decode_frame(encode_frame(with(NodeHeartbeat::kMostBytes + 1)));
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.error().message, "peer message: node heartbeat.leads: too long");
+}
+
 TEST(WireRoundTrip, AMissingPieceArrivesAsAnEmptyOne) {
   SnapshotChunk chunk;
   chunk.meta.configuration.voters = {NodeId{1}};

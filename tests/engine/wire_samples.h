@@ -53,6 +53,8 @@ inline std::vector<Sample> samples() {
     return Sample{name, encode_frame({GroupId{1}, NodeId{2}, NodeId{3}, std::move(message)}),
                   FrameKind::kPeer, decode_peer};
   };
+  PeerMessage of_node{GroupId{1}, NodeId{2}, NodeId{3}, {}};
+  of_node.node_heartbeat = std::make_shared<NodeHeartbeat>(NodeHeartbeat{"\x04", "\x0a\x01"});
   AppendRequest append;
   append.term = {5};
   append.prev_index = {8};
@@ -85,7 +87,8 @@ inline std::vector<Sample> samples() {
           peer("snapshot reply", SnapshotReply{Term{5}, Index{10}}),
           peer("timeout now", TimeoutNow{Term{5}}),
           {"request", encode_frame(get), FrameKind::kClientRequest, decode_request},
-          {"reply", encode_frame(answer), FrameKind::kClientReply, decode_answer}};
+          {"reply", encode_frame(answer), FrameKind::kClientReply, decode_answer},
+          {"node heartbeat", encode_frame(of_node), FrameKind::kPeer, decode_peer}};
 }
 
 }  // namespace synchrodb::wire_test

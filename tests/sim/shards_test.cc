@@ -30,7 +30,8 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
         "a participant presumed an abort", "all groups were flushed at once",
         "a participant asked for a commit that it had missed",
         "a backup of several groups was restored", "a session followed its write to another group",
-        "two gateways answered one named write", "a watch followed a further group"}) {
+        "two gateways answered one named write", "a watch followed a further group",
+        "an idle group fell asleep", "a follower woke because its leader fell silent"}) {
     EXPECT_TRUE(marks.contains(mark)) << mark;
   }
 }
@@ -65,7 +66,8 @@ TEST(Shards, EveryWorkloadRunsWhileSlotsMove) {
     shape.workload = workload.name;
     const RunResult result = run(generate_plan(1, shape));
     EXPECT_EQ(result.verdict, Verdict::kOk) << workload.name << ": " << result.detail;
-    EXPECT_GT(result.ok, 10 * (result.fail + result.info)) << workload.name;
+    EXPECT_GT(result.ok, 100U) << workload.name;
+    EXPECT_EQ(result.info, 0U) << workload.name;
     marks.insert(result.marks.begin(), result.marks.end());
   }
   EXPECT_TRUE(marks.contains("a command on collections ran over several groups"));

@@ -9,6 +9,7 @@
 
 #include "cmd/cli/cluster/commands.h"
 #include "engine/kv/hash_slot.h"
+#include "engine/kv/shards/slot_map.h"
 
 namespace synchrodb::cli {
 namespace {
@@ -210,14 +211,16 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   CLI::App* split = add_planning("split");
   split->add_option("groups", arguments->wish.groups, "how many the cluster is to have")
       ->required()
-      ->check(CLI::Range(1, 64));
+      ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
   split->footer("Groups cannot be removed: the way back to one is to restore a backup.");
   split->callback(rebalance);
   add_planning("rebalance")->callback(rebalance);
 
   CLI::App* move = add_planning("move");
   move->add_option("slots", arguments->slots, "such as 7 or 0-999,2000-2999")->required();
-  move->add_option("group", arguments->target)->required()->check(CLI::Range(1, 64));
+  move->add_option("group", arguments->target)
+      ->required()
+      ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
   move->callback([=, &op, &exit_code] { exit_code = move_command(op, *arguments); });
 
   add_word(cluster, op, "cancel-moves")->callback([&op, &exit_code] {

@@ -75,7 +75,7 @@ class Scratch {
     for (std::size_t i = 0; i < events.size(); ++i) {
       if (events[i].name != "new") real_.databases.events().add(events[i]);
     }
-    real_.published = std::move(state_.published);
+    if (!defect(Defect::kDecisionDropsMessages)) real_.published = std::move(state_.published);
     real_.announced += state_.announced;
   }
 
@@ -112,7 +112,9 @@ void write_back(Scratch& scratch, std::string_view name, const Call& call) {
   scratch.changes_of(name, [&](std::size_t database, const Record* record) {
     WriteContext context = call.state.writing(call.head).with(call.state.databases.at(database));
     if (record != nullptr) {
-      context.put_value(key, context.copy_of(record->value), record->expiry_ms);
+      const std::int64_t expiry_ms =
+          defect(Defect::kDecisionDropsExpiry) ? kNoExpiry : record->expiry_ms;
+      context.put_value(key, context.copy_of(record->value), expiry_ms);
     } else if (context.keys.find(key) != nullptr) {
       context.keys.erase(key);
     }

@@ -9,11 +9,10 @@
 #include <vector>
 
 #include "engine/kv/shards/slot_map.h"
+#include "engine/kv/shards/step.h"
 
 namespace synchrodb {
 
-// That another group may ask for: replies carry versions as signed numbers.
-inline constexpr std::uint64_t kHighestVersion = (std::uint64_t{1} << 62) - 1;
 // Of the keys that one transaction borrows, and of those that it hands back.
 inline constexpr std::size_t kMostLoanBytes = std::size_t{8} << 20;
 inline constexpr std::string_view kLoanTooLarge =

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
-#include "engine/kv/shards/loan.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/steps.h"
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/defects.h"
+
 namespace synchrodb {
 namespace {
 
@@ -84,7 +86,8 @@ bool SlotMap::learn(const SlotMap& other) {
   auto mine = runs_.cbegin();
   auto theirs = other.runs_.cbegin();
   for (std::uint32_t slot = 0; slot < kHashSlots;) {
-    Run newer = theirs->epoch > mine->epoch ? *theirs : *mine;
+    const std::uint64_t known = defect(Defect::kMapIgnoresEpochs) ? 0 : mine->epoch;
+    Run newer = theirs->epoch > known ? *theirs : *mine;
     newer.slots = {static_cast<std::uint16_t>(slot),
                    std::min(mine->slots.last, theirs->slots.last)};
     append_run(merged, newer);

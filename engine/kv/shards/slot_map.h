@@ -17,7 +17,7 @@ namespace synchrodb {
 
 // Owns all slots at first, and keeps the directory (directory.h).
 inline constexpr GroupId kFirstGroup{1};
-inline constexpr std::uint64_t kMostGroups = 64;
+inline constexpr std::uint64_t kMostGroups = 1024;
 
 // Both ends are included.
 struct SlotRange {

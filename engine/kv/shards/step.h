@@ -19,6 +19,8 @@ namespace synchrodb {
 
 inline constexpr std::string_view kShardCommand = "synchrodb.shard";
 inline constexpr std::uint32_t kShardsLevel = 1;
+// That another group may ask for: replies carry versions as signed numbers.
+inline constexpr std::uint64_t kHighestVersion = (std::uint64_t{1} << 62) - 1;
 
 // The name of the request that decides the transaction, in the log of its coordinator.
 struct TransactionId {
