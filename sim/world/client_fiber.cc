@@ -32,12 +32,13 @@ TrueTime after_silence(TrueTime time, Duration silence) {
 
 }  // namespace
 
-void ClientFiber::start(Duration interval, Duration silence, TrueTime until, std::int32_t step) {
+void ClientFiber::start(Duration interval, Duration silence, TrueTime from, TrueTime until,
+                        std::int32_t step) {
   finished_ = false;
   process_step_ = step;
   interval_ = interval;
-  fibers_.spawn("client", [this, silence, until, step] {
-    TrueTime next = world_.kernel.now() + random_.between(Duration{}, interval_);
+  fibers_.spawn("client", [this, silence, from, until, step] {
+    TrueTime next = std::max(from, world_.kernel.now()) + random_.between(Duration{}, interval_);
     while ((next = after_silence(next, silence)) < until) {
       if (next > world_.kernel.now()) world_.kernel.sleep(next - world_.kernel.now());
       if (stopped_) break;

@@ -24,10 +24,10 @@ class ClientFiber {
   ClientFiber(const Surroundings& world, Workload& workload, const ClientOptions& options,
               std::uint32_t number, NodeId endpoint, std::vector<NodeId> nodes);
 
-  // Operations at this mean interval until `until`, each drawn from the client's own stream.
-  // `silence`: asks for so long, then not for as long, together with all others; 0: always asks.
-  // `step`: how far process numbers of one client are apart.
-  void start(Duration interval, Duration silence, TrueTime until, std::int32_t step);
+  // Operations at this mean interval from `from` to `until`, each drawn from the client's own
+  // stream. `silence`: asks for so long, then not for as long, together with all others; 0: always
+  // asks. `step`: how far process numbers of one client are apart.
+  void start(Duration interval, Duration silence, TrueTime from, TrueTime until, std::int32_t step);
   // From the next operation on.
   void slow_down_to(std::int64_t percent) { interval_ = interval_ * 100 / percent; }
   // Asks for each kind of operation until it is served, then reads every key; gives up at `until`.

@@ -1,5 +1,5 @@
 // A node's transport that tells the oracle which promises leave the node, watches how it answers
-// writes, and charges the node for what it sends.
+// writes, and charges the node for its traffic.
 #pragma once
 
 #include <functional>
@@ -19,6 +19,8 @@ class WatchedTransport final : public Transport, private PeerHandler {
       : transport_(transport), oracles_(oracles), work_(work), broken_(broken), node_(node) {}
 
   bool send(PeerMessage message) override {
+    work_.charge_message();
+    if (message.node_heartbeat != nullptr) return transport_.send(std::move(message));
     oracles_.of(message.group).on_sent(node_, message.to, message.message);
     work_.charge_sent(message.message);
     return transport_.send(std::move(message));
@@ -36,11 +38,13 @@ class WatchedTransport final : public Transport, private PeerHandler {
 
  private:
   void on_message(PeerMessage message) override {
+    work_.charge_message();
     if (std::holds_alternative<SnapshotChunk>(message.message)) on_snapshot_piece();
     handler_->on_message(std::move(message));
   }
   void on_sign_of_life(NodeId from) override { handler_->on_sign_of_life(from); }
   void on_request(ClientRequest request, std::unique_ptr<Responder> responder) override {
+    work_.charge_request();
     responder = oracles_.requests(request.group).watch(request, std::move(responder), broken_);
     handler_->on_request(std::move(request), std::move(responder));
   }

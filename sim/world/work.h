@@ -17,6 +17,9 @@ struct WorkCosts {
   Duration byte;          // of log that is applied or sent, of snapshots that are made or sent
   Duration unit;          // of a command's work, as engine/kv/turns.h counts it
   Duration long_command;  // of one command in Work::kLongOneIn
+  Duration request = {};  // of a client, with its reply
+  Duration message = {};  // between nodes, at either end
+  Duration entry = {};    // that is applied
 };
 
 class Work {
@@ -28,12 +31,15 @@ class Work {
       : kernel_(kernel), owner_(owner), costs_(costs) {}
 
   void charge_bytes(std::size_t bytes) { charge(costs_.byte, bytes); }
+  void charge_request() { charge(costs_.request, 1); }
+  void charge_message() { charge(costs_.message, 1); }
   void charge_units(std::size_t units) { charge(costs_.unit, units); }
 
   // The same entries are long on every node. They do not add up, so that a node which replays its
   // log comes back.
   void charge_applied(const Entry& entry) {
     charge_bytes(entry.size());
+    charge(costs_.entry, 1);
     if (costs_.long_command.ns == 0 || entry.kind() != EntryKind::kCommand) return;
     if (entry.digest() % kLongOneIn != 0 || amid_long_command()) return;
     kernel_.occupy(owner_, costs_.long_command);

@@ -54,7 +54,10 @@ bool options_differ_from_standard(const Plan& plan) {
 WorkCosts work_costs(const Plan& plan) {
   return {Duration{option_value(plan, "work-ns-per-byte")},
           Duration{option_value(plan, "work-ns-per-unit")},
-          milliseconds(option_value(plan, "long-command-ms"))};
+          milliseconds(option_value(plan, "long-command-ms")),
+          Duration{option_value(plan, "work-ns-per-request")},
+          Duration{option_value(plan, "work-ns-per-message")},
+          Duration{option_value(plan, "work-ns-per-entry")}};
 }
 
 // The leader stalls, then its followers do, and the same may happen once more in the next term.
@@ -208,8 +211,9 @@ void World::start() {
   const Duration silence = milliseconds(option_value(plan_, "client-silence-ms"));
   Duration interval{1'000'000'000'000 * clients / plan_.workload.milli_rate};
   if (silence > Duration{}) interval = interval / 2;
+  const TrueTime from{milliseconds(option_value(plan_, "clients-begin-ms")).ns};
   for (const auto& client : clients_) {
-    client->start(interval, silence, clients_stop(), static_cast<std::int32_t>(clients));
+    client->start(interval, silence, from, clients_stop(), static_cast<std::int32_t>(clients));
   }
 }
 

@@ -69,6 +69,15 @@ def by(several, *keys):
 # ---- What they claim.
 
 
+def test_groups_add_throughput_nodes_alone_do_not_and_moves_lose_no_write(rows):
+    ratio = {key: row["ratio"] for key, row in by(rows("shards"), "nodes", "groups").items()}
+    assert 1.8 < ratio[3, 3] < 3
+    assert ratio[9, 1] < 1.1
+    still, moving = rows("shards", "shards_moves")
+    assert still["p99 ms"] < moving["p99 ms"] < still["p99 ms"] + 10
+    assert moving["unanswered"] == 0
+
+
 def test_the_papers_election_timeouts_are_reproduced(rows):
     lines = by(rows("election_timeouts"), "timeouts")
     assert lines["150-155 ms"]["median"] == pytest.approx(287, rel=0.10)

@@ -1,0 +1,150 @@
+"""What do more groups and nodes gain, and what does a move cost its clients?
+
+Every simulated node has one core of its own, and is charged for each client request, each message
+that it sends or receives, and each entry that it applies. The costs are assumed, not measured:
+read the results as ratios. Clients send each write to its group's leader, as cluster clients do.
+
+Throughput: enough clients to saturate the cluster, each with one write under way.
+Moves: a light load, while an operator keeps moving slots that are in use.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import numpy
+import synchrodb as sdb
+from common import Findings, Settings, Table, leave, play, spread
+
+#: Some twenty times a real core's, so that few operations saturate a node.
+COSTS = {"work-ns-per-request": 300_000, "work-ns-per-message": 100_000,
+         "work-ns-per-entry": 40_000}
+NODES, QUICK_NODES = (3, 5, 9, 15), (3, 9)
+GROUPS, QUICK_GROUPS = (1, 3, 5, 9, 15), (1, 3)
+#: The mean time between two moves, ms; 0: no slot moves.
+MOVES_MS, QUICK_MOVES_MS = (0, 1_000, 200, 50), (0, 50)
+SEEDS, QUICK_SEEDS = 3, 1
+#: Seconds from which on the groups are founded and their leaders spread, and for which it measures.
+SETTLED, QUICK_SETTLED, MEASURED = 20, 6, 3
+
+
+class Case(NamedTuple):
+    """One run."""
+
+    nodes: int
+    groups: int
+    saturated: bool
+    move_ms: int
+    settled: int
+    seed: int
+
+
+class Service(NamedTuple):
+    """Of the writes that were asked for in the measured seconds."""
+
+    latencies_ms: list[float]
+    unanswered: int
+
+
+def test_of(case: Case) -> sdb.Test:
+    """Clients are silent until the cluster has settled. The measurement is over before the last
+    third of the run, in which the simulator takes nodes away."""
+    clients, rate, keys = (250, 100_000, 1_000) if case.saturated else (20, 500, 16)
+    return sdb.Test(
+        name="shards", nodes=case.nodes, time_limit=(case.settled + MEASURED + 1.5) * 1.5,
+        workload=sdb.workloads.builtin("register", keys=keys, rate=rate, clients=clients,
+                                       mix={"write": 1}),
+        options={**COSTS, "groups": case.groups, "slot-move-ms": case.move_ms,
+                 "clients-begin-ms": case.settled * 1_000, "sleep-after-ms": 250,
+                 "rate-after-faults-percent": 1})
+
+
+def trial(case: Case) -> Service:
+    """The first second is left out: clients open their sessions and learn the routes."""
+    run = test_of(case).simulate(seed=case.seed)
+    if run.violated:
+        raise RuntimeError(f"{case}: {run.violated}")
+    table = run.history.operations
+    began = table["invoke_time"] / 1e9 - case.settled - 1
+    asked = (began >= 0) & (began < MEASURED) & (table["f"].astype(str) == "write")
+    good = asked & (table["type"].astype(str) == "ok")
+    latencies = (table["complete_time"] - table["invoke_time"])[good] / 1e6
+    return Service(latencies.tolist(), int(asked.sum() - good.sum()))
+
+
+def measure(cases: list[Case], settings: Settings, label: str) -> list[Service]:
+    """Each case with all seeds together."""
+    seeds = QUICK_SEEDS if settings.quick else SEEDS
+    runs = spread(trial, [case._replace(seed=seed) for case in cases for seed in range(seeds)],
+                  settings.jobs, label)
+    return [Service([ms for run in runs[at:at + seeds] for ms in run.latencies_ms],
+                    sum(run.unanswered for run in runs[at:at + seeds]))
+            for at in range(0, len(runs), seeds)]
+
+
+def throughput(settings: Settings) -> Table:
+    """Up to one group a node."""
+    quick = settings.quick
+    cases = [Case(nodes, groups, True, 0, QUICK_SETTLED if quick else SETTLED, 0)
+             for nodes in (QUICK_NODES if quick else NODES)
+             for groups in (QUICK_GROUPS if quick else GROUPS) if groups <= nodes]
+    table = Table(("nodes", "groups", "ratio", "median ms", "unanswered"), digits=2,
+                  title="Writes a second, as a ratio to three nodes with one group")
+    served = measure(cases, settings, "throughput")
+    for case, service in zip(cases, served, strict=True):
+        table.add(case.nodes, case.groups, len(service.latencies_ms) / len(served[0].latencies_ms),
+                  float(numpy.median(service.latencies_ms)), service.unanswered)
+    return table
+
+
+def moves(settings: Settings) -> Table:
+    """Three nodes and three groups."""
+    cases = [Case(3, 3, False, move_ms, QUICK_SETTLED, 0)
+             for move_ms in (QUICK_MOVES_MS if settings.quick else MOVES_MS)]
+    table = Table(("moves asked a second", "median ms", "p99 ms", "slowest ms", "unanswered"),
+                  title="The latency of writes while slots move")
+    for case, service in zip(cases, measure(cases, settings, "moves"), strict=True):
+        points = numpy.percentile(service.latencies_ms, (50, 99, 100)).tolist()
+        table.add(1_000 // case.move_ms if case.move_ms else 0, *points, service.unanswered)
+    return table
+
+
+def draw(figure: Any, scaling: Table, moving: Table) -> None:
+    """A panel for each table."""
+    left, right = figure.subplots(1, 2)
+    rows = scaling.records()
+    for nodes in sorted({row["nodes"] for row in rows}):
+        own = [row for row in rows if row["nodes"] == nodes]
+        left.plot([row["groups"] for row in own], [row["ratio"] for row in own], marker="o",
+                  label=f"{nodes} nodes")
+    left.set(xlabel="groups", ylabel="writes a second\n(three nodes, one group: 1)",
+             title="Throughput", ylim=(0, None))
+    rows = moving.records()
+    for name in ("median", "p99", "slowest"):
+        right.plot([row["moves asked a second"] for row in rows],
+                   [row[f"{name} ms"] for row in rows], marker="o", label=name)
+    right.set(xlabel="moves asked for a second", ylabel="latency of a write (ms)",
+              title="While slots move", ylim=(0, None))
+    for axes in (left, right):
+        axes.legend()
+
+
+def experiment(settings: Settings) -> Findings:
+    """Both questions."""
+    scaling, moving = throughput(settings), moves(settings)
+    best = max(scaling.records(), key=lambda row: row["ratio"])
+    still, *_, busy = moving.records()
+    answer = (f"{best['nodes']} nodes with {best['groups']} groups write most: {best['ratio']:.1f} "
+              f"times what three do with one. Under constant moves the p99 of a write goes from "
+              f"{still['p99 ms']:.1f} to {busy['p99 ms']:.1f} ms, and {busy['unanswered']} writes "
+              "are not answered.")
+    return Findings({"shards": scaling, "shards_moves": moving}, answer,
+                    lambda figure: draw(figure, scaling, moving), (9.0, 3.8))
+
+
+def main() -> Any:
+    return play("shards", __doc__, experiment)
+
+
+if __name__ == "__main__":
+    leave(main())
