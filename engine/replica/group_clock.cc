@@ -65,31 +65,44 @@ void GroupClock::advance(const Now& now, WallTime stamp, const std::vector<NodeI
     offset_ = own_;
   } else if (!leads) {
     led_since_.reset();
+    slept_ = false;  // it is not elected without hearing a majority
     if (!known_) offset_ = clocks(now.mono, voters).lowest;
   } else {
-    if (!led_since_) {
-      led_since_ = now.mono;
-      guessed_ = !std::exchange(known_, true);
-      doubted_.reset();
-    }
-    const bool settling = guessed_ || now.mono - *led_since_ <= kSettling;
-    if (settling || size_of(own_ - offset_) > kNear || now.mono - looked_ > kLookAgain) {
-      clocks_ = clocks(now.mono, voters);
-      looked_ = now.mono;
-    }
-    if (settling) settle(now.mono, clocks_, voters.size());
-    steer(now.mono, elapsed, clocks_);
-    told_ = now.mono;
+    lead(now.mono, elapsed, voters);
   }
   // Never behind the log.
   offset_ = std::max(offset_, Duration{stamp.ns - now.mono.ns});
-  if (leads) compare(now.mono, clocks_);
+  if (leads && !slept_) compare(now.mono, clocks_);
   // Two bounds, so that a clock at the edge is not reported again and again.
   far_ = known_ && size_of(own_ahead()) > (far_ ? kNear / 2 : kNear);
 }
 
+void GroupClock::lead(Instant at, Duration elapsed, const std::vector<NodeId>& voters) {
+  if (!led_since_) {
+    led_since_ = at;
+    guessed_ = !std::exchange(known_, true);
+    doubted_.reset();
+  }
+  told_ = at;
+  const bool settling = guessed_ || at - *led_since_ <= kSettling;
+  if (slept_ || settling || size_of(own_ - offset_) > kNear || at - looked_ > kLookAgain) {
+    clocks_ = clocks(at, voters);
+    looked_ = at;
+  }
+  // The own clock alone may be the one that is wrong.
+  slept_ = slept_ && clocks_.count * 2 <= voters.size();
+  if (slept_) return;
+  if (settling) settle(at, clocks_, voters.size());
+  steer(at, elapsed, clocks_);
+}
+
 void GroupClock::copy(const GroupClock& awake, Instant at, WallTime floor) {
+  slept_ = true;
+  doubted_.reset();
+  beyond_since_.reset();
+  beyond_civil_ = awake.beyond_civil_;
   if (!awake.known_) return;
+  guessed_ = false;
   offset_ = std::max(awake.offset_, Duration{floor.ns - at.ns});
   advanced_ = at;
 }

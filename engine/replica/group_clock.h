@@ -69,6 +69,7 @@ class GroupClock {
     Duration high;
   };
 
+  void lead(Instant at, Duration elapsed, const std::vector<NodeId>& voters);
   Clocks clocks(Instant at, const std::vector<NodeId>& voters) const;
   void settle(Instant at, const Clocks& clocks, std::size_t voters);
   void steer(Instant at, Duration elapsed, const Clocks& clocks);
@@ -84,6 +85,7 @@ class GroupClock {
 
   // On a leader.
   std::optional<Instant> led_since_;
+  bool slept_ = false;    // and has not heard the clocks of a majority since
   bool guessed_ = false;  // nobody knew the time when it was elected
   Clocks clocks_;
   Instant looked_;                  // at those

@@ -87,7 +87,8 @@ void ServerObserver::on_storage_fault(GroupId group, const StorageFault& fault) 
             {{"intact", fault.intact.value}, {"lost", fault.lost_index.value}});
 }
 
-void ServerObserver::on_clock(GroupId, Duration ahead, bool far) {
+void ServerObserver::on_clock(GroupId group, Duration ahead, bool far) {
+  if (group != kFirstGroup) return;  // the others would only repeat it
   if (far) {
     log_event(
         LogLevel::kWarning, "clock",

@@ -37,6 +37,14 @@ class Leader {
     const WallTime reading = truth() + errors[NodeId{1}];
     clock.advance(Now{now_, {reading, reading, true}}, stamp, voters, leads);
   }
+  // A turn after a sleep, before any follower has answered.
+  void wake_after(Duration sleep, Leader& awake) {
+    awake.run(sleep);
+    now_ = awake.now_;
+    clock.copy(awake.clock, now_, stamp);
+    const WallTime reading = truth() + errors[NodeId{1}];
+    clock.advance(Now{now_, {reading, reading, true}}, stamp, voters, true);
+  }
   // The greatest distance from the truth on the way, and that time never fell.
   Duration run(Duration span) {
     Duration furthest;
@@ -72,6 +80,23 @@ TEST(GroupClock, DoesNotFollowALeadersWrongClock) {
     leader.errors.clear();
     EXPECT_LE(leader.run(seconds(600)), milliseconds(1));
     EXPECT_FALSE(leader.clock.far());
+  }
+}
+
+TEST(GroupClock, DoesNotFollowAWrongClockAfterASleep) {
+  for (const Duration error : {kHour, kHour * -1}) {
+    Leader awake;
+    Leader sleeper;
+    for (Leader* group : {&awake, &sleeper}) {
+      group->run(seconds(10));
+      group->errors[NodeId{1}] = error;
+    }
+    for (int wakings = 0; wakings < 3; ++wakings) {
+      sleeper.wake_after(seconds(100), awake);
+      EXPECT_EQ(sleeper.ahead(), Duration{});
+      EXPECT_EQ(sleeper.clock.beyond_civil(), Duration{});
+    }
+    EXPECT_LE(sleeper.run(seconds(100)), milliseconds(1));
   }
 }
 
