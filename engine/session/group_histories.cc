@@ -1,6 +1,7 @@
 #include "engine/session/group_histories.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace synchrodb {
 
@@ -8,7 +9,9 @@ ChangeHistory& GroupHistories::of(GroupId group) {
   while (histories_.size() < group.value) {
     ChangeHistory& added = histories_.emplace_back(max_bytes_);
     added.set_readers(readers_);
-    added.on_news([this] {
+    sizes_.push_back(0);
+    added.on_news([this, place = histories_.size() - 1] {
+      count(place);
       trim();
       news_();
     });
@@ -21,12 +24,18 @@ void GroupHistories::set_readers(std::size_t count) {
   for (ChangeHistory& history : histories_) history.set_readers(count);
 }
 
+void GroupHistories::count(std::size_t place) {
+  bytes_ -= std::exchange(sizes_[place], histories_[place].bytes());
+  bytes_ += sizes_[place];
+}
+
 // The largest gives way, so that a busy group does not push out a quiet one.
 void GroupHistories::trim() {
-  std::size_t bytes = 0;
-  for (const ChangeHistory& history : histories_) bytes += history.bytes();
-  while (bytes > max_bytes_) {
-    bytes -= std::ranges::max_element(histories_, {}, &ChangeHistory::bytes)->forget_oldest();
+  while (bytes_ > max_bytes_) {
+    const auto largest =
+        static_cast<std::size_t>(std::ranges::max_element(sizes_) - sizes_.begin());
+    histories_[largest].forget_oldest();
+    count(largest);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <vector>
 
 #include "engine/kv/change_history.h"
 
@@ -23,11 +24,14 @@ class GroupHistories {
   void set_readers(std::size_t count);
 
  private:
+  void count(std::size_t place);
   void trim();
 
   std::size_t max_bytes_;
   std::size_t readers_ = 0;
   std::deque<ChangeHistory> histories_;  // from the first group on
+  std::vector<std::size_t> sizes_;       // of each, when it was last counted
+  std::size_t bytes_ = 0;                // their sum
   std::function<void()> news_ = [] {};
 };
 

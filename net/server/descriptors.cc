@@ -4,15 +4,19 @@
 
 #include <algorithm>
 
+#include "engine/kv/shards/slot_map.h"
+
 namespace synchrodb::net {
 
 std::size_t make_room_for_clients(std::size_t clients) {
   const rlim_t wanted = clients + kReservedDescriptors;
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return clients;
-  if (limit.rlim_cur < wanted) {
+  // A backup keeps the snapshot of each group open. Few clusters need that, so no client gives way.
+  const rlim_t ample = wanted + kMostGroups;
+  if (limit.rlim_cur < ample) {
     rlimit raised = limit;
-    raised.rlim_cur = std::min(wanted, limit.rlim_max);
+    raised.rlim_cur = std::min(ample, limit.rlim_max);
     if (setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
   }
   if (limit.rlim_cur >= wanted) return clients;

@@ -35,19 +35,16 @@ void found_groups(const ServerParts& parts, std::uint64_t groups) {
   }
 }
 
-void hand_leadership_over(const ServerParts& parts, GroupId group, Instant deadline) {
-  while (monotonic_now() < deadline && !parts.fence->closed()) {
-    const Replica* replica = parts.node.replica(group);
-    if (replica == nullptr || !leads(*replica)) return;
-    const NodeId best = best_successor(replica->protocol());
-    if (!best) return;
-    ClientOptions client;
-    client.group = group;
-    client.call_timeout = milliseconds(500);
-    Client(parts.clock, parts.loop, parts.transport, parts.random, client, {parts.identity.node})
-        .transfer(best);
-    sleep_until(parts.loop, monotonic_now() + milliseconds(50));
-  }
+// False: this node does not lead the group, or nobody could succeed it.
+bool begin_handover(const ServerParts& parts, const Replica& replica) {
+  const NodeId best = leads(replica) ? best_successor(replica.protocol()) : NodeId{};
+  if (!best) return false;
+  ClientOptions client;
+  client.group = replica.group();
+  client.call_timeout = milliseconds(500);
+  Client(parts.clock, parts.loop, parts.transport, parts.random, client, {parts.identity.node})
+      .transfer(best);
+  return true;
 }
 
 }  // namespace
@@ -102,8 +99,13 @@ void share_out_memory(const ServerParts& parts) {
 
 void hand_groups_over(const ServerParts& parts) {
   const Instant deadline = monotonic_now() + kHandOverPatience;
-  for (std::size_t id = parts.node.replicas().size(); id > 0; --id) {
-    hand_leadership_over(parts, GroupId{id}, deadline);
+  for (bool begun = true; begun;) {
+    begun = false;
+    for (const Replica* replica : std::vector(parts.node.replicas())) {
+      if (monotonic_now() >= deadline || parts.fence->closed()) return;
+      begun = begin_handover(parts, *replica) || begun;
+    }
+    if (begun) sleep_until(parts.loop, monotonic_now() + milliseconds(50));
   }
 }
 
