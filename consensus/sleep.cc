@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "consensus/defects.h"
 #include "consensus/raft.h"
 
 namespace synchrodb {
@@ -33,7 +32,6 @@ bool Raft::sleep_as_leader(std::span<const NodeId> present) {
 
 // It has the whole log, and knows that all of it is committed.
 bool Raft::is_level(const role::Leader& leader, const Progress& peer) const {
-  if (defect(Defect::kSleepsBeforeCommitIsKnown)) return peer.match == log_.last();
   return peer.match == log_.last() && peer.level && peer.acked_round > leader.level_after_round;
 }
 

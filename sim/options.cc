@@ -151,6 +151,9 @@ constexpr std::array kOptions{
     OptionSpec{"clients-begin-ms", "ms", 0, 0, 600'000'000, "clients are silent until then"},
     OptionSpec{"client-attempt-ms", "ms", 500, 1, 60'000,
                "a client's request without an answer is sent again after this"},
+    OptionSpec{
+        "client-attempt-growth", "times", 1, 1, 4,
+        "each further attempt of a call waits so many times as long; servers forward with 2"},
     OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000, "a client's call gives up after this"},
     OptionSpec{"client-backoff-min-ms", "ms", 5, 1, 60'000, "first pause before a retry"},
     OptionSpec{"client-backoff-max-ms", "ms", 100, 1, 60'000, "longest pause before a retry"},
@@ -273,6 +276,7 @@ NodeOptions node_options(const Plan& plan) {
 ClientOptions client_options(const Plan& plan) {
   ClientOptions client;
   client.attempt_timeout = ms_option(plan, "client-attempt-ms");
+  client.patience_growth = static_cast<unsigned>(option_value(plan, "client-attempt-growth"));
   client.call_timeout = ms_option(plan, "client-timeout-ms");
   client.backoff_min = ms_option(plan, "client-backoff-min-ms");
   client.backoff_max = ms_option(plan, "client-backoff-max-ms");

@@ -156,8 +156,8 @@ bool Sleepers::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
     if (status.asleep) env_.observer.on_mark("a follower woke because its leader fell silent");
     return false;
   }
-  const bool named = names(leader->second.said->leads, replica.group()) ||
-                     (status.asleep && defect(Defect::kSleeperTrustsNode));
+  const bool named =
+      names(leader->second.said->leads, replica.group()) || defect(Defect::kSleeperTrustsNode);
   return named && replica.sleep_as_follower(leader->second.heard);
 }
 

@@ -73,6 +73,9 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
   set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
+  // As servers forward. At a fixed interval, hundreds of clients can keep a leader that also serves
+  // the operator's drills too busy to answer any of them.
+  set("client-attempt-growth", 2);
   // A decision carries the values that others lend, even of a read. In parts of a few bytes that
   // takes longer than an impatient client ever waits.
   if (option_value(plan, "client-timeout-ms") < 5'000 && option_value(plan, "part-bytes") < 512) {

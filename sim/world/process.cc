@@ -72,6 +72,7 @@ void Process::start() {
   if (running() || retired_) return;
   fatal_ = false;
   started_ = world_.kernel.now();
+  routes_ = {};
   disk_.boot();
   transport_->open();
   for (Oracle& oracle : world_.oracles.all()) oracle.on_start(index_, id_);
@@ -257,6 +258,7 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
   });
   world_.oracles.requests(group).on_applied(entry);
   if (world_.oracles.groups() > 1) {
+    check_routes();
     for (const SlotMap::Run& run : world_.oracles.shards().on_executed(machine)) {
       record(run.group == group ? "slots-activated" : "slots-sealed", "", Term{run.slots.first},
              Index{run.slots.last}, {}, group.value);
@@ -267,6 +269,20 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
     subscribers_.at(group)->on_applied(world_.oracles.position_of(group, entry.index()));
   }
   work_.charge_applied(entry);
+}
+
+// Cluster clients are sent where the node's map says.
+void Process::check_routes() {
+  const SlotMap& now = node_->routes().map;
+  if (now == routes_) return;
+  const SlotMap before = std::exchange(routes_, now);
+  for (const SlotMap* map : {&before, &now}) {
+    for (const SlotMap::Run& run : map->runs()) {
+      const std::uint16_t slot = run.slots.first;
+      if (now.at(slot).epoch >= before.at(slot).epoch) continue;
+      return broken_("went back to an earlier owner of slot " + std::to_string(slot));
+    }
+  }
 }
 
 void Process::on_worked(GroupId, std::size_t units) {

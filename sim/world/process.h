@@ -138,6 +138,7 @@ class Process final : public Observer {
   void start_guest();
   // Who hears of a group's entries in this life; may be null.
   ChangeListener* make_listener(GroupId group);
+  void check_routes();
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
@@ -169,6 +170,7 @@ class Process final : public Observer {
   std::unique_ptr<GroupHistories> histories_;
   std::unique_ptr<Node> node_;           // one of the two while the process runs
   std::unique_ptr<ProtocolNode> guest_;  // …
+  SlotMap routes_;                       // the node's, at the last look
   std::map<GroupId, NodeSubscriber*> subscribers_;
   std::optional<CrashMode> crash_mode_;
   std::uint32_t tear_ = 512;

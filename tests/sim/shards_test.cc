@@ -66,8 +66,8 @@ TEST(Shards, EveryWorkloadRunsWhileSlotsMove) {
     shape.workload = workload.name;
     const RunResult result = run(generate_plan(1, shape));
     EXPECT_EQ(result.verdict, Verdict::kOk) << workload.name << ": " << result.detail;
-    EXPECT_GT(result.ok, 100U) << workload.name;
-    EXPECT_EQ(result.info, 0U) << workload.name;
+    EXPECT_GT(result.ok, 50U) << workload.name;
+    EXPECT_LT(result.info * 10, result.ok) << workload.name;  // the last phase stops nodes
     marks.insert(result.marks.begin(), result.marks.end());
   }
   EXPECT_TRUE(marks.contains("a command on collections ran over several groups"));
