@@ -107,7 +107,7 @@ bench-peers: ## Against redis and etcd, one run: make bench-peers [ARGS="--quick
 	@tests/bench/peers/peers.py $(ARGS)
 
 .PHONY: bench-shards
-bench-shards: ## What several groups cost: a move, a transaction, throughput beside one group
+bench-shards: ## What several groups cost: a move, a transaction, throughput beside one group, idle groups
 	@.ci/setup build test && mkdir -p build
 	$(call built,release,binaries)
 	@tests/bench/shards.py $(ARGS)
