@@ -3,6 +3,7 @@
 #include <ctime>
 #include <utility>
 
+#include "engine/kv/shards/slot_map.h"
 #include "net/log/log.h"
 
 namespace synchrodb::net {

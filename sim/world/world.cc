@@ -84,7 +84,7 @@ World::World(const Plan& plan, const RunOptions& options)
       network_(kernel_, streams_, counters_, network_options(plan, options.behaviour != nullptr)),
       trace_(options.trace, options.trace_lines),
       oracles_(static_cast<std::uint64_t>(option_value(plan, "groups")),
-               [this](Violation v) { contradicted(v); }),
+               [this](const Violation& v) { contradicted(v); }),
       surroundings_{kernel_,  network_, streams_,          counters_,       buggify_,
                     oracles_, trace_,   options.behaviour, work_costs(plan)},
       workload_(
