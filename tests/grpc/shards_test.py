@@ -193,7 +193,7 @@ class Shards(Case):
         self.assertTrue(message.missed)
 
     def test_a_position_that_nobody_told_is_refused(self):
-        request = v1.WatchRequest(after=v1.Position(index=1, others=[1] * 64))
+        request = v1.WatchRequest(after=v1.Position(index=1, others=[1] * 1024))
         watch = self.database.Watch(request, timeout=DEADLINE)
         with self.assertRaises(grpc.RpcError) as raised:
             list(watch)
