@@ -52,6 +52,9 @@ class Client {
   Outcome position(ReadConsistency consistency);
   // A shard step (engine/kv/shards/step.h) in one group's log. Sent again while the group is busy.
   Outcome run_step(GroupId id, std::vector<std::string> step);
+  // What a participant's kFinish must carry: empty if no commit is on record, which means an abort
+  // once the decision can run no more. Nothing: the coordinator has not answered.
+  std::optional<std::string> read_decision(const TransactionId& id, GroupId participant);
   // Locks every group, calls `meanwhile` with the lock's name and the number of groups, and unlocks
   // them. It is not called if a group cannot be locked. A lock that is held for long is ended by
   // its group (engine/shards/resolver.h).

@@ -39,10 +39,13 @@ class Client::Commit {
     Request request = one_command(step(kind).command());
     request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
     GroupClient& participant = client_.group(group);
-    participants_.push_back(&participant);
+    participants_.emplace_back(group, &participant);
     Outcome outcome = participant.execute(request);
     while (outcomes::busy(outcome) && retry_.pause()) outcome = participant.execute(request);
     if (outcomes::answered(outcome)) return outcome;
+    // Nothing is decided, and the next attempt has a new session.
+    if (outcome.reply.has_error_code("SESSIONEXPIRED"))
+      return abort(outcomes::of(Refusal{}.reply()));
     return abort(outcomes::not_executed(std::move(outcome)));
   }
 
@@ -71,19 +74,20 @@ class Client::Commit {
     // A session that has gone on, or is gone, may have committed an earlier copy.
     const bool forgotten = outcome.reply.has_error_code("SESSIONEXPIRED") ||
                            outcome.reply == Reply::error(std::string(errors::kStaleSequence));
+    if (forgotten) finish_as_recorded();
     if (outcome.kind == Outcome::Kind::kUnknown || forgotten) return outcome;
     if (!outcomes::answered(outcome)) return abort(std::move(outcome));
     if (!outcomes::decided(outcome)) return Outcome{};
     std::vector<Reply> answer = std::move(outcome.reply).elements();
     for (std::size_t i = 0; i < participants_.size(); ++i) {
-      finish(*participants_[i], answer[std::min(i + 1, answer.size() - 1)].text());
+      finish(*participants_[i].second, answer[std::min(i + 1, answer.size() - 1)].text());
     }
     outcome.reply = std::move(answer[0]);
     return outcome;
   }
 
   Outcome abort(Outcome outcome) {
-    for (GroupClient* participant : participants_) finish(*participant, "");
+    for (const auto& [group, participant] : participants_) finish(*participant, "");
     return outcome;
   }
 
@@ -98,14 +102,33 @@ class Client::Commit {
     participant.post(one_command(step(Kind::kFinish).command(std::move(carried))));
   }
 
+  // Once the decision can run no more. Otherwise the locks would stay until their groups ask.
+  void finish_as_recorded() {
+    for (const auto& [group, participant] : participants_) {
+      std::optional<std::string> carried = client_.read_decision(id_, group);
+      if (!carried) return;
+      finish(*participant, *std::move(carried));
+    }
+  }
+
   Client& client_;
   GroupClient& coordinator_;
   Request decision_;
   Naming naming_;
   TransactionId id_;
   Retry retry_{client_};
-  std::vector<GroupClient*> participants_;
+  std::vector<std::pair<GroupId, GroupClient*>> participants_;
 };
+
+std::optional<std::string> Client::read_decision(const TransactionId& id, GroupId participant) {
+  const ShardStep ask{
+      .kind = ShardStep::Kind::kOutcome, .transaction = id, .number = participant.value};
+  const Outcome told =
+      group(id.coordinator)
+          .read_request(encode_command(ask.command()), ReadConsistency::kLinearizable);
+  if (!outcomes::answered(told)) return std::nullopt;
+  return told.reply.is_nil() ? "" : told.reply.text();
+}
 
 Client::KeysByGroup Client::keys_by_group(const Reach& reach) {
   KeysByGroup keys;

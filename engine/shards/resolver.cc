@@ -1,5 +1,6 @@
 #include "engine/shards/resolver.h"
 
+#include <optional>
 #include <utility>
 
 #include "consensus/defects.h"
@@ -53,16 +54,11 @@ void Resolver::resolve(GroupId participant, const TransactionId& id) {
       client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
     return;
   }
-  const ShardStep ask{
-      .kind = ShardStep::Kind::kOutcome, .transaction = id, .number = participant.value};
-  const Outcome told =
-      client_.group(id.coordinator)
-          .read_request(encode_command(ask.command()), ReadConsistency::kLinearizable);
-  if (told.kind != Outcome::Kind::kOk || told.reply.is_error()) return;
-  env_.observer.on_mark(told.reply.is_nil()
-                            ? "a participant presumed an abort"
-                            : "a participant asked for a commit that it had missed");
-  succeeds(participant, one_command(finish_of(id, told.reply.is_nil() ? "" : told.reply.text())));
+  std::optional<std::string> carried = client_.read_decision(id, participant);
+  if (!carried) return;
+  env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
+                                         : "a participant asked for a commit that it had missed");
+  succeeds(participant, one_command(finish_of(id, *std::move(carried))));
 }
 
 // Most participants have heard from the client already, but the coordinator cannot know.
