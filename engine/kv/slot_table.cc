@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
 
 #include "consensus/assert.h"
 #include "engine/kv/memory.h"
@@ -22,26 +23,44 @@ bool is_full(std::size_t keys, std::size_t homes) {
   return homes < 8 ? keys > homes : keys * 8 > homes * 7;
 }
 
+// Keys that are erased in their order leave the rest in one corner of the hashes. With fewer homes
+// those are one run, and each further erasure moves all of it: so a large table shrinks only once
+// that costs no more than a few moves for each key that it has lost.
+bool may_shrink(std::size_t keys, std::size_t homes) {
+  return homes > 4 && keys * 4 < homes && keys * keys <= homes * 64;
+}
+
+// The first cell from the hash's home on that is empty or has at least that hash. Keys that arrive
+// in their order, from a snapshot or another group, are one run until the last ones have come.
+template <class Cell>
+std::size_t skip_smaller(const std::vector<Cell>& cells, std::size_t home, std::uint64_t hash) {
+  constexpr std::size_t kUsualRun = 64;
+  const auto is_smaller = [hash](const Cell& cell) { return cell.record && cell.hash < hash; };
+  const std::size_t near = std::min(home + kUsualRun, cells.size());
+  for (std::size_t at = home; at < near; ++at) {
+    if (!is_smaller(cells[at])) return at;
+  }
+  const auto rest = std::span(cells).subspan(near);
+  return near +
+         static_cast<std::size_t>(std::ranges::partition_point(rest, is_smaller) - rest.begin());
+}
+
 }  // namespace
 
 std::size_t SlotTable::place(std::uint64_t hash, std::string_view key) const {
-  std::size_t at = home(hash);
-  const std::size_t end = cells_.size();
-  while (at < end && cells_[at].record) {
-    const Cell& cell = cells_[at];
-    if (cell.hash > hash) break;
-    if (cell.hash == hash && cell.record->key() >= key) break;
+  std::size_t at = skip_smaller(cells_, home(hash), hash);
+  while (at < cells_.size() && cells_[at].record && cells_[at].hash == hash &&
+         cells_[at].record->key() < key) {
     ++at;
   }
   return at;
 }
 
 Record* SlotTable::find(std::uint64_t hash, std::string_view key) const {
-  const std::size_t end = cells_.size();
-  for (std::size_t at = home(hash); at < end; ++at) {
+  for (std::size_t at = skip_smaller(cells_, home(hash), hash); at < cells_.size(); ++at) {
     const Cell& cell = cells_[at];
-    if (!cell.record || cell.hash > hash) return nullptr;
-    if (cell.hash == hash && cell.record->key() == key) return cell.record.get();
+    if (!cell.record || cell.hash != hash) return nullptr;
+    if (cell.record->key() == key) return cell.record.get();
   }
   return nullptr;
 }
@@ -55,12 +74,8 @@ void SlotTable::prefetch_cell(std::uint64_t hash) const {
 }
 
 const SlotTable::Cell* SlotTable::likely_cell(std::uint64_t hash) const {
-  for (std::size_t at = cells_.empty() ? 0 : home(hash); at < cells_.size(); ++at) {
-    const Cell& cell = cells_[at];
-    if (!cell.record || cell.hash > hash) return nullptr;
-    if (cell.hash == hash) return &cell;
-  }
-  return nullptr;
+  const std::size_t at = skip_smaller(cells_, home(hash), hash);
+  return at < cells_.size() && cells_[at].record && cells_[at].hash == hash ? &cells_[at] : nullptr;
 }
 
 void SlotTable::prefetch_record(std::uint64_t hash) const {
@@ -116,7 +131,7 @@ std::unique_ptr<Record> SlotTable::erase(std::uint64_t hash, std::string_view ke
   if (count_ == 0) {
     cells_ = std::vector<Cell>();
     homes_ = 0;
-  } else if (homes_ > 4 && std::size_t{count_} * 4 < homes_) {
+  } else if (may_shrink(count_, homes_)) {
     resize(std::size_t{count_} * 2);
   }
   return record;
@@ -159,9 +174,7 @@ void SlotTable::resize(std::size_t keys) {
 }
 
 std::size_t SlotTable::lower_bound(std::uint64_t hash) const {
-  std::size_t at = cells_.empty() ? 0 : home(hash);
-  while (at < cells_.size() && (!cells_[at].record || cells_[at].hash < hash)) ++at;
-  return at;
+  return next(skip_smaller(cells_, home(hash), hash));
 }
 
 std::size_t SlotTable::next(std::size_t position) const {

@@ -6,6 +6,8 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
+#include <algorithm>
+#include <ctime>
 #include <functional>
 #include <map>
 #include <set>
@@ -76,6 +78,28 @@ TEST(SlotTable, GrowsAndShrinksWithManyKeys) {
   }
   EXPECT_LE(table.end(), 256u);  // the memory went back
   for (const auto& [hash, key] : keys) EXPECT_NE(table.find(hash, key), nullptr);
+}
+
+// Of CPU time, to insert, find and erase keys with these hashes, each in this order.
+double seconds_to_fill_and_empty(const std::vector<std::uint64_t>& hashes) {
+  const std::clock_t began = std::clock();
+  SlotTable table;
+  for (const std::uint64_t hash : hashes) {
+    EXPECT_EQ(table.find(hash, "k"), nullptr);
+    table.insert(hash, Record::make("k"));
+    EXPECT_NE(table.find(hash, "k"), nullptr);
+  }
+  for (const std::uint64_t hash : hashes) table.erase(hash, "k");
+  return static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
+}
+
+// As a restart, a move, or a client that deletes what SCAN gives it, with one hash tag in all keys.
+TEST(SlotTable, KeysInHashOrderCostLittleMoreThanInAnyOrder) {
+  std::vector<std::uint64_t> hashes(400'000);
+  for (std::size_t i = 0; i < hashes.size(); ++i) hashes[i] = KeyRef(std::to_string(i)).hash;
+  const double in_any_order = seconds_to_fill_and_empty(hashes);
+  std::ranges::sort(hashes);
+  EXPECT_LT(seconds_to_fill_and_empty(hashes), 8 * in_any_order);
 }
 
 // What the keyspace's digest must equal, computed from scratch: a keyspace filled in another order.
