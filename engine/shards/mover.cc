@@ -14,6 +14,8 @@ namespace {
 // they wait for one round.
 constexpr std::size_t kKeysLeftAtSeal = 256;
 constexpr int kMostRounds = 5;
+// Clients that write to the target wait behind them.
+constexpr std::size_t kParcelsInFlight = 2;
 
 // A key of the slots that is not in use.
 std::string spare_key(const StateMachine& state, SlotRange slots) {
@@ -48,7 +50,11 @@ class Tapping {
 }  // namespace
 
 Mover::Mover(Env& env, ShardHost& host, std::size_t parcel_bytes)
-    : env_(env), host_(host), parcel_bytes_(parcel_bytes), client_(make_host_client(env, host)) {}
+    : env_(env),
+      host_(host),
+      parcel_bytes_(parcel_bytes),
+      client_(make_host_client(env, host)),
+      couriers_(env, host, kParcelsInFlight) {}
 
 bool Mover::move_if_due() {
   const std::optional<Move>& due =
@@ -113,16 +119,31 @@ bool Mover::copy_until_few_change(SlotExport& keys) {
 
 // A key that changes meanwhile once the slots are sealed has expired.
 bool Mover::copy_round(SlotExport& keys, Kind last) {
+  bool sent = false;
   do {
-    if (!source_is_readable() || keys.lost_track()) return false;
-    const StateMachine& state = source_->state_machine();
-    std::vector<std::string> parcels = next_parcels(keys, state, move_.slots, parcel_bytes_);
-    for (std::string& parcel : parcels) {
-      const Kind kind = keys.round_over() && &parcel == &parcels.back() ? last : Kind::kImport;
-      if (parcel.empty() && kind == Kind::kImport) continue;
-      if (send(kind, std::move(parcel), state.version()) != Answer::kOk) return false;
-    }
-  } while (!keys.round_over());
+    sent = source_is_readable() && !keys.lost_track() && copy_parcel(keys, last);
+  } while (sent && !keys.round_over());
+  return couriers_.finish() && sent;
+}
+
+// The parcels of one round have different keys, so their order matters only to a value in pieces
+// and to the activation.
+bool Mover::copy_parcel(SlotExport& keys, Kind last) {
+  const StateMachine& state = source_->state_machine();
+  const bool continues = keys.amid_value();
+  std::vector<std::string> parcels = next_parcels(keys, state, move_.slots, parcel_bytes_);
+  const Kind kind = keys.round_over() ? last : Kind::kImport;
+  if (kind == Kind::kImport && !continues && parcels.size() == 1) {
+    if (parcels[0].empty()) return true;
+    dawdle();
+    return couriers_.send(move_.target,
+                          step_of(kind, state.version()).command(std::move(parcels[0])));
+  }
+  if (!couriers_.finish()) return false;
+  for (std::string& parcel : parcels) {
+    const Kind its = &parcel == &parcels.back() ? kind : Kind::kImport;
+    if (send(its, std::move(parcel), state.version()) != Answer::kOk) return false;
+  }
   return true;
 }
 
@@ -139,16 +160,25 @@ bool Mover::source_is_readable() {
   return await_applied(env_, *source_, source_index_, seconds(30));
 }
 
-Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
-  const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
-  const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
+ShardStep Mover::step_of(Kind kind, std::uint64_t number) const {
   ShardStep step{kind, move_, attempt_, {}, number, source_->state_machine().stamp()};
   if (kind == Kind::kActivate) step.sealed = source_index_;
-  const std::vector<std::string> command =
-      argument ? step.command(*std::move(argument)) : step.command();
+  return step;
+}
+
+void Mover::dawdle() {
   if (env_.buggify.buggify("mover.slow")) {
     sleep_until(env_.fibers, env_.clock.now() + env_.random.between({}, milliseconds(300)));
   }
+}
+
+Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
+  const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
+  const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
+  const ShardStep step = step_of(kind, number);
+  const std::vector<std::string> command =
+      argument ? step.command(*std::move(argument)) : step.command();
+  dawdle();
   if (defect(Defect::kActivatedBeforeSealCommits) && kind == Kind::kSeal) {
     client_.group(group).post(one_command(command));
     return Answer::kOk;

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/shards/couriers.h"
 #include "engine/shards/shard_host.h"
 #include "engine/shards/slot_export.h"
 
@@ -32,7 +33,10 @@ class Mover {
   bool transfer(SlotExport& keys, bool sealed);
   bool copy_until_few_change(SlotExport& keys);
   bool copy_round(SlotExport& keys, Kind last);
+  bool copy_parcel(SlotExport& keys, Kind last);
   std::string functions() const;
+  ShardStep step_of(Kind kind, std::uint64_t number) const;
+  void dawdle();
   // To the group that takes this kind of step; again while it has more to purge.
   Answer send(Kind kind, std::optional<std::string> argument = {}, std::uint64_t number = 0);
   bool source_is_readable();
@@ -41,6 +45,7 @@ class Mover {
   ShardHost& host_;
   std::size_t parcel_bytes_;
   Client client_;
+  Couriers couriers_;
   std::map<GroupId, std::unique_ptr<ExportTap>> taps_;
   // Of the attempt under way.
   Move move_;

@@ -22,7 +22,11 @@ void SlotExport::begin_round() {
 std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
   std::string parcel;
   while (parcel.size() < limit && !round_over()) {
-    due_.empty() ? scan_on(keys) : pack_next(keys, limit, parcel);
+    if (due_.empty()) {
+      scan_on(keys);
+    } else if (!pack_next(keys, limit, parcel)) {
+      break;
+    }
   }
   return parcel;
 }
@@ -40,19 +44,25 @@ void SlotExport::scan_on(const Databases& keys) {
   if (scan_->database == kDatabases) scan_.reset();
 }
 
-void SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string& out) {
+bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string& out) {
   const auto database = static_cast<unsigned char>(due_.front()[0]);
   const std::string_view name = std::string_view(due_.front()).substr(1);
   const Record* record = keys.at(database).find(KeyRef(name));
+  const std::size_t before = out.size();
   // One that has changed between two of its pieces is in the next round.
   if (record == nullptr || (parts_out_ > 0 && record->version != version_out_)) {
     pack_gone(database, name, out);
   } else if (!pack_record(database, *record, parts_out_, limit, out)) {
     version_out_ = record->version;
-    return;
+    if (before > 0) {  // it may fit into the next parcel whole
+      out.resize(before);
+      parts_out_ = 0;
+    }
+    return false;
   }
   parts_out_ = 0;
   due_.pop_front();
+  return true;
 }
 
 void ExportTap::on_changes(const EntryChanges& changes) {

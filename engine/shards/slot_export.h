@@ -27,8 +27,11 @@ class SlotExport {
   // Keys have changed, and it is not known which.
   bool lost_track() const { return lost_track_; }
 
-  // About `limit` bytes, or the rest of the round. The keys are between two commands.
+  // About `limit` bytes, or the rest of the round. Only a value that needs more than a parcel is
+  // cut into pieces. The keys are between two commands.
   std::string next_parcel(const Databases& keys, std::size_t limit);
+  // The next parcel begins with a further piece of a value.
+  bool amid_value() const { return parts_out_ > 0; }
   bool round_over() const { return !scan_ && due_.empty(); }
   // How many keys the next round would have.
   std::size_t changed() const { return changed_.size(); }
@@ -42,7 +45,8 @@ class SlotExport {
   };
 
   void scan_on(const Databases& keys);
-  void pack_next(const Databases& keys, std::size_t limit, std::string& out);
+  // False: the parcel is full.
+  bool pack_next(const Databases& keys, std::size_t limit, std::string& out);
 
   SlotRange slots_;
   std::optional<Scan> scan_ = Scan{0, Keyspace::cursor_at(slots_.first)};

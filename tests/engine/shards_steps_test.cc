@@ -145,6 +145,23 @@ class TwoGroups : public ::testing::Test {
   Machine second_{{.group = kSecond}};
 };
 
+TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
+  const auto pieces_of_a_round = [this] {
+    SlotExport keys(kUpperHalf);
+    int pieces = 0;
+    while (!keys.round_over()) {
+      keys.next_parcel(first_.state().keys(), 1000);
+      pieces += keys.amid_value() ? 1 : 0;
+    }
+    return pieces;
+  };
+  for (int i = 0; i < 20; ++i)
+    first_.run({"SET", "{a}" + std::to_string(i), std::string(300, 'x')});
+  EXPECT_EQ(pieces_of_a_round(), 0);
+  first_.run({"SET", "{a}large", std::string(2500, 'x')});
+  EXPECT_EQ(pieces_of_a_round(), 2);
+}
+
 TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {
   for (int i = 0; i < 600; ++i) first_.run({"RPUSH", "a", "element " + std::to_string(i)});
   first_.run({"SET", "d", std::string(1000, 'x'), "PX", "5000"});
