@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What several groups cost on three nodes of this machine: a move, a backup, a transaction over two
-groups, the throughput of plain and of cluster clients beside one group, and many idle groups.
+"""What several groups cost on three nodes of this machine: a move, a backup, a move under load, a
+transaction over two groups, the throughput of plain and of cluster clients beside one group, and many idle groups.
 
 usage: shards.py [--megabytes 300] [--seconds 3] [--only idle]
 """
@@ -9,6 +9,7 @@ import argparse
 import csv
 import json
 import os
+import re
 import statistics
 import subprocess
 import sys
@@ -40,7 +41,7 @@ def benchmark(node, *words):
     return float(list(csv.reader(done.stdout.splitlines()))[-1][1])
 
 
-def latencies(node, command, goes_on):
+def latencies(node, command, goes_on, pause=0):
     """In milliseconds, of one command after the other."""
     client = Client(timeout=30)
     client.connect(node.port)
@@ -49,6 +50,8 @@ def latencies(node, command, goes_on):
         began = time.perf_counter()
         client.call(*command(len(taken)))
         taken.append((time.perf_counter() - began) * 1e3)
+        if pause:
+            time.sleep(pause)
     return taken
 
 
@@ -91,16 +94,48 @@ def measure_backup(cluster, write):
           f"write {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
 
 
-def measure_transaction(options):
+def measure_busy_move(options):
+    """One slot of 200,000 keys, which 50 clients overwrite as fast as they can."""
     with start(2) as cluster:
         settle(cluster, 2)
-        one, two = [], []
-        for _ in range(5):  # "b" and "c" are in the first group, "a" is in the second
-            for taken, other in ((one, "c"), (two, "a")):
-                taken += latencies(cluster.nodes[1], lambda i, key=other: ("MSET", "b", i, key, i),
-                                   for_seconds(options.seconds / 5))
-        within, over = statistics.median(one), statistics.median(two)
-        print(f"MSET, median: {within:.2f} ms in one group, {over:.2f} ms over two: {over / within:.1f} times")
+        node = cluster.nodes[1]
+        load = ["-r", "200000", "-P", "16", "SET", "{b}:__rand_int__", "x" * 100]  # in the first group
+        benchmark(node, "-n", 600_000, *load)
+        slot = node.call("CLUSTER", "KEYSLOT", "b")
+        with subprocess.Popen(["redis-benchmark", "-p", str(node.port), "-n", "30000000", *load],
+                              stdout=subprocess.DEVNULL) as writers:
+            try:
+                write = lambda i: ("SET", "{b}:probe", i)  # noqa: E731
+                before = latencies(node, write, for_seconds(options.seconds))
+                mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2), kwargs={"timeout": 120})
+                began, sets = time.monotonic(), sets_at(node)
+                mover.start()
+                during = latencies(node, write, mover.is_alive)
+                took = time.monotonic() - began
+                rate = (sets_at(node) - sets) / took
+            finally:
+                writers.kill()
+        print(f"a move of one slot under {rate:,.0f} writes a second to it: {took:.1f} s; p99 of a write "
+              f"{p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+
+
+def sets_at(node):
+    return int(re.search(rb"cmdstat_set:calls=(\d+)", node.call("INFO", "commandstats"))[1])
+
+
+def measure_transaction(options):
+    """Through every node. Without a pause a transaction also waits for the last one to release its lock."""
+    with start(2) as cluster:
+        settle(cluster, 2)
+        for pace, pause in (("2 ms apart", 0.002), ("back to back", 0)):
+            one, two = [], []
+            for node in cluster.running():  # "b" and "c" are in the first group, "a" and "d" in the second
+                for taken, keys in ((one, "bc"), (two, "ba"), (one, "ad"), (two, "cd")):
+                    taken += latencies(node, lambda i, keys=keys: ("MSET", keys[0], i, keys[1], i),
+                                       for_seconds(options.seconds / 6), pause)
+            within, over = statistics.median(one), statistics.median(two)
+            print(f"MSET, {pace}, median: {within:.2f} ms in one group, {over:.2f} ms over two: "
+                  f"{over / within:.1f} times")
 
 
 def measure_throughput():
@@ -165,7 +200,7 @@ def measure_idle(options):
                   f"all led again {fail_over(cluster):.2f} s after a node's death", flush=True)
 
 
-MEASUREMENTS = {"move": measure_move, "transaction": measure_transaction,
+MEASUREMENTS = {"move": measure_move, "busy-move": measure_busy_move, "transaction": measure_transaction,
                 "throughput": lambda _: measure_throughput(), "idle": measure_idle}
 
 
