@@ -23,11 +23,16 @@ bool is_full(std::size_t keys, std::size_t homes) {
   return homes < 8 ? keys > homes : keys * 8 > homes * 7;
 }
 
-// Keys that are erased in their order leave the rest in one corner of the hashes. With fewer homes
-// those are one run, and each further erasure moves all of it: so a large table shrinks only once
-// that costs no more than a few moves for each key that it has lost.
+// Keys that come or go in their order fill only a part of the hashes. With the usual number of
+// homes those are one run, which every insertion and erasure moves. So a table shrinks only once
+// moving all keys for each of them costs little beside its size ...
 bool may_shrink(std::size_t keys, std::size_t homes) {
   return homes > 4 && keys * 4 < homes && keys * keys <= homes * 64;
+}
+
+// ... and grows when a run was moved that does not come about by chance.
+bool is_crowded(std::size_t moved, std::size_t keys, std::size_t homes) {
+  return moved >= 4096 && homes < keys * 16;
 }
 
 // The first cell from the hash's home on that is empty or has at least that hash. Keys that arrive
@@ -113,6 +118,7 @@ Record* SlotTable::insert(std::uint64_t hash, std::unique_ptr<Record> record) {
   Record* result = record.get();
   cells_[at] = Cell{hash, std::move(record)};
   ++count_;
+  if (is_crowded(gap - at, count_, homes_)) resize(std::size_t{homes_} * 3 / 2);
   return result;
 }
 
@@ -121,6 +127,7 @@ std::unique_ptr<Record> SlotTable::erase(std::uint64_t hash, std::string_view ke
   SYNCHRODB_ASSERT(at < cells_.size() && cells_[at].record && cells_[at].record->key() == key,
                    "only a key that is present can be erased");
   std::unique_ptr<Record> record = std::move(cells_[at].record);
+  const std::size_t erased = at;
   // Close the gap: whoever stands behind his home moves up.
   for (std::size_t next = at + 1; next < cells_.size(); ++next, ++at) {
     if (!cells_[next].record || home(cells_[next].hash) == next) break;
@@ -133,6 +140,8 @@ std::unique_ptr<Record> SlotTable::erase(std::uint64_t hash, std::string_view ke
     homes_ = 0;
   } else if (may_shrink(count_, homes_)) {
     resize(std::size_t{count_} * 2);
+  } else if (is_crowded(at - erased, count_, homes_)) {
+    resize(std::size_t{homes_} * 3 / 2);
   }
   return record;
 }

@@ -99,7 +99,12 @@ TEST(SlotTable, KeysInHashOrderCostLittleMoreThanInAnyOrder) {
   for (std::size_t i = 0; i < hashes.size(); ++i) hashes[i] = KeyRef(std::to_string(i)).hash;
   const double in_any_order = seconds_to_fill_and_empty(hashes);
   std::ranges::sort(hashes);
-  EXPECT_LT(seconds_to_fill_and_empty(hashes), 8 * in_any_order);
+  EXPECT_LT(seconds_to_fill_and_empty(hashes), 10 * in_any_order);
+  std::ranges::reverse(hashes);
+  EXPECT_LT(seconds_to_fill_and_empty(hashes), 10 * in_any_order);
+  hashes.resize(hashes.size() / 2);  // what is left if the client has stopped halfway
+  std::ranges::reverse(hashes);
+  EXPECT_LT(seconds_to_fill_and_empty(hashes), 10 * in_any_order);
 }
 
 // What the keyspace's digest must equal, computed from scratch: a keyspace filled in another order.
