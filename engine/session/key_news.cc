@@ -1,38 +1,52 @@
 #include "engine/session/key_news.h"
 
-#include <algorithm>
-
 #include "engine/kv/databases.h"
+#include "engine/kv/types/stream.h"
 
 namespace synchrodb {
+namespace {
+
+std::optional<StreamId> newest_entry(const Change& change) {
+  if (change.record == nullptr || change.in_transit) return std::nullopt;
+  if (change.record->value.type() != Type::kStream) return std::nullopt;
+  const Stream::Entries& entries = stream::of(change.record->value).entries();
+  return entries.size() > 0 ? (--entries.end())->first : StreamId{};
+}
+
+}  // namespace
 
 KeyNews::Watch::Watch(KeyNews* news, std::size_t database, const std::vector<std::string>& keys,
                       std::shared_ptr<Event> event)
     : news_(news), event_(std::move(event)) {
   if (news_ == nullptr) return;
   for (const std::string& key : keys) {
-    names_.push_back(name_in(database, key));
-    news_->watched_.emplace(names_.back(), event_.get());
+    const auto readers = news_->watched_.try_emplace(name_in(database, key)).first;
+    std::list<Event*>& events = readers->second.events;
+    places_.emplace_back(readers, events.insert(events.end(), event_.get()));
   }
 }
 
 KeyNews::Watch::~Watch() {
-  for (const std::string& name : names_) {
-    const auto [begin, end] = news_->watched_.equal_range(name);
-    const auto own =
-        std::find_if(begin, end, [&](const auto& one) { return one.second == event_.get(); });
-    if (own != end) news_->watched_.erase(own);
+  for (const auto& [readers, own] : places_) {
+    readers->second.events.erase(own);
+    if (readers->second.events.empty()) news_->watched_.erase(readers);
   }
 }
 
-void KeyNews::on_change(std::size_t database, std::string_view key) {
+void KeyNews::on_change(std::size_t database, const Change& change) {
   if (watched_.empty()) return;
-  const auto [begin, end] = watched_.equal_range(name_in(database, key));
-  for (auto at = begin; at != end; ++at) at->second->set();
+  const auto found = watched_.find(name_in(database, change.key));
+  if (found == watched_.end()) return;
+  const std::optional<StreamId> newest = newest_entry(change);
+  if (std::exchange(found->second.newest, newest) == newest && newest) return;
+  for (Event* event : found->second.events) event->set();
 }
 
 void KeyNews::on_all() {
-  for (const auto& [name, event] : watched_) event->set();
+  for (auto& [name, readers] : watched_) {
+    readers.newest.reset();
+    for (Event* event : readers.events) event->set();
+  }
 }
 
 }  // namespace synchrodb

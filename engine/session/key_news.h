@@ -1,21 +1,31 @@
-// Wakes who waits for a change of a key, at the node that has applied it: XREAD with BLOCK.
+// Wakes who waits for new entries of a stream, at the node that has applied them: XREAD with BLOCK.
 #pragma once
 
 #include <cstddef>
+#include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "engine/env/sync.h"
+#include "engine/kv/changes.h"
+#include "engine/kv/types/stream_id.h"
 
 namespace synchrodb {
 
 class KeyNews {
+  struct Readers {
+    std::list<Event*> events;
+    std::optional<StreamId> newest;  // of the key's entries at its last change, if that is known
+  };
+  using Watched = std::map<std::string, Readers>;  // by name_in()
+
  public:
-  // Sets the event at each change of one of the keys, for as long as it lives.
+  // For as long as it lives, sets the event at each change of one of the keys, unless that leaves
+  // the newest entry of a stream as it was.
   class Watch {
    public:
     // `news`: null if nobody tells; then the event is never set. Outlives the watch.
@@ -27,16 +37,16 @@ class KeyNews {
 
    private:
     KeyNews* news_;
-    std::vector<std::string> names_;
+    std::vector<std::pair<Watched::iterator, std::list<Event*>::iterator>> places_;
     std::shared_ptr<Event> event_;
   };
 
-  void on_change(std::size_t database, std::string_view key);
+  void on_change(std::size_t database, const Change& change);
   // Any key may have changed.
   void on_all();
 
  private:
-  std::multimap<std::string, Event*> watched_;  // by name_in()
+  Watched watched_;
 };
 
 }  // namespace synchrodb

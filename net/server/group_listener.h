@@ -31,8 +31,7 @@ class GroupListener final : public ChangeListener {
   void on_changes(const EntryChanges& changes) override {
     history_.on_changes(changes);
     if (changes.too_many || changes.cleared) audience_.news.on_all();
-    for (const Change& change : changes.keys)
-      audience_.news.on_change(changes.database, change.key);
+    for (const Change& change : changes.keys) audience_.news.on_change(changes.database, change);
     EntryChanges ordered = changes;
     ordered.index = place_of(changes.index);
     audience_.tracking.on_changes(ordered);
