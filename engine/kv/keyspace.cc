@@ -106,6 +106,11 @@ void Keyspace::keep_old(std::string_view key, Record* record, bool whole) {
   undo_->keep(key, record, whole);
 }
 
+void Keyspace::note_range(Record& record, std::size_t offset, std::size_t length) {
+  if (touched_ != nullptr) touched_->touch(record.key());
+  if (undo_ != nullptr) undo_->keep_range(record, offset, length);
+}
+
 void Keyspace::index_expiry(const Record& record, std::uint64_t hash) {
   if (record.expiry_ms == kNoExpiry) return;
   by_expiry_.insert({record.expiry_ms, hash, record.key()});
@@ -244,7 +249,7 @@ void Keyspace::append(Record& record, std::string_view bytes, std::uint64_t vers
 
 void Keyspace::overwrite(Record& record, std::size_t offset, std::string_view bytes,
                          std::uint64_t version) {
-  note(record.key(), &record, false);
+  note_range(record, offset, bytes.size());
   const std::uint64_t key_hash = stable_hash(record.key());
   count_out(record, key_hash);
   if (snapshot_ != nullptr) [[unlikely]] {
@@ -268,7 +273,7 @@ void Keyspace::overwrite(Record& record, std::size_t offset, std::string_view by
 }
 
 void Keyspace::set_expiry(Record& record, std::int64_t expiry_ms, std::uint64_t version) {
-  note(record.key(), &record, false);
+  note_range(record, 0, 0);
   const std::uint64_t key_hash = stable_hash(record.key());
   count_out(record, key_hash);
   if (snapshot_ != nullptr) [[unlikely]] {

@@ -212,6 +212,8 @@ class Keyspace {
       keep_old(key, record, whole);
     }
   }
+  // Instead, if no more than the expiry and these bytes of a string change.
+  void note_range(Record& record, std::size_t offset, std::size_t length);
   void keep_old(std::string_view key, Record* record, bool whole);
   // Before and after every change of a record: what it adds to the digest and to the memory.
   void count_out(const Record& record, std::uint64_t hash);

@@ -11,6 +11,8 @@ namespace {
 
 // Of these few, looking at each is quicker than hashing.
 constexpr std::size_t kFew = 8;
+// Up to this size, copying a string is as quick as noting its changes.
+constexpr std::size_t kCopiedText = 4096;
 
 }  // namespace
 
@@ -50,6 +52,7 @@ void Undo::add(Before before) {
 void Undo::keep(std::string_view key, Record* record, bool whole) {
   Before* const known = find(key);
   if (known != nullptr) {
+    if (known->bytes != nullptr) copy_old_text(*known, *record);
     if (!whole || known->place == nullptr) return;
     known->place->note_old(nullptr);
     known->place = nullptr;
@@ -58,11 +61,40 @@ void Undo::keep(std::string_view key, Record* record, bool whole) {
   }
   if (record == nullptr) return add({Record::make(key), false});
   Collection* const large = record->value.large();
-  if (whole || large == nullptr || !large->notes_old()) return add({record->copy(), true});
+  if (whole || large == nullptr) return add({record->copy(), true});
   Before before{Record::make(key), true, large, std::make_unique<OldElements>()};
   before.record->expiry_ms = record->expiry_ms;
   large->note_old(before.old.get());
   add(std::move(before));
+}
+
+void Undo::keep_range(Record& record, std::size_t offset, std::size_t length) {
+  Before* known = find(record.key());
+  if (known == nullptr) {
+    if (!record.value.is_text() || record.value.text().size() <= kCopiedText) {
+      return keep(record.key(), &record, false);
+    }
+    add({.record = Record::make(record.key()),
+         .present = true,
+         .bytes = std::make_unique<OldBytes>(OldBytes{record.value.text().size()})});
+    known = &before_.back();
+    known->record->expiry_ms = record.expiry_ms;
+  }
+  OldBytes* const old = known->bytes.get();
+  if (old == nullptr || length == 0 || offset >= old->size) return;
+  old->cost += sizeof(old->overwritten[0]) + length;
+  if (old->cost > old->size) return copy_old_text(*known, record);
+  old->overwritten.emplace_back(offset, record.value.text().substr(offset, length));
+}
+
+void Undo::copy_old_text(Before& before, const Record& now) {
+  const std::unique_ptr<OldBytes> old = std::move(before.bytes);
+  before.record->value = now.value;
+  Text& text = before.record->value.text_to_change();
+  for (auto at = old->overwritten.rbegin(); at != old->overwritten.rend(); ++at) {
+    at->second.copy(text.data() + at->first, at->second.size());
+  }
+  text.resize(old->size);
 }
 
 void Undo::apply(std::uint64_t version, Turns* turns) {
@@ -77,8 +109,7 @@ void Undo::apply(std::uint64_t version, Turns* turns) {
 void Undo::forget(Turns* turns) {
   if (turns == nullptr) return;
   for (Before& before : before_) {
-    for (; before.old != nullptr && !before.old->empty(); before.old->pop_back())
-      turns->worked_here(1);
+    if (before.old != nullptr) synchrodb::forget(*before.old, *turns);
   }
 }
 
@@ -89,6 +120,7 @@ void Undo::bring_back(Before& before, std::uint64_t version, Turns* turns) {
     if (now != nullptr) keys_->erase(key);
     return;
   }
+  if (before.bytes != nullptr) copy_old_text(before, *now);
   const std::int64_t expiry_ms = before.record->expiry_ms;
   if (Collection* const place = std::exchange(before.place, nullptr)) {
     place->note_old(nullptr);

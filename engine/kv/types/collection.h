@@ -47,9 +47,8 @@ class Collection {
   // there in full.
   virtual bool restore_one(ByteReader& in) = 0;
 
-  // Whether it notes what elements were before they change; and where, from here on (null:
-  // nowhere). A copy does not.
-  virtual bool notes_old() const { return false; }
+  // Where it notes what elements were before they change, from here on (null: nowhere). A copy does
+  // not.
   void note_old(OldElements* old) { old_ = old; }
 
   // Asks the memory for what a command is likely to touch. Each stage, from 0 on, follows the
@@ -68,6 +67,11 @@ class Collection {
   Collection() = default;
   Collection(const Collection&) {}
   Collection& operator=(const Collection&) { return *this; }  // NOLINT: there is nothing to copy
+
+  // Before a change that no OldElement describes: notes a copy, which shares the pieces.
+  void note_whole();
+  // Whether to note the next change in `old_`. After many, it notes a copy instead.
+  bool notes_one_more();
 
   OldElements* old_ = nullptr;
 };

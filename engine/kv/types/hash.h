@@ -38,7 +38,6 @@ class LargeHash final : public Collection {
   std::uint64_t hash() const override { return hash_; }
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
-  bool notes_old() const override { return true; }
   void prefetch(int stage) const override { fields_.prefetch(stage); }
   std::size_t take_copied() override { return fields_.take_copied(); }
   bool free_some(std::size_t& limit) override { return fields_.free_some(limit); }

@@ -82,6 +82,9 @@ std::string_view LargeList::at(std::size_t index) const {
 }
 
 void LargeList::insert(std::size_t index, std::string_view element) {
+  const bool at_end = index == 0 || index == size_;
+  if (!at_end) note_whole();
+  if (notes_one_more()) old_->push_back({.name = {}, .present = false, .at_head = index == 0});
   if (parts_.empty()) parts_.push_back({std::make_shared<Strings>(), 0, 0, 1});
   const Place place = find(index);
   Part& part = parts_[place.part];
@@ -101,6 +104,9 @@ void LargeList::insert(std::size_t index, std::string_view element) {
   part.size = strings.size();
   if (place.index == 0 || place.index + 1 == part.size) part.power *= kBase;
   split_if_full(place, element.size());
+  if (!at_end) return sum_up_parts();
+  hash_ = index == 0 ? hash + hash_ * kBase : hash_ + hash * power_;
+  power_ *= kBase;
 }
 
 // What grows at an end leaves full pieces behind.
@@ -137,17 +143,22 @@ void LargeList::close(std::size_t part) {
 }
 
 void LargeList::erase(std::size_t index) {
+  if (index != 0 && index + 1 != size_) return erase_all({&index, 1}, nullptr);
   const Place place = find(index);
   Part& part = parts_[place.part];
-  const std::uint64_t hash = stable_hash((*part.strings)[place.index]);
-  const bool at_end = place.index == 0 || place.index + 1 == part.size;
+  const std::string& gone = (*part.strings)[place.index];
+  if (notes_one_more()) old_->push_back({.name = gone, .at_head = index == 0});
+  const std::uint64_t hash = stable_hash(gone);
+  power_ *= kInverse;
+  hash_ = index == 0 ? (hash_ - hash) * kInverse : hash_ - hash * power_;
   take_out(place);
-  if (part.size == 0 || !at_end) return close(place.part);
+  if (part.size == 0) return close(place.part);
   part.power *= kInverse;
   part.hash = place.index == 0 ? (part.hash - hash) * kInverse : part.hash - hash * part.power;
 }
 
 void LargeList::erase_all(std::span<const std::size_t> indexes, Turns* turns) {
+  note_whole();
   while (!indexes.empty()) {
     const Place last = find(indexes.front());
     const std::size_t begin = indexes.front() - last.index;  // of the piece
@@ -160,9 +171,11 @@ void LargeList::erase_all(std::span<const std::size_t> indexes, Turns* turns) {
     }
     close(last.part);
   }
+  sum_up_parts();
 }
 
 void LargeList::set(std::size_t index, std::string_view element) {
+  note_whole();
   const Place place = find(index);
   Part& part = parts_[place.part];
   std::string& old = own(part)[place.index];
@@ -173,6 +186,12 @@ void LargeList::set(std::size_t index, std::string_view element) {
   old = std::string(element);
   string_bytes_ += heap_of(old);
   split_if_full(place, element.size());
+  sum_up_parts();
+}
+
+void LargeList::bring_back(const OldElement& old) {
+  if (old.present) return insert(old.at_head ? 0 : size_, old.name);
+  erase(old.at_head ? 0 : size_ - 1);
 }
 
 std::size_t LargeList::heap_bytes() const {
@@ -180,14 +199,17 @@ std::size_t LargeList::heap_bytes() const {
          parts_.size() * (sizeof(Part) + heap_block(sizeof(Strings))) + string_bytes_;
 }
 
-std::uint64_t LargeList::hash() const {
-  std::uint64_t sum = 0;
-  std::uint64_t power = 1;
+void LargeList::sum_up_parts() {
+  hash_ = 0;
+  power_ = 1;
   for (const Part& part : parts_) {
-    sum += part.hash * power;
-    power *= part.power;
+    hash_ += part.hash * power_;
+    power_ *= part.power;
   }
-  return hash_mix(sum, size_);
+}
+
+std::uint64_t LargeList::hash() const {
+  return hash_mix(hash_, size_);
 }
 
 std::size_t LargeList::put(std::size_t first, std::size_t limit, std::string& out) const {

@@ -28,6 +28,8 @@ class LargeList final : public Collection {
   // Erases those with these indexes, which descend. `turns` may be null.
   void erase_all(std::span<const std::size_t> indexes, Turns* turns);
   void set(std::size_t index, std::string_view element);
+  // Takes back the last change that it has noted.
+  void bring_back(const OldElement& old);
   // Calls visit(element) from `first` on until it returns false.
   template <class Visit>
   void for_each_from(std::size_t first, Visit&& visit) const;
@@ -66,6 +68,8 @@ class LargeList final : public Collection {
   // For writing: nobody else sees it.
   Strings& own(Part& part);
   static void measure(Part& part);
+  // After a change anywhere but at an end.
+  void sum_up_parts();
   // Without a new hash.
   void take_out(const Place& place);
   // After one or more of these.
@@ -75,6 +79,8 @@ class LargeList final : public Collection {
 
   std::vector<Part> parts_;  // none is empty
   std::size_t size_ = 0;
+  std::uint64_t hash_ = 0;  // as a Part's, of all
+  std::uint64_t power_ = 1;
   std::size_t copied_ = 0;
   std::size_t string_bytes_ = 0;  // what strings take beyond their objects
 };

@@ -1,10 +1,15 @@
 #include "engine/kv/types/old_elements.h"
 
+#include <utility>
+
 #include "consensus/assert.h"
 #include "engine/kv/turns.h"
+#include "engine/kv/types/edit.h"
 #include "engine/kv/types/hash.h"
+#include "engine/kv/types/list.h"
 #include "engine/kv/types/set.h"
 #include "engine/kv/types/sorted_set.h"
+#include "engine/kv/types/stream.h"
 
 namespace synchrodb {
 namespace {
@@ -32,8 +37,12 @@ void bring_back_one(Value& collection, const OldElement& old) {
         sorted_set::remove(collection, old.name);
       }
       return;
+    case Type::kList:
+      return collection.as<LargeList>().bring_back(old);
+    case Type::kStream:
+      return stream::of(collection).bring_back(old);
     default:
-      SYNCHRODB_ASSERT(false, "no other collection notes its old elements");
+      SYNCHRODB_ASSERT(false, "a string has no elements");
   }
 }
 
@@ -42,8 +51,29 @@ void bring_back_one(Value& collection, const OldElement& old) {
 void bring_back(Value& collection, const OldElements& old, Turns* turns) {
   for (auto at = old.rbegin(); at != old.rend(); ++at) {
     if (turns != nullptr) turns->worked();
-    bring_back_one(collection, *at);
+    if (at->whole == nullptr) {
+      bring_back_one(collection, *at);
+      continue;
+    }
+    free_in_turns(turns, *collection.large());
+    collection = Value(at->whole->copy());
   }
+}
+
+void forget(OldElements& old, Turns& turns) {
+  for (; !old.empty(); old.pop_back()) {
+    if (old.back().whole != nullptr) free_in_turns(&turns, *old.back().whole);
+    turns.worked_here(1);
+  }
+}
+
+void Collection::note_whole() {
+  if (old_ != nullptr) std::exchange(old_, nullptr)->push_back({.name = {}, .whole = copy()});
+}
+
+bool Collection::notes_one_more() {
+  if (old_ != nullptr && old_->size() >= kMostPerPiece) note_whole();
+  return old_ != nullptr;
 }
 
 }  // namespace synchrodb

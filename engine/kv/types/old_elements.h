@@ -5,24 +5,31 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 
 namespace synchrodb {
 
+class Collection;
 class Turns;
 class Value;
 
 struct OldElement {
-  std::string name;
-  bool present = true;     // false: there was no such element
-  std::string value = {};  // of a hash's field
+  std::string name;     // of a list: the element; of a stream: the entry's id, and its own counters
+  bool present = true;  // false: there was no such element
+  std::string value = {};  // of a hash's field; of a stream: the entry's fields
   double score = 0;        // of a sorted set's member
+  bool at_head = false;    // of a list; otherwise at its tail
+  // Instead of all that: the collection as it was. No further change is noted.
+  std::shared_ptr<Collection> whole = {};
 };
 // No vector, which would move millions at once when it grows.
 using OldElements = std::deque<OldElement>;
 
 // Brings them back, the last one first. Parks in `turns`, if there are any.
 void bring_back(Value& collection, const OldElements& old, Turns* turns);
+// Frees them in turns.
+void forget(OldElements& old, Turns& turns);
 
 }  // namespace synchrodb

@@ -91,7 +91,6 @@ class LargeSortedSet final : public Collection {
   std::uint64_t hash() const override { return hash_; }
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
-  bool notes_old() const override { return true; }
   void prefetch(int stage) const override {
     scores_.prefetch(stage);
     order_.prefetch(stage);

@@ -75,18 +75,57 @@ std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first
 // ---- entries -----------------------------------------------------------------------------------
 
 void Stream::add(const StreamId& id, std::string fields) {
-  entries_hash_ += hash_of(id, fields);
-  string_bytes_ += heap_of(fields);
-  entries_.insert({id, std::move(fields)});
+  note(id, nullptr);
+  put_in(id, std::move(fields));
   last_id_ = id;
   ++entries_added_;
 }
 
+void Stream::put_in(const StreamId& id, std::string fields) {
+  entries_hash_ += hash_of(id, fields);
+  string_bytes_ += heap_of(fields);
+  entries_.insert({id, std::move(fields)});
+}
+
 void Stream::take_out(const StreamId& id) {
   const std::string& fields = entries_.find(id)->second;
+  note(id, &fields);
   entries_hash_ -= hash_of(id, fields);
   string_bytes_ -= heap_of(fields);
   entries_.erase(id);
+}
+
+void Stream::note(const StreamId& id, const std::string* fields) {
+  if (!notes_one_more()) return;
+  OldElement& old = old_->emplace_back();
+  for (const StreamId& each : {id, last_id_, greatest_deleted_}) put_id(each, old.name);
+  put_varint(entries_added_, old.name);
+  old.present = fields != nullptr;
+  if (old.present) old.value = *fields;
+}
+
+void Stream::bring_back(const OldElement& old) {
+  ByteReader in(old.name);
+  const StreamId id = read_id(in);
+  old.present ? put_in(id, old.value) : take_out(id);
+  last_id_ = read_id(in);
+  greatest_deleted_ = read_id(in);
+  entries_added_ = in.varint();
+}
+
+void Stream::set_last_id(const StreamId& id) {
+  note_whole();
+  last_id_ = id;
+}
+
+void Stream::set_entries_added(std::uint64_t count) {
+  note_whole();
+  entries_added_ = count;
+}
+
+void Stream::set_greatest_deleted(const StreamId& id) {
+  note_whole();
+  greatest_deleted_ = id;
 }
 
 bool Stream::remove(const StreamId& id) {
@@ -143,6 +182,7 @@ ConsumerGroup& Stream::own(std::shared_ptr<ConsumerGroup>& group) {
 bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
                        std::int64_t entries_read) {
   if (groups_.contains(name)) return false;
+  note_whole();
   auto group = std::make_shared<ConsumerGroup>();
   group->last_delivered = last_delivered;
   group->entries_read = entries_read;
@@ -151,6 +191,7 @@ bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
 }
 
 std::shared_ptr<ConsumerGroup> Stream::take_group(std::string_view name) {
+  note_whole();
   const auto at = groups_.find(name);
   count_group(*at, false);
   return std::move(groups_.extract(at).mapped());

@@ -38,9 +38,11 @@ class Stream final : public Collection {
   bool remove(const StreamId& id);
   // Removes the first entry, which is there, to make the stream shorter.
   void trim_first() { take_out(first_id()); }
-  void set_last_id(const StreamId& id) { last_id_ = id; }
-  void set_entries_added(std::uint64_t count) { entries_added_ = count; }
-  void set_greatest_deleted(const StreamId& id) { greatest_deleted_ = id; }
+  void set_last_id(const StreamId& id);
+  void set_entries_added(std::uint64_t count);
+  void set_greatest_deleted(const StreamId& id);
+  // Takes back the last change that it has noted.
+  void bring_back(const OldElement& old);
 
   const Groups& groups() const { return groups_; }
   // Null: there is none.
@@ -72,10 +74,12 @@ class Stream final : public Collection {
     return entries_.take_copied() + std::exchange(copied_in_groups_, 0);
   }
   bool free_some(std::size_t& limit) override;
-  bool notes_old() const override { return false; }
 
  private:
+  void put_in(const StreamId& id, std::string fields);
   void take_out(const StreamId& id);
+  // Before an entry comes (no fields) or goes.
+  void note(const StreamId& id, const std::string* fields);
   void count_group(const Groups::value_type& group, bool in);
   // For writing: nobody else sees it.
   static ConsumerGroup& own(std::shared_ptr<ConsumerGroup>& group);
@@ -108,6 +112,7 @@ auto Stream::change_group(std::string_view name, Change&& change) {
       stream.count_group(group, true);
     }
   };
+  note_whole();
   Groups::value_type& group = *groups_.find(name);
   count_group(group, false);
   const Counted counted{*this, group};
