@@ -1,6 +1,8 @@
 #include "engine/kv/types/set.h"
 
+#include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "engine/kv/memory.h"
@@ -120,6 +122,45 @@ bool remove(Value& set, std::string_view member) {
   if (at == packed->end()) return false;
   packed->replace(at, packed->next(at), {});
   return true;
+}
+
+bool Probe::contains(std::string_view member) const {
+  constexpr std::size_t kFew = 8;  // members, and questions
+  if (set_ == nullptr) return false;
+  if (set_->packed() == nullptr || set_->size() <= kFew || ++asked_ <= kFew) {
+    return set::contains(*set_, member);
+  }
+  if (index_ == nullptr) {
+    index_ = std::make_unique<HashMap<std::string_view, char>>();
+    index_->reserve(set_->size());
+    for_each(*set_, [&](std::string_view each) {
+      index_->insert(each, 1);
+      return true;
+    });
+  }
+  return index_->find(member) != nullptr;
+}
+
+void Builder::add(std::string_view member) {
+  if (set_.size() == 0 && integers_.size() < kMostIntegers) {
+    if (const auto integer = parse_integer(member)) return integers_.push_back(*integer);
+  }
+  pack_integers();
+  set::add(set_, member);
+}
+
+Value Builder::finish() {
+  pack_integers();
+  return std::move(set_);
+}
+
+void Builder::pack_integers() {
+  std::ranges::sort(integers_);
+  for (const std::int64_t integer : integers_) {
+    Packed& packed = *set_.packed();
+    packed.replace(packed.end(), packed.end(), {std::to_string(integer)});
+  }
+  integers_.clear();
 }
 
 }  // namespace set

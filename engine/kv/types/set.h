@@ -12,7 +12,9 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "engine/env/hash_map.h"
 #include "engine/kv/types/draws.h"
 #include "engine/kv/types/name.h"
 #include "engine/kv/types/pieces.h"
@@ -36,7 +38,6 @@ class LargeSet final : public Collection {
   std::uint64_t hash() const override { return hash_; }
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;
-  bool notes_old() const override { return true; }
   void prefetch(int stage) const override { members_.prefetch(stage); }
   std::size_t take_copied() override { return members_.take_copied(); }
   bool free_some(std::size_t& limit) override { return members_.free_some(limit); }
@@ -53,6 +54,34 @@ namespace set {
 bool contains(const Value& set, std::string_view member);
 bool add(Value& set, std::string_view member);
 bool remove(Value& set, std::string_view member);
+
+// As contains(), for many questions: a packed set, which that searches from its start, gets an
+// index.
+class Probe {
+ public:
+  // The set outlives the probe, and does not change. Null: an empty one.
+  explicit Probe(const Value* set) : set_(set) {}
+  bool contains(std::string_view member) const;
+
+ private:
+  const Value* set_;
+  mutable std::size_t asked_ = 0;
+  mutable std::unique_ptr<HashMap<std::string_view, char>> index_;
+};
+
+// Makes the set that add() would make of different members, without searching while they are
+// integers.
+class Builder {
+ public:
+  void add(std::string_view member);
+  Value finish();
+
+ private:
+  void pack_integers();
+
+  std::vector<std::int64_t> integers_;  // the first members, which `set_` has yet to get
+  Value set_ = Value::empty(Type::kSet);
+};
 
 // Calls visit(member) for each, in order, until it returns false.
 template <class Visit>

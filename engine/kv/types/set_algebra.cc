@@ -1,6 +1,8 @@
 // SINTER SINTERCARD SINTERSTORE SUNION SUNIONSTORE SDIFF SDIFFSTORE
 #include <algorithm>
 #include <functional>
+#include <memory>
+#include <span>
 
 #include "consensus/defects.h"
 #include "engine/kv/ascii.h"
@@ -32,8 +34,20 @@ std::optional<Sets> sets_of(const ReadContext& context, Args keys) {
   return sets;
 }
 
-bool in(const Value* set, std::string_view member) {
-  return set != nullptr && set::contains(*set, member);
+std::vector<set::Probe> probes_of(const Sets& sets) {
+  return {sets.begin(), sets.end()};
+}
+
+void take_unless_in(const ReadContext& context, const Value& set,
+                    std::span<const set::Probe> others, const Take& take) {
+  set::for_each(set, [&](std::string_view member) {
+    const bool elsewhere = std::ranges::any_of(others, [&](const set::Probe& other) {
+      context.step();
+      return other.contains(member);
+    });
+    context.step();
+    return elsewhere || take(member);
+  });
 }
 
 void intersect(const ReadContext& context, const Sets& sets, const Take& take) {
@@ -41,18 +55,19 @@ void intersect(const ReadContext& context, const Sets& sets, const Take& take) {
   const auto smallest =
       std::min_element(sets.begin(), sets.end(),
                        [](const Value* a, const Value* b) { return a->size() < b->size(); });
+  const std::vector<set::Probe> probes = probes_of(sets);
   set::for_each(**smallest, [&](std::string_view member) {
-    const bool in_all = std::all_of(sets.begin(), sets.end(), [&](const Value* set) {
+    for (std::size_t i = 0; i < sets.size(); ++i) {
       context.step();
-      return set == *smallest || in(set, member);
-    });
-    return !in_all || take(member);
+      if (sets[i] != *smallest && !probes[i].contains(member)) return true;
+    }
+    return take(member);
   });
 }
 
 // To look each member up in all earlier sets would take quadratic time.
 void unite_many(const ReadContext& context, const Sets& sets, const Take& take) {
-  Value seen = Value::empty(Type::kSet);
+  Value seen(std::make_unique<LargeSet>());
   for (const Value* set : sets) {
     if (set == nullptr) continue;
     set::for_each(*set, [&](std::string_view member) {
@@ -65,29 +80,31 @@ void unite_many(const ReadContext& context, const Sets& sets, const Take& take) 
 
 void unite(const ReadContext& context, const Sets& sets, const Take& take) {
   if (sets.size() > 2 * kUnitsPerWrite) return unite_many(context, sets, take);
-  for (auto set = sets.begin(); set != sets.end(); ++set) {
-    if (*set == nullptr) continue;
-    set::for_each(**set, [&](std::string_view member) {
-      const bool told = std::any_of(sets.begin(), set, [&](const Value* earlier) {
-        context.step();
-        return in(earlier, member);
-      });
-      context.step();
-      return told || take(member);
-    });
+  const std::vector<set::Probe> probes = probes_of(sets);
+  for (std::size_t i = 0; i < sets.size(); ++i) {
+    if (sets[i] != nullptr) take_unless_in(context, *sets[i], std::span(probes).first(i), take);
   }
 }
 
 void subtract(const ReadContext& context, const Sets& sets, const Take& take) {
   if (sets[0] == nullptr) return;
-  set::for_each(*sets[0], [&](std::string_view member) {
-    const bool elsewhere = std::any_of(sets.begin() + 1, sets.end(), [&](const Value* other) {
-      context.step();
-      return in(other, member);
+  const Sets others(sets.begin() + 1, sets.end());
+  std::size_t members = 0;
+  for (const Value* other : others) members += other != nullptr ? other->size() : 0;
+  if (!uniting_pays(sets[0]->size(), others.size(), members)) {
+    return take_unless_in(context, *sets[0], probes_of(others), take);
+  }
+  Value all(std::make_unique<LargeSet>());
+  for (const Value* other : others) {
+    if (other == nullptr) continue;
+    set::for_each(*other, [&](std::string_view member) {
+      count_write(context);
+      set::add(all, member);
+      return true;
     });
-    context.step();
-    return elsewhere || take(member);
-  });
+  }
+  take_unless_in(context, *sets[0], probes_of({&all}), take);
+  discard(context, std::move(all));
 }
 
 Reply answer(const ReadContext& context, Args keys, SetOperation operation) {
@@ -105,13 +122,13 @@ Reply store(WriteContext& context, Args args, SetOperation operation, std::strin
   const ReadContext reading = context.reading();
   const auto sets = sets_of(reading, args.subspan(2));
   if (!sets) return errors::wrong_type();
-  Value result = Value::empty(Type::kSet);
+  set::Builder result;
   operation(reading, *sets, [&](std::string_view member) {
     count_write(reading);
-    set::add(result, member);
+    result.add(member);
     return true;
   });
-  return store_collection(context, args[1], std::move(result), EventClass::kSet, event);
+  return store_collection(context, args[1], result.finish(), EventClass::kSet, event);
 }
 
 }  // namespace

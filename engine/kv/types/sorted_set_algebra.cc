@@ -2,6 +2,8 @@
 // whose members have the score 1.
 #include <algorithm>
 #include <cmath>
+#include <memory>
+#include <span>
 #include <string>
 
 #include "engine/kv/ascii.h"
@@ -21,12 +23,13 @@ enum class Aggregate { kSum, kMin, kMax };
 struct Input {
   const Value* value;  // null: there is no such key
   double weight = 1;
+  set::Probe members{value};  // if it is a set
 
   std::size_t size() const { return value != nullptr ? value->size() : 0; }
   std::optional<double> score(std::string_view member) const {
     if (value == nullptr) return std::nullopt;
     if (value->type() == Type::kSortedSet) return sorted_set::score(*value, member);
-    return set::contains(*value, member) ? std::optional(1.0) : std::nullopt;
+    return members.contains(member) ? std::optional(1.0) : std::nullopt;
   }
   // Infinity times zero is zero.
   double weighted(double score) const {
@@ -173,7 +176,32 @@ Value unite_scores(const ReadContext& context, Algebra& algebra) {
   return result;
 }
 
-Value subtract_scores(const ReadContext& context, const Algebra& algebra) {
+// The members of all inputs but the first, if that pays; otherwise an empty set.
+Value unite_others(const ReadContext& context, const Algebra& algebra) {
+  const auto others = std::span(algebra.inputs).subspan(1);
+  std::size_t members = 0;
+  for (const Input& other : others) members += other.size();
+  Value all(std::make_unique<LargeSet>());
+  if (!uniting_pays(algebra.inputs[0].size(), others.size(), members)) return all;
+  for (const Input& other : others) {
+    other.for_each([&](std::string_view member, double) {
+      count_write(context);
+      set::add(all, member);
+      return true;
+    });
+  }
+  return all;
+}
+
+Value subtract_scores(const ReadContext& context, Algebra& algebra) {
+  const auto is_empty = [](const Input& input) { return input.size() == 0; };
+  algebra.inputs.erase(std::remove_if(algebra.inputs.begin() + 1, algebra.inputs.end(), is_empty),
+                       algebra.inputs.end());
+  Value others = unite_others(context, algebra);
+  if (others.size() > 0) {
+    algebra.inputs.erase(algebra.inputs.begin() + 1, algebra.inputs.end());
+    algebra.inputs.push_back({&others});
+  }
   Value result = Value::empty(Type::kSortedSet);
   algebra.inputs[0].for_each([&](std::string_view member, double score) {
     context.step();
@@ -187,6 +215,7 @@ Value subtract_scores(const ReadContext& context, const Algebra& algebra) {
     sorted_set::set(result, member, score);
     return true;
   });
+  discard(context, std::move(others));
   return result;
 }
 
