@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdlib>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "engine/kv/ascii.h"
@@ -96,23 +97,41 @@ struct Element {
   std::optional<std::string> name;  // what it is sorted by, if that is a text
 };
 
+// What LIMIT leaves of so many elements.
+struct Window {
+  std::size_t first;
+  std::size_t count;
+};
+Window window_in(std::size_t size, const Sorting& sorting) {
+  const std::size_t first = std::min(static_cast<std::size_t>(sorting.skipped), size);
+  if (sorting.count < 0) return {first, size - first};
+  return {first, std::min(static_cast<std::size_t>(sorting.count), size - first)};
+}
+
 std::vector<Element> elements_of(const ReadContext& context, const Value& value,
-                                 const Sorting& sorting) {
+                                 const Sorting& sorting, Window window) {
   std::vector<Element> elements;
-  elements.reserve(value.size());
+  if (window.count == 0) return elements;
+  elements.reserve(window.count);
   const auto add = [&](std::string_view text) {
     if (context.turns != nullptr) context.turns->worked(Turns::units_of(text.size()));
     elements.push_back({std::string(text), 0, std::nullopt});
-    return true;
+    return elements.size() < window.count;
   };
   const bool backwards = !sorting.sorted && sorting.descends;
-  if (value.type() == Type::kList) {
-    list::for_each_from(value, backwards ? value.size() - 1 : 0, !backwards, add);
-  }
-  if (value.type() == Type::kSet) set::for_each(value, add);
+  const std::size_t first = backwards ? value.size() - 1 - window.first : window.first;
+  if (value.type() == Type::kList) list::for_each_from(value, first, !backwards, add);
   if (value.type() == Type::kSortedSet) {
-    sorted_set::for_range(value, backwards ? value.size() - 1 : 0, value.size(), !backwards,
+    sorted_set::for_range(value, first, window.count, !backwards,
                           [&](std::string_view member, double) { add(member); });
+  }
+  if (value.type() == Type::kSet) {
+    std::size_t rank = 0;
+    set::for_each(value, [&](std::string_view member) {
+      if (rank++ >= window.first) return add(member);
+      context.step();
+      return true;
+    });
   }
   return elements;
 }
@@ -155,14 +174,11 @@ void sort(const ReadContext& context, const Sorting& sorting, std::vector<Elemen
 }
 
 std::vector<Reply> answer(const ReadContext& context, const Sorting& sorting,
-                          const std::vector<Element>& elements, ReplyLimit& limit) {
-  const auto size = static_cast<std::int64_t>(elements.size());
-  const std::int64_t begin = std::min(sorting.skipped, size);
-  const std::int64_t end = sorting.count < 0 ? size : begin + std::min(sorting.count, size - begin);
+                          std::span<const Element> elements, ReplyLimit& limit) {
   std::vector<Reply> found;
-  for (std::int64_t i = begin; i < end; ++i) {
+  for (const Element& element : elements) {
     context.step();
-    const std::string& text = elements[static_cast<std::size_t>(i)].text;
+    const std::string& text = element.text;
     if (sorting.get.empty()) add_element(context.turns, found, Reply::bulk(text));
     for (const std::string_view pattern : sorting.get) {
       context.step();
@@ -188,7 +204,10 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
     sorting.sorted = sorting.by_text = true;
     sorting.by.reset();
   }
-  std::vector<Element> elements = elements_of(context, record->value, sorting);
+  const Window all{0, record->value.size()};
+  const Window wanted = window_in(all.count, sorting);
+  std::vector<Element> elements =
+      elements_of(context, record->value, sorting, sorting.sorted ? all : wanted);
   ReplyLimit limit(context.feature_level);
   if (sorting.sorted) {
     if (!weigh(context, sorting, elements, limit)) {
@@ -197,7 +216,10 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
     }
     if (!limit.exceeded()) sort(context, sorting, elements);
   }
-  if (!limit.exceeded()) found = answer(context, sorting, elements, limit);
+  if (!limit.exceeded()) {
+    const auto shown = std::span(elements).subspan(sorting.sorted ? wanted.first : 0, wanted.count);
+    found = answer(context, sorting, shown, limit);
+  }
   truncate_in_turns(context.turns, elements);
   if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
   return std::nullopt;
