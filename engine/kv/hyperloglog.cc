@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstring>
 #include <limits>
+#include <utility>
 
 namespace synchrodb {
 namespace {
@@ -71,35 +72,71 @@ double sigma(double x) {
   return z;
 }
 
-}  // namespace
+// How many registers have each value.
+using Histogram = std::array<std::size_t, 64>;
 
-std::optional<HyperLogLog> HyperLogLog::read(std::string_view bytes) {
-  if (bytes.size() < kHead || !bytes.starts_with(kMagic)) return std::nullopt;
-  HyperLogLog found;
-  const std::string_view registers = bytes.substr(kHead);
-  if (bytes[4] == 0 && registers.size() == kDenseBytes) {
-    found.dense_ = true;
-    found.read_dense(registers);
-    return found;
-  }
-  if (bytes[4] != 1 || !found.read_runs(registers)) return std::nullopt;
-  return found;
+std::uint64_t estimate(const Histogram& with) {
+  constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
+  constexpr double kAll = HyperLogLog::kRegisters;
+  const auto have = [&with](std::size_t value) { return static_cast<double>(with[value]); };
+  double z = kAll * tau((kAll - have(kCountedBits + 1)) / kAll);
+  for (std::size_t value = kCountedBits; value >= 1; --value) z = (z + have(value)) * 0.5;
+  z += kAll * sigma(have(0) / kAll);
+  return static_cast<std::uint64_t>(std::llround(kAlpha * kAll * kAll / z));
 }
 
-void HyperLogLog::read_dense(std::string_view packed) {
-  const auto byte = [&](std::size_t at) {
-    return at < packed.size() ? static_cast<unsigned char>(packed[at]) : 0U;
+// What an element makes of a register, at least.
+struct Observation {
+  std::size_t index;
+  std::uint8_t value;
+};
+Observation observe(std::string_view element) {
+  const std::uint64_t hash = murmur(element);
+  // Never more than all bits, for one is set behind them.
+  const std::uint64_t rest = hash >> kIndexBits | std::uint64_t{1} << kCountedBits;
+  return {hash & (HyperLogLog::kRegisters - 1),
+          static_cast<std::uint8_t>(std::countr_zero(rest) + 1)};
+}
+
+std::string head_of(bool dense) {
+  std::string head(kMagic);
+  head.push_back(dense ? 0 : 1);
+  head.resize(kHead - 1);
+  head.push_back(static_cast<char>(0x80));
+  return head;
+}
+
+bool is_dense(std::string_view bytes) {
+  return bytes.size() == kHead + kDenseBytes && bytes.starts_with(kMagic) && bytes[4] == 0;
+}
+
+// Three bytes of the dense form are four registers.
+std::uint32_t four_registers(const char* bytes) {
+  const auto byte = [bytes](int at) -> std::uint32_t {
+    return static_cast<unsigned char>(bytes[at]);
   };
-  for (std::size_t i = 0; i < kRegisters; ++i) {
-    const std::size_t bit = i * 6;
-    const unsigned both = byte(bit / 8) | byte(bit / 8 + 1) << 8;
-    registers_[i] = static_cast<std::uint8_t>((both >> (bit % 8)) & 63);
-  }
+  return byte(0) | byte(1) << 8 | byte(2) << 16;
+}
+void put_four_registers(std::uint32_t four, char* bytes) {
+  for (int at = 0; at < 3; ++at) bytes[at] = static_cast<char>(four >> (8 * at));
 }
 
-bool HyperLogLog::read_runs(std::string_view runs) {
+// Calls visit(first, length, value) for runs of equal registers. False: the bytes are no
+// HyperLogLog.
+template <class Visit>
+bool for_each_run(std::string_view bytes, Visit visit) {
+  if (is_dense(bytes)) {
+    for (std::size_t at = 0; at < HyperLogLog::kRegisters; at += 4) {
+      const std::uint32_t four = four_registers(&bytes[kHead + at / 4 * 3]);
+#pragma GCC unroll 4
+      for (std::size_t i = 0; i < 4; ++i)
+        visit(at + i, 1, static_cast<std::uint8_t>(four >> (6 * i) & 63));
+    }
+    return true;
+  }
+  if (bytes.size() < kHead || !bytes.starts_with(kMagic) || bytes[4] != 1) return false;
   std::size_t at = 0;
-  while (!runs.empty()) {
+  for (std::string_view runs = bytes.substr(kHead); !runs.empty();) {
     const auto first = static_cast<unsigned char>(runs.front());
     std::size_t length = 0;
     std::uint8_t value = 0;
@@ -113,17 +150,68 @@ bool HyperLogLog::read_runs(std::string_view runs) {
       length = ((first & 63U) << 8 | static_cast<unsigned char>(runs.front())) + 1;
       runs.remove_prefix(1);
     }
-    if (length == 0 || length > kRegisters - at) return false;
-    std::fill_n(registers_.begin() + static_cast<std::ptrdiff_t>(at), length, value);
+    if (length == 0 || length > HyperLogLog::kRegisters - at) return false;
+    visit(at, length, value);
     at += length;
   }
-  return at == kRegisters;
+  return at == HyperLogLog::kRegisters;
+}
+
+}  // namespace
+
+std::optional<HyperLogLog> HyperLogLog::read(std::string_view bytes) {
+  HyperLogLog found;
+  found.dense_ = is_dense(bytes);
+  std::uint8_t* const registers = found.registers_.data();
+  const auto fill = [registers](std::size_t first, std::size_t length, std::uint8_t value) {
+    if (value > 0) std::fill_n(registers + first, length, value);
+  };
+  return for_each_run(bytes, fill) ? std::optional(std::move(found)) : std::nullopt;
+}
+
+std::optional<std::uint64_t> HyperLogLog::count_in(std::string_view bytes) {
+  // Neighbours are often equal: with one histogram each increment would wait for the last.
+  std::array<Histogram, 4> with{};
+  const auto count = [&with](std::size_t first, std::size_t length, std::uint8_t value) {
+    with[first % with.size()][value] += length;
+  };
+  if (!for_each_run(bytes, count)) return std::nullopt;
+  for (std::size_t value = 0; value < with[0].size(); ++value) {
+    with[0][value] += with[1][value] + with[2][value] + with[3][value];
+  }
+  return estimate(with[0]);
+}
+
+std::optional<HyperLogLog::Patch> HyperLogLog::patch_for(std::string_view bytes,
+                                                         std::string_view element) {
+  const Observation seen = observe(element);
+  if (!is_dense(bytes)) {
+    bool known = false;
+    const auto look = [&](std::size_t first, std::size_t length, std::uint8_t value) {
+      if (seen.index - first < length) known = value >= seen.value;
+    };
+    return for_each_run(bytes, look) && known ? std::optional(Patch{}) : std::nullopt;
+  }
+  const std::size_t offset = kHead + seen.index / 4 * 3;
+  const std::size_t shift = seen.index % 4 * 6;
+  const std::uint32_t four = four_registers(&bytes[offset]);
+  if ((four >> shift & 63) >= seen.value) return Patch{};
+  if (!bytes.starts_with(head_of(true))) return std::nullopt;  // Redis has left a count there
+  Patch patch{offset, std::string(3, '\0')};
+  put_four_registers((four & ~(63U << shift)) | std::uint32_t{seen.value} << shift,
+                     patch.bytes.data());
+  return patch;
 }
 
 bool HyperLogLog::put_runs(std::string& out) const {
   for (std::size_t at = 0; at < kRegisters;) {
     const std::uint8_t value = registers_[at];
     std::size_t length = 1;
+    constexpr std::array<std::uint8_t, 16> kZeros{};  // most of a sparse one
+    while (value == 0 && at + length + kZeros.size() <= kRegisters &&
+           std::memcmp(&registers_[at + length], kZeros.data(), kZeros.size()) == 0) {
+      length += kZeros.size();
+    }
     while (at + length < kRegisters && registers_[at + length] == value &&
            (value == 0 || length < kMostEqual)) {
       ++length;
@@ -145,35 +233,25 @@ bool HyperLogLog::put_runs(std::string& out) const {
 void HyperLogLog::put_dense(std::string& out) const {
   const std::size_t begin = out.size();
   out.resize(begin + kDenseBytes);
-  for (std::size_t i = 0; i < kRegisters; ++i) {
-    const std::size_t bit = i * 6;
-    const unsigned both = static_cast<unsigned>(registers_[i]) << (bit % 8);
-    char* to = &out[begin + bit / 8];
-    to[0] = static_cast<char>(to[0] | static_cast<char>(both & 0xff));
-    if (both > 0xff) to[1] = static_cast<char>(both >> 8);
+  for (std::size_t at = 0; at < kRegisters; at += 4) {
+    std::uint32_t four = 0;
+    for (std::size_t i = 0; i < 4; ++i) four |= std::uint32_t{registers_[at + i]} << (6 * i);
+    put_four_registers(four, &out[begin + at / 4 * 3]);
   }
 }
 
 std::string HyperLogLog::bytes() const {
-  std::string out(kMagic);
-  out.push_back(dense_ ? 0 : 1);
-  out.append(kHead - out.size() - 1, '\0');
-  out.push_back(static_cast<char>(0x80));
+  std::string out = head_of(false);
   if (!dense_ && put_runs(out)) return out;
-  out.resize(kHead);
-  out[4] = 0;
+  out = head_of(true);
   put_dense(out);
   return out;
 }
 
 bool HyperLogLog::add(std::string_view element) {
-  const std::uint64_t hash = murmur(element);
-  const std::size_t index = hash & (kRegisters - 1);
-  // Never more than all bits, for one is set behind them.
-  const std::uint64_t rest = hash >> kIndexBits | std::uint64_t{1} << kCountedBits;
-  const auto run = static_cast<std::uint8_t>(std::countr_zero(rest) + 1);
-  if (run <= registers_[index]) return false;
-  registers_[index] = run;
+  const Observation seen = observe(element);
+  if (seen.value <= registers_[seen.index]) return false;
+  registers_[seen.index] = seen.value;
   return true;
 }
 
@@ -185,16 +263,9 @@ void HyperLogLog::merge(const HyperLogLog& other) {
 }
 
 std::uint64_t HyperLogLog::count() const {
-  constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
-  constexpr double kAll = kRegisters;
-  std::array<int, 64> with{};  // how many registers have this value
+  Histogram with{};
   for (const std::uint8_t value : registers_) ++with[value];
-  double z = kAll * tau((kAll - with[kCountedBits + 1]) / kAll);
-  for (int value = kCountedBits; value >= 1; --value) {
-    z = (z + with[static_cast<std::size_t>(value)]) * 0.5;
-  }
-  z += kAll * sigma(with[0] / kAll);
-  return static_cast<std::uint64_t>(std::llround(kAlpha * kAll * kAll / z));
+  return estimate(with);
 }
 
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 // does here.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,9 +33,17 @@ class HyperLogLog {
   void merge(const HyperLogLog& other);
   std::uint64_t count() const;
 
+  // The same on the bytes, without decoding all registers.
+  struct Patch {
+    std::size_t offset;
+    std::string bytes;  // empty: nothing changes
+  };
+  // What to overwrite so that the bytes are those of add() and bytes(); nothing if that takes more.
+  static std::optional<Patch> patch_for(std::string_view bytes, std::string_view element);
+  // Nothing if these bytes are none.
+  static std::optional<std::uint64_t> count_in(std::string_view bytes);
+
  private:
-  bool read_runs(std::string_view runs);
-  void read_dense(std::string_view packed);
   bool put_runs(std::string& out) const;
   void put_dense(std::string& out) const;
 

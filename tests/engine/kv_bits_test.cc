@@ -41,6 +41,25 @@ RC_GTEST_PROP(Bits, AreARowOfBooleans, ()) {
   }
 }
 
+// Single elements are added in place, and many by decoding all registers.
+TEST(HyperLogLog, IsTheSameWhetherElementsComeSinglyOrTogether) {
+  Machine machine;
+  machine.upgrade();
+  for (int batch = 0; batch < 60; ++batch) {
+    Argv together{"PFADD", "together"};
+    for (int i = 0; i < 100; ++i) {
+      together.push_back(std::to_string(batch * 90 + i));
+      const Reply before = machine.read({"GET", "singly"});
+      const std::int64_t changed = machine.run({"PFADD", "singly", together.back()}).number();
+      ASSERT_EQ(changed == 1, machine.read({"GET", "singly"}) != before);
+    }
+    machine.run(together);
+    ASSERT_EQ(machine.read({"GET", "singly"}), machine.read({"GET", "together"})) << batch;
+    ASSERT_EQ(machine.read({"PFCOUNT", "singly"}), machine.read({"PFCOUNT", "singly", "together"}));
+  }
+  EXPECT_EQ(machine.read({"STRLEN", "singly"}), Reply::integer(12'304));  // it has become dense
+}
+
 TEST(Bits, FieldsOfAnyWidthOverflowAsAsked) {
   Machine machine;
   machine.upgrade();
