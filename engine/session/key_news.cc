@@ -21,6 +21,7 @@ KeyNews::Watch::Watch(KeyNews* news, std::size_t database, const std::vector<std
   if (news_ == nullptr) return;
   for (const std::string& key : keys) {
     const auto readers = news_->watched_.try_emplace(name_in(database, key)).first;
+    readers->second.newest.reset();  // the stream may have expired, which nobody is told at once
     std::list<Event*>& events = readers->second.events;
     places_.emplace_back(readers, events.insert(events.end(), event_.get()));
   }

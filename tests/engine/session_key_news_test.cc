@@ -54,6 +54,14 @@ TEST_F(BlockedReader, WakesWhenADeletedEntryIsBack) {
   EXPECT_TRUE(is_woken_by({"RENAME", "saved", "s"}));
 }
 
+TEST_F(BlockedReader, WakesWhenAnExpiredStreamIsMadeAgain) {
+  EXPECT_TRUE(is_woken_by({"XADD", "s", "1", "f", "v"}));
+  is_woken_by({"PEXPIRE", "s", "1"});
+  machine_.now_ms += 10;
+  const KeyNews::Watch later(&news_, 0, {"s"}, event_);
+  EXPECT_TRUE(is_woken_by({"XADD", "s", "1", "f", "w"}));
+}
+
 TEST_F(BlockedReader, ForgetsTheNewestEntryWhenChangesWereMissed) {
   EXPECT_TRUE(is_woken_by({"XADD", "s", "1", "f", "v"}));
   machine_.run({"FLUSHALL"});
