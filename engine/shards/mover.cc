@@ -186,6 +186,10 @@ Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::u
   Outcome outcome;
   do {
     outcome = client_.run_step(group, command);
+    // The session has been idle while the couriers worked. A second activation changes nothing.
+    if (kind == Kind::kActivate && outcome.reply.has_error_code("SESSIONEXPIRED")) {
+      outcome = client_.run_step(group, command);
+    }
     if (outcome.kind != Outcome::Kind::kOk) return Answer::kFailed;
   } while (outcome.reply == Reply::status(std::string(kMoreToPurge)));
   if (group == move_.source) source_index_ = outcome.index;
