@@ -36,6 +36,7 @@ void expect_taken_back(Machine& machine, const std::vector<Argv>& choices,
   if (*rc::gen::arbitrary<bool>()) machine.run({"PEXPIRE", "k", "5000"});
   const auto answers = [&] {
     std::vector<std::string> found;
+    found.reserve(questions.size() + 1);
     for (const Argv& question : questions) found.push_back(to_string(machine.read(question)));
     found.push_back(machine.read({"DUMP", "k"}).text());
     return found;
