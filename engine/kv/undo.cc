@@ -74,11 +74,10 @@ void Undo::keep_range(Record& record, std::size_t offset, std::size_t length) {
     if (!record.value.is_text() || record.value.text().size() <= kCopiedText) {
       return keep(record.key(), &record, false);
     }
-    add({.record = Record::make(record.key()),
-         .present = true,
-         .bytes = std::make_unique<OldBytes>(OldBytes{record.value.text().size()})});
+    add({Record::make(record.key()), true});
     known = &before_.back();
     known->record->expiry_ms = record.expiry_ms;
+    known->bytes = std::make_unique<OldBytes>(OldBytes{record.value.text().size()});
   }
   OldBytes* const old = known->bytes.get();
   if (old == nullptr || length == 0 || offset >= old->size) return;
