@@ -15,12 +15,6 @@ void count_write(const Context& context) {
   if (context.turns != nullptr) context.turns->worked(kUnitsPerWrite);
 }
 
-// For a difference: whether to write the members of all others into one set is less work than to
-// look each of the first one's up in each of them.
-inline bool uniting_pays(std::size_t first, std::size_t others, std::size_t their_members) {
-  return others > 1 && their_members * kUnitsPerWrite < first * (others - 1);
-}
-
 // As count_write() for pauses, but a script is charged one unit: it may trim or restore millions of
 // elements.
 inline void count_bulk_write(const WriteContext& context) {

@@ -9,6 +9,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
+#include "engine/kv/types/difference.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/replies.h"
 #include "engine/kv/types/set.h"
@@ -89,22 +90,9 @@ void unite(const ReadContext& context, const Sets& sets, const Take& take) {
 void subtract(const ReadContext& context, const Sets& sets, const Take& take) {
   if (sets[0] == nullptr) return;
   const Sets others(sets.begin() + 1, sets.end());
-  std::size_t members = 0;
-  for (const Value* other : others) members += other != nullptr ? other->size() : 0;
-  if (!uniting_pays(sets[0]->size(), others.size(), members)) {
-    return take_unless_in(context, *sets[0], probes_of(others), take);
-  }
-  Value all(std::make_unique<LargeSet>());
-  for (const Value* other : others) {
-    if (other == nullptr) continue;
-    set::for_each(*other, [&](std::string_view member) {
-      count_write(context);
-      set::add(all, member);
-      return true;
-    });
-  }
-  take_unless_in(context, *sets[0], probes_of({&all}), take);
-  discard(context, std::move(all));
+  std::optional<Value> all = unite_if_cheaper(context, sets[0]->size(), others);
+  take_unless_in(context, *sets[0], probes_of(all ? Sets{&*all} : others), take);
+  if (all) discard(context, *std::move(all));
 }
 
 Reply answer(const ReadContext& context, Args keys, SetOperation operation) {

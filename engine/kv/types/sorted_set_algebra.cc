@@ -2,14 +2,14 @@
 // whose members have the score 1.
 #include <algorithm>
 #include <cmath>
-#include <memory>
-#include <span>
+#include <optional>
 #include <string>
 
 #include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
+#include "engine/kv/types/difference.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/replies.h"
 #include "engine/kv/types/set.h"
@@ -47,8 +47,11 @@ struct Input {
     const auto next = [&](std::string_view member, double score) {
       more = more && visit(member, score);
     };
-    for (std::size_t at = 0; more && at < value->size(); at += kShortVector) {
-      sorted_set::for_range(*value, at, std::min(kShortVector, value->size() - at), true, next);
+    // A range cannot be left early, so each is about as long as all before it.
+    for (std::size_t at = 0; more && at < value->size();) {
+      const std::size_t count = std::min({at + 16, kShortVector, value->size() - at});
+      sorted_set::for_range(*value, at, count, true, next);
+      at += count;
     }
   }
 };
@@ -176,31 +179,16 @@ Value unite_scores(const ReadContext& context, Algebra& algebra) {
   return result;
 }
 
-// The members of all inputs but the first, if that pays; otherwise an empty set.
-Value unite_others(const ReadContext& context, const Algebra& algebra) {
-  const auto others = std::span(algebra.inputs).subspan(1);
-  std::size_t members = 0;
-  for (const Input& other : others) members += other.size();
-  Value all(std::make_unique<LargeSet>());
-  if (!uniting_pays(algebra.inputs[0].size(), others.size(), members)) return all;
-  for (const Input& other : others) {
-    other.for_each([&](std::string_view member, double) {
-      count_write(context);
-      set::add(all, member);
-      return true;
-    });
-  }
-  return all;
-}
-
 Value subtract_scores(const ReadContext& context, Algebra& algebra) {
   const auto is_empty = [](const Input& input) { return input.size() == 0; };
   algebra.inputs.erase(std::remove_if(algebra.inputs.begin() + 1, algebra.inputs.end(), is_empty),
                        algebra.inputs.end());
-  Value others = unite_others(context, algebra);
-  if (others.size() > 0) {
+  std::vector<const Value*> others;
+  for (std::size_t i = 1; i < algebra.inputs.size(); ++i) others.push_back(algebra.inputs[i].value);
+  std::optional<Value> all = unite_if_cheaper(context, algebra.inputs[0].size(), others);
+  if (all) {
     algebra.inputs.erase(algebra.inputs.begin() + 1, algebra.inputs.end());
-    algebra.inputs.push_back({&others});
+    algebra.inputs.push_back({&*all});
   }
   Value result = Value::empty(Type::kSortedSet);
   algebra.inputs[0].for_each([&](std::string_view member, double score) {
@@ -215,7 +203,7 @@ Value subtract_scores(const ReadContext& context, Algebra& algebra) {
     sorted_set::set(result, member, score);
     return true;
   });
-  discard(context, std::move(others));
+  if (all) discard(context, *std::move(all));
   return result;
 }
 
