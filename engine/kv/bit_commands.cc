@@ -1,5 +1,6 @@
 // GETBIT SETBIT BITCOUNT BITPOS BITOP: strings as rows of bits, the highest bit of a byte first.
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <optional>
@@ -61,6 +62,20 @@ std::int64_t count_ones(std::string_view bytes) {
   }
   for (const char byte : bytes) ones += std::popcount(static_cast<unsigned char>(byte));
   return ones;
+}
+
+// The first byte in [from, end) that is not `filler`, or `end`.
+std::size_t skip_filler(const ReadContext& context, std::string_view text, std::size_t from,
+                        std::size_t end, char filler) {
+  std::array<char, 128> run;
+  run.fill(filler);
+  while (from < end && text[from] == filler) {
+    if (from % kStretch == 0) worked_on(context, kStretch);
+    const bool whole = from % run.size() == 0 && end - from >= run.size() &&
+                       std::memcmp(text.data() + from, run.data(), run.size()) == 0;
+    from += whole ? run.size() : 1;
+  }
+  return from;
 }
 
 // Folds the `count` bytes of `other` from `from` on, which has zeros behind it, into `result`.
@@ -150,14 +165,10 @@ Reply bitpos(const ReadContext& context, Args args) {
     return std::move(*error);
   }
   const char none = one ? '\0' : '\xff';  // a byte without such a bit
-  for (std::int64_t at = range.first; at <= range.last; ++at) {
-    const auto byte = static_cast<std::size_t>(at / 8);
-    if (at % 8 == 0 && text[byte] == none) {
-      if (byte % kStretch == 0) worked_on(context, kStretch);
-      at += 7;
-    } else if (bit_at(text, static_cast<std::size_t>(at)) == one) {
-      return Reply::integer(at);
-    }
+  const auto end = static_cast<std::size_t>(range.last + 1);
+  for (auto at = static_cast<std::size_t>(range.first); at < end; ++at) {
+    if (at % 8 == 0) at = 8 * skip_filler(context, text, at / 8, (end + 7) / 8, none);
+    if (at < end && bit_at(text, at) == one) return Reply::integer(static_cast<std::int64_t>(at));
   }
   // Behind a string are zeros, unless the range has an end.
   const bool open = !one && args.size() < 5 && range.first <= range.last;

@@ -41,6 +41,25 @@ RC_GTEST_PROP(Bits, AreARowOfBooleans, ()) {
   }
 }
 
+RC_GTEST_PROP(Bits, TheOnlyOneIsFoundInALongString, (bool wanted)) {
+  Machine machine;
+  machine.upgrade();
+  const auto bits = 8 * *rc::gen::resize(100, rc::gen::inRange(1, 300));
+  const auto draw = [](int from, int end) {
+    return *rc::gen::resize(100, rc::gen::inRange(from, end));
+  };
+  const int at = draw(0, bits);
+  const int from = draw(0, bits);
+  const int to = draw(from, bits);
+  const std::string bit = wanted ? "1" : "0";
+  machine.run(
+      {"SET", "b", std::string(static_cast<std::size_t>(bits / 8), wanted ? '\0' : '\xff')});
+  machine.run({"SETBIT", "b", std::to_string(at), bit});
+  RC_ASSERT(machine.read({"BITPOS", "b", bit}) == Reply::integer(at));
+  RC_ASSERT(machine.read({"BITPOS", "b", bit, std::to_string(from), std::to_string(to), "BIT"}) ==
+            Reply::integer(from <= at && at <= to ? at : -1));
+}
+
 // Single elements are added in place, and many by decoding all registers.
 TEST(HyperLogLog, IsTheSameWhetherElementsComeSinglyOrTogether) {
   Machine machine;

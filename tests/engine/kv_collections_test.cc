@@ -66,13 +66,35 @@ RC_GTEST_PROP(Set, IsASetOfAnySize, ()) {
   RC_ASSERT(machine.read({"SCARD", "s"}) == number(model.size()));
 }
 
+RC_GTEST_PROP(Set, KeepsIntegersInAscendingOrder, (std::vector<std::int64_t> integers)) {
+  Machine machine;
+  machine.upgrade();
+  for (const std::int64_t integer : integers) machine.run({"SADD", "s", std::to_string(integer)});
+  std::vector<std::string> expected;
+  for (const std::int64_t integer : std::set(integers.begin(), integers.end())) {
+    expected.push_back(std::to_string(integer));
+  }
+  RC_ASSERT(texts(machine.read({"SMEMBERS", "s"})) == expected);
+}
+
+// Keeps what is from `index` on but for the last element, or removes every copy of that one.
+void shorten_list(Machine& machine, std::deque<std::string>& model, std::size_t index, bool trims) {
+  if (trims) {
+    machine.run({"LTRIM", "l", std::to_string(index), "-2"});
+    model.erase(model.begin(), model.begin() + static_cast<std::ptrdiff_t>(index));
+    return model.pop_back();
+  }
+  const std::string gone = model[index];
+  RC_ASSERT(machine.run({"LREM", "l", "0", gone}) == number(std::erase(model, gone)));
+}
+
 // One random command on a list: applied to both, and compared.
 void change_list(Machine& machine, std::deque<std::string>& model, std::size_t most) {
   const std::string element(*rc::gen::element<std::size_t>(0, 3, 100),
                             static_cast<char>('a' + *rc::gen::inRange(0, 4)));
   const auto index = *rc::gen::inRange<std::size_t>(0, model.size() + 1);
   const bool head = *rc::gen::arbitrary<bool>();
-  switch (*rc::gen::inRange(0, 6)) {
+  switch (*rc::gen::resize(100, rc::gen::inRange(0, 8))) {
     case 0:
     case 1: {
       Argv argv{head ? "LPUSH" : "RPUSH", "l"};
@@ -104,6 +126,11 @@ void change_list(Machine& machine, std::deque<std::string>& model, std::size_t m
       machine.run({"LINSERT", "l", "BEFORE", *pivot, element});
       model.insert(pivot, element);
       return;
+    }
+    case 5:
+    case 6: {
+      if (index >= model.size()) return;
+      return shorten_list(machine, model, index, head);
     }
     default: {
       if (index >= model.size()) return;

@@ -117,5 +117,33 @@ TEST_F(Costs, AddingToAHyperLogLogDoesNotDecodeIt) {
   EXPECT_LT(cost_of({"PFADD", "counted", "7"}, 2000), kRoom * cost_of({"SET", "k", "7"}, 2000));
 }
 
+TEST_F(Costs, EmptyingAPackedListFromItsTailIsLinear) {
+  Argv fill{"RPUSH", "filled"};
+  fill.resize(4000, "x");
+  machine_.run(fill);
+  const auto cost_after_copy = [&](const std::string& call) {
+    return cost_of(
+        {"EVAL", "redis.call('copy', 'filled', 'l', 'replace') redis.call(" + call + ")", "0"}, 10);
+  };
+  const double read = cost_after_copy("'lrange', 'l', 0, -1");
+  for (const char* call : {"'rpop', 'l', 3990", "'ltrim', 'l', 0, 0", "'lrem', 'l', 0, 'x'"}) {
+    EXPECT_LT(cost_after_copy(call), kRoom * read) << call;
+  }
+}
+
+TEST_F(Costs, FindingABitIsAsQuickAsCountingThem) {
+  machine_.run({"SETBIT", "bits", "8000005", "1"});
+  EXPECT_EQ(machine_.run({"BITPOS", "bits", "1"}), Reply::integer(8'000'005));
+  EXPECT_LT(cost_of({"BITPOS", "bits", "1"}, 50), 3 * cost_of({"BITCOUNT", "bits"}, 50));
+}
+
+TEST_F(Costs, AnIntersectionEndsAtItsLimit) {
+  for (int i = 0; i < 9000; ++i) {
+    machine_.run({"ZADD", i < 200 ? "small" : "large", "1", std::to_string(i)});
+  }
+  EXPECT_LT(cost_of({"ZINTERCARD", "2", "large", "large", "LIMIT", "5"}, 500),
+            kRoom * cost_of({"ZINTERCARD", "2", "small", "small", "LIMIT", "5"}, 500));
+}
+
 }  // namespace
 }  // namespace synchrodb::testing

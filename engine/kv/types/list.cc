@@ -22,10 +22,13 @@ constexpr std::uint64_t kInverse = [] {
 }();
 static_assert(kBase * kInverse == 1);
 
-Packed::Place place_at(const Packed& packed, std::size_t index) {
-  Packed::Place at = packed.begin();
-  for (; index > 0; --index) at = packed.next(at);
+Packed::Place skip(const Packed& packed, Packed::Place at, std::size_t count) {
+  for (; count > 0; --count) at = packed.next(at);
   return at;
+}
+
+Packed::Place place_at(const Packed& packed, std::size_t index) {
+  return skip(packed, packed.begin(), index);
 }
 
 void unpack(Value& list) {
@@ -273,8 +276,23 @@ void erase(Value& list, std::size_t index) {
 }
 
 void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns) {
-  if (list.packed() == nullptr) return list.as<LargeList>().erase_all(indexes, turns);
-  for (const std::size_t index : indexes) erase(list, index);
+  Packed* packed = list.packed();
+  if (packed == nullptr) return list.as<LargeList>().erase_all(indexes, turns);
+  // From the front, so that each place is found from the last one.
+  Packed::Place at = packed->begin();
+  std::size_t reached = 0;
+  for (auto index = indexes.rbegin(); index != indexes.rend(); ++index) {
+    at = skip(*packed, at, *index - reached);
+    packed->replace(at, packed->next(at), {});
+    reached = *index + 1;
+  }
+}
+
+void keep_packed(Value& list, std::size_t first, std::size_t count) {
+  Packed& packed = *list.packed();
+  const Packed::Place from = place_at(packed, first);
+  packed.replace(skip(packed, from, count), packed.end(), {});
+  packed.replace(packed.begin(), from, {});
 }
 
 void set(Value& list, std::size_t index, std::string_view element) {

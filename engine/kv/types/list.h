@@ -116,6 +116,8 @@ void insert(Value& list, std::size_t index, std::string_view element);
 void erase(Value& list, std::size_t index);
 void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns);
 void set(Value& list, std::size_t index, std::string_view element);
+// Of a packed list, in one pass: keeps `count` elements from `first` on.
+void keep_packed(Value& list, std::size_t first, std::size_t count);
 
 // Calls visit(element) from `first` on, forwards or back, until it returns false.
 template <class Visit>
@@ -125,15 +127,16 @@ void for_each_from(const Value& list, std::size_t first, bool forwards, Visit&& 
     const LargeList& large = list.as<LargeList>();
     return forwards ? large.for_each_from(first, visit) : large.for_each_back_from(first, visit);
   }
-  std::vector<std::string_view> elements;
-  for (Packed::Place at = packed->begin(); at != packed->end(); at = packed->next(at)) {
-    elements.push_back(packed->at(at));
-  }
+  Packed::Place at = packed->begin();
   if (forwards) {
-    for (std::size_t i = first; i < elements.size() && visit(elements[i]);) ++i;
-  } else {
-    for (std::size_t i = first + 1; i-- > 0 && visit(elements[i]);) continue;
+    for (std::size_t i = 0; at != packed->end(); ++i, at = packed->next(at)) {
+      if (i >= first && !visit(packed->at(at))) return;
+    }
+    return;
   }
+  std::vector<Packed::Place> places(first + 1);
+  for (Packed::Place& place : places) place = std::exchange(at, packed->next(at));
+  for (; !places.empty() && visit(packed->at(places.back())); places.pop_back()) continue;
 }
 
 }  // namespace list

@@ -42,6 +42,34 @@ Reply pop(WriteContext& context, Args args, std::string_view name, bool at_head)
   return many ? Reply::array(std::move(popped)) : std::move(popped[0]);
 }
 
+std::vector<Reply> pop_one_by_one(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                                  bool at_head) {
+  std::vector<Reply> popped;
+  for (; count > 0; --count) {
+    context.step();
+    Value& list = edit.write();
+    const std::size_t index = at_head ? 0 : list.size() - 1;
+    add_element(context.turns, popped, bulk(list::at(list, index)));
+    list::erase(list, index);
+  }
+  return popped;
+}
+
+// The tail of a packed list is found from its head, so one by one would take quadratic time.
+std::vector<Reply> pop_packed(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                              bool at_head) {
+  const std::size_t size = edit.value()->size();
+  std::vector<Reply> popped;
+  list::for_each_from(*edit.value(), at_head ? 0 : size - 1, at_head,
+                      [&](std::string_view element) {
+                        context.step();
+                        add_element(context.turns, popped, bulk(element));
+                        return popped.size() < count;
+                      });
+  list::keep_packed(edit.write(), at_head ? count : 0, size - count);
+  return popped;
+}
+
 // What LPOS is asked for.
 struct Search {
   std::int64_t rank = 1;
@@ -81,14 +109,10 @@ std::optional<Reply> parse_search(Args args, Search& search) {
 
 std::vector<Reply> pop_elements(WriteContext& context, CollectionEdit& edit, std::size_t count,
                                 bool at_head) {
-  std::vector<Reply> popped;
-  for (count = std::min(count, edit.value()->size()); count > 0; --count) {
-    context.step();
-    Value& list = edit.write();
-    const std::size_t index = at_head ? 0 : list.size() - 1;
-    add_element(context.turns, popped, bulk(list::at(list, index)));
-    list::erase(list, index);
-  }
+  count = std::min(count, edit.value()->size());
+  const bool at_once = count > 1 && edit.value()->packed() != nullptr;
+  std::vector<Reply> popped = at_once ? pop_packed(context, edit, count, at_head)
+                                      : pop_one_by_one(context, edit, count, at_head);
   if (!popped.empty()) edit.tell(EventClass::kList, at_head ? "lpop" : "rpop");
   return popped;
 }
@@ -219,7 +243,11 @@ Reply ltrim(WriteContext& context, Args args) {
     edit.remove();
     return Reply::ok();
   }
-  edit.write();  // even if all elements stay
+  // A write even if all elements stay.
+  if (Value& list = edit.write(); list.packed() != nullptr) {
+    list::keep_packed(list, range.first, range.size());
+    return Reply::ok();
+  }
   for (std::size_t end = size; end > range.last + 1; --end) list::erase(edit.write(1), end - 1);
   for (std::size_t i = 0; i < range.first; ++i) list::erase(edit.write(1), 0);
   return Reply::ok();

@@ -5,25 +5,6 @@
 #include "engine/kv/numbers.h"
 
 namespace synchrodb {
-namespace {
-
-// A length and what it takes itself.
-struct Length {
-  std::size_t bytes = 0;
-  std::size_t own = 0;
-};
-
-// Of a string in a sound block.
-Length length_at(const char* at) {
-  Length length;
-  for (int shift = 0;; shift += 7) {
-    const auto byte = static_cast<unsigned char>(at[length.own++]);
-    length.bytes |= static_cast<std::size_t>(byte & 0x7f) << shift;
-    if (byte < 0x80) return length;
-  }
-}
-
-}  // namespace
 
 Packed::Packed(Form form) : bytes_({}, kMark) {
   bytes_.resize(kHead);
@@ -49,16 +30,6 @@ std::size_t Packed::count() const {
   const char* const head = bytes_.data();
   return static_cast<std::size_t>(static_cast<unsigned char>(head[1])) |
          static_cast<std::size_t>(static_cast<unsigned char>(head[2])) << 8;
-}
-
-std::string_view Packed::at(Place place) const {
-  const Length length = length_at(bytes_.data() + place);
-  return {bytes_.data() + place + length.own, length.bytes};
-}
-
-Packed::Place Packed::next(Place place) const {
-  const Length length = length_at(bytes_.data() + place);
-  return place + length.own + length.bytes;
 }
 
 void Packed::replace(Place from, Place to, std::initializer_list<std::string_view> strings) {

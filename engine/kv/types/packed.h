@@ -49,7 +49,10 @@ class Packed {
   Place begin() const { return kHead; }
   Place end() const { return bytes_.size(); }
   std::string_view at(Place place) const;
-  Place next(Place place) const;
+  Place next(Place place) const {
+    const std::string_view string = at(place);
+    return static_cast<Place>(string.data() + string.size() - bytes_.data());
+  }
 
   // Puts `strings` where those in [from, to) are.
   void replace(Place from, Place to, std::initializer_list<std::string_view> strings);
@@ -65,5 +68,20 @@ class Packed {
 
   Text bytes_;
 };
+
+// Inline: searching a packed collection does little else.
+inline std::string_view Packed::at(Place place) const {
+  const char* at = bytes_.data() + place;
+  std::size_t length = static_cast<unsigned char>(*at++);
+  if (length < 0x80) [[likely]] {
+    return {at, length};
+  }
+  length &= 0x7f;
+  for (int shift = 7;; shift += 7) {
+    const auto byte = static_cast<unsigned char>(*at++);
+    length |= static_cast<std::size_t>(byte & 0x7f) << shift;
+    if (byte < 0x80) return {at, length};
+  }
+}
 
 }  // namespace synchrodb

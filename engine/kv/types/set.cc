@@ -23,9 +23,17 @@ Packed::Place find_member(const Packed& packed, std::string_view member) {
   return at;
 }
 
-Packed::Place place_of_integer(const Packed& packed, std::int64_t integer) {
+// Without parsing them: parse_integer() accepts no plus sign and no leading zero.
+bool is_less_integer(std::string_view a, std::string_view b) {
+  const bool negative = a.front() == '-';
+  if (negative != (b.front() == '-')) return negative;
+  if (negative) std::swap(a, b);
+  return a.size() != b.size() ? a.size() < b.size() : a < b;
+}
+
+Packed::Place place_of_integer(const Packed& packed, std::string_view integer) {
   Packed::Place at = packed.begin();
-  while (at != packed.end() && *parse_integer(packed.at(at)) < integer) at = packed.next(at);
+  while (at != packed.end() && is_less_integer(packed.at(at), integer)) at = packed.next(at);
   return at;
 }
 
@@ -41,9 +49,8 @@ Value converted(const Packed& packed, bool large) {
 // False if the set has to take another form for it.
 bool add_packed(Packed& packed, std::string_view member) {
   if (packed.form() == Packed::Form::kIntegers) {
-    const auto integer = parse_integer(member);
-    if (!integer || packed.count() == kMostIntegers) return false;
-    const Packed::Place at = place_of_integer(packed, *integer);
+    if (!parse_integer(member) || packed.count() == kMostIntegers) return false;
+    const Packed::Place at = place_of_integer(packed, member);
     packed.replace(at, at, {member});
     return true;
   }

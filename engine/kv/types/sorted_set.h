@@ -141,9 +141,18 @@ template <class Visit>
 void for_range(const Value& set, std::size_t first, std::size_t count, bool forwards,
                Visit&& visit) {
   if (count == 0) return;
+  if (const Packed* packed = set.packed(); packed != nullptr && forwards) {
+    Packed::Place at = packed->begin();
+    for (std::size_t rank = 0; rank < first + count; ++rank) {
+      const Packed::Place score = packed->next(at);
+      if (rank >= first) visit(packed->at(at), unpack_score(packed->at(score)));
+      at = packed->next(score);
+    }
+    return;
+  }
   if (set.packed() != nullptr) {
     std::vector<std::size_t> ranks(count);
-    for (std::size_t i = 0; i < count; ++i) ranks[i] = forwards ? first + i : first - i;
+    for (std::size_t i = 0; i < count; ++i) ranks[i] = first - i;
     return for_ranks(set, ranks, visit);
   }
   auto at = set.as<LargeSortedSet>().order().at_rank(first);
