@@ -12,8 +12,9 @@ bool elements_fit(const Reply& reply, std::size_t& room) {
   const std::vector<Reply>& elements = reply.elements();
   if (elements.size() > room) return false;
   room -= elements.size();
-  return std::all_of(elements.begin(), elements.end(),
-                     [&room](const Reply& element) { return elements_fit(element, room); });
+  return std::ranges::all_of(elements, [&room](const Reply& element) {
+    return !element.has_elements() || elements_fit(element, room);
+  });
 }
 
 bool weight_fits(const Reply& reply, std::size_t& room) {

@@ -64,7 +64,9 @@ std::size_t bytes_of(const Reply& reply) {
     case Reply::Kind::kPairs:
     case Reply::Kind::kPairMap: {
       std::size_t bytes = 0;
-      for (const Reply& element : reply.elements()) bytes += bytes_of(element);
+      for (const Reply& element : reply.elements()) {
+        bytes += element.kind() == Reply::Kind::kBulk ? element.text().size() : bytes_of(element);
+      }
       return bytes;
     }
     case Reply::Kind::kNil:

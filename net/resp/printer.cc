@@ -1,5 +1,6 @@
 #include "net/resp/printer.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <string_view>
@@ -12,6 +13,7 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kVerbatimFormat = "txt:";
+constexpr std::size_t kShortBulk = 64;
 
 // An error that ends in what a client has sent need not show its line ends.
 std::string_view without_line_ends(std::string_view text) {
@@ -75,7 +77,7 @@ class Printer {
     char* end = std::to_chars(text + 1, text + sizeof text - 2, number).ptr;
     *end++ = '\r';
     *end++ = '\n';
-    out_.append(text, end);
+    out_.append(text, static_cast<std::size_t>(end - text));
   }
 
   void line(char type, std::string_view text) {
@@ -88,10 +90,22 @@ class Printer {
     put(kLineEnd);
   }
 
+  // In one append: a collection's reply has many of these.
+  void short_bulk(std::string_view bytes) {
+    char text[kShortBulk + 8];
+    text[0] = '$';
+    char* end = std::to_chars(text + 1, text + 4, bytes.size()).ptr;
+    for (const std::string_view part : {kLineEnd, bytes, kLineEnd}) {
+      end = std::copy(part.begin(), part.end(), end);
+    }
+    out_.append(text, static_cast<std::size_t>(end - text));
+  }
+
   void bulk(std::string_view bytes) {
+    const auto in_pieces = [&] { return outlet_ != nullptr && bytes.size() > outlet_->piece; };
+    if (bytes.size() <= kShortBulk && !in_pieces()) return short_bulk(bytes);
     header('$', static_cast<std::int64_t>(bytes.size()));
-    for (; outlet_ != nullptr && bytes.size() > outlet_->piece;
-         bytes.remove_prefix(outlet_->piece)) {
+    for (; in_pieces(); bytes.remove_prefix(outlet_->piece)) {
       put(bytes.substr(0, outlet_->piece));
       outlet_->take();
     }

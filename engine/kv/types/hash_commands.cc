@@ -223,8 +223,8 @@ Reply hscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view field, std::string_view value) {
     context.step();
     if (!options.matches(field)) return;
-    add_element(context.turns, found, bulk(field));
-    add_element(context.turns, found, bulk(value));
+    add_bulk(context.turns, found, field);
+    add_bulk(context.turns, found, value);
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {

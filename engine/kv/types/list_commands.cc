@@ -63,7 +63,7 @@ std::vector<Reply> pop_packed(WriteContext& context, CollectionEdit& edit, std::
   list::for_each_from(*edit.value(), at_head ? 0 : size - 1, at_head,
                       [&](std::string_view element) {
                         context.step();
-                        add_element(context.turns, popped, bulk(element));
+                        add_bulk(context.turns, popped, element);
                         return popped.size() < count;
                       });
   list::keep_packed(edit.write(), at_head ? count : 0, size - count);
@@ -164,7 +164,7 @@ Reply lrange(const ReadContext& context, Args args) {
   found.reserve(range.size());
   list::for_each_from(record->value, range.first, true, [&](std::string_view element) {
     context.step();
-    add_element(context.turns, found, bulk(element));
+    add_bulk(context.turns, found, element);
     return found.size() < range.size();
   });
   return Reply::array(std::move(found));

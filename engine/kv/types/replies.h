@@ -37,4 +37,13 @@ inline const Reply& add_element(Turns* turns, std::vector<Reply>& elements, Repl
   return elements.back();
 }
 
+// add_element() for a bulk; quicker where neither it nor the vector is long.
+inline void add_bulk(Turns* turns, std::vector<Reply>& elements, std::string_view bytes) {
+  if (bytes.size() < Turns::kBytesPerUnit && elements.size() <= kShortVector) {
+    elements.push_back(bulk(bytes));
+  } else {
+    add_element(turns, elements, bulk(bytes));
+  }
+}
+
 }  // namespace synchrodb::commands

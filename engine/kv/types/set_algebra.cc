@@ -100,7 +100,7 @@ Reply answer(const ReadContext& context, Args keys, SetOperation operation) {
   if (!sets) return errors::wrong_type();
   std::vector<Reply> members;
   operation(context, *sets, [&](std::string_view member) {
-    add_element(context.turns, members, bulk(member));
+    add_bulk(context.turns, members, member);
     return true;
   });
   return Reply::set(std::move(members));

@@ -94,7 +94,7 @@ Reply smembers(const ReadContext& context, Args args) {
     members.reserve(record->value.size());
     set::for_each(record->value, [&](std::string_view member) {
       context.step();
-      add_element(context.turns, members, bulk(member));
+      add_bulk(context.turns, members, member);
       return true;
     });
   }

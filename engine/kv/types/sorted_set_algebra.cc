@@ -230,7 +230,7 @@ Reply answer_algebra(const ReadContext& context, std::string_view name, Args arg
   std::vector<Reply> found;
   sorted_set::for_range(result, 0, result.size(), true, [&](std::string_view member, double score) {
     context.step();
-    add_element(context.turns, found, bulk(member));
+    add_bulk(context.turns, found, member);
     if (algebra.with_scores) add_element(context.turns, found, Reply::real(score));
   });
   discard(context, std::move(result));

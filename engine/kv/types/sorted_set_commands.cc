@@ -131,7 +131,7 @@ std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t 
       add_element(context.turns, popped,
                   Reply::array(replies_of(bulk(member), Reply::real(score))));
     } else {
-      add_element(context.turns, popped, bulk(member));
+      add_bulk(context.turns, popped, member);
       add_element(context.turns, popped, Reply::real(score));
     }
   };
@@ -303,7 +303,7 @@ Reply zscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view member, double score) {
     context.step();
     if (!options.matches(member)) return;
-    add_element(context.turns, found, bulk(member));
+    add_bulk(context.turns, found, member);
     add_element(context.turns, found, Reply::bulk(format_double(score)));
   };
   std::uint64_t rest = 0;
