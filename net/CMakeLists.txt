@@ -8,7 +8,7 @@ target_link_libraries(synchrodb_net
 
 # g++ 12 takes what a KJ promise holds for uninitialised when it is a struct with strings.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  set_source_files_properties(client/database.cc PROPERTIES COMPILE_OPTIONS
+  set_source_files_properties(client/batcher.cc client/database.cc PROPERTIES COMPILE_OPTIONS
                               -Wno-maybe-uninitialized)
 endif()
 

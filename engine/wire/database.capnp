@@ -114,11 +114,11 @@ struct Outcome {
   }
   # Of an `ok` from a node that does not lead: as Refusal.leader. Otherwise empty.
   leader @3 :Text;
-  # Of an `ok` to a write in a session, where there are several groups. Otherwise null.
+  # Of an `ok` to get, read or a write, where there are several groups. Otherwise null.
   route @4 :Route;
 }
 
-# The group that has the write's first key, and some hash slots around that key's. A hint: a write is
+# The group that has the call's first key, and some hash slots around that key's. A hint: a write is
 # quickest in a session whose last write was to the same group.
 struct Route {
   group @0 :UInt32;

@@ -50,6 +50,7 @@ struct Call {
   std::string why = {};         // what became of the last one
   Reason reason = Reason::kNone;
   std::size_t too_old = 0;  // answers of nodes whose release does not have the operation
+  bool seek_upgraded_node = true;
 
   // What there is to say when there will be no other attempt.
   Answer given_up() const {
@@ -127,6 +128,7 @@ struct Database::State {
   NodeLink link;
   IdleSessions idle;
   std::size_t watches = 0;  // that were ever asked for
+  bool several_groups = false;
 };
 
 // An unknown write of the session will not be executed after the next one: so it is of use again
@@ -140,8 +142,9 @@ Lease Database::State::lend(std::uint16_t slot, const WriteName& name) {
 
 template <class A>
 kj::Promise<A> Database::State::read(typename Call<A>::Send send, const CallOptions& asked) {
-  return pursue<A>(
-      kj::heap<Call<A>>(Call<A>{std::move(send), deadline_of(asked), /*writes=*/false}));
+  auto call = kj::heap<Call<A>>(Call<A>{std::move(send), deadline_of(asked), /*writes=*/false});
+  call->seek_upgraded_node = asked.seek_upgraded_node;
+  return pursue<A>(kj::mv(call));
 }
 
 template <class A>
@@ -233,7 +236,9 @@ kj::Promise<A> Database::State::attempt(kj::Own<Call<A>> call,
         pending.why = error_of(exception).message;
         if (exception.getType() == kj::Exception::Type::UNIMPLEMENTED) {
           pending.reason = Reason::kUpgrading;
-          if (++pending.too_old >= nodes.size()) return give_up(pending);
+          if (!pending.seek_upgraded_node || ++pending.too_old >= nodes.size()) {
+            return give_up(pending);
+          }
         } else {
           pending.reason = Reason::kNoConnection;
           pending.maybe_executed |= pending.writes;
@@ -261,6 +266,7 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
   if (options.follow_leader && !attempted.attempt.leader.empty()) {
     link.move_to(attempted.attempt.leader);
   }
+  several_groups |= attempted.attempt.route.group != 0;
   idle.learn(call->slot, attempted.attempt.route);
   if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
   if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
@@ -301,6 +307,14 @@ Database::Database(Dialer& dialer, std::vector<Destination> nodes, DatabaseOptio
     : state_(kj::heap<State>(dialer, std::move(nodes), std::move(options))) {}
 
 Database::~Database() noexcept(false) = default;
+
+const DatabaseOptions& Database::options() const {
+  return state_->options;
+}
+
+bool Database::has_several_groups() const {
+  return state_->several_groups;
+}
 
 kj::Promise<GetAnswer> Database::get(std::string key, Freshness freshness, CallOptions call) {
   return state_->read<GetAnswer>(

@@ -151,6 +151,8 @@ struct WriteName {
 struct CallOptions {
   std::optional<kj::Duration> timeout = {};  // none: DatabaseOptions::call_timeout
   WriteName name = {};                       // writes only
+  // Reads only. False: a node whose release lacks the operation ends the call, as kUpgrading.
+  bool seek_upgraded_node = true;
 };
 
 enum class Freshness : std::uint8_t { kLinearizable, kLease, kStale };
@@ -299,6 +301,10 @@ class Database {
   // A session of the program's own, for WriteName.
   kj::Promise<SessionAnswer> open_session(CallOptions call = {});
   kj::Promise<Answer> close_session(std::uint64_t session, CallOptions call = {});
+
+  const DatabaseOptions& options() const;
+  // Whether an answer has shown that the cluster is split (docs/shards.md).
+  bool has_several_groups() const;
 
  private:
   struct State;

@@ -32,66 +32,66 @@ Result<> read_head(const Request& request, CallOptions& call) {
 
 }  // namespace
 
-Begun begin_call(Database& database, const v1::GetRequest& request, v1::GetResponse& response,
+Begun begin_call(Batcher& batcher, const v1::GetRequest& request, v1::GetResponse& response,
                  CallOptions call) {
   if (Result<> ok = known(request); !ok) return ok.error();
   const Result<Freshness> freshness = read_consistency(request.consistency());
   if (!freshness) return freshness.error();
-  return written(database.get(request.key(), freshness.value(), call),
+  return written(batcher.get(request.key(), freshness.value(), call),
                  [&response](GetAnswer& answer) {
                    if (!answer.record) return;
                    write_record(std::move(*answer.record), *response.mutable_record());
                  });
 }
 
-Begun begin_call(Database& database, const v1::PutRequest& request, v1::PutResponse& response,
+Begun begin_call(Batcher& batcher, const v1::PutRequest& request, v1::PutResponse& response,
                  CallOptions call) {
   if (Result<> ok = read_head(request, call); !ok) return ok.error();
   const Result<WhenExpires> expires = read_expiry(request.expiry());
   if (!expires) return expires.error();
   Result<KeyIs> condition = read_condition(request.condition());
   if (!condition) return condition.error();
-  return written(database.put(request.key(), request.value(), expires.value(),
-                              std::move(condition).value(), call),
+  return written(batcher.put(request.key(), request.value(), expires.value(),
+                             std::move(condition).value(), call),
                  [&response](const PutAnswer& answer) {
                    response.set_applied(answer.applied);
                    response.set_version(answer.version);
                  });
 }
 
-Begun begin_call(Database& database, const v1::DeleteRequest& request, v1::DeleteResponse& response,
+Begun begin_call(Batcher& batcher, const v1::DeleteRequest& request, v1::DeleteResponse& response,
                  CallOptions call) {
   if (Result<> ok = read_head(request, call); !ok) return ok.error();
   Result<KeyIs> condition = read_condition(request.condition());
   if (!condition) return condition.error();
-  return written(database.remove(request.key(), std::move(condition).value(), call),
+  return written(batcher.database().remove(request.key(), std::move(condition).value(), call),
                  [&response](const DeleteAnswer& answer) {
                    response.set_applied(answer.applied);
                    response.set_existed(answer.existed);
                  });
 }
 
-Begun begin_call(Database& database, const v1::CompareAndSetRequest& request,
+Begun begin_call(Batcher& batcher, const v1::CompareAndSetRequest& request,
                  v1::CompareAndSetResponse& response, CallOptions call) {
   if (Result<> ok = read_head(request, call); !ok) return ok.error();
   std::optional<std::string> expected;
   std::optional<std::string> value;
   if (request.has_expected()) expected = request.expected();
   if (request.has_value()) value = request.value();
-  return written(
-      database.compare_and_set(request.key(), std::move(expected), std::move(value), call),
-      [&response](const PutAnswer& answer) {
-        response.set_applied(answer.applied);
-        response.set_version(answer.version);
-      });
+  return written(batcher.database().compare_and_set(request.key(), std::move(expected),
+                                                    std::move(value), call),
+                 [&response](const PutAnswer& answer) {
+                   response.set_applied(answer.applied);
+                   response.set_version(answer.version);
+                 });
 }
 
-Begun begin_call(Database& database, const v1::TransactRequest& request,
+Begun begin_call(Batcher& batcher, const v1::TransactRequest& request,
                  v1::TransactResponse& response, CallOptions call) {
   if (Result<> ok = read_head(request, call); !ok) return ok.error();
   Result<Transaction> transaction = read_transaction(request);
   if (!transaction) return transaction.error();
-  return written(database.transact(std::move(transaction).value(), call),
+  return written(batcher.database().transact(std::move(transaction).value(), call),
                  [&response](TransactionAnswer& answer) {
                    response.set_applied(answer.applied);
                    for (OperationAnswer& result : answer.results) {
@@ -100,7 +100,7 @@ Begun begin_call(Database& database, const v1::TransactRequest& request,
                  });
 }
 
-Begun begin_call(Database& database, const v1::ReadRequest& request, v1::ReadResponse& response,
+Begun begin_call(Batcher& batcher, const v1::ReadRequest& request, v1::ReadResponse& response,
                  CallOptions call) {
   if (Result<> ok = known(request); !ok) return ok.error();
   const Result<Freshness> freshness = read_consistency(request.consistency());
@@ -111,7 +111,7 @@ Begun begin_call(Database& database, const v1::ReadRequest& request, v1::ReadRes
     if (!step) return step.error();
     steps.push_back(std::move(step).value());
   }
-  return written(database.read(std::move(steps), freshness.value(), call),
+  return written(batcher.database().read(std::move(steps), freshness.value(), call),
                  [&response](ReadAnswer& answer) {
                    for (OperationAnswer& result : answer.results) {
                      write_result(std::move(result), *response.add_results());
@@ -119,19 +119,19 @@ Begun begin_call(Database& database, const v1::ReadRequest& request, v1::ReadRes
                  });
 }
 
-Begun begin_call(Database& database, const v1::OpenSessionRequest& request,
+Begun begin_call(Batcher& batcher, const v1::OpenSessionRequest& request,
                  v1::OpenSessionResponse& response, CallOptions call) {
   if (Result<> ok = known(request); !ok) return ok.error();
-  return written(database.open_session(call), [&response](const SessionAnswer& answer) {
+  return written(batcher.database().open_session(call), [&response](const SessionAnswer& answer) {
     response.set_session(answer.session);
   });
 }
 
-Begun begin_call(Database& database, const v1::CloseSessionRequest& request,
+Begun begin_call(Batcher& batcher, const v1::CloseSessionRequest& request,
                  v1::CloseSessionResponse&, CallOptions call) {
   if (Result<> ok = known(request); !ok) return ok.error();
   if (request.session() == 0) return Error{ErrorCode::kInvalid, "session: there is no session 0"};
-  return database.close_session(request.session(), call);
+  return batcher.database().close_session(request.session(), call);
 }
 
 }  // namespace synchrodb::net

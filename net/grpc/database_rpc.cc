@@ -27,7 +27,8 @@ DatabaseRpc::DatabaseRpc(Database& database, kj::Timer& timer, Access access,
       limits_(limits),
       budget_(limits.calls, limits.bytes),
       timer_(timer),
-      calls_(database, statistics_, limits.patience),
+      batcher_(database, timer),
+      calls_(batcher_, statistics_, limits.patience),
       streams_{inbox_, budget_, statistics_, database, timer, limits.patience, nullptr} {
   auto paf = kj::newPromiseAndFulfiller<void>();
   closing_ = kj::mv(paf.fulfiller);
@@ -78,8 +79,8 @@ grpc::ServerUnaryReactor* DatabaseRpc::answer(Method method, grpc::CallbackServe
   }
   inbox_.post([this, method, &context, reactor, &request, &response, &share] {
     calls_.begin({method, &context, reactor,
-                  [&request, &response](Database& database, CallOptions call) {
-                    return begin_call(database, request, response, call);
+                  [&request, &response](Batcher& batcher, CallOptions call) {
+                    return begin_call(batcher, request, response, call);
                   },
                   [&response, &share] { return share.grow(response.ByteSizeLong()); }});
   });

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "net/client/batcher.h"
 #include "net/client/database.h"
 #include "net/grpc/access.h"
 #include "net/grpc/answer_stream.h"
@@ -39,6 +40,7 @@ class DatabaseRpc final : public v1::Database::CallbackService {
 
   const CallStatistics& statistics() const { return statistics_; }
   const Budget& budget() const { return budget_; }
+  const Batcher::Counters& batches() const { return batcher_.counters(); }
   std::size_t watches() const { return watches_; }
 
   grpc::ServerUnaryReactor* Get(grpc::CallbackServerContext* context, const v1::GetRequest* request,
@@ -96,6 +98,7 @@ class DatabaseRpc final : public v1::Database::CallbackService {
   CallStatistics statistics_;
   Inbox inbox_;
   kj::Timer& timer_;
+  Batcher batcher_;
   UnaryCalls calls_;
   kj::Own<kj::PromiseFulfiller<void>> closing_;
   StreamHost streams_;

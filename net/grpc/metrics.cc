@@ -15,6 +15,12 @@ prometheus::MetricFamily gauge(const char* name, const char* help, double value)
   return {name, help, prometheus::MetricType::Gauge, {metric}};
 }
 
+prometheus::MetricFamily counter(const char* name, const char* help, std::uint64_t value) {
+  prometheus::ClientMetric metric;
+  metric.counter.value = static_cast<double>(value);
+  return {name, help, prometheus::MetricType::Counter, {metric}};
+}
+
 prometheus::MetricFamily ended_calls(const CallStatistics& statistics) {
   prometheus::MetricFamily family{"synchrodb_grpc_calls_total",
                                   "Calls that have ended, by method and by gRPC's status code.",
@@ -43,6 +49,9 @@ std::string grpc_metrics_text(const DatabaseRpc& rpc, bool serving) {
       gauge("synchrodb_grpc_watches", "Watches that are under way.", number(rpc.watches())),
       gauge("synchrodb_grpc_bytes", "Bytes of requests and answers that are under way.",
             number(rpc.budget().bytes())),
+      counter("synchrodb_grpc_batches_total", "Batches of gets or puts sent to the cluster.",
+              rpc.batches().batches),
+      counter("synchrodb_grpc_batched_calls_total", "Calls in those batches.", rpc.batches().calls),
       ended_calls(rpc.statistics()),
   });
 }

@@ -19,7 +19,7 @@ void UnaryCalls::begin(Asked asked) {
   }
   CallOptions options;
   options.timeout = patience_for(context, most_patience_);
-  Begun begun = call->asked.begin(database_, options);
+  Begun begun = call->asked.begin(batcher_, options);
   if (!begun) return finish(call, status_of_error(begun.error(), context));
   call->work =
       std::move(begun)

@@ -8,7 +8,7 @@
 #include <list>
 #include <optional>
 
-#include "net/client/database.h"
+#include "net/client/batcher.h"
 #include "net/grpc/budget.h"
 #include "net/grpc/call_statistics.h"
 #include "net/grpc/calls.h"
@@ -54,12 +54,12 @@ class UnaryCalls {
     Method method;
     grpc::CallbackServerContext* context;
     grpc::ServerUnaryReactor* reactor;
-    std::function<Begun(Database&, CallOptions)> begin;
+    std::function<Begun(Batcher&, CallOptions)> begin;
     std::function<bool()> weigh;
   };
 
-  UnaryCalls(Database& database, CallStatistics& statistics, kj::Duration most_patience)
-      : database_(database), statistics_(statistics), most_patience_(most_patience) {}
+  UnaryCalls(Batcher& batcher, CallStatistics& statistics, kj::Duration most_patience)
+      : batcher_(batcher), statistics_(statistics), most_patience_(most_patience) {}
 
   void begin(Asked asked);
   // From here on, calls are refused; those under way go on.
@@ -78,7 +78,7 @@ class UnaryCalls {
   void finish(Place call, const grpc::Status& status);
   grpc::Status status_of_answer(UnderWay& call, const Answer& answer);
 
-  Database& database_;
+  Batcher& batcher_;
   CallStatistics& statistics_;
   kj::Duration most_patience_;
   bool closed_ = false;

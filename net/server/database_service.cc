@@ -178,7 +178,7 @@ Outcome DatabaseService::begin_scan(const Request& request, ReadConsistency cons
 }
 
 void DatabaseService::tell_route(const Request& request, wire::Outcome::Builder out) const {
-  if (!request.session || !parts().gateway.sharded()) return;
+  if (!parts().gateway.sharded()) return;
   const Reach reach = reach_of(request);
   if (reach.keys.empty()) return;
   const SlotMap::Run& run = parts().gateway.routes().map.at(hash_slot(reach.keys.front()));
@@ -228,6 +228,7 @@ kj::Promise<void> DatabaseService::read_call(Context context, Result<Request> re
         begins_scan ? begin_scan(request, level, position) : execute_reads(request, level);
     auto results = context.getResults();
     if (!judge(outcome, results.initOutcome())) return;
+    tell_route(request, results.getOutcome());
     KJ_REQUIRE(write_reply(request, outcome.reply, results), "the answer was not understood");
     if constexpr (!std::is_same_v<Context, GetContext>) results.setIndex(outcome.index.value);
     if constexpr (kScans) {

@@ -1,0 +1,188 @@
+// Batched calls against a real server: each caller gets what it would have got alone.
+#include "net/client/batcher.h"
+
+#include <kj/vector.h>
+
+#include <set>
+#include <string>
+
+#include "tests/net/support/database_support.h"
+
+namespace synchrodb::net::testing {
+namespace {
+
+class Batching : public DatabaseTest {
+ protected:
+  explicit Batching(std::vector<std::string> options = {})
+      : cluster_(1, std::move(options)),
+        database_(connect(cluster_.all())),
+        batcher_(*database_, dialer_->timer()) {
+    EXPECT_TRUE(wait(batcher_.get("first")).ok()) << cluster_.log(0);
+  }
+  ~Batching() noexcept override {}
+
+  // call(i) for each i below `count`, all in one turn of the loop.
+  template <class Call>
+  auto at_once(int count, Call call) {
+    kj::Vector<decltype(call(0))> calls;
+    for (int i = 0; i < count; ++i) calls.add(call(i));
+    return wait(kj::joinPromises(calls.releaseAsArray()));
+  }
+
+  static std::string key(int i) { return "key " + std::to_string(i); }
+  static CallOptions within(kj::Duration timeout) { return {.timeout = timeout}; }
+
+  ServerCluster cluster_;
+  std::unique_ptr<Database> database_;
+  Batcher batcher_;
+};
+
+TEST_F(Batching, SendsALoneCallAsItIs) {
+  const PutAnswer put = wait(batcher_.put("k", "v"));
+  EXPECT_EQ(wait(batcher_.get("k")).record, (KeyRecord{"k", "v", put.version}));
+  EXPECT_EQ(batcher_.counters().batches, 0);
+}
+
+TEST_F(Batching, GivesEachCallerItsOwnAnswer) {
+  const auto puts = at_once(100, [&](int i) {
+    return batcher_.put(key(i), std::to_string(i), i % 2 ? WhenExpires() : ExpiresAfter{100'000});
+  });
+  EXPECT_EQ(batcher_.counters().batches, 2);
+  ASSERT_TRUE(wait(database_->transact({{}, {{key(100), SetAdd{{"member"}}}}})).ok());
+
+  const auto gets = at_once(102, [&](int i) { return batcher_.get(key(i)); });
+  EXPECT_EQ(batcher_.counters().batches, 4);
+  EXPECT_EQ(batcher_.counters().calls, 202);
+  for (int i = 0; i < 102; ++i) {
+    ASSERT_TRUE(gets[i].ok()) << gets[i].why;
+    EXPECT_EQ(gets[i].record, wait(database_->get(key(i))).record) << i;
+  }
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(puts[i].ok() && puts[i].applied) << puts[i].why;
+    ASSERT_TRUE(gets[i].record);
+    EXPECT_EQ(gets[i].record->value, std::to_string(i));
+    EXPECT_EQ(gets[i].record->version, puts[i].version);
+    EXPECT_EQ(gets[i].record->expiry_ms == -1, i % 2 == 1);
+  }
+}
+
+TEST_F(Batching, GivesEachValueOfAKeyItsOwnVersion) {
+  const auto puts = at_once(30, [&](int i) { return batcher_.put(key(i % 3), key(i)); });
+  std::set<std::pair<int, std::uint64_t>> versions;
+  for (int i = 0; i < 30; ++i) versions.emplace(i % 3, puts[i].version);
+  EXPECT_EQ(versions.size(), 30);
+}
+
+TEST_F(Batching, SendsPutsOfAKeyInTheirOrder) {
+  const auto put = [&](int i) { return batcher_.put("k", std::to_string(i)); };
+  at_once(2, put);  // opens a session for each
+  at_once(2, put);
+  EXPECT_EQ(wait(batcher_.get("k")).record->value, "1");
+}
+
+TEST_F(Batching, ChecksConditionsOneByOne) {
+  const auto puts =
+      at_once(10, [&](int i) { return batcher_.put(key(i / 2), "v", {}, {KeyIs::Absent{}}); });
+  for (int i = 0; i < 10; i += 2) EXPECT_NE(puts[i].applied, puts[i + 1].applied);
+}
+
+TEST_F(Batching, AppliesANamedWriteOnce) {
+  const CallOptions named{.name = {wait(database_->open_session()).session, 1}};
+  const auto put_all = [&](int i) {
+    return batcher_.put(key(i), "v", {}, {}, i == 0 ? named : CallOptions());
+  };
+  const std::uint64_t version = at_once(3, put_all)[0].version;
+  EXPECT_EQ(at_once(3, put_all)[0].version, version);
+}
+
+TEST_F(Batching, RefusesOnlyTheInvalidCall) {
+  const auto name = [](int i) { return i == 3 ? "" : key(i); };
+  const auto puts = at_once(8, [&](int i) { return batcher_.put(name(i), "v"); });
+  const auto gets = at_once(8, [&](int i) { return batcher_.get(name(i)); });
+  for (int i = 0; i < 8; ++i) {
+    const auto reason = i == 3 ? Answer::Reason::kInvalid : Answer::Reason::kNone;
+    EXPECT_EQ(puts[i].reason, reason) << i;
+    EXPECT_EQ(gets[i].reason, reason) << i;
+    EXPECT_EQ(gets[i].record.has_value(), i != 3);
+  }
+}
+
+TEST_F(Batching, ReadsLargeValuesSeparately) {
+  const std::string large(1'100'000, 'x');  // 64 of them exceed what one read may return
+  ASSERT_TRUE(wait(batcher_.put("large", large)).ok());
+  for (const std::uint64_t batches : {1, 1}) {
+    for (const GetAnswer& got : at_once(64, [&](int) { return batcher_.get("large"); })) {
+      ASSERT_TRUE(got.ok() && got.record) << got.why;
+      EXPECT_EQ(got.record->value.size(), large.size());
+    }
+    EXPECT_EQ(batcher_.counters().batches, batches);
+  }
+}
+
+TEST_F(Batching, DoesNotSendACallThatWasDroppedWhileItWaited) {
+  { const auto dropped = batcher_.put("dropped", "v"); }
+  ASSERT_TRUE(wait(batcher_.put("kept", "v")).ok());
+  EXPECT_FALSE(wait(batcher_.get("dropped")).record);
+}
+
+TEST_F(Batching, StopsABatchWhoseCallsWereAllDropped) {
+  const auto sleep = [&] { wait(dialer_->timer().afterDelay(300 * kj::MILLISECONDS)); };
+  cluster_.pause(0);  // the batch waits for a session
+  {
+    const auto first = batcher_.put(key(0), "v");
+    const auto second = batcher_.put(key(1), "v");
+    sleep();
+    ASSERT_EQ(batcher_.counters().batches, 1);
+  }
+  sleep();
+  cluster_.go_on(0);
+  sleep();
+  EXPECT_FALSE(wait(batcher_.get(key(0))).record);
+}
+
+TEST_F(Batching, KeepsTheDeadlineOfEachCall) {
+  ASSERT_TRUE(wait(batcher_.put("k", "v")).ok());  // opens a session
+  cluster_.pause(0);
+  auto patient = batcher_.put("patient", "v", {}, {}, within(30 * kj::SECONDS));
+  auto hasty = batcher_.put("hasty", "v", {}, {}, within(200 * kj::MILLISECONDS));
+  EXPECT_FALSE(wait(kj::mv(hasty)).ok());
+  // This one finds a call under way, which it must not wait for.
+  const kj::TimePoint began = dialer_->timer().now();
+  EXPECT_FALSE(wait(batcher_.put("late", "v", {}, {}, within(200 * kj::MILLISECONDS))).ok());
+  EXPECT_LT(dialer_->timer().now() - began, 10 * kj::SECONDS);
+  cluster_.go_on(0);
+  EXPECT_TRUE(wait(kj::mv(patient)).ok());
+}
+
+TEST_F(Batching, ReportsAnUnansweredBatchOfPutsAsUnknown) {
+  ASSERT_TRUE(wait(batcher_.put("k", "v")).ok());
+  cluster_.pause(0);
+  const auto puts = at_once(
+      3, [&](int i) { return batcher_.put(key(i), "v", {}, {}, within(200 * kj::MILLISECONDS)); });
+  cluster_.go_on(0);
+  EXPECT_EQ(batcher_.counters().batches, 1);
+  for (const PutAnswer& put : puts) EXPECT_EQ(put.kind, Answer::Kind::kUnknown);
+}
+
+class BatchingWithGroups : public Batching {
+ protected:
+  BatchingWithGroups() : Batching({"--groups", "3"}) {}
+};
+
+TEST_F(BatchingWithGroups, SendsEveryCallAlone) {
+  // The groups are founded after the start. Reads alone must find that out.
+  for (int i = 0; i < 1000 && !database_->has_several_groups(); ++i) {
+    wait(dialer_->timer().afterDelay(20 * kj::MILLISECONDS));
+    wait(batcher_.get("first"));
+  }
+  for (const PutAnswer& put : at_once(20, [&](int i) { return batcher_.put(key(i), "v"); })) {
+    EXPECT_TRUE(put.ok()) << put.why;
+  }
+  for (const GetAnswer& got : at_once(20, [&](int i) { return batcher_.get(key(i)); })) {
+    EXPECT_TRUE(got.record) << got.why;
+  }
+  EXPECT_EQ(batcher_.counters().batches, 0);
+}
+
+}  // namespace
+}  // namespace synchrodb::net::testing
