@@ -6,6 +6,7 @@
 #include "engine/kv/lookahead.h"
 #include "engine/kv/shards/loan.h"
 #include "engine/kv/shards/merge.h"
+#include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/session_place.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/node/offline.h"
@@ -13,6 +14,7 @@
 #include "engine/shards/cut.h"
 #include "engine/shards/slot_export.h"
 #include "tests/engine/kv_support.h"
+#include "tests/engine/support/pause_count.h"
 
 namespace synchrodb::testing {
 namespace {
@@ -160,6 +162,15 @@ TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
   EXPECT_EQ(pieces_of_a_round(), 0);
   first_.run({"SET", "{a}large", std::string(2500, 'x')});
   EXPECT_EQ(pieces_of_a_round(), 2);
+}
+
+TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
+  for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
+  const std::string parcel = keys_.next_parcel(first_.state().keys(), 1 << 20);
+  Databases imported;
+  PauseCount turns;
+  ASSERT_TRUE(unpack(parcel, {imported, 1, false, [](std::uint16_t) { return true; }, &turns}));
+  EXPECT_GE(turns.take(), 9U);  // after every 512 elements
 }
 
 TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {

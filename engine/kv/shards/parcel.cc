@@ -6,6 +6,7 @@
 
 #include "engine/kv/context.h"
 #include "engine/kv/snapshot_format.h"
+#include "engine/kv/types/edit.h"
 
 namespace synchrodb {
 namespace {
@@ -34,7 +35,7 @@ std::uint64_t form_of(const Value& value) {
 bool add_elements(Collection& collection, const ParcelPiece& piece, Turns* turns) {
   ByteReader in(piece.bytes);
   for (std::uint64_t i = 0; i < piece.count; ++i) {
-    if (turns != nullptr) turns->worked();
+    if (turns != nullptr) turns->worked(kUnitsPerWrite);
     if (!collection.restore_one(in)) return false;
   }
   return in.at_end() && piece.count > 0;
