@@ -1,17 +1,22 @@
 """The CPU time of the longest turn of each node's loop while a cluster of three works on a large
 collection. The client talks to a follower, so requests and replies are forwarded, too. CPU time, because
-three nodes and their client wait for each other's cores on one machine.
+three nodes and their client wait for each other's cores on one machine. At the end the cluster is split,
+and each kind of collection moves to the new group.
 
 Usage: peers.py --turns [--dir DIR] [--server PATH] [--quick]
 """
 
 import contextlib
+import json
 import statistics
+import subprocess
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
 
-from big_collections import KINDS, Kind, steps
+from big_collections import KINDS, Kind, execute, grow, steps
 from large import Caller
 from processes import PeerError
 from servers import SynchroDb
@@ -19,12 +24,23 @@ from servers import SynchroDb
 ROUNDS = 3
 BOUND_MS = 5
 
+Step = tuple[str, int, int]  # its name, the leader's longest turn, the followers'
+
 
 class PatientCluster(SynchroDb):
     """Some of the commands take longer than a follower waits for its leader by default."""
 
     def commands(self, binary: str) -> list[list]:
         return [[*command, "--command-timeout-ms", 60_000] for command in super().commands(binary)]
+
+    def administer(self, *words: object) -> str:
+        """`synchrodb-cli cluster WORDS`; what it printed."""
+        cli = Path(self.find()).with_name("synchrodb-cli")
+        command = [cli, "-p", self.ports[0], "--rpc-port", self.rpc_ports[0], "cluster", *words]
+        done = subprocess.run(list(map(str, command)), capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise PeerError(f"synchrodb-cli cluster {words[0]}: {done.stdout}{done.stderr}")
+        return done.stdout
 
 
 def take_longest_turn_ms(node: Caller) -> int:
@@ -34,18 +50,58 @@ def take_longest_turn_ms(node: Caller) -> int:
     return max((worst for name, _, _, worst in events if name == b"event-loop-cpu"), default=0)
 
 
-def measure(system: SynchroDb, kind: Kind, count: int) -> Iterator[tuple[str, int, int]]:
-    """(step, the leader's longest turn, the followers') for each."""
-    leader = system.leader()
+@contextlib.contextmanager
+def monitored(system: SynchroDb) -> Iterator[list[Caller]]:
     with contextlib.ExitStack() as stack:
         nodes = [stack.enter_context(Caller(port)) for port in system.ports]
         for node in nodes:
             node.call("CONFIG", "SET", "latency-monitor-threshold", 1)
-            take_longest_turn_ms(node)
+        yield nodes
+
+
+def longest_turns(nodes: list[Caller], leader: int, work: Callable[[], object]) -> tuple[int, int]:
+    """The leader's and the followers', during the work."""
+    for node in nodes:
+        take_longest_turn_ms(node)
+    work()
+    turns = [take_longest_turn_ms(node) for node in nodes]
+    return turns.pop(leader), max(turns)
+
+
+def measure_commands(system: PatientCluster, kind: Kind, count: int) -> Iterator[Step]:
+    leader = system.leader()
+    with monitored(system) as nodes:
         for step, work in steps(nodes[leader - 1], kind, count):
-            work()
-            turns = [take_longest_turn_ms(node) for node in nodes]
-            yield step, turns.pop(leader), max(turns)
+            yield step, *longest_turns(nodes, leader, work)
+
+
+def measure_move(system: PatientCluster, kind: Kind, count: int) -> Iterator[Step]:
+    """The leader is that of the source, which drives the move."""
+    with monitored(system) as nodes:
+        slot = nodes[0].call("CLUSTER", "KEYSLOT", "big")
+        system.administer("move", slot, 1)
+        grow(nodes[0], kind, count)
+        leader = json.loads(system.administer("groups", "--json"))["groups"][0]["leader"] - 1
+        move = partial(system.administer, "move", slot, 2)
+        yield "its slot moves to another group", *longest_turns(nodes, leader, move)
+        execute(nodes[0], "DEL big")
+
+
+def measure_kinds(measure: Callable[[Kind, int], Iterator[Step]], quick: bool) -> Iterator[dict]:
+    for name, kind in KINDS.items():
+        rounds = defaultdict(list)
+        for _ in range(1 if quick else ROUNDS):
+            for step, *turns in measure(kind, kind.count // (10 if quick else 1)):
+                rounds[step].append(turns)
+        for step, turns in rounds.items():
+            leader, followers = zip(*turns)
+            yield {"type": name, "step": step, "leader_ms": leader, "followers_ms": followers}
+
+
+def measure_all(system: PatientCluster, quick: bool) -> Iterator[dict]:
+    yield from measure_kinds(partial(measure_commands, system), quick)
+    system.administer("split", 2)
+    yield from measure_kinds(partial(measure_move, system), quick)
 
 
 def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
@@ -56,15 +112,10 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
         system = PatientCluster(own)
         try:
             system.start()
-            for name, kind in KINDS.items():
-                rounds = defaultdict(list)
-                for _ in range(1 if quick else ROUNDS):
-                    for step, *turns in measure(system, kind, kind.count // (10 if quick else 1)):
-                        rounds[step].append(turns)
-                for step, turns in rounds.items():
-                    leader, followers = zip(*turns)
-                    rows.append({"type": name, "step": step, "leader_ms": leader, "followers_ms": followers})
-                    say(f"{name:<14}{spaced(leader):>12}{spaced(followers):>16}  {step}")
+            for row in measure_all(system, quick):
+                rows.append(row)
+                say(f"{row['type']:<14}{spaced(row['leader_ms']):>12}{spaced(row['followers_ms']):>16}  "
+                    f"{row['step']}")
         finally:
             system.stop()
     if not any(any(row["leader_ms"] + row["followers_ms"]) for row in rows):
