@@ -12,6 +12,9 @@ namespace synchrodb::net::testing {
 namespace {
 
 class Batching : public DatabaseTest {
+ public:
+  ~Batching() noexcept override {}  // a Batcher's destructor may throw
+
  protected:
   explicit Batching(std::vector<std::string> options = {})
       : cluster_(1, std::move(options)),
@@ -19,7 +22,6 @@ class Batching : public DatabaseTest {
         batcher_(*database_, dialer_->timer()) {
     EXPECT_TRUE(wait(batcher_.get("first")).ok()) << cluster_.log(0);
   }
-  ~Batching() noexcept override {}
 
   // call(i) for each i below `count`, all in one turn of the loop.
   template <class Call>
