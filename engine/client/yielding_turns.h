@@ -13,6 +13,7 @@ class YieldingTurns final : public Turns {
 
  private:
   void pause() override { sleep_until(fibers_, clock_.now()); }
+  bool time_slice_is_over() override { return fibers_.time_slice_is_over(); }
 
   Clock& clock_;
   Fibers& fibers_;

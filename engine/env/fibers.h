@@ -1,4 +1,4 @@
-// Fibers: the four things that a world must provide. Event, Mutex, Channel and time-outs are
+// Fibers: what a world must provide. Event, Mutex, Channel and time-outs are
 // written once above them, in sync.h.
 #pragma once
 
@@ -32,6 +32,9 @@ class Fibers {
   virtual void wake(Fiber* fiber) = 0;
   // The fiber unwinds by Cancelled from its current or next park.
   virtual void cancel(Fiber* fiber) = 0;
+  // Whether the running fiber should let others run. Its time slice begins when it first asks after
+  // a park. Never true in a world where computing takes no time.
+  virtual bool time_slice_is_over() { return false; }
 };
 
 }  // namespace synchrodb

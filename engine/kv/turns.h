@@ -5,9 +5,13 @@
 // heartbeats and answering them. What is counted depends on the command and the keys alone, never
 // on a clock, so that a simulated run is the same each time.
 //
+// On a real machine a unit may take ten times as long as it should, as when a hypervisor has to
+// supply each fresh page. There a turn also ends with its time slice.
+//
 // Whoever reads the keys meanwhile would see half a command: see Replica::mid_command().
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -26,11 +30,9 @@ class Turns {
   void worked(std::size_t units = 1) {
     untaken_ += units;
     done_ += units;
-    if (done_ < kWorkPerTurn) [[likely]] {
-      return;
+    if (done_ >= next_check_) [[unlikely]] {
+      pause_if_due();
     }
-    done_ = 0;
-    pause();
   }
   // The same for work that others of the group may not have, such as copying what a snapshot
   // shares: nothing but pauses may depend on it.
@@ -44,6 +46,8 @@ class Turns {
 
   // Others have their turn. Parks.
   virtual void pause() = 0;
+  // True: pause now. Replicas disagree on this, so nothing but pauses may depend on it.
+  virtual bool time_slice_is_over() { return false; }
 
   // The units since the last call.
   std::size_t take_work() { return std::exchange(untaken_, 0); }
@@ -51,7 +55,17 @@ class Turns {
   void pause_after(std::size_t units) { done_ = kWorkPerTurn - units; }
 
  private:
+  static constexpr std::size_t kWorkPerCheck = 256;
+
+  void pause_if_due() {
+    const bool due = done_ >= kWorkPerTurn || time_slice_is_over();
+    if (due) done_ = 0;
+    next_check_ = std::min(done_ + kWorkPerCheck, kWorkPerTurn);
+    if (due) pause();
+  }
+
   std::size_t done_ = 0;  // in this turn
+  std::size_t next_check_ = kWorkPerCheck;
   std::size_t untaken_ = 0;
 };
 

@@ -143,6 +143,7 @@ class Replica final : public WriterClient, private Turns {
   void prepare_for_input();
   bool has_work_left() const;
   void pause() override;
+  bool time_slice_is_over() override { return env_.fibers.time_slice_is_over(); }
   void serve_others(Duration after);
   void take_input(const Now& now);
   void note_absence(const Now& now);

@@ -22,7 +22,8 @@ namespace {
 constexpr std::size_t kFibersPerTurn = 1024;
 // Once they have taken so long, those that are ready have the next turn: what is large takes long
 // in several of them, one after the other.
-constexpr Duration kLongTurn = milliseconds(5);
+constexpr Duration kLongTurn = milliseconds(2);
+constexpr Duration kTimeSlice = milliseconds(1);  // of one fiber
 // KJ's timers stand still while the machine sleeps, the seam's clock does not: look again this
 // often.
 constexpr Duration kLongestWait = seconds(1);
@@ -86,6 +87,7 @@ struct Loop::Impl {
   void run_body(Record& record);
   void make_ready(Record& record);
   void suspend(Instant deadline);
+  void resume(Record& record);
   bool is_stale(const TimerQueue::Item& item) const;
   void fire_timers();
   kj::Promise<void> after(Duration duration);
@@ -105,6 +107,7 @@ struct Loop::Impl {
   std::vector<std::unique_ptr<Worker>> workers;
   std::vector<Worker*> idle;
   Record* running = nullptr;
+  Instant slice_ends = kNever;  // until the running fiber asks
   std::size_t live = 0;
   TimerQueue timers;
   FineTimer fine_timer;
@@ -160,8 +163,7 @@ void Loop::Impl::work(Worker& worker) {
 }
 
 void Loop::Impl::run_body(Record& record) {
-  running = &record;
-  record.state = Record::State::kRunning;
+  resume(record);
   try {
     const std::function<void()> body = std::move(record.body);
     record.body = nullptr;
@@ -200,8 +202,13 @@ void Loop::Impl::suspend(Instant deadline) {
   if (deadline != kNever) timers.push({deadline, record.index, record.ticket});
   running = nullptr;
   record.worker->context->suspend();
+  resume(record);
+}
+
+void Loop::Impl::resume(Record& record) {
   running = &record;
   record.state = Record::State::kRunning;
+  slice_ends = kNever;
 }
 
 // Its fiber has been woken since.
@@ -359,6 +366,13 @@ void Loop::cancel(Fiber* fiber) {
   if (record == nullptr) return;
   record->cancelled = true;
   wake(fiber);
+}
+
+bool Loop::time_slice_is_over() {
+  if (impl_->running == nullptr) return false;
+  const Instant now = monotonic_now();
+  if (impl_->slice_ends == kNever) impl_->slice_ends = now + kTimeSlice;
+  return now >= impl_->slice_ends;
 }
 
 void Loop::beside(WorkerThread& thread, std::function<void()> work) {

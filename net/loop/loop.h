@@ -45,6 +45,7 @@ class Loop final : public Fibers {
   bool park(Instant deadline) override;
   void wake(Fiber* fiber) override;
   void cancel(Fiber* fiber) override;
+  bool time_slice_is_over() override;
 
   // Waits for the promise; its exception (kj::Exception) is thrown here. A fiber that is cancelled
   // meanwhile drops the promise and unwinds by Cancelled. Worker fibers only.

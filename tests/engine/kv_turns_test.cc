@@ -15,9 +15,11 @@ constexpr std::size_t kMany = 50'000;
 class Pauses final : public Turns {
  public:
   std::size_t count = 0;
+  bool slow = false;
 
  private:
   void pause() override { ++count; }
+  bool time_slice_is_over() override { return slow; }
 };
 
 // Applies everything to two machines, one of which takes turns.
@@ -69,6 +71,19 @@ TEST(KvTurns, ACommandOfManyKeysPauses) {
   EXPECT_GE(machines.read({"KEYS", "*"}), 5);
   EXPECT_GE(machines.read(of_many("MGET")), 5);
   EXPECT_GE(machines.run(of_many("DEL")), 5);
+}
+
+TEST(KvTurns, ASlowMachinePausesMoreOftenWithTheSameResult) {
+  TwoMachines fast;
+  TwoMachines slow;
+  slow.pauses.slow = true;
+  for (const Argv& command : {of_many("MSET", {"x"}), of_many("RPUSH"), of_many("DEL")}) {
+    const std::size_t usual = fast.run(command);
+    EXPECT_GE(slow.run(command), 8 * usual) << command[0];
+  }
+  const std::size_t usual = fast.read(of_many("MGET"));
+  EXPECT_GE(slow.read(of_many("MGET")), 8 * usual);
+  EXPECT_GT(usual, 0);
 }
 
 TEST(KvTurns, LargeValuesCountAsMany) {

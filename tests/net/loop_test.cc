@@ -155,6 +155,21 @@ TEST(Loop, WhatIsPutOffHappensWhileAFiberWorksInTurns) {
   EXPECT_LT(turns, 50);
 }
 
+TEST(Loop, AFiberGetsANewTimeSliceAfterEachPark) {
+  Loop loop;
+  EXPECT_FALSE(loop.time_slice_is_over());
+  loop.run([&] {
+    for (int slice = 0; slice < 2; ++slice) {
+      ::usleep(3000);  // before it first asks
+      EXPECT_FALSE(loop.time_slice_is_over());
+      ::usleep(3000);
+      EXPECT_TRUE(loop.time_slice_is_over());
+      sleep_until(loop, monotonic_now());
+    }
+    loop.stop();
+  });
+}
+
 TEST(Loop, TheEndOfATurnComesAfterAllFibersThatAreReady) {
   Loop loop;
   std::string order;
