@@ -8,7 +8,11 @@
 namespace synchrodb {
 
 Writer::Writer(Env& env, Storage& storage, const StorageOptions& options)
-    : env_(env), storage_(storage), confirm_after_(options.confirm_after), work_(env.fibers) {}
+    : env_(env), storage_(storage), confirm_after_(options.confirm_after), work_(env.fibers) {
+  storage.let_others_run = [&env] {
+    if (env.fibers.time_slice_is_over()) sleep_until(env.fibers, env.clock.now());
+  };
+}
 
 void Writer::attach(GroupId group, WriterClient* client) {
   clients_.emplace(group, client);

@@ -16,10 +16,13 @@ void BatchBuilder::clear() {
   length_ = 0;
 }
 
+void BatchBuilder::reserve(std::uint64_t length) {
+  const std::size_t needed = sectors_for(length) * kSector;
+  if (needed > sectors_.capacity()) sectors_.reserve(needed + needed / 8);
+}
+
 void BatchBuilder::append(const char* bytes, std::size_t length) {
-  // In one step, where it would be many.
-  const std::size_t needed = sectors_for(length_ + length) * kSector;
-  if (needed > 2 * sectors_.capacity()) sectors_.reserve(needed + needed / 8);
+  if (length > kSector) reserve(length_ + length);  // in one step, where it would be many
   while (length > 0) {
     const std::size_t filled = length_ % kSectorPayload;
     if (filled == 0) sectors_.resize(sectors_.size() + kSector, '\0');

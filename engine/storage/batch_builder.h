@@ -11,6 +11,8 @@ class BatchBuilder {
  public:
   // Forgets everything and keeps the memory.
   void clear();
+  // Makes room for so much payload at once: growing later would copy all of it in one turn.
+  void reserve(std::uint64_t length);
   bool empty() const { return length_ == 0; }
   // Of the payload so far.
   std::uint64_t length() const { return length_; }

@@ -13,6 +13,17 @@ constexpr std::uint64_t kMostCopied = 1024 * 1024;
 // But a quiet group would keep all that the others write on the disk, so more is copied once it
 // pins eight times as much.
 constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
+constexpr std::uint64_t kLargeBatch = 64 * 1024;
+
+std::uint64_t length_of_entries(const std::vector<GroupBatch>& batches) {
+  std::uint64_t length = 0;
+  for (const GroupBatch& b : batches) {
+    for (const EntryRef& entry : b.batch.entries) {
+      length += kRecordHeader + kEntryFixed + entry->payload().size();
+    }
+  }
+  return length;
+}
 
 std::uint64_t copy_budget(const std::map<GroupId, GroupLog>& groups, std::uint64_t new_segment,
                           std::uint64_t segment_bytes) {
@@ -49,6 +60,7 @@ Result<> NodeStorage::write(const std::vector<GroupBatch>& batches,
   // A snapshot is durable before the log that follows it.
   if (Result<> r = keep(write_snapshots(batches, staged)); !r) return r;
   builder_.clear();
+  builder_.reserve(length_of_entries(batches));
   touched_.clear();
   for (const GroupBatch& batch : batches) encode(batch);
   if (builder_.empty()) return {};
@@ -110,6 +122,7 @@ void NodeStorage::encode_entry(GroupId group, GroupLog& log, const EntryRef& ent
   if (!previous && before < log.base()) log.reset(before, Term{});
   builder_.entry(group, *entry, previous.value_or(Term{}));
   log.append(entry);
+  if (builder_.length() > kLargeBatch && let_others_run) let_others_run();
 }
 
 Result<> NodeStorage::commit() {

@@ -23,7 +23,7 @@ namespace synchrodb::net {
 // The loop's thread only; calls park.
 class OpenFile {
  public:
-  static constexpr std::size_t kMostBuffered = 1024 * 1024;
+  static constexpr std::size_t kMostBuffered = 256 * 1024;
 
   struct Identity {
     std::string folder;

@@ -107,6 +107,21 @@ TEST_F(StorageLog, EntriesComeBackAsTheyWere) {
   }
 }
 
+TEST_F(StorageLog, OthersRunWhileALargeBatchIsEncoded) {
+  open();
+  std::size_t chances = 0;
+  storage_->let_others_run = [&] { ++chances; };
+  append(kGroup, 1, 1);
+  EXPECT_EQ(chances, 0);
+  GroupBatch b{kGroup, {}};
+  for (std::uint64_t i = 2; i <= 100; ++i) {
+    b.batch.entries.push_back(test_entry(kGroup, Term{1}, Index{i}, 10'000));
+  }
+  write(std::move(b));
+  EXPECT_GE(chances, 90);
+  EXPECT_EQ(reopen().at(kGroup).entries.size(), 100);
+}
+
 TEST_F(StorageLog, AnEntryThatExistsIsReplacedWithAllThatFollow) {
   open();
   vote(kGroup, 1);
