@@ -18,7 +18,7 @@ namespace synchrodb {
 
 class HeldReplies {
  public:
-  static constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
+  static constexpr std::size_t kPieceBytes = std::size_t{128} << 10;
   static constexpr std::size_t kMostBytes = std::size_t{2} << 30;
   // A reply is dropped this long after a piece of it was last sent.
   static constexpr Duration kPatience = seconds(10);
