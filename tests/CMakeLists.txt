@@ -167,6 +167,7 @@ if(SYNCHRODB_PYTHON)
                    -p no:cacheprovider --server $<TARGET_FILE:synchrodb-server>
                    --cli $<TARGET_FILE:synchrodb-cli> --sim $<TARGET_FILE:synchrodb-sim>)
   set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800 LABELS upgrades PROCESSORS 2
+    RESOURCE_LOCK released_server
     SKIP_REGULAR_EXPRESSION "this clone does not have commit"
     ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
 endif()

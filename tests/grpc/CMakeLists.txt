@@ -23,3 +23,8 @@ if(SYNCHRODB_PYTHON AND TARGET synchrodb-sim)
 endif()
 list(TRANSFORM tests PREPEND grpc.)
 set_tests_properties(${tests} PROPERTIES LABELS grpc TIMEOUT 300)
+
+# It may have to build the released server first.
+python_test(grpc.batches batches_test.py ${programs})
+set_tests_properties(grpc.batches PROPERTIES LABELS grpc TIMEOUT 1800 RESOURCE_LOCK released_server
+  SKIP_REGULAR_EXPRESSION "this clone does not have commit")

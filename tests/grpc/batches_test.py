@@ -1,0 +1,61 @@
+#!/usr/bin/python3
+"""Concurrent gets and puts through one gRPC server, which sends them to the node in batches.
+
+usage: batches_test.py SYNCHRODB_GRPC SERVER CLI
+"""
+
+import signal
+import sys
+from unittest import mock
+
+import grpc_support
+from grpc_support import DEADLINE, ROOT, Case, GrpcServer, edge_support, v1
+
+sys.path.insert(0, str(ROOT / "tests/upgrades"))
+from released import released_server
+
+KEYS = [b"key %d" % i for i in range(40)]
+
+
+class Batches(Case):
+    def connect(self):
+        self.node = self.server()
+        self.gateway = GrpcServer(self, [self.node.rpc]).started()
+        self.database = self.gateway.database()
+
+    def at_once(self, method, requests):
+        """The node is paused until all calls have arrived, so most of them must share a batch."""
+        self.node.process.send_signal(signal.SIGSTOP)
+        try:
+            calls = [method.future(request, timeout=DEADLINE) for request in requests]
+            self.eventually(lambda: self.gateway.metric("grpc_calls") == len(calls), self.gateway.log)
+        finally:
+            self.node.process.send_signal(signal.SIGCONT)
+        return [call.result() for call in calls]
+
+    def put_and_get_all(self):
+        puts = self.at_once(self.database.Put, [v1.PutRequest(key=key, value=key) for key in KEYS])
+        gets = self.at_once(self.database.Get, [v1.GetRequest(key=key) for key in KEYS])
+        self.assertEqual([got.record.value for got in gets], KEYS)
+        self.assertEqual([got.record.version for got in gets], [put.version for put in puts])
+
+    def test_metrics_count_batches_and_their_calls(self):
+        self.connect()
+        self.assertEqual(self.gateway.metric("grpc_batches_total"), 0)
+        self.put_and_get_all()
+        batches = self.gateway.metric("grpc_batches_total")
+        self.assertGreater(batches, 0)
+        self.assertIn(self.gateway.metric("grpc_batched_calls_total"),
+                      range(2 * int(batches), 2 * len(KEYS) + 1))
+
+    def test_a_released_node_serves_the_gets_one_by_one(self):
+        with mock.patch.object(edge_support.Programs, "server", released_server()):
+            self.connect()
+        self.put_and_get_all()
+        batches = self.gateway.metric("grpc_batches_total")
+        self.at_once(self.database.Get, [v1.GetRequest(key=key) for key in KEYS])
+        self.assertEqual(self.gateway.metric("grpc_batches_total"), batches)
+
+
+if __name__ == "__main__":
+    grpc_support.main()
