@@ -16,6 +16,7 @@
 
 #include "engine/env/sync.h"
 #include "net/disk/file_name.h"
+#include "net/disk/open_file.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {
@@ -156,7 +157,7 @@ TEST(DirectoryDisk, AFullDiskIsNoSpaceAndHarmsNothingElse) {
                  {"preallocation of wal-1", place.path(), "No space left"});
     EXPECT_EQ(file->size(), 0U);
     // Small writes are found out at the sync, and it is final.
-    ASSERT_TRUE(file->write(0, std::string(500'000, 'x')));
+    ASSERT_TRUE(file->write(0, std::string(OpenFile::kMostBuffered, 'x')));
     expect_error(file->sync(), ErrorCode::kNoSpace, {"write of wal-1", "No space left"});
     EXPECT_EQ(file->size(), std::filesystem::file_size(place.path("data/wal-1")));
     expect_error(file->sync(), ErrorCode::kNoSpace, {"sync of wal-1", "refused after an earlier"});
