@@ -51,6 +51,8 @@ class Batches(Case):
     def test_a_released_node_serves_the_gets_one_by_one(self):
         with mock.patch.object(edge_support.Programs, "server", released_server()):
             self.connect()
+        self.at_once(self.database.Get, [v1.GetRequest(key=key) for key in KEYS])
+        self.assertGreater(self.gateway.metric("grpc_batches_total"), 0)  # which it refused
         self.put_and_get_all()
         batches = self.gateway.metric("grpc_batches_total")
         self.at_once(self.database.Get, [v1.GetRequest(key=key) for key in KEYS])
