@@ -4,4 +4,6 @@ target_link_libraries(synchrodb-server PRIVATE synchrodb_net)
 # their own.
 if(NOT SYNCHRODB_SANITIZE)
   target_link_libraries(synchrodb-server PRIVATE ${LIBJEMALLOC})
+  target_sources(synchrodb-server PRIVATE calloc.cc)
+  target_link_options(synchrodb-server PRIVATE LINKER:--wrap=calloc)
 endif()

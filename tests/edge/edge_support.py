@@ -207,6 +207,11 @@ class Server:
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
+    def page_faults(self):
+        """Minor ones, of the loop's thread."""
+        stat = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/stat").read_text()
+        return int(stat.rpartition(")")[2].split()[7])
+
     def cli(self, *words, code=0, options=()):
         done = subprocess.run(
             [Programs.cli, "-p", str(self.port), "--rpc-port", str(self.rpc), *map(str, options),

@@ -177,6 +177,19 @@ class LongWork(ClientCase):
             client.call("RPUSH", "list", element)
         self.assertTrue(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 99) == [b"list", elements])
 
+    def test_messages_between_nodes_reuse_their_memory(self):
+        nodes = self.cluster(3)
+        leader = self.leader_of(nodes)
+        client = next(node for node in nodes if node is not leader).client(timeout=60)
+        if b"mem_allocator:jemalloc" not in client.call("INFO", "memory"):
+            self.skipTest("a sanitizer brings its own allocator")
+        pages, calls = 25, 400
+        before = leader.page_faults()
+        for _ in range(calls):  # the leader executes a script, and sends its reply to the follower
+            reply = client.call("EVAL", "return string.rep('x', ARGV[1])", 0, pages * 4096)
+            self.assertEqual(len(reply), pages * 4096)
+        self.assertLess(leader.page_faults() - before, calls * pages / 4)
+
     def test_other_keys_are_served_during_a_long_command(self):
         server = self.server()
         slow, other = server.client(timeout=120), server.client(timeout=120)
