@@ -7,6 +7,7 @@ namespace {
 
 // An ordinary batch is smaller; the memory of a larger one is given back.
 constexpr std::size_t kKeptBytes = std::size_t{4} << 20;
+constexpr std::size_t kBytesBetweenPauses = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -18,14 +19,26 @@ void BatchBuilder::clear() {
 
 void BatchBuilder::reserve(std::uint64_t length) {
   const std::size_t needed = sectors_for(length) * kSector;
-  if (needed > sectors_.capacity()) sectors_.reserve(needed + needed / 8);
+  if (needed <= sectors_.capacity()) return;
+  std::string larger;
+  larger.reserve(std::max(needed + needed / 8, 2 * sectors_.capacity()));
+  while (larger.size() < sectors_.size()) {
+    if (!larger.empty()) pause_();
+    larger.append(sectors_, larger.size(), kBytesBetweenPauses);
+  }
+  sectors_ = std::move(larger);
+}
+
+void BatchBuilder::add_sector() {
+  if (!sectors_.empty() && sectors_.size() % kBytesBetweenPauses == 0) pause_();
+  sectors_.resize(sectors_.size() + kSector, '\0');
 }
 
 void BatchBuilder::append(const char* bytes, std::size_t length) {
-  if (length > kSector) reserve(length_ + length);  // in one step, where it would be many
+  reserve(length_ + length);
   while (length > 0) {
     const std::size_t filled = length_ % kSectorPayload;
-    if (filled == 0) sectors_.resize(sectors_.size() + kSector, '\0');
+    if (filled == 0) add_sector();
     const std::size_t part = std::min(length, kSectorPayload - filled);
     std::memcpy(&sectors_[sectors_.size() - kSectorPayload + filled], bytes, part);
     bytes += part;
@@ -77,9 +90,10 @@ void BatchBuilder::pad_to_leave(std::size_t free) {
 
 std::string_view BatchBuilder::seal(std::uint64_t segment, std::uint32_t first_sector,
                                     std::uint64_t sequence, std::uint64_t watermark) {
-  if (sectors_.empty()) sectors_.resize(kSector, '\0');
+  if (sectors_.empty()) add_sector();
   const auto count = static_cast<std::uint32_t>(sectors_.size() / kSector);
   for (std::uint32_t i = 0; i < count; ++i) {
+    if (i > 0 && i * kSector % kBytesBetweenPauses == 0) pause_();
     char* sector = sectors_.data() + i * kSector;
     SectorHeader header{
         0, first_sector + i, segment, sequence, watermark, i, static_cast<std::uint32_t>(length_)};

@@ -1,7 +1,9 @@
 // Formats one batch of the log straight into its sectors: one copy of every byte.
 #pragma once
 
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "engine/storage/format.h"
 
@@ -9,9 +11,12 @@ namespace synchrodb::storage {
 
 class BatchBuilder {
  public:
+  // `pause` is called for every 64 KiB that are encoded, moved or sealed. It may park.
+  explicit BatchBuilder(std::function<void()> pause = [] {}) : pause_(std::move(pause)) {}
+
   // Forgets everything and keeps the memory.
   void clear();
-  // Makes room for so much payload at once: growing later would copy all of it in one turn.
+  // Makes room for so much payload at once: growing step by step would copy it several times.
   void reserve(std::uint64_t length);
   bool empty() const { return length_ == 0; }
   // Of the payload so far.
@@ -33,7 +38,9 @@ class BatchBuilder {
  private:
   void append(const char* bytes, std::size_t length);
   void record(RecordType type, GroupId group, std::string_view fixed, std::string_view payload);
+  void add_sector();
 
+  std::function<void()> pause_;
   std::string sectors_;
   std::uint64_t length_ = 0;
 };

@@ -12,7 +12,8 @@ namespace synchrodb::storage {
 inline constexpr std::uint64_t kNoSegment = 0;
 
 // `count` sectors from `first`. Not zeros: a write of zeros that missed its place would erase what
-// is there without a trace, and pass for the end of the log.
-std::string filler(std::uint32_t first, std::uint32_t count);
+// is there without a trace, and pass for the end of the log. `spare`: an earlier result, whose
+// memory is reused.
+std::string filler(std::uint32_t first, std::uint32_t count, std::string spare = {});
 
 }  // namespace synchrodb::storage

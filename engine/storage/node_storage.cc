@@ -13,7 +13,17 @@ constexpr std::uint64_t kMostCopied = 1024 * 1024;
 // But a quiet group would keep all that the others write on the disk, so more is copied once it
 // pins eight times as much.
 constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
-constexpr std::uint64_t kLargeBatch = 64 * 1024;
+constexpr std::uint64_t kTrimmedPerStep = 1024;
+
+// A snapshot may stand for a million entries, each of which is a cache miss.
+void trim_in_steps(GroupLog& log, Index index, const std::function<void()>& pause) {
+  while (log.entries().size() > kTrimmedPerStep &&
+         log.base().value + kTrimmedPerStep < index.value) {
+    log.trim(Index{log.base().value + kTrimmedPerStep});
+    pause();
+  }
+  log.trim(index);
+}
 
 std::uint64_t length_of_entries(const std::vector<GroupBatch>& batches) {
   std::uint64_t length = 0;
@@ -122,7 +132,6 @@ void NodeStorage::encode_entry(GroupId group, GroupLog& log, const EntryRef& ent
   if (!previous && before < log.base()) log.reset(before, Term{});
   builder_.entry(group, *entry, previous.value_or(Term{}));
   log.append(entry);
-  if (builder_.length() > kLargeBatch && let_others_run) let_others_run();
 }
 
 Result<> NodeStorage::commit() {
@@ -146,6 +155,7 @@ Result<> NodeStorage::commit() {
 
 void NodeStorage::encode_whole_log(GroupId group, std::uint64_t segment) {
   GroupLog& log = groups_[group];
+  builder_.reserve(builder_.length() + log.bytes());
   builder_.position(RecordType::kReset, group, log.base(), log.base_term());
   Term previous = log.base_term();
   for (const EntryRef& entry : log.entries()) {
@@ -221,7 +231,8 @@ Result<> NodeStorage::finish_snapshot(GroupId group) {
   if (!current) return keep(current.error());
   // Recovered entries begin right after the snapshot, so nothing before it needs to stay; its
   // segments go at the next rotation.
-  if (current.value()) groups_[group].trim(snapshots_.current(group)->index);
+  if (current.value())
+    trim_in_steps(groups_[group], snapshots_.current(group)->index, let_others_run);
   return {};
 }
 

@@ -23,7 +23,8 @@ class NodeStorage : public Storage {
         options_(options),
         hard_states_(disk),
         snapshots_(disk, buggify),
-        wal_(disk, buggify, options) {}
+        wal_(disk, buggify, options),
+        builder_([this] { let_others_run(); }) {}
 
   Result<std::map<GroupId, DurableState>> recover() override;
   Result<> write(const std::vector<GroupBatch>& batches,

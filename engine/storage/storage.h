@@ -68,8 +68,9 @@ class Storage {
   // is unknown, the node must stop and recover.
   virtual Result<> write(const std::vector<GroupBatch>& batches,
                          std::vector<StagedSnapshot>& staged) = 0;
-  // If set, write() calls it between the entries of a large batch. It may park, as the disk does.
-  std::function<void()> let_others_run;
+  // Called at intervals while a large batch is encoded or a long log is trimmed. It may park, as
+  // the disk does.
+  std::function<void()> let_others_run = [] {};
 
   // Records durably that all that was written before has been synced (see confirm_after).
   virtual Result<> confirm() = 0;

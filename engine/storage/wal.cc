@@ -104,7 +104,8 @@ Result<> Wal::fill_ahead(std::uint32_t end) {
   const std::uint32_t count = std::min(fill_ahead_, sectors_ - end);
   written_ = end + count;
   if (count == 0) return {};
-  return file_->write(std::uint64_t{end} * kSector, filler(end, count));
+  filler_ = filler(end, count, std::move(filler_));
+  return file_->write(std::uint64_t{end} * kSector, filler_);
 }
 
 Result<> Wal::release_below(std::uint64_t head, bool recycle) {

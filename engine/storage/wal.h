@@ -54,6 +54,7 @@ class Wal {
   std::deque<LogFile> files_;  // rising; the last is the current one
   std::vector<LogFile> free_;  // dead, still under their old names
   std::unique_ptr<File> file_;
+  std::string filler_;  // kept, because fresh pages for it can hold the loop for milliseconds
   std::uint64_t segment_ = 0;
   std::uint32_t sectors_ = 0;  // of the current segment
   std::uint32_t next_sector_ = 0;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "engine/storage/batch_builder.h"
 #include "engine/storage/crc32c.h"
 #include "engine/storage/filler.h"
 #include "engine/storage/group_log.h"
@@ -118,8 +119,23 @@ TEST_F(StorageLog, OthersRunWhileALargeBatchIsEncoded) {
     b.batch.entries.push_back(test_entry(kGroup, Term{1}, Index{i}, 10'000));
   }
   write(std::move(b));
-  EXPECT_GE(chances, 90);
+  EXPECT_GE(chances, 2 * 15);  // a megabyte is encoded, then sealed
   EXPECT_EQ(reopen().at(kGroup).entries.size(), 100);
+}
+
+TEST_F(StorageLog, OthersRunWhileALongLogIsTrimmed) {
+  open();
+  GroupBatch b{kGroup, {}};
+  for (std::uint64_t i = 1; i <= 10'000; ++i) {
+    b.batch.entries.push_back(test_entry(kGroup, Term{1}, Index{i}, 10));
+  }
+  write(std::move(b));
+  std::size_t chances = 0;
+  storage_->let_others_run = [&] { ++chances; };
+  const SnapshotMeta meta = snapshot_meta(Index{9'998}, Term{1});
+  ASSERT_TRUE(testing::save_snapshot(*storage_, kGroup, meta, "state"));
+  EXPECT_GE(chances, 9);
+  EXPECT_EQ(indexes(reopen().at(kGroup)), (std::vector<std::uint64_t>{9'999, 10'000}));
 }
 
 TEST_F(StorageLog, AnEntryThatExistsIsReplacedWithAllThatFollow) {
@@ -320,6 +336,36 @@ TEST_F(StorageLog, AQuietGroupWithALongLogDoesNotPinTheLogForEver) {
   }
   EXPECT_LE(most, 14U);
   EXPECT_EQ(indexes(reopen().at(kSlow)), (std::vector<std::uint64_t>{1, 2}));
+}
+
+TEST_F(StorageLog, OthersRunWhileAQuietGroupsLogIsCopiedForward) {
+  options_.segment_bytes = 256 << 10;
+  open();
+  vote(kGroup, 1);
+  vote(kSlow, 1);
+  for (std::uint64_t i = 1; i <= 100; ++i) append(kSlow, i, 1, 10'000);
+  std::size_t chances = 0;
+  storage_->let_others_run = [&] { ++chances; };
+  for (std::uint64_t i = 1; i <= 1000 && chances == 0; ++i) {
+    append(kGroup, i, 1, 30'000);
+    const SnapshotMeta meta = snapshot_meta(Index{i}, Term{1});
+    ASSERT_TRUE(testing::save_snapshot(*storage_, kGroup, meta, "state"));
+  }
+  EXPECT_GE(chances, 2 * 15);  // its megabyte is encoded, then sealed
+  EXPECT_EQ(reopen().at(kSlow).entries.size(), 100);
+}
+
+TEST(BatchBuilder, PausesWhileItMovesToLargerMemory) {
+  std::size_t pauses = 0;
+  storage::BatchBuilder builder([&] { ++pauses; });
+  storage::BatchBuilder unmoved;
+  const EntryRef entry = test_entry(kGroup, Term{1}, Index{1}, 1 << 20);
+  builder.entry(kGroup, *entry, Term{});
+  unmoved.entry(kGroup, *entry, Term{});
+  pauses = 0;
+  builder.reserve(8 << 20);
+  EXPECT_GE(pauses, 16);
+  EXPECT_TRUE(builder.seal(1, 1, 1, 0) == unmoved.seal(1, 1, 1, 0));
 }
 
 TEST_F(StorageLog, RestartsDoNotMakeTheLogGrow) {
