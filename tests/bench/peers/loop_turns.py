@@ -18,7 +18,7 @@ from pathlib import Path
 
 from big_collections import KINDS, Kind, execute, grow, steps
 from large import Caller
-from processes import PeerError
+from processes import PeerError, stolen_share
 from servers import SynchroDb
 
 ROUNDS = 3
@@ -107,6 +107,8 @@ def measure_all(system: PatientCluster, quick: bool) -> Iterator[dict]:
 def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
     """The rows, each told to `say` as soon as it is known. Quick: one round, a tenth of the elements."""
     rows = []
+    machine = Path("/proc/stat")
+    before = machine.read_text()
     say(f"{'type':<14}{'leader, ms':>12}{'followers, ms':>16}  during (a figure for each round)")
     with tempfile.TemporaryDirectory(prefix="synchrodb-turns-", dir=folder) as own:
         system = PatientCluster(own)
@@ -121,6 +123,8 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
     if not any(any(row["leader_ms"] + row["followers_ms"]) for row in rows):
         raise PeerError("no node reported a turn of a millisecond: does this server know event-loop-cpu?")
     say(summary(rows))
+    say(f"Steal time: {stolen_share(before, machine.read_text()):.1%} of the busy time. "
+        "A turn that waits for a withheld core counts the wait as CPU time.")
     return rows
 
 

@@ -17,7 +17,7 @@ import failover
 import peers
 import table
 from drive import Cell, Figures
-from processes import PeerError, cpu_seconds_of_stat, find_binary, wait_until
+from processes import PeerError, cpu_seconds_of_stat, find_binary, stolen_share, wait_until
 from wire import ServerError, read_resp_reply, resp_request
 
 PEERS = Path(__file__).resolve().parent / "peers.py"
@@ -37,6 +37,12 @@ class Parsing(unittest.TestCase):
         before = cpu_seconds_of_stat(stat.read_text())
         wait_until(lambda: sum(range(100_000)) and cpu_seconds_of_stat(stat.read_text()) > before,
                    30, "CPU time")
+
+    def test_steal_time_is_a_share_of_the_busy_time(self):
+        before = "cpu  100 0 100 100 100 0 0 5 0 0\ncpu0 1 2 3\n"
+        after = "cpu  150 5 115 900 300 1 4 30 0 0\ncpu0 4 5 6\n"
+        self.assertEqual(stolen_share(before, after), 0.25)
+        self.assertEqual(stolen_share(before, before), 0)
 
     def test_redis_benchmark(self):
         text = ('WARNING: Could not fetch server CONFIG\n"test","rps","avg_latency_ms",'

@@ -50,6 +50,14 @@ def cpu_seconds_of_stat(text):
     return (int(fields[11]) + int(fields[12])) / TICKS
 
 
+def stolen_share(before: str, after: str) -> float:
+    """Of the time that the cores had work, the share for which a hypervisor withheld them, between two
+    readings of /proc/stat."""
+    user, nice, system, _idle, _iowait, irq, softirq, steal = (
+        int(new) - int(old) for old, new in zip(before.split()[1:9], after.split()[1:9]))
+    return steal / max(user + nice + system + irq + softirq + steal, 1)
+
+
 class Process(_shared.Process):
     """One server: what it costs, too."""
 
