@@ -8,8 +8,10 @@ Usage: peers.py --turns [--dir DIR] [--server PATH] [--quick]
 
 import contextlib
 import json
+import os
 import statistics
 import subprocess
+import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -18,7 +20,7 @@ from pathlib import Path
 
 from big_collections import KINDS, Kind, execute, grow, steps
 from large import Caller
-from processes import PeerError, stolen_share
+from processes import PeerError, Process, stolen_share
 from servers import SynchroDb
 
 ROUNDS = 3
@@ -41,6 +43,17 @@ class PatientCluster(SynchroDb):
         if done.returncode != 0:
             raise PeerError(f"synchrodb-cli cluster {words[0]}: {done.stdout}{done.stderr}")
         return done.stdout
+
+
+@contextlib.contextmanager
+def cores_awake(folder: Path) -> Iterator[None]:
+    with contextlib.ExitStack() as stack:
+        for core in os.sched_getaffinity(0):
+            command = [sys.executable, Path(__file__).with_name("keep_awake.py"), core]
+            spinner = Process(command, folder / f"awake-{core}")
+            spinner.start()
+            stack.callback(spinner.stop)
+        yield
 
 
 def take_longest_turn_ms(node: Caller) -> int:
@@ -110,7 +123,7 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
     machine = Path("/proc/stat")
     before = machine.read_text()
     say(f"{'type':<14}{'leader, ms':>12}{'followers, ms':>16}  during (a figure for each round)")
-    with tempfile.TemporaryDirectory(prefix="synchrodb-turns-", dir=folder) as own:
+    with tempfile.TemporaryDirectory(prefix="synchrodb-turns-", dir=folder) as own, cores_awake(Path(own)):
         system = PatientCluster(own)
         try:
             system.start()
