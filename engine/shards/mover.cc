@@ -121,6 +121,8 @@ bool Mover::copy_until_few_change(SlotExport& keys) {
 bool Mover::copy_round(SlotExport& keys, Kind last) {
   bool sent = false;
   do {
+    // A parcel of small elements that are not in the cache takes a whole time slice.
+    if (env_.fibers.time_slice_is_over()) sleep_until(env_.fibers, env_.clock.now());
     sent = source_is_readable() && !keys.lost_track() && copy_parcel(keys, last);
   } while (sent && !keys.round_over());
   return couriers_.finish() && sent;
