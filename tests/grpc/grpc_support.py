@@ -1,6 +1,7 @@
 """What the tests of synchrodb-grpc share: its process, and Python stubs of its schema."""
 
 import atexit
+import faulthandler
 import os
 import shutil
 import subprocess
@@ -43,6 +44,7 @@ class Programs:
 def main():
     """usage: TEST SYNCHRODB_GRPC SERVER CLI [unittest options]"""
     Programs.grpc = str(Path(sys.argv.pop(1)).resolve(strict=True))
+    faulthandler.dump_traceback_later(280)  # shows where a test hangs, before ctest ends it
     edge_support.main()
 
 
