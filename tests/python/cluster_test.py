@@ -246,3 +246,36 @@ def test_two_programs_do_not_get_the_same_port_while_no_server_holds_it():
     other.communicate("\n")
     assert len(theirs) == len(ours) == 600
     assert not theirs & ours
+
+
+def test_a_process_starts_without_fork_handlers(tmp_path):
+    """Those of gRPC deadlock now and then, if other threads are calling into it."""
+    program = f"""
+import os
+from synchrodb.processes import Process
+os.register_at_fork(before=lambda: os._exit(7))
+process = Process(["true"], {str(tmp_path)!r})
+process.start()
+os._exit(process.wait(30))
+"""
+    assert subprocess.run([sys.executable, "-c", program], timeout=60, check=False).returncode == 0
+
+
+def test_a_process_is_its_program_once_started_and_ignores_no_signal(tmp_path):
+    process = Process(["sleep", "60"], tmp_path)
+    process.start()
+    try:
+        status = Path(f"/proc/{process.pid}/status").read_text()
+        assert Path(f"/proc/{process.pid}/exe").resolve().name == "sleep"
+    finally:
+        process.kill()
+    ignored = int(status.split("SigIgn:")[1].split()[0], 16)
+    assert not ignored & (1 << signal.SIGPIPE - 1 | 1 << signal.SIGXFSZ - 1)
+
+
+def test_a_program_that_cannot_be_executed_is_named(tmp_path):
+    with pytest.raises(FileNotFoundError, match="no-such-server"):
+        Process(["./no-such-server"], tmp_path).start()
+    (tmp_path / "text").write_text("not a program")
+    with pytest.raises(PermissionError, match="text"):
+        Process(["./text"], tmp_path).start()

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import ctypes
 import errno
 import fcntl
 import functools
 import os
 import random
-import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable
@@ -18,8 +17,25 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-_PR_SET_PDEATHSIG = 1
-_prctl = ctypes.CDLL(None, use_errno=True).prctl
+# Asks for SIGKILL at the parent's death, then executes the server. A `preexec_fn` could do that too,
+# but it takes fork() instead of vfork(), and the fork handlers of libraries such as gRPC can deadlock
+# in a program with threads.
+_LAUNCHER = """
+import ctypes, os, signal, sys
+PR_SET_PDEATHSIG = 1
+parent, errors, command = int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
+ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+if os.getppid() != parent:  # it died before the line above
+    os._exit(1)
+for ignored_by_python in signal.SIGPIPE, signal.SIGXFSZ:
+    signal.signal(ignored_by_python, signal.SIG_DFL)
+os.set_inheritable(errors, False)
+try:
+    os.execvp(command[0], command)
+except OSError as error:
+    os.write(errors, b"%d" % error.errno)
+    os._exit(127)
+"""
 _given: set[int] = set()
 # The kernel ends a process with the thread that started it: this one lives as long as the program.
 _starter: tuple[int, ThreadPoolExecutor] | None = None
@@ -130,12 +146,6 @@ def wait_until(condition: Callable[[], Any], seconds: float, what: str) -> Any:
         time.sleep(0.02)
 
 
-def _die_with(parent: int) -> None:
-    _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
-    if os.getppid() != parent:  # it died before the line above
-        os._exit(1)
-
-
 def _start(start: Callable[[], Any]) -> Any:
     global _starter
     if _starter is None or _starter[0] != os.getpid():
@@ -161,17 +171,23 @@ class Process:
         self._process: subprocess.Popen | None = None
 
     def start(self) -> None:
-        """Starts it and does not wait."""
+        """Starts it and does not wait for its end. `OSError` if it cannot be executed."""
         self.folder.mkdir(parents=True, exist_ok=True)
         # A user's settings (ETCD_NAME …) are not for these servers.
         environment = {name: value for name, value in os.environ.items()
                        if not name.startswith(("ETCD_", "SYNCHRODB_"))}
-        parent = os.getpid()
-        with open(self.log, "ab") as log:
-            self._process = _start(lambda: subprocess.Popen(
-                self.command, cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,
-                stdout=log, stderr=log, start_new_session=True,
-                preexec_fn=lambda: _die_with(parent)))
+        reading, writing = os.pipe()
+        launcher = [sys.executable, "-I", "-S", "-c", _LAUNCHER, str(os.getpid()), str(writing)]
+        with open(reading, "rb") as errors:
+            with open(writing, "wb"), open(self.log, "ab") as log:
+                self._process = _start(lambda: subprocess.Popen(
+                    launcher + self.command, cwd=self.folder, env=environment,
+                    stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
+                    pass_fds=[writing]))
+            error = errors.read()  # exec closes the pipe
+        if error:
+            self.kill()
+            raise OSError(int(error), os.strerror(int(error)), self.command[0])
 
     @property
     def pid(self) -> int:
