@@ -145,12 +145,19 @@ void Replica::propose_or_queue(const Now& now, Asked asked) {
   const std::size_t bytes = asked.request.payload.size();
   if (goes_in_parts(bytes)) return propose(now, std::move(asked));
   if (queue_.empty() && protocol_->has_room(bytes)) return propose(now, std::move(asked));
-  if (queued_bytes_ > 0 && queued_bytes_ + bytes > kMostQueuedBytes) {
+  // A retry must find its first copy before it queues. Otherwise, once the queue is longer than a
+  // client's patience, every reply goes to an attempt that has timed out, and the retries keep the
+  // queue that long.
+  std::optional<RequestName> name;
+  if (options_.repeated_writes_wait) name = name_of(asked.request.payload);
+  if (name && waits_already(*name, asked.responder)) return;
+  if (queue_.bytes() > 0 && queue_.bytes() + bytes > kMostQueuedBytes) {
     asked.responder->reply(refused_for_room(true));
     return;
   }
-  queued_bytes_ += bytes;
-  queue_.push_back({std::move(asked), now.mono + kQueuePatience});
+  const std::unique_ptr<Responder> superseded = queue_.push(
+      {std::move(asked.request), std::move(asked.responder), name, now.mono + kQueuePatience});
+  if (superseded) superseded->reply(ClientReply{});
 }
 
 void Replica::wait_for_elements(const Now& now, Asked asked) {
@@ -168,23 +175,15 @@ void Replica::wait_for_elements(const Now& now, Asked asked) {
 
 void Replica::take_queue(const Now& now) {
   while (!queue_.empty()) {
-    Queued& next = queue_.front();
-    const std::size_t bytes = next.asked.request.payload.size();
-    const bool room = protocol_->has_room(bytes);
-    if (!room && now.mono < next.until) return;
-    Asked asked = std::move(next.asked);
-    queue_.pop_front();
-    queued_bytes_ -= bytes;
+    const bool room = protocol_->has_room(queue_.front().request.payload.size());
+    if (!room && now.mono < queue_.deadline()) return;
+    WriteQueue::Write next = queue_.pop();
     if (room) {
-      propose(now, std::move(asked));
+      propose(now, {std::move(next.request), std::move(next.responder)});
     } else {
-      asked.responder->reply(refused_for_room(false));
+      next.responder->reply(refused_for_room(false));
     }
   }
-}
-
-Instant Replica::queue_deadline() const {
-  return queue_.empty() ? kNever : queue_.front().until;
 }
 
 void Replica::propose(const Now& now, Asked asked) {

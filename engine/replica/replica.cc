@@ -117,7 +117,7 @@ void Replica::run() {
     const bool more = snapshots_.tidy() || has_work_left();
     due_ =
         more ? now.mono
-             : std::min({deadline_, stamps_.deadline(), queue_deadline(), large_writes_.deadline(),
+             : std::min({deadline_, stamps_.deadline(), queue_.deadline(), large_writes_.deadline(),
                          waits_.deadline(), snapshots_.deadline(), held_replies_.deadline()});
     input_.wait(due_);
   }

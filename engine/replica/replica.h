@@ -29,6 +29,7 @@
 #include "engine/replica/snapshots.h"
 #include "engine/replica/stamps.h"
 #include "engine/replica/waits.h"
+#include "engine/replica/write_queue.h"
 #include "engine/replica/writer.h"
 
 namespace synchrodb {
@@ -173,7 +174,6 @@ class Replica final : public WriterClient, private Turns {
   void propose_or_queue(const Now& now, Asked asked);
   void wait_for_elements(const Now& now, Asked asked);
   void take_queue(const Now& now);
-  Instant queue_deadline() const;
   void propose(const Now& now, Asked asked);
   bool goes_in_parts(std::size_t payload_bytes) const;
 
@@ -212,12 +212,7 @@ class Replica final : public WriterClient, private Turns {
   std::vector<Asked> requests_;
   std::vector<Asked> handling_;
   std::vector<Asked> waits_asked_;
-  struct Queued {
-    Asked asked;
-    Instant until;
-  };
-  std::deque<Queued> queue_;  // writes for which the log has no room yet
-  std::size_t queued_bytes_ = 0;
+  WriteQueue queue_;
   IoId written_;
   IoId reported_;
 
