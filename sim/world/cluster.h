@@ -14,6 +14,7 @@ namespace synchrodb::sim {
 class Cluster {
  public:
   // Founders are started by start_all(); as many spares stand by for membership changes.
+  // `world` outlives the cluster.
   Cluster(const Surroundings& world, const Plan& plan, const DiskOptions& disk);
 
   void start_all();
@@ -57,7 +58,7 @@ class Cluster {
  private:
   void upgrade(Process& process);
 
-  Surroundings world_;
+  const Surroundings& world_;
   std::uint32_t founders_;
   std::uint32_t older_;  // so many of them begin as the first release
   Duration faulty_time_;
