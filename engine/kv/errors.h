@@ -42,10 +42,13 @@ inline constexpr std::string_view kStaleSequence = "ERR session: stale sequence"
 // To the commands of a pipeline, which are not all of one group: none was executed. No client sees
 // it.
 inline constexpr std::string_view kAskApart = "ASKAPART";
+// To a plan that would found groups on other nodes than the first group's voters.
+inline constexpr std::string_view kStaleFounders =
+    "ERR the members are changing, or this node has missed a change";
 // Whether an error is one of those that a request gets before it is in the log, because of a
 // command that may be the only one of them to deserve it.
 inline bool refused_before_the_log(std::string_view why) {
-  return why == kOutOfMemory || why.starts_with(kHeldBack);
+  return why == kOutOfMemory || why == kStaleFounders || why.starts_with(kHeldBack);
 }
 
 inline Reply wrong_type() {

@@ -5,6 +5,8 @@
 
 #include "engine/kv/absolute_expiry.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/shards/shard_state.h"
+#include "engine/kv/shards/step.h"
 #include "engine/replica/client_replies.h"
 #include "engine/replica/replica.h"
 #include "engine/replica/successor.h"
@@ -125,6 +127,16 @@ ClientReply Replica::refuse_held_back(std::string_view command) const {
                  false);
 }
 
+// Removed nodes never hear of a group, so one that they were to found would never start. Only the
+// leader can tell: its configuration is the one in force at the entry's index.
+bool Replica::has_stale_founders(const std::string& payload) const {
+  const std::optional<ShardPlan> plan = plan_in(payload);
+  if (!plan || plan->groups <= state_machine_.shards().directory.groups()) return false;
+  const Configuration& members = protocol_->configuration();
+  return protocol_->status().role == Role::kLeader &&
+         (members.joint() || plan->founders != members.voters);
+}
+
 // Whoever asked before has given up.
 bool Replica::waits_already(const RequestName& name, std::unique_ptr<Responder>& responder) {
   if (const auto before = large_writes_.replace(name, responder)) {
@@ -200,6 +212,10 @@ void Replica::propose(const Now& now, Asked asked) {
   }
   if (const std::string_view command = held_back(asked.request.payload); !command.empty()) {
     asked.responder->reply(refuse_held_back(command));
+    return;
+  }
+  if (has_stale_founders(asked.request.payload)) {
+    asked.responder->reply(refused(std::string(errors::kStaleFounders), false));
     return;
   }
   stamps_.catch_up();

@@ -170,6 +170,7 @@ class Replica final : public WriterClient, private Turns {
   bool memory_is_full() const;
   std::string_view held_back(const std::string& payload) const;
   ClientReply refuse_held_back(std::string_view command) const;
+  bool has_stale_founders(const std::string& payload) const;
   bool waits_already(const RequestName& name, std::unique_ptr<Responder>& responder);
   void propose_or_queue(const Now& now, Asked asked);
   void wait_for_elements(const Now& now, Asked asked);

@@ -50,6 +50,14 @@ std::optional<ShardStep> step_in(std::string_view payload) {
   return is_step ? ShardStep::decode(in.string()) : std::nullopt;
 }
 
+std::optional<ShardPlan> plan_in(std::string_view payload) {
+  const std::optional<ShardStep> step = step_in(payload);
+  if (!step || step->kind != ShardStep::Kind::kPlan) return std::nullopt;
+  const Result<Request> request = decode(payload);
+  if (!request || request.value().commands[0].size() != 3) return std::nullopt;
+  return ShardPlan::decode(request.value().commands[0][2]);
+}
+
 std::string Layout::encode() const {
   std::string out;
   put_varint(groups, out);

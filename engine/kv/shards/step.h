@@ -84,6 +84,8 @@ struct ShardStep {
 
 // The first step of an encoded request, if it begins with one.
 std::optional<ShardStep> step_in(std::string_view payload);
+// The plan of an encoded request that begins with a well-formed kPlan.
+std::optional<ShardPlan> plan_in(std::string_view payload);
 
 // Statuses that steps answer with.
 inline constexpr std::string_view kAlready = "ALREADY";
