@@ -67,9 +67,7 @@ Reply known_to_both(const Reply& one, const Reply& other) {
 }
 
 // No group believes that it serves slots which another has seen leave. `maps`: from the first on.
-bool agree(const std::vector<SlotMap>& maps) {
-  SlotMap newest;
-  for (const SlotMap& map : maps) newest.learn(map);
+bool agree(const std::vector<SlotMap>& maps, const SlotMap& newest) {
   for (GroupId id = kFirstGroup; id.value <= maps.size(); id = id.next()) {
     for (const SlotMap::Run& run : maps[id.value - 1].runs()) {
       if (run.group != id) continue;
@@ -82,25 +80,35 @@ bool agree(const std::vector<SlotMap>& maps) {
 
 }  // namespace
 
+// Maps that agree are not enough: slots may have passed through a group after it was asked. So a
+// round counts only if it shows no move that was unknown before it.
+//
 // The first group is asked last, so that none is founded unnoticed. A group of several refuses
 // DBSIZE, and tells its map.
 Outcome Client::position(ReadConsistency consistency) {
   std::uint64_t groups = 1;
-  for (Retry retry(*this);;) {
+  SlotMap newest;
+  Retry retry(*this);
+  for (unsigned round = 1;; ++round) {
     std::vector<Reply> indexes(groups);
     std::vector<SlotMap> maps(groups);
     std::uint64_t founded = 1;
+    bool moved = false;
     for (std::uint64_t id = groups; id > 0; --id) {
       Outcome told = group(GroupId{id}).read_request(encode_command({"DBSIZE"}), consistency);
       if (told.kind != Outcome::Kind::kOk || told.reply.is_error()) return told;
       const Reply detail = Refusal::in(told.reply).value_or(Refusal{}).detail;
       Layout layout = Layout::decode(detail).value_or(Layout{});
       indexes[id - 1] = Reply::integer(static_cast<std::int64_t>(told.index.value));
+      moved |= newest.learn(layout.map);
       maps[id - 1] = std::move(layout.map);
       founded = layout.groups;
     }
-    if (founded <= groups && agree(maps)) return outcomes::of(Reply::array(std::move(indexes)));
-    if (founded <= groups && !retry.pause()) return outcomes::refused_too_long();
+    if (founded <= groups && !moved && agree(maps, newest)) {
+      return outcomes::of(Reply::array(std::move(indexes)));
+    }
+    // More slots may move during a pause, so rounds come in pairs.
+    if (round % 2 == 0 && !retry.pause()) return outcomes::refused_too_long();
     groups = std::max(groups, founded);
   }
 }

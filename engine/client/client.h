@@ -48,7 +48,7 @@ class Client {
   // kOk: the index is at least that of every write which the group has acknowledged before.
   Outcome read_index(GroupId id);
   // kOk: an array with such an index of each group, from the first on. No group is past the
-  // activation of slots whose source is not past their seal.
+  // activation of slots unless all their earlier owners are past their seals.
   Outcome position(ReadConsistency consistency);
   // A shard step (engine/kv/shards/step.h) in one group's log. Sent again while the group is busy.
   Outcome run_step(GroupId id, std::vector<std::string> step);

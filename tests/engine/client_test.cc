@@ -7,6 +7,7 @@
 
 #include "engine/kv/errors.h"
 #include "engine/kv/feature_level.h"
+#include "engine/kv/shards/step.h"
 #include "engine/session/connection.h"
 #include "engine/session/gateway.h"
 #include "tests/engine/kv_support.h"
@@ -126,6 +127,23 @@ class ClientTest : public ::testing::Test {
   testing::Machine machine_;
   Client client_{time_, time_, nodes_, random_, options(), {NodeId{1}, NodeId{2}, NodeId{3}}};
 };
+
+// Otherwise a watch would get the changes of group 3 and the later ones of group 2 in any order.
+TEST_F(ClientTest, APositionIsPastEveryGroupThatSlotsHavePassedThrough) {
+  const SlotMap at_first;
+  SlotMap at_second;  // after a move to group 3, and on to group 2
+  at_second.learn({{0, 99}, GroupId{2}, 2});
+  const auto answer = [this](const SlotMap& map, std::uint64_t index) {
+    const Refusal refusal{Refusal::Why::kElsewhere, Reply::bulk(Layout{3, map}.encode())};
+    nodes_.then_reply(refusal.reply(), Index{index});
+  };
+  answer(at_first, 10);  // group 1 says that there are three
+  answer(at_first, 30);  // group 3, just before both moves
+  for (const std::uint64_t index : {21, 11, 31, 21, 11}) answer(at_second, index);
+  const Outcome position = client_.position(ReadConsistency::kLinearizable);
+  EXPECT_EQ(position.reply,
+            Reply::array({Reply::integer(11), Reply::integer(21), Reply::integer(31)}));
+}
 
 TEST_F(ClientTest, GoesWhereTheLeaderIsSaidToBeAndStaysThere) {
   nodes_.then(Status::kNotLeader, 3);
