@@ -14,32 +14,57 @@ constexpr Duration kBetweenLooks = milliseconds(100);
 constexpr Duration kBetweenHandovers = milliseconds(500);
 constexpr Duration kLongestBetweenHandovers = seconds(30);
 
+// `own` must have a voter that `wanted` lacks. One that does not answer goes first: the others are
+// needed for the changes to come.
+NodeId next_to_retire(const Configuration& own, const Configuration& wanted,
+                      const std::vector<NodeId>& caught_up) {
+  std::vector<NodeId> surplus = own.voters;
+  std::erase_if(surplus, [&](NodeId node) { return wanted.is_voter(node); });
+  return std::ranges::min(surplus, {},
+                          [&](NodeId one) { return std::ranges::count(caught_up, one); });
+}
+
+ConfigurationChange retirement(NodeId node, const Configuration& wanted) {
+  if (wanted.contains(node)) return ConfigurationChange{{}, {node}, {}};
+  return ConfigurationChange{{}, {}, {node}};
+}
+
+// A replacement must not vote beside a dead predecessor. Three voters would become four that need
+// all three living ones, and if the newcomer lost its disk the group would stop for good.
+ConfigurationChange promotion(NodeId learner, const Configuration& own, const Configuration& wanted,
+                              const std::vector<NodeId>& caught_up, MembershipMode mode) {
+  if (own.voters.size() < wanted.voters.size()) return ConfigurationChange{{learner}, {}, {}};
+  const NodeId old = next_to_retire(own, wanted, caught_up);
+  ConfigurationChange change = retirement(old, wanted);
+  if (mode == MembershipMode::kJoint) {
+    change.add_voters = {learner};
+  } else if (std::ranges::count(caught_up, old) > 0) {
+    change = ConfigurationChange{{learner}, {}, {}};
+  }
+  return change;
+}
+
 }  // namespace
 
 std::optional<ConfigurationChange> next_change(const Configuration& own,
                                                const Configuration& wanted,
-                                               const std::vector<NodeId>& caught_up) {
+                                               const std::vector<NodeId>& caught_up,
+                                               MembershipMode mode) {
   for (const NodeId node : wanted.members()) {
     if (!own.contains(node)) return ConfigurationChange{{}, {node}, {}};
   }
   for (const NodeId node : own.learners) {
     if (!wanted.contains(node)) return ConfigurationChange{{}, {}, {node}};
     if (wanted.is_voter(node) && std::ranges::count(caught_up, node) > 0) {
-      return ConfigurationChange{{node}, {}, {}};
+      return promotion(node, own, wanted, caught_up, mode);
     }
   }
   if (own.voters.size() <= wanted.voters.size()) return std::nullopt;
-  // One that does not answer goes first: the others are needed for the changes to come.
-  std::vector<NodeId> surplus = own.voters;
-  std::erase_if(surplus, [&](NodeId node) { return wanted.is_voter(node); });
-  const NodeId node =
-      std::ranges::min(surplus, {}, [&](NodeId one) { return std::ranges::count(caught_up, one); });
-  if (wanted.contains(node)) return ConfigurationChange{{}, {node}, {}};
-  return ConfigurationChange{{}, {}, {node}};
+  return retirement(next_to_retire(own, wanted, caught_up), wanted);
 }
 
-Balancer::Balancer(Env& env, ShardHost& host)
-    : env_(env), host_(host), client_(make_host_client(env, host)) {}
+Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
+    : env_(env), host_(host), membership_(membership), client_(make_host_client(env, host)) {}
 
 // Many groups are looked at less often, unless there is something to do.
 void Balancer::look() {
@@ -82,7 +107,8 @@ void Balancer::follow_first_group(const Replica& replica) {
   const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
   const Configuration& now = replica.protocol().configuration();
   if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
-  const std::optional<ConfigurationChange> change = next_change(now, *wanted, caught_up(replica));
+  const std::optional<ConfigurationChange> change =
+      next_change(now, *wanted, caught_up(replica), membership_);
   if (change) {
     client_.group(replica.group()).change(*change);
   } else if (!wanted->contains(env_.self)) {

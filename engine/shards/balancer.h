@@ -6,20 +6,22 @@
 #include <optional>
 #include <vector>
 
+#include "consensus/options.h"
 #include "engine/shards/shard_host.h"
 
 namespace synchrodb {
 
-// One change of one server that brings `own` closer to `wanted`, neither of which is joint. A
-// learner gets its vote once it is among `caught_up`, and no voter goes before its replacement has
-// one.
+// One change that brings `own` closer to `wanted`, neither of which is joint. A learner gets its
+// vote once it is among `caught_up`, and no voter goes before its replacement has caught up. Joint
+// consensus swaps the two; without it, a voter that does not answer goes first.
 std::optional<ConfigurationChange> next_change(const Configuration& own,
                                                const Configuration& wanted,
-                                               const std::vector<NodeId>& caught_up);
+                                               const std::vector<NodeId>& caught_up,
+                                               MembershipMode mode);
 
 class Balancer {
  public:
-  Balancer(Env& env, ShardHost& host);
+  Balancer(Env& env, ShardHost& host, MembershipMode membership);
 
   // At most one change for each group. Parks.
   void look();
@@ -35,6 +37,7 @@ class Balancer {
 
   Env& env_;
   ShardHost& host_;
+  MembershipMode membership_;
   Client client_;
   std::map<GroupId, Index> committed_;  // at the last look
   GroupId handed_over_;                 // last

@@ -24,7 +24,7 @@ Steward::Steward(Env& env, ShardHost& host, const StewardOptions& options, const
       move_due_(env.fibers),
       mover_(env, host, options.parcel_bytes),
       resolver_(env, host, options.lock_patience),
-      balancer_(env, host),
+      balancer_(env, host, raft.membership),
       sleepers_(env, host, raft, options.sleep_after) {
   env_.fibers.spawn("groups", [this] { host_groups(); });
   env_.fibers.spawn("mover", [this] { move_slots(); });

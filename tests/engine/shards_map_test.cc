@@ -74,21 +74,54 @@ std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
   return nodes;
 }
 
+constexpr MembershipMode kJoint = MembershipMode::kJoint;
+constexpr MembershipMode kSingle = MembershipMode::kSingleServer;
+
 TEST(Balancer, KeepsAVoterUntilItsReplacementHasCaughtUp) {
   const Configuration wanted{ids({1, 2, 4}), {}, {}};
+  for (const MembershipMode mode : {kJoint, kSingle}) {
+    Configuration own{ids({1, 2, 3}), {}, {}};
+    EXPECT_EQ(next_change(own, wanted, ids({1, 2, 3}), mode)->add_learners, ids({4}));
+    own.learners = ids({4});
+    EXPECT_FALSE(next_change(own, wanted, ids({1, 2}), mode));
+    EXPECT_FALSE(next_change(wanted, wanted, ids({1}), mode));
+  }
+}
+
+TEST(Balancer, SwapsAVoterForItsReplacementInOneChange) {
   Configuration own{ids({1, 2, 3}), {}, {}};
-  EXPECT_EQ(next_change(own, wanted, ids({1, 2, 3}))->add_learners, ids({4}));
   own.learners = ids({4});
-  EXPECT_FALSE(next_change(own, wanted, ids({1, 2, 3})));
-  EXPECT_EQ(next_change(own, wanted, ids({1, 4}))->add_voters, ids({4}));
-  own = {ids({1, 2, 3, 4}), {}, {}};
-  EXPECT_EQ(next_change(own, wanted, ids({1, 4}))->remove, ids({3}));
-  EXPECT_FALSE(next_change(wanted, wanted, ids({1})));
+  Configuration wanted{ids({1, 2, 4}), {}, {}};
+  ConfigurationChange change = *next_change(own, wanted, ids({1, 2, 4}), kJoint);
+  EXPECT_EQ(change.add_voters, ids({4}));
+  EXPECT_EQ(change.remove, ids({3}));
+
+  wanted.learners = ids({3});
+  change = *next_change(own, wanted, ids({1, 2, 4}), kJoint);
+  EXPECT_EQ(change.add_voters, ids({4}));
+  EXPECT_EQ(change.add_learners, ids({3}));
+  EXPECT_TRUE(change.remove.empty());
+}
+
+TEST(Balancer, WithoutJointConsensusRemovesADeadVoterBeforeThePromotion) {
+  Configuration own{ids({1, 2, 3}), {}, {}};
+  own.learners = ids({4});
+  const Configuration wanted{ids({1, 2, 4}), {}, {}};
+  ConfigurationChange change = *next_change(own, wanted, ids({1, 2, 4}), kSingle);
+  EXPECT_EQ(change.remove, ids({3}));
+  EXPECT_TRUE(change.add_voters.empty());
+
+  change = *next_change(own, wanted, ids({1, 2, 3, 4}), kSingle);
+  EXPECT_EQ(change.add_voters, ids({4}));
+  EXPECT_TRUE(change.remove.empty());
+
+  own.voters = ids({1, 2});
+  EXPECT_EQ(next_change(own, wanted, ids({1, 2, 4}), kSingle)->add_voters, ids({4}));
 }
 
 TEST(Balancer, RemovesADeadVoterBeforeALivingOne) {
   const Configuration own{ids({1, 2, 3, 4, 5}), {}, {}};
-  EXPECT_EQ(next_change(own, {ids({1, 2, 3}), {}, {}}, ids({1, 2, 4}))->remove, ids({5}));
+  EXPECT_EQ(next_change(own, {ids({1, 2, 3}), {}, {}}, ids({1, 2, 4}), kJoint)->remove, ids({5}));
 }
 
 }  // namespace
