@@ -6,6 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/shards/handover.h"
 
 namespace synchrodb {
 namespace {
@@ -64,9 +65,14 @@ bool Mover::move_if_due() {
   source_ = host_.replica(move_.source);
   if (source_ == nullptr || !leads(*source_)) return true;
   client_.set_nodes(source_->protocol().configuration().members());
-  if (!attempt()) return false;
-  finished_ = move_.id;
-  return true;
+  if (attempt()) {
+    finished_ = move_.id;
+    return true;
+  }
+  if (source_->state_machine().shards().phase == ShardState::Phase::kSealed) {
+    hand_over_if_cut_off(env_, client_, *source_, {move_.target, kFirstGroup});
+  }
+  return false;
 }
 
 bool Mover::attempt() {

@@ -5,6 +5,7 @@
 
 #include "consensus/defects.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/shards/handover.h"
 
 namespace synchrodb {
 namespace {
@@ -42,23 +43,28 @@ void Resolver::resolve_old_locks(const Replica& replica) {
   for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {
     if (lock.since <= old) overdue.push_back(id);
   }
-  for (const TransactionId& id : overdue) resolve(replica.group(), id);
+  for (const TransactionId& id : overdue) {
+    if (resolve(replica.group(), id)) continue;
+    hand_over_if_cut_off(env_, client_, replica, {id.coordinator});
+    if (!leads(replica)) return;
+  }
 }
 
 // The abort takes the decision's name, so the coordinator's session lets only one of them run.
-void Resolver::resolve(GroupId participant, const TransactionId& id) {
+bool Resolver::resolve(GroupId participant, const TransactionId& id) {
   Request abort = one_command(step_of(ShardStep::Kind::kAbort, id));
   abort.session = id.name.session;
   abort.sequence = id.name.sequence;
   if (!defect(Defect::kAbortWithoutFence) && abort.session &&
       client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
-    return;
+    return false;
   }
   std::optional<std::string> carried = client_.read_decision(id, participant);
-  if (!carried) return;
+  if (!carried) return false;
   env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
                                          : "a participant asked for a commit that it had missed");
   succeeds(participant, one_command(finish_of(id, *std::move(carried))));
+  return true;
 }
 
 // Most participants have heard from the client already, but the coordinator cannot know.

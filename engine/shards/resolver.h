@@ -27,7 +27,8 @@ class Resolver {
   };
 
   void resolve_old_locks(const Replica& replica);
-  void resolve(GroupId participant, const TransactionId& id);
+  // False: the coordinator did not answer.
+  bool resolve(GroupId participant, const TransactionId& id);
   void spread_decisions(const Replica& replica);
   bool succeeds(GroupId group, Request request);
 

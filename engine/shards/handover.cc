@@ -1,0 +1,78 @@
+#include "engine/shards/handover.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "engine/env/sync.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kStatusTimeout = milliseconds(500);
+
+// Nothing: the node did not answer. Zero: it knows no leader.
+std::optional<NodeId> leader_known_to(Env& env, NodeId node, GroupId group) {
+  struct Call {
+    explicit Call(Fibers& fibers) : done(fibers) {}
+    Event done;
+    std::optional<NodeId> leader;
+  };
+  // Shared with the callback, which outlives this fiber if the fiber is cancelled.
+  const auto call = std::make_shared<Call>(env.fibers);
+  ClientRequest request;
+  request.kind = ClientRequest::Kind::kStatus;
+  request.group = group;
+  env.transport.call(node, std::move(request), env.clock.now() + kStatusTimeout,
+                     [call](const Result<ClientReply>& reply) {
+                       if (reply) call->leader = reply.value().leader;
+                       call->done.set();
+                     });
+  call->done.wait();
+  return call->leader;
+}
+
+// One for each group; nothing unless the node knows them all.
+std::optional<std::vector<NodeId>> leaders_known_to(Env& env, NodeId node,
+                                                    const std::vector<GroupId>& groups) {
+  std::vector<NodeId> leaders;
+  for (const GroupId group : groups) {
+    const std::optional<NodeId> leader = leader_known_to(env, node, group);
+    if (!leader || !*leader) return std::nullopt;
+    leaders.push_back(*leader);
+  }
+  return leaders;
+}
+
+// From a random one on: a node may hear a leader that it cannot reach, and must not always be next.
+std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
+  std::vector<NodeId> nodes;
+  for (const PeerStatus& peer : protocol.peers()) {
+    if (protocol.configuration().is_voter(peer.node)) nodes.push_back(peer.node);
+  }
+  if (nodes.empty()) return nodes;
+  std::ranges::rotate(nodes,
+                      nodes.begin() + static_cast<std::ptrdiff_t>(env.random.below(nodes.size())));
+  return nodes;
+}
+
+}  // namespace
+
+void hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
+                          const std::vector<GroupId>& needed) {
+  for (const NodeId node : candidates(env, led.protocol())) {
+    const std::optional<std::vector<NodeId>> leaders = leaders_known_to(env, node, needed);
+    if (!leaders) continue;
+    bool cut_off = false;
+    for (std::size_t i = 0; i < needed.size() && !cut_off; ++i) {
+      cut_off = !leader_known_to(env, (*leaders)[i], needed[i]);
+    }
+    if (!cut_off || !leads(led)) return;
+    env.observer.on_mark("a leader that was cut off from another handed over");
+    client.group(led.group()).transfer(node);
+    return;
+  }
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,17 @@
+// Moves and transactions need a link between the leaders of their groups. In a partial partition
+// each group may keep its quorum without that link, and sealed or locked slots would stay so until
+// the network heals. The leader that holds them hands its group to a node that has the link.
+#pragma once
+
+#include <vector>
+
+#include "engine/shards/shard_host.h"
+
+namespace synchrodb {
+
+// Transfers the leadership of `led` if a leader of `needed` does not answer this node, and another
+// voter follows the leaders of them all. So a group that has no leader causes no transfer. Parks.
+void hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
+                          const std::vector<GroupId>& needed);
+
+}  // namespace synchrodb
