@@ -52,8 +52,8 @@ std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
     if (protocol.configuration().is_voter(peer.node)) nodes.push_back(peer.node);
   }
   if (nodes.empty()) return nodes;
-  std::ranges::rotate(nodes,
-                      nodes.begin() + static_cast<std::ptrdiff_t>(env.random.below(nodes.size())));
+  const auto first = static_cast<std::ptrdiff_t>(env.random.below(nodes.size()));
+  std::rotate(nodes.begin(), nodes.begin() + first, nodes.end());
   return nodes;
 }
 
