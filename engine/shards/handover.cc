@@ -1,11 +1,9 @@
 #include "engine/shards/handover.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
-#include <utility>
 
-#include "engine/env/sync.h"
+#include "engine/client/status.h"
 
 namespace synchrodb {
 namespace {
@@ -14,23 +12,10 @@ constexpr Duration kStatusTimeout = milliseconds(500);
 
 // Nothing: the node did not answer. Zero: it knows no leader.
 std::optional<NodeId> leader_known_to(Env& env, NodeId node, GroupId group) {
-  struct Call {
-    explicit Call(Fibers& fibers) : done(fibers) {}
-    Event done;
-    std::optional<NodeId> leader;
-  };
-  // Shared with the callback, which outlives this fiber if the fiber is cancelled.
-  const auto call = std::make_shared<Call>(env.fibers);
-  ClientRequest request;
-  request.kind = ClientRequest::Kind::kStatus;
-  request.group = group;
-  env.transport.call(node, std::move(request), env.clock.now() + kStatusTimeout,
-                     [call](const Result<ClientReply>& reply) {
-                       if (reply) call->leader = reply.value().leader;
-                       call->done.set();
-                     });
-  call->done.wait();
-  return call->leader;
+  const Result<ClientReply> reply =
+      ask_status(env.fibers, env.transport, node, group, env.clock.now() + kStatusTimeout);
+  if (!reply) return std::nullopt;
+  return reply.value().leader;
 }
 
 // One for each group; nothing unless the node knows them all.

@@ -1,10 +1,8 @@
 #include "net/server/standing.h"
 
 #include <algorithm>
-#include <memory>
-#include <utility>
 
-#include "engine/env/sync.h"
+#include "engine/client/status.h"
 #include "net/server/greeting.h"
 
 namespace synchrodb::net {
@@ -39,23 +37,8 @@ std::string lack_of_durable(const Replica& leader, NodeId node) {
 }  // namespace
 
 std::optional<Standing> ask_standing(const ServerParts& parts, NodeId node, Duration patience) {
-  struct Answer {
-    explicit Answer(Loop& loop) : come(loop) {}
-    Event come;
-    std::optional<Result<ClientReply>> reply;
-  };
-  // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
-  auto answer = std::make_shared<Answer>(parts.loop);
-  ClientRequest request;
-  request.kind = ClientRequest::Kind::kStatus;
-  request.group = kFirstGroup;
-  parts.transport.call(node, std::move(request), monotonic_now() + patience,
-                       [answer](Result<ClientReply> reply) {
-                         answer->reply.emplace(std::move(reply));
-                         answer->come.set();
-                       });
-  answer->come.wait();
-  const Result<ClientReply>& reply = *answer->reply;
+  const Result<ClientReply> reply =
+      ask_status(parts.loop, parts.transport, node, kFirstGroup, monotonic_now() + patience);
   if (!reply) return std::nullopt;
   if (reply.value().status == ClientReply::Status::kRefused) {
     return Standing{{}, {}, {}, reply.value().why};
