@@ -7,7 +7,7 @@
 namespace synchrodb {
 namespace {
 
-constexpr std::size_t kKept = 4096;  // keys
+constexpr std::size_t kKeptKeys = 4096;
 constexpr std::size_t kOrdinaryKey = 64;
 
 }  // namespace
@@ -34,7 +34,7 @@ void TouchedKeys::give_up() {
 }
 
 void TouchedKeys::reset() {
-  if (std::max(text_.capacity() / kOrdinaryKey, places_.capacity()) > kKept) {
+  if (std::max(text_.capacity() / kOrdinaryKey, places_.capacity()) > kKeptKeys) {
     text_ = std::string();
     places_ = std::vector<Place>();
   }
