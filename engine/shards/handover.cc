@@ -44,7 +44,7 @@ std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
 
 }  // namespace
 
-void hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
+bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
                           const std::vector<GroupId>& needed) {
   for (const NodeId node : candidates(env, led.protocol())) {
     const std::optional<std::vector<NodeId>> leaders = leaders_known_to(env, node, needed);
@@ -53,11 +53,11 @@ void hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
     for (std::size_t i = 0; i < needed.size() && !cut_off; ++i) {
       cut_off = !leader_known_to(env, (*leaders)[i], needed[i]);
     }
-    if (!cut_off || !leads(led)) return;
-    env.observer.on_mark("a leader that was cut off from another handed over");
+    if (!cut_off || !leads(led)) return false;
     client.group(led.group()).transfer(node);
-    return;
+    return true;
   }
+  return false;
 }
 
 }  // namespace synchrodb

@@ -69,8 +69,9 @@ bool Mover::move_if_due() {
     finished_ = move_.id;
     return true;
   }
-  if (source_->state_machine().shards().phase == ShardState::Phase::kSealed) {
-    hand_over_if_cut_off(env_, client_, *source_, {move_.target, kFirstGroup});
+  if (source_->state_machine().shards().phase == ShardState::Phase::kSealed &&
+      hand_over_if_cut_off(env_, client_, *source_, {move_.target, kFirstGroup})) {
+    env_.observer.on_mark("a cut-off leader with sealed slots handed over");
   }
   return false;
 }

@@ -45,7 +45,9 @@ void Resolver::resolve_old_locks(const Replica& replica) {
   }
   for (const TransactionId& id : overdue) {
     if (resolve(replica.group(), id)) continue;
-    hand_over_if_cut_off(env_, client_, replica, {id.coordinator});
+    if (hand_over_if_cut_off(env_, client_, replica, {id.coordinator})) {
+      env_.observer.on_mark("a cut-off leader with locked slots handed over");
+    }
     if (!leads(replica)) return;
   }
 }

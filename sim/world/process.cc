@@ -364,7 +364,8 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a reply travelled in pieces");
   SOMETIMES(false, "a read was answered during a long command");
   SOMETIMES(false, "a sealed move was taken over");
-  SOMETIMES(false, "a leader that was cut off from another handed over");
+  SOMETIMES(false, "a cut-off leader with sealed slots handed over");
+  SOMETIMES(false, "a cut-off leader with locked slots handed over");
   SOMETIMES(false, "an idle group fell asleep");
   SOMETIMES(false, "a follower woke because its leader fell silent");
   SOMETIMES(false, "a participant presumed an abort");

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <stdexcept>
+#include <string>
 #include <vector>
 
 #include "sim/run.h"
@@ -22,17 +24,41 @@ std::vector<std::filesystem::path> found_plans() {
   return plans;
 }
 
+Plan plan_in(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  const Result<Plan> plan = read_plan(std::string(std::istreambuf_iterator<char>(file), {}));
+  if (!plan) throw std::runtime_error(path.string() + ": " + plan.error().message);
+  return plan.value();
+}
+
 TEST(FoundPlans, Pass) {
   const std::vector<std::filesystem::path> plans = found_plans();
   ASSERT_FALSE(plans.empty());
   for (const std::filesystem::path& path : plans) {
-    std::ifstream file(path);
-    const std::string text(std::istreambuf_iterator<char>(file), {});
-    const Result<Plan> plan = read_plan(text);
-    ASSERT_TRUE(plan.ok()) << path << ": " << plan.error().message;
-    const RunResult result = run(plan.value());
+    const RunResult result = run(plan_in(path));
     EXPECT_EQ(result.verdict, Verdict::kOk) << path << ": " << result.violated << result.detail;
   }
+}
+
+// Whether the partition cuts the link that matters depends on the noise, so several are tried.
+bool reaches(const std::string& name, const std::string& mark) {
+  Plan plan = plan_in(SYNCHRODB_TEST_DATA "/plans/" + name);
+  for (int attempt = 0; attempt < 60; ++attempt, ++plan.noise_key) {
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.verdict, Verdict::kOk) << plan.noise_key << ": " << result.detail;
+    if (std::binary_search(result.marks.begin(), result.marks.end(), mark)) return true;
+  }
+  return false;
+}
+
+TEST(FoundPlans, ACutOffLeaderWithSealedSlotsHandsOver) {
+  EXPECT_TRUE(reaches("leaders-cut-off-amid-a-move.json",
+                      "a cut-off leader with sealed slots handed over"));
+}
+
+TEST(FoundPlans, ACutOffLeaderWithLockedSlotsHandsOver) {
+  EXPECT_TRUE(reaches("leaders-cut-off-amid-a-transaction.json",
+                      "a cut-off leader with locked slots handed over"));
 }
 
 }  // namespace
