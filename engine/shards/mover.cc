@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/client/yielding_turns.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/shards/handover.h"
@@ -27,13 +28,9 @@ std::string spare_key(const StateMachine& state, SlotRange slots) {
   }
 }
 
-// More than one where a single element is large.
-std::vector<std::string> next_parcels(SlotExport& keys, const StateMachine& state, SlotRange slots,
-                                      std::size_t bytes) {
-  std::vector<std::string> parcels;
-  parcels.push_back(keys.next_parcel(state.keys(), bytes));
-  if (parcels[0].size() <= bytes + std::min(bytes * 3, kMaxRequestBytes / 4)) return parcels;
-  return cut_parcel(parcels[0], spare_key(state, slots), bytes);
+// A single element may be larger than a request.
+bool must_be_cut(const std::string& parcel, std::size_t bytes) {
+  return parcel.size() > bytes + std::min(bytes * 3, kMaxRequestBytes / 4);
 }
 
 // Takes an export off its tap, also when the fiber unwinds.
@@ -82,14 +79,16 @@ bool Mover::attempt() {
     tap = std::make_unique<ExportTap>(source_->listener());
     source_->listen_next(tap.get());
   }
+  SlotExport keys(move_.slots);
+  bool served = false;
   {
-    SlotExport keys(move_.slots);
     const Tapping tapping(*tap, keys);
-    if (!claim()) return false;
-    const Answer begun = send(Kind::kBegin);
-    if (begun == Answer::kFailed || !transfer(keys, begun == Answer::kAlreadyDone)) return false;
+    const Answer begun = claim() ? send(Kind::kBegin) : Answer::kFailed;
+    served = begun != Answer::kFailed && transfer(keys, begun == Answer::kAlreadyDone);
   }
-  return send(Kind::kRelease) == Answer::kOk && send(Kind::kDone) == Answer::kOk;
+  YieldingTurns turns(env_.clock, env_.fibers);
+  keys.collections().release(turns);
+  return served && send(Kind::kRelease) == Answer::kOk && send(Kind::kDone) == Answer::kOk;
 }
 
 bool Mover::claim() {
@@ -118,7 +117,8 @@ bool Mover::transfer(SlotExport& keys, bool sealed) {
 
 bool Mover::copy_until_few_change(SlotExport& keys) {
   for (int round = 1; copy_round(keys, Kind::kImport); ++round) {
-    if (keys.changed() <= kKeysLeftAtSeal || round == kMostRounds) return true;
+    const bool few = keys.changed() <= kKeysLeftAtSeal && !keys.collections_lag();
+    if (few || round == kMostRounds) return true;
     keys.begin_round();
   }
   return false;
@@ -132,21 +132,46 @@ bool Mover::copy_round(SlotExport& keys, Kind last) {
     if (env_.fibers.time_slice_is_over()) sleep_until(env_.fibers, env_.clock.now());
     sent = source_is_readable() && !keys.lost_track() && copy_parcel(keys, last);
   } while (sent && !keys.round_over());
-  return couriers_.finish() && sent;
+  return couriers_.finish() && sent && copy_collections(keys, last);
 }
 
 // The parcels of one round have different keys, so their order matters only to a value in pieces
 // and to the activation.
 bool Mover::copy_parcel(SlotExport& keys, Kind last) {
-  const StateMachine& state = source_->state_machine();
   const bool continues = keys.amid_value();
-  std::vector<std::string> parcels = next_parcels(keys, state, move_.slots, parcel_bytes_);
-  const Kind kind = keys.round_over() ? last : Kind::kImport;
-  if (kind == Kind::kImport && !continues && parcels.size() == 1) {
-    if (parcels[0].empty()) return true;
-    dawdle();
-    return couriers_.send(move_.target,
-                          step_of(kind, state.version()).command(std::move(parcels[0])));
+  std::string parcel = keys.next_parcel(source_->state_machine().keys(), parcel_bytes_);
+  const Kind kind = keys.round_over() && !keys.collections().any_due() ? last : Kind::kImport;
+  if (kind != Kind::kImport || continues || must_be_cut(parcel, parcel_bytes_)) {
+    return deliver(std::move(parcel), kind);
+  }
+  if (parcel.empty()) return true;
+  dawdle();
+  const ShardStep step = step_of(kind, source_->state_machine().version());
+  return couriers_.send(move_.target, step.command(std::move(parcel)));
+}
+
+bool Mover::copy_collections(SlotExport& keys, Kind last) {
+  if (!keys.collections().any_due()) return true;
+  const auto deliver_as = [&](std::string parcel, Kind kind) {
+    return source_is_readable() && !keys.lost_track() && deliver(std::move(parcel), kind);
+  };
+  YieldingTurns turns(env_.clock, env_.fibers);
+  std::optional<std::string> rest = keys.collections().send(
+      parcel_bytes_, last == Kind::kActivate, turns,
+      [&](std::string parcel) { return deliver_as(std::move(parcel), Kind::kImport); });
+  if (rest && last == Kind::kActivate && keys.collections().caught_up()) {
+    env_.observer.on_mark("a move ended with a few edits of a collection");
+  }
+  return rest && deliver_as(*std::move(rest), last);
+}
+
+bool Mover::deliver(std::string whole, Kind kind) {
+  const StateMachine& state = source_->state_machine();
+  std::vector<std::string> parcels;
+  if (must_be_cut(whole, parcel_bytes_)) {
+    parcels = cut_parcel(whole, spare_key(state, move_.slots), parcel_bytes_);
+  } else {
+    parcels.push_back(std::move(whole));
   }
   if (!couriers_.finish()) return false;
   for (std::string& parcel : parcels) {

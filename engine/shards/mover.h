@@ -34,6 +34,9 @@ class Mover {
   bool copy_until_few_change(SlotExport& keys);
   bool copy_round(SlotExport& keys, Kind last);
   bool copy_parcel(SlotExport& keys, Kind last);
+  bool copy_collections(SlotExport& keys, Kind last);
+  // Behind all parcels before it, cut if it has to be. Waits for the answer.
+  bool deliver(std::string whole, Kind kind);
   std::string functions() const;
   ShardStep step_of(Kind kind, std::uint64_t number) const;
   void dawdle();

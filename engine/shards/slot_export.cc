@@ -1,5 +1,6 @@
 #include "engine/shards/slot_export.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/kv/shards/parcel.h"
@@ -15,7 +16,13 @@ void SlotExport::note(const EntryChanges& changes) {
   }
 }
 
+bool SlotExport::collections_lag() const {
+  const auto was_sent = [this](const std::string& name) { return collections_.has_sent(name); };
+  return !collections_.caught_up() && std::ranges::any_of(changed_, was_sent);
+}
+
 void SlotExport::begin_round() {
+  changed_.insert(collections_.lacking_expiry().begin(), collections_.lacking_expiry().end());
   while (!changed_.empty()) due_.push_back(std::move(changed_.extract(changed_.begin()).value()));
 }
 
@@ -49,16 +56,22 @@ bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string
   const std::string_view name = std::string_view(due_.front()).substr(1);
   const Record* record = keys.at(database).find(KeyRef(name));
   const std::size_t before = out.size();
-  // One that has changed between two of its pieces is in the next round.
+  const bool large = record != nullptr && record->value.large() != nullptr;
+  if (!large) collections_.forget(due_.front());
+  // A string that has changed between two of its pieces is in the next round.
   if (record == nullptr || (parts_out_ > 0 && record->version != version_out_)) {
     pack_gone(database, name, out);
+  } else if (collections_.has_sent(due_.front())) {
+    collections_.take(due_.front(), *record);
   } else if (!pack_record(database, *record, parts_out_, limit, out)) {
     version_out_ = record->version;
-    if (before > 0) {  // it may fit into the next parcel whole
-      out.resize(before);
-      parts_out_ = 0;
-    }
-    return false;
+    if (before == 0 && !large) return false;
+    out.resize(before);
+    parts_out_ = 0;
+    if (before > 0) return false;  // it may fit into the next parcel whole
+    collections_.take(due_.front(), *record);
+    due_.pop_front();
+    return false;  // to try the next one would be another parcel's work
   }
   parts_out_ = 0;
   due_.pop_front();

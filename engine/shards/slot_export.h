@@ -12,6 +12,7 @@
 #include "engine/kv/changes.h"
 #include "engine/kv/keyspace.h"
 #include "engine/kv/shards/slot_map.h"
+#include "engine/shards/collection_export.h"
 
 namespace synchrodb {
 
@@ -27,15 +28,19 @@ class SlotExport {
   // Keys have changed, and it is not known which.
   bool lost_track() const { return lost_track_; }
 
-  // About `limit` bytes, or the rest of the round. Only a value that needs more than a parcel is
-  // cut into pieces. The keys are between two commands.
+  // About `limit` bytes, or the rest of the round. Only a string that needs more than a parcel is
+  // cut into pieces; such a collection is left to collections(). The keys are between two commands.
   std::string next_parcel(const Databases& keys, std::size_t limit);
   // The next parcel begins with a further piece of a value.
   bool amid_value() const { return parts_out_ > 0; }
   bool round_over() const { return !scan_ && due_.empty(); }
+  // To be sent after the other keys of each round.
+  CollectionExport& collections() { return collections_; }
   // How many keys the next round would have.
   std::size_t changed() const { return changed_.size(); }
-  // After round_over().
+  // A collection has changed during a long copy, so it may have many edits for the next round.
+  bool collections_lag() const;
+  // After round_over(), and once the collections are sent.
   void begin_round();
 
  private:
@@ -56,6 +61,7 @@ class SlotExport {
   // Of the first that is due, if a piece of it is out.
   std::size_t parts_out_ = 0;
   std::uint64_t version_out_ = 0;
+  CollectionExport collections_;
   bool lost_track_ = false;
 };
 

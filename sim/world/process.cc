@@ -364,6 +364,7 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a reply travelled in pieces");
   SOMETIMES(false, "a read was answered during a long command");
   SOMETIMES(false, "a sealed move was taken over");
+  SOMETIMES(false, "a move ended with a few edits of a collection");
   SOMETIMES(false, "a cut-off leader with sealed slots handed over");
   SOMETIMES(false, "a cut-off leader with locked slots handed over");
   SOMETIMES(false, "an idle group fell asleep");

@@ -119,6 +119,34 @@ def measure_busy_move(options):
               f"{p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
 
 
+def measure_busy_collections(options):
+    """One key of a million elements, which 50 clients write to, one command at a time."""
+    element = "x" * 88 + "__rand_int__"
+    loads = {"hash": ["HSET", "b", "__rand_int__", element], "sorted set": ["ZADD", "b", "__rand_int__", element],
+             "list": ["LPUSH", "b", element], "stream": ["XADD", "b", "*", "field", element]}
+    for kind, command in loads.items():
+        with start(2) as cluster:
+            settle(cluster, 2)
+            node = cluster.nodes[1]
+            load = ["-r", str(10**9), *command]
+            benchmark(node, "-n", 1_000_000, "-P", 64, *load)
+            write = lambda i: ("SET", "{b}:probe", i)  # noqa: E731
+            with subprocess.Popen(["redis-benchmark", "-p", str(node.port), "-n", "30000000", *load],
+                                  stdout=subprocess.DEVNULL) as writers:
+                try:
+                    before = latencies(node, write, for_seconds(options.seconds))
+                    slot = node.call("CLUSTER", "KEYSLOT", "b")
+                    mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2), kwargs={"timeout": 300})
+                    began = time.monotonic()
+                    mover.start()
+                    during = latencies(node, write, mover.is_alive)
+                    took = time.monotonic() - began
+                finally:
+                    writers.kill()
+        print(f"a move of a busy {kind} of a million elements: {took:.1f} s; p99 of a write to its slot "
+              f"{p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+
+
 def sets_at(node):
     return int(re.search(rb"cmdstat_set:calls=(\d+)", node.call("INFO", "commandstats"))[1])
 
@@ -200,7 +228,8 @@ def measure_idle(options):
                   f"all led again {fail_over(cluster):.2f} s after a node's death", flush=True)
 
 
-MEASUREMENTS = {"move": measure_move, "busy-move": measure_busy_move, "transaction": measure_transaction,
+MEASUREMENTS = {"move": measure_move, "busy-move": measure_busy_move,
+                "busy-collections": measure_busy_collections, "transaction": measure_transaction,
                 "throughput": lambda _: measure_throughput(), "idle": measure_idle}
 
 

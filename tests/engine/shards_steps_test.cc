@@ -4,148 +4,14 @@
 #include <random>
 
 #include "engine/kv/lookahead.h"
-#include "engine/kv/shards/loan.h"
-#include "engine/kv/shards/merge.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/session_place.h"
-#include "engine/kv/shards/shard_state.h"
-#include "engine/node/offline.h"
-#include "engine/session/watch_cursor.h"
-#include "engine/shards/cut.h"
-#include "engine/shards/slot_export.h"
-#include "tests/engine/kv_support.h"
-#include "tests/engine/support/pause_count.h"
+#include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {
 namespace {
 
 using Kind = ShardStep::Kind;
-
-constexpr GroupId kSecond{2};
-// Has the slots of "a" and of "d"; "b" and "c" are in the lower half.
-constexpr SlotRange kUpperHalf{11'000, kHashSlots - 1};
-
-Reply status(std::string_view word) {
-  return Reply::status(std::string(word));
-}
-
-class TwoGroups : public ::testing::Test {
- protected:
-  TwoGroups() {
-    first_.upgrade();
-    const ShardPlan plan{2, {NodeId{1}}, {}};
-    EXPECT_EQ(first_.run(ShardStep{Kind::kPlan}.command(plan.encode())), Reply::ok());
-    first_.state().listen(&tap_);
-    second_.state().listen(&histories_.of(kSecond));
-    tap_.active = &keys_;
-  }
-
-  ShardStep step(Kind kind) {
-    return {kind,
-            move_,
-            attempt_,
-            transaction_,
-            kind == Kind::kOpen ? 0 : first_.state().version(),
-            first_.state().stamp(),
-            first_.state().applied()};
-  }
-  void open() {
-    ASSERT_EQ(first_.run(step(Kind::kBegin).command()), Reply::ok());
-    const std::string functions = first_.read({"FUNCTION", "DUMP"}).text();
-    ASSERT_EQ(second_.run(step(Kind::kOpen).command(functions)), Reply::ok());
-  }
-  Reply send_parcel(std::size_t bytes = 100) {
-    return second_.run(
-        step(Kind::kImport).command(keys_.next_parcel(first_.state().keys(), bytes)));
-  }
-  void switch_over() {
-    ASSERT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
-    for (int round = 0; round < 2; ++round, keys_.begin_round()) {
-      while (!keys_.round_over()) ASSERT_EQ(send_parcel(), Reply::ok());
-    }
-    ASSERT_EQ(second_.run(step(Kind::kActivate).command("")), Reply::ok());
-  }
-  static Reply ask(Machine& machine, const Argv& argv) {
-    bool due = false;
-    return machine.state().read_encoded(encode_command(argv), {}, due);
-  }
-  // Prepares "b" at the first group and decides at the second. What the first is to be told.
-  std::string decide(const Argv& command, const Reply& expected) {
-    const Reply lent = first_.run(step(Kind::kPrepare).command("b"));
-    Request request =
-        one_command(step(Kind::kDecide).command(Loan{kFirstGroup, {"b"}, lent.text()}.encode()));
-    request.commands.push_back(command);
-    const Reply decided = second_.apply(request);
-    EXPECT_EQ(decided.elements().at(0), expected);
-    return decided.elements().at(1).text();
-  }
-  // Of all keys, at a node that has applied the first group's log up to `first`.
-  WatchCursor watch(LogPosition after, Index first) {
-    const auto completed = [this, first](GroupId group) -> std::optional<Index> {
-      if (group > kSecond) return std::nullopt;
-      return group == kSecond ? second_.state().applied() : first;
-    };
-    return {histories_, completed, [](std::string_view) { return true; }, std::move(after)};
-  }
-  static Argv changes_of(WatchCursor cursor) {
-    Argv told;
-    for (WatchCursor::Batch batch; !batch.caught_up;) {
-      batch = cursor.next();
-      for (const auto& [entry, change] : batch.items) {
-        told.push_back(std::string(change->key) + "=" + std::string(change->value));
-      }
-    }
-    return told;
-  }
-  static StateMachine copy_of(Machine& machine) {
-    std::string bytes;
-    machine.state().serialize(bytes);
-    StateMachine copy(machine.state().options());
-    EXPECT_TRUE(copy.restore(bytes).ok());
-    return copy;
-  }
-  static MergedGroups merge(StateMachine first, StateMachine second) {
-    std::vector<StateMachine> both;
-    both.push_back(std::move(first));
-    both.push_back(std::move(second));
-    return merge_groups(std::move(both));
-  }
-  MergedGroups merged() { return merge(copy_of(first_), copy_of(second_)); }
-  static std::string value_in(const MergedGroups& all, const char* key) {
-    return all.state.read(Argv{"GET", key}).text();
-  }
-  std::string cut() {
-    std::string head = "SDGS";
-    put_fixed64(2, head);
-    std::string snapshots;
-    for (Machine* machine : {&first_, &second_}) {
-      const std::size_t before = snapshots.size();
-      EXPECT_TRUE(write_sealed(machine->state(), [&](std::string_view piece) {
-                    snapshots += piece;
-                    return Result<>();
-                  }).ok());
-      put_fixed64(snapshots.size() - before, head);
-    }
-    return head + snapshots;
-  }
-  static void expect_restorable(Machine& machine) {
-    std::string bytes;
-    machine.state().serialize(bytes);
-    StateMachine copy(machine.state().options());
-    const Result<> restored = copy.restore(bytes);
-    ASSERT_TRUE(restored.ok()) << restored.error().message;
-    EXPECT_EQ(copy.digest(), machine.state().digest());
-  }
-
-  Move move_{1, kUpperHalf, kFirstGroup, kSecond};
-  std::uint64_t attempt_ = 2;
-  TransactionId transaction_{kSecond, {SessionId{7}, 1}};
-  SlotExport keys_{kUpperHalf};
-  GroupHistories histories_{std::size_t{2} << 20};
-  ExportTap tap_{&histories_.of(kFirstGroup)};
-  Machine first_;
-  Machine second_{{.group = kSecond}};
-};
 
 TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
   const auto pieces_of_a_round = [this] {

@@ -27,8 +27,8 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
   }
   for (const char* mark :
        {"keys moved to another group", "a sealed move was taken over",
-        "a participant presumed an abort", "all groups were flushed at once",
-        "a participant asked for a commit that it had missed",
+        "a move ended with a few edits of a collection", "a participant presumed an abort",
+        "all groups were flushed at once", "a participant asked for a commit that it had missed",
         "a backup of several groups was restored", "a session followed its write to another group",
         "two gateways answered one named write", "a watch followed a further group",
         "an idle group fell asleep", "a follower woke because its leader fell silent"}) {

@@ -6,6 +6,7 @@
 
 #include "engine/kv/context.h"
 #include "engine/kv/snapshot_format.h"
+#include "engine/kv/types/delta.h"
 #include "engine/kv/types/edit.h"
 
 namespace synchrodb {
@@ -17,7 +18,8 @@ enum ParcelForm : std::uint64_t {
   kFormPacked,
   kFormMore,
   kFormGathered,
-  kFormLarge
+  kFormEdits,
+  kFormLarge = kFormEdits  // plus a Type, and strings are never large
 };
 
 struct ParcelPiece {
@@ -36,7 +38,9 @@ bool add_elements(Collection& collection, const ParcelPiece& piece, Turns* turns
   ByteReader in(piece.bytes);
   for (std::uint64_t i = 0; i < piece.count; ++i) {
     if (turns != nullptr) turns->worked(kUnitsPerWrite);
-    if (!collection.restore_one(in)) return false;
+    const bool sound =
+        piece.form == kFormEdits ? apply_edit(collection, in, turns) : collection.restore_one(in);
+    if (!sound) return false;
   }
   return in.at_end() && piece.count > 0;
 }
@@ -55,7 +59,7 @@ std::optional<Value> first_piece(const ParcelPiece& piece, Turns* turns) {
 // Null: it is malformed.
 Record* write_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece& piece,
                     const Unpacking& into) {
-  if (piece.form != kFormMore) {
+  if (piece.form != kFormMore && piece.form != kFormEdits) {
     std::optional<Value> value = first_piece(piece, into.turns);
     if (!value) return nullptr;
     Record* record = keys.find(key);
@@ -66,6 +70,7 @@ Record* write_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece& piece,
   Record* record = keys.find(key);
   if (record == nullptr || record->value.packed() != nullptr) return nullptr;
   if (record->value.is_text()) {
+    if (piece.form == kFormEdits) return nullptr;
     if (record->value.size() + piece.bytes.size() > kMaxStringBytes) return nullptr;
     keys.append(*record, piece.bytes, into.version);
     return record;
@@ -125,6 +130,16 @@ void put_item_head(std::size_t database, std::string_view key, std::uint64_t for
   put_varint(form, out);
 }
 
+void put_item_rest(const ParceledKey& key, std::size_t count, std::string_view bytes, bool ends,
+                   std::string& out) {
+  put_varint(count, out);
+  put_string(bytes, out);
+  put_varint(ends ? 1 : 0, out);
+  if (!ends) return;
+  put_signed(key.expiry_ms, out);
+  put_varint(key.version, out);
+}
+
 }  // namespace
 
 void pack_gone(std::size_t database, std::string_view key, std::string& out) {
@@ -133,19 +148,27 @@ void pack_gone(std::size_t database, std::string_view key, std::string& out) {
 
 bool pack_record(std::size_t database, const Record& record, std::size_t& done, std::size_t limit,
                  std::string& out) {
-  const Value& value = record.value;
-  put_item_head(database, record.key(), done > 0 ? kFormMore : form_of(value), out);
+  return pack_value({database, record.key(), record.expiry_ms, record.version}, record.value, done,
+                    limit, out);
+}
+
+bool pack_value(const ParceledKey& key, const Value& value, std::size_t& done, std::size_t limit,
+                std::string& out) {
+  put_item_head(key.database, key.name, done > 0 ? kFormMore : form_of(value), out);
   const std::size_t room =
       value.packed() != nullptr ? SIZE_MAX : std::max(limit, out.size() + 1) - out.size();
   std::string bytes;
   const std::size_t count = put_part_of(value, done, room, bytes);
-  put_varint(count, out);
-  put_string(bytes, out);
   done += count;
   const bool ends = done == parts_of(value);
-  put_varint(ends ? 1 : 0, out);
-  if (ends) put_record_tail(record, out);
+  put_item_rest(key, count, bytes, ends, out);
   return ends;
+}
+
+void pack_edits(const ParceledKey& key, std::size_t count, std::string_view edits, bool ends,
+                std::string& out) {
+  put_item_head(key.database, key.name, kFormEdits, out);
+  put_item_rest(key, count, edits, ends, out);
 }
 
 std::vector<std::string> cut_parcel(std::string_view parcel, std::string_view spare_key,

@@ -4,10 +4,12 @@
 //   item   = database key (0                          it is gone
 //                         | 4                        its string is a parcel, which takes its place
 //                         | form count bytes end)     a value, or a piece of one
-//   form   = 1 (a string) | 2 (a small collection) | 3 (more of the last piece) | 5 + Type
+//   form   = 1 (a string) | 2 (a small collection) | 3 (more of the last piece)
+//            | 5 (edits of the large collection that the key holds) | 5 + Type (a large one)
 //   end    = 0 (more follows) | 1 expiry version
 //
-// `bytes` are `count` parts of the value, as in a snapshot (snapshot_format.h).
+// `bytes` are `count` parts of the value, as in a snapshot (snapshot_format.h), or so many edits
+// (types/delta_format.h).
 #pragma once
 
 #include <cstddef>
@@ -27,6 +29,20 @@ void pack_gone(std::size_t database, std::string_view key, std::string& out);
 // `done`. True when all of it is out.
 bool pack_record(std::size_t database, const Record& record, std::size_t& done, std::size_t limit,
                  std::string& out);
+
+// What travels with a value.
+struct ParceledKey {
+  std::size_t database;
+  std::string_view name;
+  std::int64_t expiry_ms;
+  std::uint64_t version;
+};
+// As pack_record.
+bool pack_value(const ParceledKey& key, const Value& value, std::size_t& done, std::size_t limit,
+                std::string& out);
+// `ends`: they are the last ones.
+void pack_edits(const ParceledKey& key, std::size_t count, std::string_view edits, bool ends,
+                std::string& out);
 
 // A parcel that one element has made too large for a request, as several of about `limit` bytes.
 // They gather it under `spare_key`, which the receiver has no other use for.

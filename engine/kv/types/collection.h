@@ -31,6 +31,15 @@ class Collection {
   virtual ~Collection() = default;
 
   virtual Type type() const = 0;
+  // As the class of its type.
+  template <class Kind>
+  const Kind& as() const {
+    return static_cast<const Kind&>(*this);
+  }
+  template <class Kind>
+  Kind& as() {
+    return static_cast<Kind&>(*this);
+  }
   virtual std::unique_ptr<Collection> copy() const = 0;
   // Elements: fields of a hash, members of a set.
   virtual std::size_t size() const = 0;

@@ -21,6 +21,7 @@ struct PendingEntry {
   std::uint32_t consumer = 0;  // its number
   std::int64_t delivered_ms = 0;
   std::uint64_t deliveries = 1;
+  bool operator==(const PendingEntry&) const = default;
 };
 
 struct StreamConsumer {

@@ -1,5 +1,6 @@
 #include "engine/kv/types/list.h"
 
+#include <absl/container/flat_hash_map.h>
 #include <utility>
 
 #include "consensus/hash.h"
@@ -190,6 +191,24 @@ void LargeList::set(std::size_t index, std::string_view element) {
   string_bytes_ += heap_of(old);
   split_if_full(place, element.size());
   sum_up_parts();
+}
+
+std::vector<LargeList::SharedPiece> LargeList::shared_with(const LargeList& other) const {
+  absl::flat_hash_map<const Strings*, std::size_t> begins;  // only looked up
+  std::size_t there = 0;
+  for (const Part& part : other.parts_) {
+    begins.emplace(part.strings.get(), std::exchange(there, there + part.size));
+  }
+  std::vector<SharedPiece> shared;
+  std::size_t here = 0;
+  for (const Part& part : parts_) {
+    const auto found = begins.find(part.strings.get());
+    if (found != begins.end() && (shared.empty() || found->second > shared.back().there)) {
+      shared.push_back({found->second, here, part.size});
+    }
+    here += part.size;
+  }
+  return shared;
 }
 
 void LargeList::bring_back(const OldElement& old) {

@@ -37,6 +37,14 @@ class LargeList final : public Collection {
   template <class Visit>
   void for_each_back_from(std::size_t first, Visit&& visit) const;
 
+  struct SharedPiece {
+    std::size_t there;  // the index of its first element in the other list
+    std::size_t here;
+    std::size_t size;
+  };
+  // In ascending order in both.
+  std::vector<SharedPiece> shared_with(const LargeList& other) const;
+
   Type type() const override { return Type::kList; }
   std::unique_ptr<Collection> copy() const override { return std::make_unique<LargeList>(*this); }
   std::size_t size() const override { return size_; }

@@ -135,6 +135,11 @@ class Pieces {
     return found;
   }
 
+  // Calls visit(theirs, mine) in order, for each key outside of the pieces that the two share. One
+  // of the elements is null if only the other has the key.
+  template <class Visit>
+  void for_each_unshared(const Pieces& other, Visit&& visit) const;
+
   // The element must be absent, or present.
   void insert(Element element);
   template <class Key>
@@ -199,6 +204,35 @@ class Pieces {
   std::size_t size_ = 0;
   std::size_t copied_ = 0;
 };
+
+// Both sides reach the first key of a shared piece together.
+template <class Tree>
+template <class Visit>
+void Pieces<Tree>::for_each_unshared(const Pieces& other, Visit&& visit) const {
+  const typename Tree::key_compare less;
+  Iterator theirs = other.begin();
+  Iterator mine = begin();
+  while (true) {
+    const Element* their = theirs.part_ < other.parts_.size() ? &*theirs : nullptr;
+    const Element* my = mine.part_ < parts_.size() ? &*mine : nullptr;
+    if (their == nullptr && my == nullptr) return;
+    if (their == my) {
+      theirs.to_begin_of(theirs.part_ + 1);
+      mine.to_begin_of(mine.part_ + 1);
+      continue;
+    }
+    if (their != nullptr && my != nullptr) {
+      if (less(key_of(*their), key_of(*my))) {
+        my = nullptr;
+      } else if (less(key_of(*my), key_of(*their))) {
+        their = nullptr;
+      }
+    }
+    visit(their, my);
+    if (their != nullptr) ++theirs;
+    if (my != nullptr) ++mine;
+  }
+}
 
 template <class Tree>
 void Pieces<Tree>::insert(Element element) {

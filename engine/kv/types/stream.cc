@@ -18,22 +18,6 @@ std::uint64_t hash_of(const StreamId& id, std::string_view fields) {
 void put_item(Item item, std::string& out) {
   out.push_back(static_cast<char>(item));
 }
-void put_id(const StreamId& id, std::string& out) {
-  put_varint(id.ms, out);
-  put_varint(id.sequence, out);
-}
-StreamId read_id(ByteReader& in) {
-  const std::uint64_t ms = in.varint();
-  return {ms, in.varint()};
-}
-
-// Pairs of strings, at least one pair.
-bool are_fields(std::string_view bytes) {
-  ByteReader in(bytes);
-  std::size_t strings = 0;
-  for (; !in.at_end(); ++strings) in.string();
-  return in.ok() && strings > 0 && strings % 2 == 0;
-}
 
 // Of a group, from the item with `first` others before it on; until `out` has `limit` bytes.
 std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first, std::size_t limit,
@@ -44,7 +28,7 @@ std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first
   if (first == 0) {
     put_item(Item::kGroup, out);
     put_string(named.first, out);
-    put_id(group.last_delivered, out);
+    put_stream_id(group.last_delivered, out);
     put_signed(group.entries_read, out);
     ++done;
   }
@@ -62,7 +46,7 @@ std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first
   for (auto at = group.pending().at_rank(first + done - 1 - consumers);
        at != group.pending().end() && !full(); ++at, ++done) {
     put_item(Item::kPending, out);
-    put_id(at->first, out);
+    put_stream_id(at->first, out);
     put_varint(at->second.consumer, out);
     put_signed(at->second.delivered_ms, out);
     put_varint(at->second.deliveries, out);
@@ -71,6 +55,13 @@ std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first
 }
 
 }  // namespace
+
+bool stream::are_fields(std::string_view bytes) {
+  ByteReader in(bytes);
+  std::size_t strings = 0;
+  for (; !in.at_end(); ++strings) in.string();
+  return in.ok() && strings > 0 && strings % 2 == 0;
+}
 
 // ---- entries -----------------------------------------------------------------------------------
 
@@ -98,7 +89,7 @@ void Stream::take_out(const StreamId& id) {
 void Stream::note(const StreamId& id, const std::string* fields) {
   if (!notes_one_more()) return;
   OldElement& old = old_->emplace_back();
-  for (const StreamId& each : {id, last_id_, greatest_deleted_}) put_id(each, old.name);
+  for (const StreamId& each : {id, last_id_, greatest_deleted_}) put_stream_id(each, old.name);
   put_varint(entries_added_, old.name);
   old.present = fields != nullptr;
   if (old.present) old.value = *fields;
@@ -106,10 +97,10 @@ void Stream::note(const StreamId& id, const std::string* fields) {
 
 void Stream::bring_back(const OldElement& old) {
   ByteReader in(old.name);
-  const StreamId id = read_id(in);
+  const StreamId id = read_stream_id(in);
   old.present ? put_in(id, old.value) : take_out(id);
-  last_id_ = read_id(in);
-  greatest_deleted_ = read_id(in);
+  last_id_ = read_stream_id(in);
+  greatest_deleted_ = read_stream_id(in);
   entries_added_ = in.varint();
 }
 
@@ -215,8 +206,8 @@ std::size_t Stream::put(std::size_t first, std::size_t limit, std::string& out) 
   const auto full = [&] { return out.size() >= limit && done > 0; };
   if (first == 0) {
     put_item(Item::kHead, out);
-    put_id(last_id_, out);
-    put_id(greatest_deleted_, out);
+    put_stream_id(last_id_, out);
+    put_stream_id(greatest_deleted_, out);
     put_varint(entries_added_, out);
     ++done;
   }
@@ -224,7 +215,7 @@ std::size_t Stream::put(std::size_t first, std::size_t limit, std::string& out) 
     for (auto at = entries_.at_rank(first + done - 1); at != entries_.end() && !full();
          ++at, ++done) {
       put_item(Item::kEntry, out);
-      put_id(at->first, out);
+      put_stream_id(at->first, out);
       put_string(at->second, out);
     }
   }
@@ -256,16 +247,16 @@ bool Stream::restore_one(ByteReader& in) {
 }
 
 bool Stream::restore_head(ByteReader& in) {
-  last_id_ = read_id(in);
-  greatest_deleted_ = read_id(in);
+  last_id_ = read_stream_id(in);
+  greatest_deleted_ = read_stream_id(in);
   entries_added_ = in.varint();
   return in.ok();
 }
 
 bool Stream::restore_entry(ByteReader& in) {
-  const StreamId id = read_id(in);
+  const StreamId id = read_stream_id(in);
   const std::string_view fields = in.string();
-  if (!in.ok() || !are_fields(fields) || id > last_id_ || entries_.find(id) != nullptr) {
+  if (!in.ok() || !stream::are_fields(fields) || id > last_id_ || entries_.find(id) != nullptr) {
     return false;
   }
   entries_hash_ += hash_of(id, fields);
@@ -277,7 +268,7 @@ bool Stream::restore_entry(ByteReader& in) {
 
 bool Stream::restore_group(ByteReader& in) {
   const std::string_view name = in.string();
-  const StreamId last_delivered = read_id(in);
+  const StreamId last_delivered = read_stream_id(in);
   const std::int64_t entries_read = in.signed_varint();
   // They come in order, so that what follows belongs to the last one.
   if (!in.ok() || (!groups_.empty() && groups_.rbegin()->first >= name)) return false;
@@ -294,7 +285,7 @@ bool Stream::restore_into_group(ByteReader& in, bool consumer) {
       return group.restore(name, StreamConsumer{static_cast<std::uint32_t>(number), seen_ms, 0});
     });
   }
-  const StreamId id = read_id(in);
+  const StreamId id = read_stream_id(in);
   const std::uint64_t number = in.varint();
   const std::int64_t delivered_ms = in.signed_varint();
   const std::uint64_t deliveries = in.varint();

@@ -121,6 +121,9 @@ auto Stream::change_group(std::string_view name, Change&& change) {
 
 namespace stream {
 
+// Whether an entry may hold these bytes: pairs of strings, at least one pair.
+bool are_fields(std::string_view bytes);
+
 inline const Stream& of(const Value& value) {
   return value.as<Stream>();
 }

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "engine/kv/codec.h"
+
 namespace synchrodb {
 
 struct StreamId {
@@ -30,6 +32,16 @@ inline std::uint64_t order_of(const StreamId& id) {
 }
 
 std::string to_string(const StreamId& id);
+
+// In snapshots and logs.
+inline void put_stream_id(const StreamId& id, std::string& out) {
+  put_varint(id.ms, out);
+  put_varint(id.sequence, out);
+}
+inline StreamId read_stream_id(ByteReader& in) {
+  const std::uint64_t ms = in.varint();
+  return {ms, in.varint()};
+}
 
 // "5-1", or "5" for the one with `sequence`.
 std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t sequence = 0);

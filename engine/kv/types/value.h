@@ -58,11 +58,11 @@ class Value {
   // The same as what it is; the value must hold it.
   template <class Kind>
   const Kind& as() const {
-    return static_cast<const Kind&>(*large());
+    return large()->as<Kind>();
   }
   template <class Kind>
   Kind& as() {
-    return static_cast<Kind&>(*large());
+    return large()->as<Kind>();
   }
 
   // The bytes of a string, the elements of a collection.

@@ -1,0 +1,26 @@
+// The edits that turn an earlier copy of a large collection into a later one.
+//
+// Pieces that the two copies share are not looked at, so finding the edits costs what the changed
+// pieces cost. After every edit the collection is a valid one: edits may be applied in any number
+// of log entries, with snapshots in between. The last edit checks the result's hash.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "engine/kv/codec.h"
+#include "engine/kv/turns.h"
+#include "engine/kv/types/collection.h"
+
+namespace synchrodb {
+
+// Calls emit(edit) for each, in order. Both collections have the same type, and stay as they are
+// while `turns` or `emit` park.
+void write_delta(const Collection& before, const Collection& after, Turns& turns,
+                 const std::function<void(std::string_view)>& emit);
+
+// Reads one edit. Hostile input is safe. False: it is malformed, or made for another collection.
+// `turns` may be null.
+bool apply_edit(Collection& collection, ByteReader& in, Turns* turns);
+
+}  // namespace synchrodb

@@ -1,0 +1,259 @@
+#include <algorithm>
+#include <bit>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "consensus/assert.h"
+#include "engine/kv/types/delta.h"
+#include "engine/kv/types/delta_format.h"
+#include "engine/kv/types/hash.h"
+#include "engine/kv/types/list.h"
+#include "engine/kv/types/set.h"
+#include "engine/kv/types/sorted_set.h"
+#include "engine/kv/types/stream.h"
+
+namespace synchrodb {
+namespace {
+
+class DeltaWriter {
+ public:
+  DeltaWriter(Turns& turns, const std::function<void(std::string_view)>& emit)
+      : turns_(turns), emit_(emit) {}
+
+  void write(const Collection& before, const Collection& after);
+
+ private:
+  struct Fixed {
+    std::uint64_t bits;
+  };
+  // Elements of a list that have taken the place of others.
+  struct Hunk {
+    std::size_t before;  // where those were
+    std::size_t erased;
+    std::size_t after;  // where these are
+    std::size_t inserted;
+  };
+
+  void put(std::string_view text) { put_string(text, edit_); }
+  void put(std::uint64_t number) { put_varint(number, edit_); }
+  void put(std::int64_t number) { put_signed(number, edit_); }
+  void put(Fixed number) { put_fixed64(number.bits, edit_); }
+  void put(const StreamId& id) { put_stream_id(id, edit_); }
+  template <class... Fields>
+  void edit(DeltaEdit kind, const Fields&... fields) {
+    edit_.assign(1, static_cast<char>(kind));
+    (put(fields), ...);
+    emit_(edit_);
+  }
+
+  static bool same(const Name& /*before*/, const Name& /*after*/) { return true; }
+  template <class Key>
+  static bool same(const std::pair<Key, double>& before, const std::pair<Key, double>& after) {
+    return std::bit_cast<std::uint64_t>(before.second) ==
+           std::bit_cast<std::uint64_t>(after.second);
+  }
+  template <class Pair>
+  static bool same(const Pair& before, const Pair& after) {
+    return before.second == after.second;
+  }
+  void put_named(const Name& member) { edit(DeltaEdit::kPut, member.name); }
+  void put_named(const LargeHash::Fields::Element& field) {
+    edit(DeltaEdit::kPut, field.first.name, field.second);
+  }
+  void put_named(const LargeSortedSet::Scores::Element& scored) {
+    edit(DeltaEdit::kPut, scored.first.name, Fixed{std::bit_cast<std::uint64_t>(scored.second)});
+  }
+
+  // Calls changed(old element, new element), either of which may be null.
+  template <class Tree, class Changed>
+  void compare(const Pieces<Tree>& before, const Pieces<Tree>& after, Changed changed) {
+    after.for_each_unshared(before, [&](const auto* old, const auto* now) {
+      turns_.worked(Turns::units_of(now != nullptr ? text_bytes_in(*now) : 0));
+      if (old == nullptr || now == nullptr || !same(*old, *now)) changed(old, now);
+    });
+  }
+
+  template <class Tree>
+  void write_named(const Pieces<Tree>& before, const Pieces<Tree>& after);
+  std::vector<Hunk> hunks_of(const LargeList& before, const LargeList& after);
+  Hunk narrowed(Hunk hunk, const LargeList& before, const LargeList& after);
+  void write_list(const LargeList& before, const LargeList& after);
+  void write_stream(const Stream& before, const Stream& after);
+  void write_group(std::string_view name, const ConsumerGroup* before, const ConsumerGroup& after);
+
+  Turns& turns_;
+  const std::function<void(std::string_view)>& emit_;
+  std::string edit_;
+};
+
+// A collection is never empty, so the erasure of its only element waits for the next to come.
+template <class Tree>
+void DeltaWriter::write_named(const Pieces<Tree>& before, const Pieces<Tree>& after) {
+  std::size_t size = before.size();
+  std::optional<std::string_view> waiting;
+  compare(before, after, [&](const auto* old, const auto* now) {
+    if (now != nullptr) {
+      put_named(*now);
+      if (old == nullptr) ++size;
+      if (waiting) edit(DeltaEdit::kErase, *std::exchange(waiting, std::nullopt));
+    } else if (--size == 0) {
+      waiting = Pieces<Tree>::key_of(*old).name;
+    } else {
+      edit(DeltaEdit::kErase, Pieces<Tree>::key_of(*old).name);
+    }
+  });
+}
+
+// ---- lists -------------------------------------------------------------------------------------
+
+DeltaWriter::Hunk DeltaWriter::narrowed(Hunk hunk, const LargeList& before,
+                                        const LargeList& after) {
+  const auto equal = [&](std::size_t old, std::size_t now) {
+    const std::string_view element = after.at(now);
+    turns_.worked(Turns::units_of(element.size()));
+    return before.at(old) == element;
+  };
+  while (hunk.erased > 0 && hunk.inserted > 0 && equal(hunk.before, hunk.after)) {
+    hunk = {hunk.before + 1, hunk.erased - 1, hunk.after + 1, hunk.inserted - 1};
+  }
+  while (hunk.erased > 0 && hunk.inserted > 0 &&
+         equal(hunk.before + hunk.erased - 1, hunk.after + hunk.inserted - 1)) {
+    --hunk.erased;
+    --hunk.inserted;
+  }
+  return hunk;
+}
+
+std::vector<DeltaWriter::Hunk> DeltaWriter::hunks_of(const LargeList& before,
+                                                     const LargeList& after) {
+  // To insert amid a list costs about as much as so many insertions at an end.
+  constexpr std::size_t kCostAmid = 64;
+  std::vector<LargeList::SharedPiece> shared = after.shared_with(before);
+  shared.push_back({before.size(), after.size(), 0});
+  std::vector<Hunk> hunks;
+  std::size_t old = 0;
+  std::size_t now = 0;
+  std::size_t amid = 0;
+  for (const LargeList::SharedPiece& piece : shared) {
+    const Hunk hunk = narrowed({old, piece.there - old, now, piece.here - now}, before, after);
+    if (hunk.erased + hunk.inserted > 0) hunks.push_back(hunk);
+    if (hunk.after > 0 && hunk.before + hunk.erased < before.size()) amid += hunk.inserted;
+    old = piece.there + piece.size;
+    now = piece.here + piece.size;
+  }
+  if (amid * kCostAmid > after.size()) return {{0, before.size(), 0, after.size()}};
+  return hunks;
+}
+
+// The new elements come first, at an end of the list if the hunk has one.
+void DeltaWriter::write_list(const LargeList& before, const LargeList& after) {
+  const auto insert = [this](std::size_t index, std::string_view element) {
+    turns_.worked(Turns::units_of(element.size()));
+    edit(DeltaEdit::kInsert, index, element);
+  };
+  for (const Hunk& hunk : hunks_of(before, after)) {
+    const bool at_tail = hunk.before + hunk.erased == before.size();
+    std::size_t done = 0;
+    if (hunk.inserted > 0 && at_tail) {
+      after.for_each_from(hunk.after, [&](std::string_view element) {
+        insert(hunk.after + hunk.erased + done, element);
+        return ++done < hunk.inserted;
+      });
+    } else if (hunk.inserted > 0) {
+      after.for_each_back_from(hunk.after + hunk.inserted - 1, [&](std::string_view element) {
+        insert(hunk.after, element);
+        return ++done < hunk.inserted;
+      });
+    }
+    for (std::size_t left = hunk.erased; left > 0;) {
+      const std::size_t count = std::min(left, Collection::kMostPerPiece);
+      edit(DeltaEdit::kEraseRange, at_tail ? hunk.after : hunk.after + hunk.inserted, count);
+      left -= count;
+    }
+  }
+}
+
+// ---- streams -----------------------------------------------------------------------------------
+
+void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
+  compare(before.entries(), after.entries(), [this](const auto* old, const auto* now) {
+    if (now == nullptr) return edit(DeltaEdit::kEraseEntry, old->first);
+    edit(DeltaEdit::kPutEntry, now->first, now->second);
+  });
+  edit(DeltaEdit::kCounters, after.last_id(), after.greatest_deleted(), after.entries_added());
+  for (const auto& [name, group] : before.groups()) {
+    turns_.worked();
+    if (after.find_group(name) == nullptr) edit(DeltaEdit::kEraseGroup, name);
+  }
+  for (const auto& [name, group] : after.groups()) {
+    turns_.worked();
+    const ConsumerGroup* old = before.find_group(name);
+    if (old != group.get()) write_group(name, old, *group);
+  }
+}
+
+// Pending entries name their consumers by numbers, which are used again. So a group that has lost a
+// consumer is written anew.
+void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before,
+                              const ConsumerGroup& after) {
+  const auto stays = [&](const ConsumerGroup::Consumers::value_type& old) {
+    turns_.worked();
+    const StreamConsumer* now = after.find(old.first);
+    return now != nullptr && now->number == old.second.number;
+  };
+  if (before != nullptr &&
+      !std::all_of(before->consumers().begin(), before->consumers().end(), stays)) {
+    edit(DeltaEdit::kEraseGroup, name);
+    before = nullptr;
+  }
+  const ConsumerGroup empty;
+  if (before == nullptr) before = &empty;
+  edit(DeltaEdit::kPutGroup, name, after.last_delivered, after.entries_read);
+  for (const auto& [consumer, now] : after.consumers()) {
+    turns_.worked();
+    const StreamConsumer* old = before->find(consumer);
+    if (old != nullptr && old->seen_ms == now.seen_ms) continue;
+    edit(DeltaEdit::kPutConsumer, name, consumer, std::uint64_t{now.number}, now.seen_ms);
+  }
+  compare(before->pending(), after.pending(), [&](const auto* old, const auto* now) {
+    if (now == nullptr) return edit(DeltaEdit::kErasePending, name, old->first);
+    const PendingEntry& entry = now->second;
+    edit(DeltaEdit::kPutPending, name, now->first, std::uint64_t{entry.consumer},
+         entry.delivered_ms, entry.deliveries);
+  });
+}
+
+void DeltaWriter::write(const Collection& before, const Collection& after) {
+  SYNCHRODB_ASSERT(before.type() == after.type(), "a delta is between collections of one type");
+  switch (after.type()) {
+    case Type::kHash:
+      write_named(before.as<LargeHash>().fields(), after.as<LargeHash>().fields());
+      break;
+    case Type::kSet:
+      write_named(before.as<LargeSet>().members(), after.as<LargeSet>().members());
+      break;
+    case Type::kSortedSet:
+      write_named(before.as<LargeSortedSet>().scores(), after.as<LargeSortedSet>().scores());
+      break;
+    case Type::kList:
+      write_list(before.as<LargeList>(), after.as<LargeList>());
+      break;
+    case Type::kStream:
+      write_stream(before.as<Stream>(), after.as<Stream>());
+      break;
+    case Type::kString:
+      SYNCHRODB_ASSERT(false, "a string is no collection");
+  }
+  edit(DeltaEdit::kCheck, Fixed{after.hash()});
+}
+
+}  // namespace
+
+void write_delta(const Collection& before, const Collection& after, Turns& turns,
+                 const std::function<void(std::string_view)>& emit) {
+  DeltaWriter(turns, emit).write(before, after);
+}
+
+}  // namespace synchrodb
