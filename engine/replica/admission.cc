@@ -19,6 +19,18 @@ constexpr std::size_t kMostQueuedBytes = std::size_t{256} << 20;
 // A client learns that nothing was executed before it takes the outcome for unknown.
 constexpr Duration kQueuePatience = milliseconds(400);
 
+// Such steps have room beyond the limit of requests: to shed them keeps slots locked or sealed, and
+// the clients of those slots then add to the overload.
+bool frees_slots(std::string_view payload) {
+  using Kind = ShardStep::Kind;
+  const std::optional<ShardStep> step = step_in(payload);
+  if (!step) return false;
+  return step->kind == Kind::kDecide || step->kind == Kind::kDecideAll ||
+         step->kind == Kind::kAbort || step->kind == Kind::kOutcome ||
+         step->kind == Kind::kFinish || step->kind == Kind::kImport ||
+         step->kind == Kind::kActivate;
+}
+
 }  // namespace
 
 void Replica::request(ClientRequest request, std::unique_ptr<Responder> responder) {
@@ -30,9 +42,10 @@ void Replica::request(ClientRequest request, std::unique_ptr<Responder> responde
   }
   const std::size_t pending =
       writes_.size() + reads_.size() + requests_.size() + queue_.size() + large_writes_.size();
+  const std::size_t most = options_.max_pending_requests;
   // To refuse a piece would waste the work that is done already.
-  if (pending >= options_.max_pending_requests &&
-      request.kind != ClientRequest::Kind::kReplyPiece) {
+  if (pending >= most && request.kind != ClientRequest::Kind::kReplyPiece &&
+      (pending >= 2 * most || !frees_slots(request.payload))) {
     responder->reply(refused("too many requests are waiting", true));
     return;
   }
