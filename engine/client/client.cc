@@ -1,5 +1,6 @@
 #include "engine/client/client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "consensus/defects.h"
@@ -136,12 +137,37 @@ std::optional<Outcome> Client::ask_only_group(const Send& send) {
 }
 
 Outcome Client::route(Request& request, ReadConsistency consistency, const Send& send) {
+  // The source's, the target's before its activation, and one more: most moves take no longer.
+  constexpr int kUsualRefusals = 3;
+  int elsewhere = 0;
   for (Retry retry(*this);;) {
     Outcome outcome = attempt(request, consistency, send);
     const std::optional<Refusal> refusal = refusal_in(outcome);
     if (!refusal) return outcome;
     if (!retry.goes_on(*refusal)) return outcomes::refused_too_long();
+    const bool logged = outcome.session && refusal->why == Refusal::Why::kElsewhere;
+    if (logged && ++elsewhere >= kUsualRefusals && !await_activation(request, retry)) {
+      return outcomes::refused_too_long();
+    }
   }
+}
+
+// A refused write is a log entry. Those of many waiting clients would crowd out the very keys that
+// they wait for, so they ask by reads.
+bool Client::await_activation(const Request& request, Retry& retry) {
+  const Reach reach = reach_of(request);
+  const std::string ask = encode_command(ShardStep{}.command());
+  for (const GroupId id = routes().group_for(reach); id && id == routes().group_for(reach);) {
+    const Outcome told = group(id).read_request(ask, ReadConsistency::kLinearizable);
+    const std::optional<Layout> layout = Layout::decode(told.reply);
+    if (!layout) return retry.in_time();
+    const auto served = [&](std::string_view key) {
+      return layout->map.owner(hash_slot(key)) == id;
+    };
+    if (routes().learn(layout->map) || std::ranges::all_of(reach.keys, served)) break;
+    if (!retry.pause()) return false;
+  }
+  return true;
 }
 
 Outcome Client::attempt(Request& request, ReadConsistency consistency, const Send& send) {

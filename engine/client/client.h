@@ -89,6 +89,9 @@ class Client {
   // Refusals never get past these two.
   Outcome route(Request& request, ReadConsistency consistency, const Send& send);
   Outcome route_wait(Request& request, Patience patience, Instant until);
+  // Until the group that the routes name serves the request's keys, or the routes change. False: it
+  // is time to give up.
+  bool await_activation(const Request& request, Retry& retry);
   Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
   // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
   Outcome refuse_spread();
