@@ -27,14 +27,16 @@ class ParcelFiller {
     make_room();
     std::string edits;
     std::size_t count = 0;
-    write_delta(*before.large(), *after.large(), turns, [&](std::string_view edit) {
-      if (count > 0 && parcel_.size() + edits.size() >= limit_) {
-        pack_edits(key, std::exchange(count, 0), std::exchange(edits, {}), false, parcel_);
-        hand_over();
-      }
-      edits += edit;
-      ++count;
-    });
+    write_delta(
+        *before.large(), *after.large(), turns, [&](std::string_view edit, std::size_t weight) {
+          if (count > 0 && parcel_.size() + edits.size() + extra_weight_ >= limit_) {
+            pack_edits(key, std::exchange(count, 0), std::exchange(edits, {}), false, parcel_);
+            hand_over();
+          }
+          edits += edit;
+          extra_weight_ += weight - edit.size();
+          ++count;
+        });
     pack_edits(key, count, edits, true, parcel_);
   }
 
@@ -44,10 +46,11 @@ class ParcelFiller {
 
  private:
   void make_room() {
-    if (parcel_.size() >= limit_) hand_over();
+    if (parcel_.size() + extra_weight_ >= limit_) hand_over();
   }
   void hand_over() {
     std::string full = std::exchange(parcel_, {});
+    extra_weight_ = 0;
     failed_ = failed_ || !deliver_(std::move(full));
     delivered_any_ = true;
   }
@@ -55,6 +58,7 @@ class ParcelFiller {
   std::size_t limit_;
   const CollectionExport::Deliver& deliver_;
   std::string parcel_;
+  std::size_t extra_weight_ = 0;  // of its edits, beyond their bytes
   bool delivered_any_ = false;
   bool failed_ = false;
 };
@@ -101,8 +105,8 @@ std::optional<std::string> CollectionExport::send(std::size_t limit, bool last_r
 }
 
 void CollectionExport::release(Turns& turns) {
-  while (!due_.empty()) forget(std::string(due_.begin()->first));
-  while (!sent_.empty()) forget(std::string(sent_.begin()->first));
+  for (; !due_.empty(); turns.worked()) forget(std::string(due_.begin()->first));
+  for (; !sent_.empty(); turns.worked()) forget(std::string(sent_.begin()->first));
   free_retired(turns);
 }
 

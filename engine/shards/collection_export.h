@@ -30,7 +30,7 @@ class CollectionExport {
   void take(const std::string& name, const Record& record);
   // The key is gone, or travels like any other.
   void forget(const std::string& name);
-  bool any_due() const { return !due_.empty(); }
+  std::size_t due() const { return due_.size(); }
 
   // Delivers what is due in parcels of about `limit` bytes, and returns the last one instead;
   // nothing if a delivery has failed, after which the export is of no use. Parks.

@@ -140,7 +140,7 @@ bool Mover::copy_round(SlotExport& keys, Kind last) {
 bool Mover::copy_parcel(SlotExport& keys, Kind last) {
   const bool continues = keys.amid_value();
   std::string parcel = keys.next_parcel(source_->state_machine().keys(), parcel_bytes_);
-  const Kind kind = keys.round_over() && !keys.collections().any_due() ? last : Kind::kImport;
+  const Kind kind = keys.round_over() && keys.collections().due() == 0 ? last : Kind::kImport;
   if (kind != Kind::kImport || continues || must_be_cut(parcel, parcel_bytes_)) {
     return deliver(std::move(parcel), kind);
   }
@@ -151,7 +151,7 @@ bool Mover::copy_parcel(SlotExport& keys, Kind last) {
 }
 
 bool Mover::copy_collections(SlotExport& keys, Kind last) {
-  if (!keys.collections().any_due()) return true;
+  if (keys.collections().due() == 0) return true;
   const auto deliver_as = [&](std::string parcel, Kind kind) {
     return source_is_readable() && !keys.lost_track() && deliver(std::move(parcel), kind);
   };

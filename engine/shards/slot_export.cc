@@ -62,7 +62,10 @@ bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string
   if (record == nullptr || (parts_out_ > 0 && record->version != version_out_)) {
     pack_gone(database, name, out);
   } else if (collections_.has_sent(due_.front())) {
+    constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the parcel
     collections_.take(due_.front(), *record);
+    due_.pop_front();
+    return collections_.due() % kAtOnce != 0;
   } else if (!pack_record(database, *record, parts_out_, limit, out)) {
     version_out_ = record->version;
     if (before == 0 && !large) return false;

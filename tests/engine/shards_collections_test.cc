@@ -120,7 +120,7 @@ class MovingCollection : public TwoGroups, public ::testing::WithParamInterface<
     Argv edits;
     PauseCount turns;
     write_delta(*before.large(), *after.large(), turns,
-                [&](std::string_view edit) { edits.emplace_back(edit); });
+                [&](std::string_view edit, std::size_t /*weight*/) { edits.emplace_back(edit); });
     return edits;
   }
   static bool is_restorable(const Collection& collection) {
@@ -260,6 +260,30 @@ INSTANTIATE_TEST_SUITE_P(Types, MovingCollection,
                          ::testing::Values(Type::kHash, Type::kSet, Type::kSortedSet, Type::kList,
                                            Type::kStream),
                          [](const auto& each) { return std::string(to_string(each.param)); });
+
+class MovingList : public TwoGroups {
+ protected:
+  MovingList() {
+    for (int i = 0; i < 20'000; ++i) first_.run({"RPUSH", "a", "same"});
+    open();
+    send_round(false, 10'000);
+  }
+};
+
+TEST_F(MovingList, PushesOfEqualElementsStayAtTheHead) {
+  first_.run({"LPOP", "a"});
+  for (int i = 0; i < 1'000; ++i) first_.run({"LPUSH", "a", i % 2 == 0 ? "other" : "same"});
+  keys_.begin_round();
+  EXPECT_LT(send_round(true, 10'000), 10'000U);
+}
+
+TEST_F(MovingList, ALongTrimIsSpreadOverParcels) {
+  first_.run({"LTRIM", "a", "0", "99"});
+  keys_.begin_round();
+  const Index before = second_.state().applied();
+  EXPECT_LT(send_round(true, 10'000), 1'000U);
+  EXPECT_GE(second_.state().applied().value - before.value, 8U);
+}
 
 TEST_F(TwoGroups, EditsNeedALargeCollection) {
   Databases target;

@@ -5,6 +5,7 @@
 // of log entries, with snapshots in between. The last edit checks the result's hash.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <string_view>
 
@@ -14,10 +15,13 @@
 
 namespace synchrodb {
 
-// Calls emit(edit) for each, in order. Both collections have the same type, and stay as they are
-// while `turns` or `emit` park.
+// `weight`: the edit takes about as long to apply as so many bytes of new elements do.
+using EmitEdit = std::function<void(std::string_view edit, std::size_t weight)>;
+
+// Emits the edits in order. Both collections have the same type, and stay as they are while `turns`
+// or `emit` park.
 void write_delta(const Collection& before, const Collection& after, Turns& turns,
-                 const std::function<void(std::string_view)>& emit);
+                 const EmitEdit& emit);
 
 // Reads one edit. Hostile input is safe. False: it is malformed, or made for another collection.
 // `turns` may be null.

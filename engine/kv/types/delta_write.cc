@@ -19,8 +19,7 @@ namespace {
 
 class DeltaWriter {
  public:
-  DeltaWriter(Turns& turns, const std::function<void(std::string_view)>& emit)
-      : turns_(turns), emit_(emit) {}
+  DeltaWriter(Turns& turns, const EmitEdit& emit) : turns_(turns), emit_(emit) {}
 
   void write(const Collection& before, const Collection& after);
 
@@ -42,10 +41,14 @@ class DeltaWriter {
   void put(Fixed number) { put_fixed64(number.bits, edit_); }
   void put(const StreamId& id) { put_stream_id(id, edit_); }
   template <class... Fields>
-  void edit(DeltaEdit kind, const Fields&... fields) {
+  void heavy_edit(std::size_t extra_weight, DeltaEdit kind, const Fields&... fields) {
     edit_.assign(1, static_cast<char>(kind));
     (put(fields), ...);
-    emit_(edit_);
+    emit_(edit_, edit_.size() + extra_weight);
+  }
+  template <class... Fields>
+  void edit(DeltaEdit kind, const Fields&... fields) {
+    heavy_edit(0, kind, fields...);
   }
 
   static bool same(const Name& /*before*/, const Name& /*after*/) { return true; }
@@ -66,25 +69,28 @@ class DeltaWriter {
     edit(DeltaEdit::kPut, scored.first.name, Fixed{std::bit_cast<std::uint64_t>(scored.second)});
   }
 
-  // Calls changed(old element, new element), either of which may be null.
-  template <class Tree, class Changed>
-  void compare(const Pieces<Tree>& before, const Pieces<Tree>& after, Changed changed) {
+  // Calls gone(old element) and written(element, whether its key is new).
+  template <class Tree, class Gone, class Written>
+  void compare(const Pieces<Tree>& before, const Pieces<Tree>& after, Gone gone, Written written) {
     after.for_each_unshared(before, [&](const auto* old, const auto* now) {
       turns_.worked(Turns::units_of(now != nullptr ? text_bytes_in(*now) : 0));
-      if (old == nullptr || now == nullptr || !same(*old, *now)) changed(old, now);
+      if (now != nullptr && (old == nullptr || !same(*old, *now))) written(*now, old == nullptr);
+      if (now == nullptr && old != nullptr) gone(*old);
     });
   }
 
   template <class Tree>
   void write_named(const Pieces<Tree>& before, const Pieces<Tree>& after);
   std::vector<Hunk> hunks_of(const LargeList& before, const LargeList& after);
+  std::size_t count_equal(const LargeList& before, const LargeList& after, const Hunk& hunk,
+                          bool forwards);
   Hunk narrowed(Hunk hunk, const LargeList& before, const LargeList& after);
   void write_list(const LargeList& before, const LargeList& after);
   void write_stream(const Stream& before, const Stream& after);
   void write_group(std::string_view name, const ConsumerGroup* before, const ConsumerGroup& after);
 
   Turns& turns_;
-  const std::function<void(std::string_view)>& emit_;
+  const EmitEdit& emit_;
   std::string edit_;
 };
 
@@ -93,35 +99,56 @@ template <class Tree>
 void DeltaWriter::write_named(const Pieces<Tree>& before, const Pieces<Tree>& after) {
   std::size_t size = before.size();
   std::optional<std::string_view> waiting;
-  compare(before, after, [&](const auto* old, const auto* now) {
-    if (now != nullptr) {
-      put_named(*now);
-      if (old == nullptr) ++size;
-      if (waiting) edit(DeltaEdit::kErase, *std::exchange(waiting, std::nullopt));
-    } else if (--size == 0) {
-      waiting = Pieces<Tree>::key_of(*old).name;
-    } else {
-      edit(DeltaEdit::kErase, Pieces<Tree>::key_of(*old).name);
-    }
+  const auto gone = [&](const auto& old) {
+    const std::string& name = Pieces<Tree>::key_of(old).name;
+    if (--size > 0) return edit(DeltaEdit::kErase, name);
+    waiting = name;
+  };
+  compare(before, after, gone, [&](const auto& now, bool is_new) {
+    put_named(now);
+    if (is_new) ++size;
+    if (waiting) edit(DeltaEdit::kErase, *std::exchange(waiting, std::nullopt));
   });
 }
 
 // ---- lists -------------------------------------------------------------------------------------
 
+// From one end of the hunk. In batches, since to find an index walks over the pieces.
+std::size_t DeltaWriter::count_equal(const LargeList& before, const LargeList& after,
+                                     const Hunk& hunk, bool forwards) {
+  constexpr std::size_t kBatch = 256;
+  const std::size_t most = std::min(hunk.erased, hunk.inserted);
+  std::size_t equal = 0;
+  const auto next_batch = [&](const LargeList& list, std::size_t first, std::size_t count) {
+    std::vector<std::string_view> batch;
+    const auto add = [&](std::string_view element) {
+      batch.push_back(element);
+      return batch.size() < std::min(kBatch, most - equal);
+    };
+    forwards ? list.for_each_from(first + equal, add)
+             : list.for_each_back_from(first + count - 1 - equal, add);
+    return batch;
+  };
+  while (equal < most) {
+    const std::vector<std::string_view> old = next_batch(before, hunk.before, hunk.erased);
+    const std::vector<std::string_view> now = next_batch(after, hunk.after, hunk.inserted);
+    for (std::size_t i = 0; i < now.size(); ++i, ++equal) {
+      turns_.worked(Turns::units_of(now[i].size()));
+      if (old[i] != now[i]) return equal;
+    }
+  }
+  return equal;
+}
+
+// The far end first, so that a hunk at the head of the list stays there among equal elements.
 DeltaWriter::Hunk DeltaWriter::narrowed(Hunk hunk, const LargeList& before,
                                         const LargeList& after) {
-  const auto equal = [&](std::size_t old, std::size_t now) {
-    const std::string_view element = after.at(now);
-    turns_.worked(Turns::units_of(element.size()));
-    return before.at(old) == element;
-  };
-  while (hunk.erased > 0 && hunk.inserted > 0 && equal(hunk.before, hunk.after)) {
-    hunk = {hunk.before + 1, hunk.erased - 1, hunk.after + 1, hunk.inserted - 1};
-  }
-  while (hunk.erased > 0 && hunk.inserted > 0 &&
-         equal(hunk.before + hunk.erased - 1, hunk.after + hunk.inserted - 1)) {
-    --hunk.erased;
-    --hunk.inserted;
+  const bool at_tail = hunk.before + hunk.erased == before.size();
+  for (const bool forwards : {at_tail, !at_tail}) {
+    const std::size_t equal = count_equal(before, after, hunk, forwards);
+    const std::size_t skipped = forwards ? equal : 0;
+    hunk = {hunk.before + skipped, hunk.erased - equal, hunk.after + skipped,
+            hunk.inserted - equal};
   }
   return hunk;
 }
@@ -149,27 +176,28 @@ std::vector<DeltaWriter::Hunk> DeltaWriter::hunks_of(const LargeList& before,
 
 // The new elements come first, at an end of the list if the hunk has one.
 void DeltaWriter::write_list(const LargeList& before, const LargeList& after) {
-  const auto insert = [this](std::size_t index, std::string_view element) {
+  const auto insert = [this](std::size_t index, std::string_view element, bool amid) {
     turns_.worked(Turns::units_of(element.size()));
-    edit(DeltaEdit::kInsert, index, element);
+    heavy_edit(amid ? Collection::kMostPerPiece : 0, DeltaEdit::kInsert, index, element);
   };
   for (const Hunk& hunk : hunks_of(before, after)) {
     const bool at_tail = hunk.before + hunk.erased == before.size();
     std::size_t done = 0;
     if (hunk.inserted > 0 && at_tail) {
       after.for_each_from(hunk.after, [&](std::string_view element) {
-        insert(hunk.after + hunk.erased + done, element);
+        insert(hunk.after + hunk.erased + done, element, false);
         return ++done < hunk.inserted;
       });
     } else if (hunk.inserted > 0) {
       after.for_each_back_from(hunk.after + hunk.inserted - 1, [&](std::string_view element) {
-        insert(hunk.after, element);
+        insert(hunk.after, element, hunk.after > 0);
         return ++done < hunk.inserted;
       });
     }
     for (std::size_t left = hunk.erased; left > 0;) {
       const std::size_t count = std::min(left, Collection::kMostPerPiece);
-      edit(DeltaEdit::kEraseRange, at_tail ? hunk.after : hunk.after + hunk.inserted, count);
+      heavy_edit(Collection::kMostPerPiece + 4 * count, DeltaEdit::kEraseRange,
+                 at_tail ? hunk.after : hunk.after + hunk.inserted, count);
       left -= count;
     }
   }
@@ -178,10 +206,12 @@ void DeltaWriter::write_list(const LargeList& before, const LargeList& after) {
 // ---- streams -----------------------------------------------------------------------------------
 
 void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
-  compare(before.entries(), after.entries(), [this](const auto* old, const auto* now) {
-    if (now == nullptr) return edit(DeltaEdit::kEraseEntry, old->first);
-    edit(DeltaEdit::kPutEntry, now->first, now->second);
-  });
+  compare(
+      before.entries(), after.entries(),
+      [this](const auto& old) { edit(DeltaEdit::kEraseEntry, old.first); },
+      [this](const auto& now, bool /*is_new*/) {
+        edit(DeltaEdit::kPutEntry, now.first, now.second);
+      });
   edit(DeltaEdit::kCounters, after.last_id(), after.greatest_deleted(), after.entries_added());
   for (const auto& [name, group] : before.groups()) {
     turns_.worked();
@@ -217,11 +247,11 @@ void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before
     if (old != nullptr && old->seen_ms == now.seen_ms) continue;
     edit(DeltaEdit::kPutConsumer, name, consumer, std::uint64_t{now.number}, now.seen_ms);
   }
-  compare(before->pending(), after.pending(), [&](const auto* old, const auto* now) {
-    if (now == nullptr) return edit(DeltaEdit::kErasePending, name, old->first);
-    const PendingEntry& entry = now->second;
-    edit(DeltaEdit::kPutPending, name, now->first, std::uint64_t{entry.consumer},
-         entry.delivered_ms, entry.deliveries);
+  const auto gone = [&](const auto& old) { edit(DeltaEdit::kErasePending, name, old.first); };
+  compare(before->pending(), after.pending(), gone, [&](const auto& now, bool /*is_new*/) {
+    const PendingEntry& entry = now.second;
+    edit(DeltaEdit::kPutPending, name, now.first, std::uint64_t{entry.consumer}, entry.delivered_ms,
+         entry.deliveries);
   });
 }
 
@@ -252,7 +282,7 @@ void DeltaWriter::write(const Collection& before, const Collection& after) {
 }  // namespace
 
 void write_delta(const Collection& before, const Collection& after, Turns& turns,
-                 const std::function<void(std::string_view)>& emit) {
+                 const EmitEdit& emit) {
   DeltaWriter(turns, emit).write(before, after);
 }
 
