@@ -117,7 +117,9 @@ bool Mover::transfer(SlotExport& keys, bool sealed) {
 
 bool Mover::copy_until_few_change(SlotExport& keys) {
   for (int round = 1; copy_round(keys, Kind::kImport); ++round) {
-    const bool few = keys.changed() <= kKeysLeftAtSeal && !keys.collections_lag();
+    if (!source_is_readable()) return false;
+    const bool few = keys.changed() <= kKeysLeftAtSeal &&
+                     !keys.collections_lag(source_->state_machine().keys(), parcel_bytes_);
     if (few || round == kMostRounds) return true;
     keys.begin_round();
   }

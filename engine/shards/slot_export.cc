@@ -16,9 +16,14 @@ void SlotExport::note(const EntryChanges& changes) {
   }
 }
 
-bool SlotExport::collections_lag() const {
-  const auto was_sent = [this](const std::string& name) { return collections_.has_sent(name); };
-  return !collections_.caught_up() && std::ranges::any_of(changed_, was_sent);
+bool SlotExport::collections_lag(const Databases& keys, std::size_t limit) const {
+  return std::ranges::any_of(changed_, [&](const std::string& name) {
+    if (collections_.has_sent(name)) return !collections_.caught_up();
+    const Record* record =
+        keys.at(static_cast<unsigned char>(name[0])).find(KeyRef(std::string_view(name).substr(1)));
+    return record != nullptr && record->value.large() != nullptr &&
+           record->value.heap_bytes() > limit;
+  });
 }
 
 void SlotExport::begin_round() {

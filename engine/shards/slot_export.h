@@ -38,8 +38,9 @@ class SlotExport {
   CollectionExport& collections() { return collections_; }
   // How many keys the next round would have.
   std::size_t changed() const { return changed_.size(); }
-  // A collection has changed during a long copy, so it may have many edits for the next round.
-  bool collections_lag() const;
+  // Whether the next round may be long for the sake of a collection: one has changed during a long
+  // copy, or has outgrown a parcel of `limit` bytes. The keys are between two commands.
+  bool collections_lag(const Databases& keys, std::size_t limit) const;
   // After round_over(), and once the collections are sent.
   void begin_round();
 

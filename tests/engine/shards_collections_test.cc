@@ -157,16 +157,26 @@ TEST_P(MovingCollection, AfterTheFirstRoundOnlyEditsTravel) {
   open();
   EXPECT_GT(send_round(false, 10'000), 1'400'000U);
   for (int i = 0; i < 20; ++i) first_.run(i % 2 == 0 ? writes.grow() : writes.shrink());
-  EXPECT_TRUE(keys_.collections_lag());
+  EXPECT_TRUE(keys_.collections_lag(first_.state().keys(), 10'000));
   keys_.begin_round();
   // Where a list has changed at both ends of a piece, that piece travels.
   EXPECT_LT(send_round(false, 200'000), GetParam() == Type::kList ? 200'000U : 2'000U);
   expect_arrived();
   first_.run(writes.grow());
-  EXPECT_FALSE(keys_.collections_lag());
+  EXPECT_FALSE(keys_.collections_lag(first_.state().keys(), 10'000));
   keys_.begin_round();
   EXPECT_LT(send_round(true), 150U);
   expect_arrived();
+}
+
+TEST_P(MovingCollection, OneThatHasOutgrownAParcelPutsOffTheSeal) {
+  Writes writes(GetParam(), 8);
+  open();
+  send_round(false);
+  fill(writes, 3);
+  EXPECT_FALSE(keys_.collections_lag(first_.state().keys(), 10'000));
+  fill(writes, 300);
+  EXPECT_TRUE(keys_.collections_lag(first_.state().keys(), 10'000));
 }
 
 TEST_P(MovingCollection, TheTargetLearnsOfAnExpiryOnlyInTheLastRound) {
