@@ -148,6 +148,7 @@ bool Mover::copy_parcel(SlotExport& keys, Kind last) {
   }
   if (parcel.empty()) return true;
   dawdle();
+  session_idle_ = true;
   const ShardStep step = step_of(kind, source_->state_machine().version());
   return couriers_.send(move_.target, step.command(std::move(parcel)));
 }
@@ -176,6 +177,12 @@ bool Mover::deliver(std::string whole, Kind kind) {
     parcels.push_back(std::move(whole));
   }
   if (!couriers_.finish()) return false;
+  // Pieces and edits must not be sent twice, so an empty parcel renews the session first.
+  const bool imports = kind == Kind::kImport || parcels.size() > 1;
+  if (imports && std::exchange(session_idle_, false) &&
+      send(Kind::kImport, "", state.version()) != Answer::kOk) {
+    return false;
+  }
   for (std::string& parcel : parcels) {
     const Kind its = &parcel == &parcels.back() ? kind : Kind::kImport;
     if (send(its, std::move(parcel), state.version()) != Answer::kOk) return false;
@@ -211,6 +218,8 @@ void Mover::dawdle() {
 Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
   const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
   const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
+  // A second activation changes nothing.
+  const bool may_repeat = kind == Kind::kActivate || (kind == Kind::kImport && argument == "");
   const ShardStep step = step_of(kind, number);
   const std::vector<std::string> command =
       argument ? step.command(*std::move(argument)) : step.command();
@@ -222,8 +231,8 @@ Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::u
   Outcome outcome;
   do {
     outcome = client_.run_step(group, command);
-    // The session has been idle while the couriers worked. A second activation changes nothing.
-    if (kind == Kind::kActivate && outcome.reply.has_error_code("SESSIONEXPIRED")) {
+    // The session has been idle while the couriers worked.
+    if (may_repeat && outcome.reply.has_error_code("SESSIONEXPIRED")) {
       outcome = client_.run_step(group, command);
     }
     if (outcome.kind != Outcome::Kind::kOk) return Answer::kFailed;

@@ -55,6 +55,7 @@ class Mover {
   Replica* source_ = nullptr;
   std::uint64_t attempt_ = 0;
   Index source_index_;          // of its last step there
+  bool session_idle_ = false;   // the one at the target, which may have been evicted
   std::uint64_t finished_ = 0;  // the last move that this node has seen through
 };
 
