@@ -25,10 +25,9 @@ bool frees_slots(std::string_view payload) {
   using Kind = ShardStep::Kind;
   const std::optional<ShardStep> step = step_in(payload);
   if (!step) return false;
-  return step->kind == Kind::kDecide || step->kind == Kind::kDecideAll ||
-         step->kind == Kind::kAbort || step->kind == Kind::kOutcome ||
-         step->kind == Kind::kFinish || step->kind == Kind::kImport ||
-         step->kind == Kind::kActivate;
+  const bool of_a_move = step->kind >= Kind::kClaim && step->kind <= Kind::kRelease;
+  const bool ends_a_transaction = step->kind >= Kind::kDecide && step->kind <= Kind::kFinish;
+  return of_a_move || ends_a_transaction || step->kind == Kind::kOutcome;
 }
 
 }  // namespace
