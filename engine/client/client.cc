@@ -137,18 +137,13 @@ std::optional<Outcome> Client::ask_only_group(const Send& send) {
 }
 
 Outcome Client::route(Request& request, ReadConsistency consistency, const Send& send) {
-  // The source's, the target's before its activation, and one more: most moves take no longer.
-  constexpr int kUsualRefusals = 3;
-  int elsewhere = 0;
   for (Retry retry(*this);;) {
     Outcome outcome = attempt(request, consistency, send);
     const std::optional<Refusal> refusal = refusal_in(outcome);
     if (!refusal) return outcome;
-    if (!retry.goes_on(*refusal)) return outcomes::refused_too_long();
-    const bool logged = outcome.session && refusal->why == Refusal::Why::kElsewhere;
-    if (logged && ++elsewhere >= kUsualRefusals && !await_activation(request, retry)) {
-      return outcomes::refused_too_long();
-    }
+    const bool goes_on =
+        outcome.session ? retry.goes_on(*refusal, request) : retry.goes_on(*refusal);
+    if (!goes_on) return outcomes::refused_too_long();
   }
 }
 

@@ -79,7 +79,7 @@ class Client::NamedWrite {
       goes_on = address->is_reserved_for(request_.sequence) ? retry_.pause() : retry_.in_time();
     } else if (const std::optional<Refusal> refusal = Refusal::in(outcome.reply)) {
       refused_ = true;
-      goes_on = retry_.goes_on(*refusal);
+      goes_on = retry_.goes_on(*refusal, request_);
     } else {
       return outcome;
     }

@@ -28,9 +28,18 @@ class Client::Retry {
   bool goes_on(const Refusal& refusal) {
     return (client_.learn(refusal.detail) && in_time()) || pause();
   }
+  // The same for a write, which then waits for a move that is slow to end.
+  bool goes_on(const Refusal& refusal, const Request& write) {
+    // The source's, the target's before its activation, and one more: most moves take no longer.
+    constexpr int kUsualRefusals = 3;
+    if (!goes_on(refusal)) return false;
+    if (refusal.why != Refusal::Why::kElsewhere || ++elsewhere_ < kUsualRefusals) return true;
+    return client_.await_activation(write, *this);
+  }
 
  private:
   Client& client_;
+  int elsewhere_ = 0;
   Instant deadline_;
   Duration longest_ = microseconds(600);
 };
