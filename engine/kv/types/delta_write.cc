@@ -140,11 +140,13 @@ std::size_t DeltaWriter::count_equal(const LargeList& before, const LargeList& a
   return equal;
 }
 
-// The far end first, so that a hunk at the head of the list stays there among equal elements.
+// A hunk at one end of the list stays there, where insertions are cheap.
 DeltaWriter::Hunk DeltaWriter::narrowed(Hunk hunk, const LargeList& before,
                                         const LargeList& after) {
   const bool at_tail = hunk.before + hunk.erased == before.size();
-  for (const bool forwards : {at_tail, !at_tail}) {
+  const bool at_head = hunk.before == 0 && hunk.after == 0;
+  for (const bool forwards : {true, false}) {
+    if (at_head != at_tail && forwards == at_head) continue;
     const std::size_t equal = count_equal(before, after, hunk, forwards);
     const std::size_t skipped = forwards ? equal : 0;
     hunk = {hunk.before + skipped, hunk.erased - equal, hunk.after + skipped,
