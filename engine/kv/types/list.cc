@@ -1,9 +1,9 @@
 #include "engine/kv/types/list.h"
 
-#include <absl/container/flat_hash_map.h>
 #include <utility>
 
 #include "consensus/hash.h"
+#include "engine/env/hash_map.h"
 #include "engine/kv/memory.h"
 #include "engine/kv/prefetch.h"
 #include "engine/kv/turns.h"
@@ -194,17 +194,17 @@ void LargeList::set(std::size_t index, std::string_view element) {
 }
 
 std::vector<LargeList::SharedPiece> LargeList::shared_with(const LargeList& other) const {
-  absl::flat_hash_map<const Strings*, std::size_t> begins;  // only looked up
+  HashMap<const Strings*, std::size_t> begins;
   std::size_t there = 0;
   for (const Part& part : other.parts_) {
-    begins.emplace(part.strings.get(), std::exchange(there, there + part.size));
+    begins.insert(part.strings.get(), std::exchange(there, there + part.size));
   }
   std::vector<SharedPiece> shared;
   std::size_t here = 0;
   for (const Part& part : parts_) {
-    const auto found = begins.find(part.strings.get());
-    if (found != begins.end() && (shared.empty() || found->second > shared.back().there)) {
-      shared.push_back({found->second, here, part.size});
+    const std::size_t* found = begins.find(part.strings.get());
+    if (found != nullptr && (shared.empty() || *found > shared.back().there)) {
+      shared.push_back({*found, here, part.size});
     }
     here += part.size;
   }
