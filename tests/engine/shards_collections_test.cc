@@ -185,6 +185,7 @@ TEST_P(MovingCollection, TheTargetLearnsOfAnExpiryOnlyInTheLastRound) {
   first_.run({"PEXPIRE", "a", "1000"});
   open();
   send_round(false);
+  EXPECT_EQ(record_in(second_)->expiry_ms, kNoExpiry);
   second_.tick(2'000);
   first_.run({"PEXPIRE", "a", "5000"});
   keys_.begin_round();
