@@ -54,8 +54,7 @@ bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
       cut_off = !leader_known_to(env, (*leaders)[i], needed[i]);
     }
     if (!cut_off || !leads(led)) return false;
-    client.group(led.group()).transfer(node);
-    return true;
+    return client.group(led.group()).transfer(node).kind == Outcome::Kind::kOk;
   }
   return false;
 }
