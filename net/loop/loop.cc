@@ -23,7 +23,8 @@ constexpr std::size_t kFibersPerTurn = 1024;
 // Once they have taken so long, those that are ready have the next turn: what is large takes long
 // in several of them, one after the other.
 constexpr Duration kLongTurn = milliseconds(2);
-constexpr Duration kTimeSlice = milliseconds(1);  // of one fiber
+// Of one fiber. It ends with the turn at the latest.
+constexpr Duration kTimeSlice = milliseconds(1);
 // KJ's timers stand still while the machine sleeps, the seam's clock does not: look again this
 // often.
 constexpr Duration kLongestWait = seconds(1);
@@ -115,6 +116,7 @@ struct Loop::Impl {
   std::function<void(Duration)> turn_observer;
   kj::PromiseFulfiller<void>* waiting = nullptr;
   Instant turn_began;
+  Instant turn_ends;     // for its fibers
   Instant nothing_left;  // when KJ had no more to do
   bool stopping = false;
 };
@@ -232,7 +234,8 @@ void Loop::Impl::fire_timers() {
 // ---- The loop ----------------------------------------------------------------------------------
 
 void Loop::Impl::run_ready_fibers() {
-  scheduler->set_budget(kFibersPerTurn, monotonic_now() + kLongTurn);
+  turn_ends = monotonic_now() + kLongTurn;
+  scheduler->set_budget(kFibersPerTurn, turn_ends);
   if (scheduler->any_ready()) boost::this_fiber::yield();
   scheduler->set_budget(0);
 }
@@ -371,8 +374,9 @@ void Loop::cancel(Fiber* fiber) {
 bool Loop::time_slice_is_over() {
   if (impl_->running == nullptr) return false;
   const Instant now = monotonic_now();
-  if (impl_->slice_ends == kNever) impl_->slice_ends = now + kTimeSlice;
-  return now >= impl_->slice_ends;
+  if (impl_->slice_ends != kNever) return now >= impl_->slice_ends;
+  impl_->slice_ends = std::min(now + kTimeSlice, impl_->turn_ends);
+  return false;
 }
 
 void Loop::beside(WorkerThread& thread, std::function<void()> work) {

@@ -170,6 +170,16 @@ TEST(Loop, AFiberGetsANewTimeSliceAfterEachPark) {
   });
 }
 
+TEST(Loop, ATimeSliceEndsWithTheTurn) {
+  Loop loop;
+  loop.run([&] {
+    ::usleep(3000);
+    EXPECT_FALSE(loop.time_slice_is_over());  // so that every turn makes progress
+    EXPECT_TRUE(loop.time_slice_is_over());
+    loop.stop();
+  });
+}
+
 TEST(Loop, TheEndOfATurnComesAfterAllFibersThatAreReady) {
   Loop loop;
   std::string order;
