@@ -21,9 +21,9 @@ class Collection {
  public:
   // Copying one takes about 50 microseconds.
   static constexpr std::size_t kMostPerPiece = 1024;
-  // A piece that gets an element of this size is split above so many, which keeps it near 512 KiB.
+  // A piece that gets an element of this size is split above so many, which keeps it near 256 KiB.
   static constexpr std::size_t most_per_piece(std::size_t element_bytes) {
-    constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
+    constexpr std::size_t kPieceBytes = std::size_t{256} << 10;
     if (element_bytes <= kPieceBytes / kMostPerPiece) return kMostPerPiece;
     return std::max<std::size_t>(kPieceBytes / element_bytes, 1);
   }
