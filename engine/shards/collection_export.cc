@@ -1,5 +1,6 @@
 #include "engine/shards/collection_export.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/kv/shards/parcel.h"
@@ -15,11 +16,15 @@ class ParcelFiller {
   ParcelFiller(std::size_t limit, const CollectionExport::Deliver& deliver)
       : limit_(limit), deliver_(deliver) {}
 
-  void add_whole(const ParceledKey& key, const Value& value) {
-    for (std::size_t done = 0; !failed_;) {
+  void add_whole(const ParceledKey& key, const Value& value, Turns& turns) {
+    // A parcel of small elements that are not in the cache takes several turns.
+    constexpr std::size_t kBytesAtOnce = std::size_t{16} << 10;
+    bool ends = false;
+    for (std::size_t done = 0; !ends && !failed_;) {
       make_room();
-      if (pack_value(key, value, done, limit_, parcel_)) return;
-      hand_over();
+      const std::size_t before = done;
+      ends = pack_value(key, value, done, std::min(limit_, parcel_.size() + kBytesAtOnce), parcel_);
+      turns.worked(done - before);
     }
   }
 
@@ -87,7 +92,7 @@ std::optional<std::string> CollectionExport::send(std::size_t limit, bool last_r
                           last_round ? copy.expiry_ms : kNoExpiry, copy.version};
     const auto [sent, is_new] = sent_.try_emplace(name);
     if (is_new) {
-      parcels.add_whole(key, copy.value);
+      parcels.add_whole(key, copy.value, turns);
       any_whole = true;
     } else {
       parcels.add_delta(key, sent->second, copy.value, turns);

@@ -4,8 +4,29 @@
 #include <utility>
 
 #include "engine/kv/shards/parcel.h"
+#include "engine/kv/snapshot_format.h"
 
 namespace synchrodb {
+namespace {
+
+std::size_t database_in_name(std::string_view name) {
+  return static_cast<unsigned char>(name[0]);
+}
+
+std::string_view key_in_name(std::string_view name) {
+  return name.substr(1);
+}
+
+const Record* find_named(const Databases& keys, std::string_view name) {
+  return keys.at(database_in_name(name)).find(KeyRef(key_in_name(name)));
+}
+
+// Too many to pack without a pause, even if they would fit into a parcel.
+bool has_many_elements(const Value& collection) {
+  return parts_of(collection) > 2 * Collection::kMostPerPiece;
+}
+
+}  // namespace
 
 void SlotExport::note(const EntryChanges& changes) {
   lost_track_ |= changes.cleared || changes.too_many;
@@ -19,8 +40,7 @@ void SlotExport::note(const EntryChanges& changes) {
 bool SlotExport::collections_lag(const Databases& keys, std::size_t limit) const {
   return std::ranges::any_of(changed_, [&](const std::string& name) {
     if (collections_.has_sent(name)) return !collections_.caught_up();
-    const Record* record =
-        keys.at(static_cast<unsigned char>(name[0])).find(KeyRef(std::string_view(name).substr(1)));
+    const Record* record = find_named(keys, name);
     return record != nullptr && record->value.large() != nullptr &&
            record->value.heap_bytes() > limit;
   });
@@ -57,33 +77,49 @@ void SlotExport::scan_on(const Databases& keys) {
 }
 
 bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string& out) {
-  const auto database = static_cast<unsigned char>(due_.front()[0]);
-  const std::string_view name = std::string_view(due_.front()).substr(1);
-  const Record* record = keys.at(database).find(KeyRef(name));
+  const Record* record = find_named(keys, due_.front());
+  if (record != nullptr && record->value.large() != nullptr && parts_out_ == 0) {
+    return pack_collection(*record, limit, out);
+  }
+  collections_.forget(due_.front());
+  const std::size_t database = database_in_name(due_.front());
   const std::size_t before = out.size();
-  const bool large = record != nullptr && record->value.large() != nullptr;
-  if (!large) collections_.forget(due_.front());
   // A string that has changed between two of its pieces is in the next round.
   if (record == nullptr || (parts_out_ > 0 && record->version != version_out_)) {
-    pack_gone(database, name, out);
-  } else if (collections_.has_sent(due_.front())) {
-    constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the parcel
-    collections_.take(due_.front(), *record);
-    due_.pop_front();
-    return collections_.due() % kAtOnce != 0;
+    pack_gone(database, key_in_name(due_.front()), out);
   } else if (!pack_record(database, *record, parts_out_, limit, out)) {
     version_out_ = record->version;
-    if (before == 0 && !large) return false;
-    out.resize(before);
-    parts_out_ = 0;
-    if (before > 0) return false;  // it may fit into the next parcel whole
-    collections_.take(due_.front(), *record);
-    due_.pop_front();
-    return false;  // to try the next one would be another parcel's work
+    if (before > 0) {  // it may fit into the next parcel whole
+      out.resize(before);
+      parts_out_ = 0;
+    }
+    return false;
   }
   parts_out_ = 0;
   due_.pop_front();
   return true;
+}
+
+bool SlotExport::pack_collection(const Record& record, std::size_t limit, std::string& out) {
+  if (collections_.has_sent(due_.front()) || has_many_elements(record.value)) {
+    constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the parcel
+    put_off(record);
+    return collections_.due() % kAtOnce != 0;
+  }
+  const std::size_t before = out.size();
+  std::size_t done = 0;
+  if (pack_record(database_in_name(due_.front()), record, done, limit, out)) {
+    due_.pop_front();
+    return true;
+  }
+  out.resize(before);
+  if (before == 0) put_off(record);  // otherwise it may fit into the next parcel whole
+  return false;                      // to try the next key would be another parcel's work
+}
+
+void SlotExport::put_off(const Record& record) {
+  collections_.take(due_.front(), record);
+  due_.pop_front();
 }
 
 void ExportTap::on_changes(const EntryChanges& changes) {

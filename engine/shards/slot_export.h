@@ -29,7 +29,8 @@ class SlotExport {
   bool lost_track() const { return lost_track_; }
 
   // About `limit` bytes, or the rest of the round. Only a string that needs more than a parcel is
-  // cut into pieces; such a collection is left to collections(). The keys are between two commands.
+  // cut into pieces; such a collection, or one of thousands of elements, is left to collections().
+  // The keys are between two commands.
   std::string next_parcel(const Databases& keys, std::size_t limit);
   // The next parcel begins with a further piece of a value.
   bool amid_value() const { return parts_out_ > 0; }
@@ -53,6 +54,9 @@ class SlotExport {
   void scan_on(const Databases& keys);
   // False: the parcel is full.
   bool pack_next(const Databases& keys, std::size_t limit, std::string& out);
+  bool pack_collection(const Record& record, std::size_t limit, std::string& out);
+  // Leaves the first key that is due to collections().
+  void put_off(const Record& record);
 
   SlotRange slots_;
   std::optional<Scan> scan_ = Scan{0, Keyspace::cursor_at(slots_.first)};

@@ -169,6 +169,20 @@ TEST_P(MovingCollection, AfterTheFirstRoundOnlyEditsTravel) {
   expect_arrived();
 }
 
+TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
+  constexpr std::size_t kParcelBytes = std::size_t{8} << 20;
+  Writes writes(GetParam(), 9);
+  fill(writes, 20'000);
+  open();
+  while (!keys_.round_over()) ASSERT_EQ(keys_.next_parcel(first_.state().keys(), kParcelBytes), "");
+  PauseCount turns;
+  const std::optional<std::string> parcel =
+      keys_.collections().send(kParcelBytes, false, turns, [](std::string) { return false; });
+  EXPECT_GE(turns.take(), 4U);
+  ASSERT_EQ(second_.run(step(Kind::kImport).command(parcel.value_or(""))), Reply::ok());
+  expect_arrived();
+}
+
 TEST_P(MovingCollection, OneThatHasOutgrownAParcelPutsOffTheSeal) {
   Writes writes(GetParam(), 8);
   open();
@@ -185,6 +199,7 @@ TEST_P(MovingCollection, TheTargetLearnsOfAnExpiryOnlyInTheLastRound) {
   first_.run({"PEXPIRE", "a", "1000"});
   open();
   send_round(false);
+  ASSERT_NE(record_in(second_), nullptr);
   EXPECT_EQ(record_in(second_)->expiry_ms, kNoExpiry);
   second_.tick(2'000);
   first_.run({"PEXPIRE", "a", "5000"});
@@ -192,7 +207,7 @@ TEST_P(MovingCollection, TheTargetLearnsOfAnExpiryOnlyInTheLastRound) {
   send_round(false);
   keys_.begin_round();
   send_round(true);
-  expect_arrived();
+  ASSERT_NO_FATAL_FAILURE(expect_arrived());
   EXPECT_EQ(record_in(second_)->expiry_ms, kToday + 5'000);
 }
 

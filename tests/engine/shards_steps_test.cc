@@ -32,7 +32,10 @@ TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
 
 TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
-  const std::string parcel = keys_.next_parcel(first_.state().keys(), 1 << 20);
+  std::string parcel;
+  std::size_t done = 0;
+  const Record& record = *first_.state().keys().at(0).find(KeyRef("a"));
+  ASSERT_TRUE(pack_record(0, record, done, 1 << 20, parcel));
   Databases imported;
   PauseCount turns;
   ASSERT_TRUE(unpack(parcel, {imported, 1, false, [](std::uint16_t) { return true; }, &turns}));
