@@ -1,9 +1,11 @@
-// What a StateMachine holds; for its own sources.
+// What a StateMachine holds, and how it executes requests; for its own sources.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <limits>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -24,6 +26,7 @@
 namespace synchrodb {
 
 inline constexpr std::int64_t kNanosPerMilli = 1'000'000;
+inline constexpr std::int64_t kMaxNanos = std::numeric_limits<std::int64_t>::max();
 
 struct MachineState {
   // Further groups are founded at the level that knows them.
@@ -66,6 +69,8 @@ struct MachineState {
   Reply end_wait(const RequestHead& head, ClientSessions::Session& session);
   bool conditions_hold(const ReadContext& context) const;
   Reply execute(WriteContext& context, Args args);
+  void prefetch(std::span<const std::string_view> payloads) const;
+  Reply read(Args argv);
   ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
   Reply read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
              Turns* pauses);
