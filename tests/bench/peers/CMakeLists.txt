@@ -11,12 +11,18 @@ if(SYNCHRODB_BUILD_GRPC)
   synchrodb_grpc_schema(synchrodb_load_schema tests/bench/peers/load etcd.proto)
   target_sources(synchrodb_load PRIVATE load/etcd_load.cc load/synchrodb_grpc_load.cc)
   target_link_libraries(synchrodb_load PRIVATE synchrodb_load_schema synchrodb_grpc_schema)
+  add_executable(synchrodb-empty-grpc empty_grpc_server.cc)
+  target_link_libraries(synchrodb-empty-grpc PRIVATE synchrodb_options synchrodb_grpc_schema
+                                                     ${LIBJEMALLOC})
 else()
   target_sources(synchrodb_load PRIVATE load/grpc_absent.cc)
 endif()
 
 add_executable(synchrodb-load load/load.cc load/capnp_load.cc)
 target_link_libraries(synchrodb-load PRIVATE synchrodb_load synchrodb_net CLI11::CLI11)
+if(SYNCHRODB_BUILD_GRPC)
+  add_dependencies(synchrodb-load synchrodb-empty-grpc)
+endif()
 
 file(GLOB test_sources CONFIGURE_DEPENDS load/*_test.cc)
 add_executable(test_load ${test_sources})

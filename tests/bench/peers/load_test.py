@@ -12,9 +12,10 @@ import sys
 import tempfile
 import threading
 import unittest
+from pathlib import Path
 
 from processes import free_ports
-from servers import Etcd, SynchroDb, SynchroDbCapnp, UnsyncedRedis
+from servers import EmptyGrpc, Etcd, SynchroDb, SynchroDbCapnp, UnsyncedRedis
 from wire import resp_call
 
 LOAD = None
@@ -232,6 +233,20 @@ class EtcdLoad(RpcLoad, Case):
         if not etcd_is_possible():
             raise unittest.SkipTest("etcd or gRPC is not installed (.ci/setup peers)")
         cls.start(Etcd)
+
+
+class EmptyGrpcLoad(Case):
+    @classmethod
+    def setUpClass(cls):
+        EmptyGrpc.program = str(Path(LOAD).with_name("synchrodb-empty-grpc"))
+        if not Path(EmptyGrpc.program).exists():
+            raise unittest.SkipTest("gRPC is not installed (.ci/setup build)")
+        cls.start(EmptyGrpc)
+
+    def test_it_answers_more_calls_than_it_awaits_at_once(self):
+        report = self.load("mixed", "--requests", 2000, "--connections", 20, "--pipeline", 10)
+        self.check_report(report)
+        self.assertEqual((report["operations"], report["missing"]), (2000, 0))
 
 
 class CapnpLoad(RpcLoad, Case):

@@ -2,8 +2,9 @@
 """Compares SynchroDB with Redis and etcd: each on the loopback, under the same load, in one run.
 
 Systems: synchrodb and etcd, three nodes each; synchrodb-grpc, the same nodes behind a gRPC server;
-synchrodb-capnp, the same through the Cap'n Proto client; redis, one node with appendfsync always; and
-redis-unsynced, one node without persistence. Rounds are interleaved, each with fresh processes and folders,
+synchrodb-capnp, the same through the Cap'n Proto client; empty-grpc, a gRPC server that only answers;
+redis, one node with appendfsync always; and redis-unsynced, one node without persistence.
+Rounds are interleaved, each with fresh processes and folders,
 one system at a time; the table has medians. The drivers are synchrodb-load for all and redis-benchmark for
 those that speak the Redis protocol. Clients connect to the leader, unless --spread.
 

@@ -4,6 +4,7 @@ A system has `name`, `protocol` (a mode of synchrodb-load), `start()`, `stop()`,
 (where clients connect, one a node) and `processes`. Nodes are counted from 0.
 """
 
+import socket
 from pathlib import Path
 
 from processes import PeerError, Process, find_binary, free_ports, wait_until
@@ -217,6 +218,22 @@ class SynchroDbCapnp(SynchroDb):
         return 0
 
 
+class EmptyGrpc(System):
+    """Answers at once and stores nothing: the ceiling of every gRPC server under this load."""
+
+    name = "empty-grpc"
+    protocol = "synchrodb-grpc"
+    program = str(Path(SynchroDb.program).with_name("synchrodb-empty-grpc"))
+    remedy = "`make bench-peers` builds it"
+
+    def commands(self, binary: str) -> list[list]:
+        self.ports = free_ports(1)
+        return [[binary, self.ports[0]]]
+
+    def write(self, node: int) -> None:
+        socket.create_connection(("127.0.0.1", self.ports[node]), timeout=1).close()
+
+
 def synchrodb_command(binary, node_id, port, rpc_port, http_port, cluster):
     """How a node of ours is started; see synchrodb-server --help."""
     return [binary, "--node-id", node_id, "--dir", "data", "--port", port, "--rpc-port", rpc_port,
@@ -224,7 +241,7 @@ def synchrodb_command(binary, node_id, port, rpc_port, http_port, cluster):
 
 
 SYSTEMS = {system.name: system
-           for system in (Redis, UnsyncedRedis, Etcd, SynchroDb, SynchroDbGrpc, SynchroDbCapnp)}
+           for system in (Redis, UnsyncedRedis, Etcd, SynchroDb, SynchroDbGrpc, SynchroDbCapnp, EmptyGrpc)}
 
 
 def chosen(names):

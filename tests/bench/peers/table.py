@@ -151,7 +151,7 @@ def load_lines(middle):
     rows = [("what", "driver", "system", "ops/s", "by redis", "by etcd", "p50 ms", "p99 ms",
              "p99.9 ms", "CPU s/1000", "errors")]
     order = {name: i for i, name in enumerate(
-        (OURS, OURS_BY_GRPC, OURS_BY_CAPNP, "redis", "redis-unsynced", "etcd"))}
+        (OURS, OURS_BY_GRPC, OURS_BY_CAPNP, "empty-grpc", "redis", "redis-unsynced", "etcd"))}
     operations = ("set", "get", *redis_types.COMMANDS)
     keys = sorted(middle, key=lambda key: (
         operations.index(key[1].operation), key[1].pipeline, key[1].clients, key[1].driver, order[key[0]]))
