@@ -18,12 +18,13 @@ class ParcelFiller {
 
   void add_whole(const ParceledKey& key, const Value& value, Turns& turns) {
     // A parcel of small elements that are not in the cache takes several turns.
-    constexpr std::size_t kBytesAtOnce = std::size_t{16} << 10;
+    // Each step repeats the key, which must stay a small share of it.
+    const std::size_t step = (std::size_t{16} << 10) + 16 * key.name.size();
     bool ends = false;
     for (std::size_t done = 0; !ends && !failed_;) {
       make_room();
       const std::size_t before = done;
-      ends = pack_value(key, value, done, std::min(limit_, parcel_.size() + kBytesAtOnce), parcel_);
+      ends = pack_value(key, value, done, std::min(limit_, parcel_.size() + step), parcel_);
       turns.worked(done - before);
     }
   }

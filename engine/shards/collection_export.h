@@ -1,4 +1,4 @@
-// The collections of a move that are larger than a parcel. Each travels whole once, and in later
+// The collections of a move that do not fit into a parcel. Each travels whole once, and in later
 // rounds as the edits since then, so a busy one is never copied while its clients wait.
 //
 // It reads copies, which share their pieces with the keys until those are written.

@@ -21,10 +21,8 @@ const Record* find_named(const Databases& keys, std::string_view name) {
   return keys.at(database_in_name(name)).find(KeyRef(key_in_name(name)));
 }
 
-// Too many to pack without a pause, even if they would fit into a parcel.
-bool has_many_elements(const Value& collection) {
-  return parts_of(collection) > 2 * Collection::kMostPerPiece;
-}
+// Of large collections in one parcel, which is packed without a pause: about a millisecond's work.
+constexpr std::size_t kMostPackedElements = 2048;
 
 }  // namespace
 
@@ -53,6 +51,7 @@ void SlotExport::begin_round() {
 
 std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
   std::string parcel;
+  elements_out_ = 0;
   while (parcel.size() < limit && !round_over()) {
     if (due_.empty()) {
       scan_on(keys);
@@ -101,11 +100,14 @@ bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string
 }
 
 bool SlotExport::pack_collection(const Record& record, std::size_t limit, std::string& out) {
-  if (collections_.has_sent(due_.front()) || has_many_elements(record.value)) {
+  const std::size_t elements = parts_of(record.value);
+  if (collections_.has_sent(due_.front()) || elements > kMostPackedElements) {
     constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the parcel
     put_off(record);
     return collections_.due() % kAtOnce != 0;
   }
+  elements_out_ += elements;
+  if (elements_out_ > kMostPackedElements) return false;
   const std::size_t before = out.size();
   std::size_t done = 0;
   if (pack_record(database_in_name(due_.front()), record, done, limit, out)) {

@@ -28,9 +28,9 @@ class SlotExport {
   // Keys have changed, and it is not known which.
   bool lost_track() const { return lost_track_; }
 
-  // About `limit` bytes, or the rest of the round. Only a string that needs more than a parcel is
-  // cut into pieces; such a collection, or one of thousands of elements, is left to collections().
-  // The keys are between two commands.
+  // About `limit` bytes, or 2,048 elements of large collections, or the rest of the round. Only a
+  // string that needs more than a parcel is cut into pieces; such a collection is left to
+  // collections(). The keys are between two commands.
   std::string next_parcel(const Databases& keys, std::size_t limit);
   // The next parcel begins with a further piece of a value.
   bool amid_value() const { return parts_out_ > 0; }
@@ -66,6 +66,7 @@ class SlotExport {
   // Of the first that is due, if a piece of it is out.
   std::size_t parts_out_ = 0;
   std::uint64_t version_out_ = 0;
+  std::size_t elements_out_ = 0;  // of large collections, in the parcel being packed
   CollectionExport collections_;
   bool lost_track_ = false;
 };

@@ -311,6 +311,25 @@ TEST_F(MovingList, ALongTrimIsSpreadOverParcels) {
   EXPECT_GE(second_.state().applied().value - before.value, 8U);
 }
 
+TEST_F(TwoGroups, ALongKeyIsNotRepeatedForEachElement) {
+  const std::string key = "{a}" + std::string(20'000, 'k');
+  for (int i = 0; i < 5'000; ++i) first_.run({"SADD", key, "member " + std::to_string(i)});
+  open();
+  EXPECT_LT(send_round(false, 120'000), 100'000U);
+  EXPECT_EQ(second_.state().elements_of(key, Type::kSet, 0), 5'000U);
+}
+
+TEST_F(TwoGroups, AParcelEndsAfterSomeThousandElements) {
+  for (int i = 0; i < 6'000; ++i) {
+    first_.run({"HSET", "{a}" + std::to_string(i % 6), std::to_string(i), "v"});
+  }
+  open();
+  for (const std::size_t arrived : {2U, 4U, 6U}) {
+    ASSERT_EQ(send_parcel(120'000), Reply::ok());
+    EXPECT_EQ(second_.state().key_count(), arrived);
+  }
+}
+
 TEST_F(TwoGroups, EditsNeedALargeCollection) {
   Databases target;
   const auto unpacks = [&](const std::string& parcel) {
