@@ -33,7 +33,7 @@ class Fibers {
   // The fiber unwinds by Cancelled from its current or next park.
   virtual void cancel(Fiber* fiber) = 0;
   // Whether the running fiber should let others run. Its time slice begins when it first asks after
-  // a park. Never true in a world where computing takes no time.
+  // a park, and ends with the loop's turn at the latest. Never true where computing takes no time.
   virtual bool time_slice_is_over() { return false; }
 };
 

@@ -170,6 +170,22 @@ TEST(Loop, AFiberGetsANewTimeSliceAfterEachPark) {
   });
 }
 
+TEST(Loop, ATimeSliceLastsAMillisecond) {
+  Loop loop;
+  bool seen = false;  // a busy machine may spoil most attempts
+  loop.run([&] {
+    for (int attempt = 0; attempt < 200 && !seen; ++attempt) {
+      sleep_until(loop, monotonic_now() + milliseconds(1));
+      const Instant began = monotonic_now();
+      while (!loop.time_slice_is_over()) continue;
+      const Duration took = monotonic_now() - began;
+      seen = took >= milliseconds(1) && took < microseconds(1'200);
+    }
+    loop.stop();
+  });
+  EXPECT_TRUE(seen);
+}
+
 TEST(Loop, ATimeSliceEndsWithTheTurn) {
   Loop loop;
   loop.run([&] {
