@@ -1,6 +1,6 @@
-// Answers Get and Put of synchrodb.v1 at once, and stores nothing: the most that any server on this
-// gRPC library could give the benchmark's load. One thread and a completion queue, which is faster
-// than the callback API.
+// Answers Get and Put of synchrodb.v1 at once, and stores nothing: what gRPC and the load generator
+// cost by themselves. One thread and a completion queue, which on two cores is faster than the
+// callback API.
 #include <absl/synchronization/mutex.h>
 #include <grpcpp/grpcpp.h>
 

@@ -214,8 +214,9 @@ def parse_options(arguments):
                         help="instead: the CPU time of the longest turn of a leader's and a follower's "
                              "loop during the same work")
     parser.add_argument("--json", action="store_true", help="one JSON object instead of tables")
-    parser.add_argument("--only", type=_choice_of(*servers.SYSTEMS), default=list(servers.SYSTEMS),
-                        metavar="SYSTEM,…", help=", ".join(servers.SYSTEMS))
+    parser.add_argument("--only", type=_choice_of(*servers.SYSTEMS), metavar="SYSTEM,…",
+                        default=[name for name in servers.SYSTEMS if name != servers.EmptyGrpc.name],
+                        help=", ".join(servers.SYSTEMS) + " (all but the last)")
     parser.add_argument("--measure", type=_choice_of(*MEASUREMENTS), default=list(MEASUREMENTS),
                         metavar="WHAT,…", help=", ".join(MEASUREMENTS))
     parser.add_argument("--failover", type=count, metavar="TRIALS",

@@ -219,7 +219,7 @@ class SynchroDbCapnp(SynchroDb):
 
 
 class EmptyGrpc(System):
-    """Answers at once and stores nothing: the ceiling of every gRPC server under this load."""
+    """Answers at once and stores nothing: what gRPC and the load generator cost by themselves."""
 
     name = "empty-grpc"
     protocol = "synchrodb-grpc"
