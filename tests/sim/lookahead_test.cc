@@ -182,7 +182,9 @@ TEST_F(LookaheadTest, ItsMemoryIsBounded) {
 }
 
 TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
-  constexpr std::size_t kListBytes = Lookahead::kLargestCopy / 2;
+  constexpr std::size_t kListBytes = 250'000;
+  static_assert(Collection::most_per_piece(kListBytes / 500) >= 500, "a list is one piece");
+  static_assert(Lookahead::kMostBytes / kListBytes + 1 < 100, "not all lists fit");
   Argv push(502, std::string(kListBytes / 500, 'x'));
   push[0] = "RPUSH";
   for (int i = 0; i < 100; ++i) {
