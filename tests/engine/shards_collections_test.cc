@@ -176,8 +176,8 @@ TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
   open();
   while (!keys_.round_over()) ASSERT_EQ(keys_.next_parcel(first_.state().keys(), kParcelBytes), "");
   PauseCount turns;
-  const std::optional<std::string> parcel =
-      keys_.collections().send(kParcelBytes, false, turns, [](std::string) { return false; });
+  const std::optional<std::string> parcel = keys_.collections().send(
+      kParcelBytes, false, turns, [](const std::string&) { return false; });
   EXPECT_GE(turns.take(), 4U);
   ASSERT_EQ(second_.run(step(Kind::kImport).command(parcel.value_or(""))), Reply::ok());
   expect_arrived();
