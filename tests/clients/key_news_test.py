@@ -207,6 +207,10 @@ class ThreeNodes(ClusterTest):
         """The node that is asked may not have applied that yet."""
         keeper = self.connect(self.follower(), Keeper)
         writer = self.connect(self.cluster.leader())
+        # A follower that lags has yet to tell of the flush before this test.
+        keeper.get("k")
+        writer.call([b"SET", b"k", b"x"])
+        keeper.wait_until(lambda: "k" not in keeper.kept)
         for i in range(100):
             writer.call([b"SET", b"k", b"%d" % i])
             self.assertEqual(keeper.get("k"), f'"{i}"')
