@@ -115,7 +115,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.raft.max_uncommitted_bytes = as_size(consensus.max_uncommitted_bytes);
   node.raft.snapshot_chunk_bytes = as_size(storage.snapshot_chunk_kb * kKiB);
   node.raft.compaction_tail = as_size(storage.compaction_tail);
-  node.raft.compaction_step = 1024;  // to free an entry that has left the cache takes 0.6 µs
+  node.raft.compaction_step = 1024;  // entries that have left the cache are slow to free
   node.raft.priority = static_cast<std::uint64_t>(consensus.election_priority);
   node.storage.segment_bytes = static_cast<std::uint64_t>(storage.wal_segment_mb * kMiB);
   node.storage.fill_ahead_bytes = kFillAhead;
