@@ -25,6 +25,12 @@ inline constexpr std::size_t kDatabases = 16;
 inline std::string name_in(std::size_t database, std::string_view key) {
   return std::string(1, static_cast<char>(database)).append(key);
 }
+inline std::size_t database_in_name(std::string_view name) {
+  return static_cast<unsigned char>(name[0]);
+}
+inline std::string_view key_in_name(std::string_view name) {
+  return name.substr(1);
+}
 
 class Databases {
  public:

@@ -19,14 +19,6 @@ constexpr std::size_t kMostChangedKeys = 10'000;
 // few round trips. Otherwise the first to return would be served, not the longest waiting.
 constexpr Duration kReturnTime = milliseconds(250);
 
-// Of a name_in().
-std::size_t database_of(const std::string& name) {
-  return static_cast<unsigned char>(name[0]);
-}
-std::string_view key_of(const std::string& name) {
-  return std::string_view(name).substr(1);
-}
-
 }  // namespace
 
 class Waits::Attempt final : public Responder {
@@ -244,7 +236,7 @@ Instant Waits::deadline() const {
 }
 
 const StateMachine* Waits::holder_of(const std::string& key, const Lookahead* ahead) const {
-  return ahead != nullptr ? ahead->holder_of(key_of(key)) : &state_;
+  return ahead != nullptr ? ahead->holder_of(key_in_name(key)) : &state_;
 }
 
 bool Waits::can_begin(const Wait& wait, const Lookahead* ahead) const {
@@ -291,7 +283,7 @@ void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
     if (answers_for(holder, key, wait.want, 1) > 0) {
       if (!defect(Defect::kElementBeforeWaitMissed)) changed_.insert(key);
     } else if (wait.want.type != Type::kStream &&
-               holder.version_of(key_of(key), database_of(key)) != 0) {
+               holder.version_of(key_in_name(key), database_in_name(key)) != 0) {
       other_type = true;
     }
   }
@@ -334,11 +326,13 @@ Waits::Line* Waits::find_line(const std::string& key, const Want& want) {
 
 std::size_t Waits::answers_for(const StateMachine& holder, const std::string& key, const Want& want,
                                std::size_t most) {
-  if (!holder.shards().serves(key_of(key))) return most;  // that it has left is an answer for all
+  if (!holder.shards().serves(key_in_name(key)))
+    return most;  // that it has left is an answer for all
   if (want.type != Type::kStream)
-    return holder.elements_of(key_of(key), want.type, database_of(key));
+    return holder.elements_of(key_in_name(key), want.type, database_in_name(key));
   // That their stream or group is gone is an answer for all.
-  return holder.undelivered_of(key_of(key), want.group, most, database_of(key)).value_or(most);
+  return holder.undelivered_of(key_in_name(key), want.group, most, database_in_name(key))
+      .value_or(most);
 }
 
 void Waits::propose_first(const Now& now, const std::string& key, const Want& want,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/kv/databases.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/types/delta.h"
 #include "engine/kv/types/edit.h"
@@ -89,7 +90,7 @@ std::optional<std::string> CollectionExport::send(std::size_t limit, bool last_r
   bool any_whole = false;
   for (; !due_.empty() && !parcels.failed(); due_.erase(due_.begin())) {
     auto& [name, copy] = *due_.begin();
-    const ParceledKey key{static_cast<unsigned char>(name[0]), std::string_view(name).substr(1),
+    const ParceledKey key{database_in_name(name), key_in_name(name),
                           last_round ? copy.expiry_ms : kNoExpiry, copy.version};
     const auto [sent, is_new] = sent_.try_emplace(name);
     if (is_new) {

@@ -9,14 +9,6 @@
 namespace synchrodb {
 namespace {
 
-std::size_t database_in_name(std::string_view name) {
-  return static_cast<unsigned char>(name[0]);
-}
-
-std::string_view key_in_name(std::string_view name) {
-  return name.substr(1);
-}
-
 const Record* find_named(const Databases& keys, std::string_view name) {
   return keys.at(database_in_name(name)).find(KeyRef(key_in_name(name)));
 }
