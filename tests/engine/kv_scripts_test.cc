@@ -1,5 +1,6 @@
 // Lua scripts: the same on every node, bounded, and nothing of one that exceeds its bounds. What
 // they answer is compared with Redis in tests/clients/scripts_test.py.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -104,6 +105,62 @@ TEST(KvScripts, ConvertingALongStringToANumberCountsItsLength) {
   }
 }
 
+TEST(KvScripts, AppendingANumberMovesNothing) {
+  Interpreter interpreter;
+  const char* script = "local t = {} for i = 1, 1e4 do table.insert(t, 1) end return #t";
+  EXPECT_EQ(run_alone(interpreter, script).reply, Reply::integer(10'000));
+}
+
+TEST(KvScripts, XpcallCallsItsHandler) {
+  Interpreter interpreter;
+  const char* script =
+      "return select(2, xpcall(function() error('a', 0) end, function(e) return e .. 'b' end))";
+  EXPECT_EQ(run_alone(interpreter, script).reply, Reply::bulk("ab"));
+}
+
+TEST(KvScripts, CannotBlockOnAStream) {
+  Machine machine = upgraded();
+  machine.run({"XADD", "s", "1", "block", "v"});
+  EXPECT_EQ(eval(machine, "return redis.pcall('xread', 'BLOCK', 0, 'STREAMS', 's', '0')"),
+            Reply::error("ERR xread command is not allowed with BLOCK option from scripts"));
+  EXPECT_EQ(eval(machine, "return #redis.call('xread', 'STREAMS', 'block', 's', '0', '0')"),
+            Reply::integer(1));
+}
+
+// Few instructions, each of which does much.
+struct CostlyLoop {
+  const char* preparation;
+  const char* body;
+  int affordable;
+  int too_many;
+};
+
+TEST(KvScripts, CostlyInstructionsCountWhatTheyDo) {
+  const CostlyLoop loops[] = {
+      {"local s = string.rep('1', 1e5)", "tonumber(s, 16)", 10, 100},
+      {"local s = string.rep('x', 1e5)", "string.format('%q', s)", 10, 100},
+      {"local s = string.rep('x', 7000)", "s:byte(1, -1)", 10, 1000},
+      {"local t = {}", "unpack(t, 1, 7000)", 10, 1000},
+      {"local s = string.rep('\\0', 1e4) local t = s .. 'x'", "local _ = s < t", 10, 1000},
+      {"", "string.format('%.99f', 1e308)", 10, 10'000},
+      {"local t = {} for i = 1, 1e4 do t[i] = i end", "table.insert(t, 2^32 + 1, 0)", 10, 1000},
+      {"local t = {} for i = 1, 1e4 do t[i] = i end", "table.remove(t, 2^32 + 1)", 10, 1000},
+      {"local t = {} for i = 1, 1e4 do t[i] = i end", "table.foreachi(t, math.randomseed)", 10, 50},
+      {"", "select('#', ...)", 0, 10'000},
+  };
+  Interpreter interpreter;
+  for (const CostlyLoop& loop : loops) {
+    const auto looped = [&](int times) {
+      const std::string script = "return (function(...) " + std::string(loop.preparation) +
+                                 " for i = 1, " + std::to_string(times) + " do " + loop.body +
+                                 " end return 1 end)(unpack({}, 1, 7000))";
+      return run_alone(interpreter, script);
+    };
+    EXPECT_EQ(looped(loop.affordable).reply, Reply::integer(1)) << loop.body;
+    EXPECT_THAT(to_string(looped(loop.too_many).reply), ::testing::HasSubstr("steps")) << loop.body;
+  }
+}
+
 class HostileScript : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(HostileScript, Ends) {
@@ -141,6 +198,9 @@ INSTANTIATE_TEST_SUITE_P(
         "while true do struct.pack('I4', 1) end", "while true do redis.call('get', 'x') end",
         "while true do redis.sha1hex('x') end", "while true do loadstring('return 1') end",
         "local t = setmetatable({}, {__index = function(t, k) return t[k + 1] end}) return t[1]",
+        "xpcall(function() while true do end end, function() while true do end end)",
+        "getmetatable('').__tostring = function() while true do end end while true do end",
+        "table.insert({}, 2^31, 0)",
         // Memory
         "local s = 'x' while true do s = s .. s end",
         "local t = {} while true do t[#t + 1] = {} end", "return string.rep('x', 1e9)",

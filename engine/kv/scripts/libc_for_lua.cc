@@ -4,11 +4,12 @@
 // - numbers are read and written, letters told apart and strings compared without regard to the
 //   process' locale;
 // - what is printed of an address is its place in the script's memory (arena.h);
-// - copying and comparing strings counts as the steps that it takes.
+// - copying and comparing strings and printing numbers count as the steps that they take.
 #include "engine/kv/scripts/libc_for_lua.h"
 
 #include <locale.h>
 
+#include <algorithm>
 #include <cstdarg>
 #include <cstddef>
 #include <cstdint>
@@ -22,9 +23,12 @@
 namespace synchrodb {
 namespace {
 
+void count_steps(std::uint64_t steps) {
+  if (ScriptRun* run = ScriptRun::current()) run->charge(steps);
+}
+
 void count_bytes(std::size_t bytes) {
-  if (bytes < ScriptRun::kBytesPerStep) return;
-  if (ScriptRun* run = ScriptRun::current()) run->charge_bytes(bytes);
+  if (bytes >= ScriptRun::kBytesPerStep) count_steps(bytes / ScriptRun::kBytesPerStep);
 }
 
 locale_t plain_locale() {
@@ -46,6 +50,7 @@ double scripts::read_number(const char* text, char** end) {
 }  // namespace synchrodb
 
 using synchrodb::count_bytes;
+using synchrodb::count_steps;
 using synchrodb::plain_locale;
 
 // NOLINTBEGIN(readability-identifier-naming): names in Lua's object
@@ -60,14 +65,13 @@ void* synchrodb_lua_memcpy(void* to, const void* from, std::size_t size) {
 
 // Lua looks new strings up among those of the same hash: a hostile script has many of them.
 int synchrodb_lua_memcmp(const void* a, const void* b, std::size_t size) {
-  if (synchrodb::ScriptRun* run = synchrodb::ScriptRun::current()) {
-    run->charge(1 + size / synchrodb::ScriptRun::kBytesPerStep);
-  }
+  count_steps(1 + size / synchrodb::ScriptRun::kBytesPerStep);
   return std::memcmp(a, b, size);
 }
 
+// Lua calls it once for each zero byte of two strings.
 int synchrodb_lua_strcoll(const char* a, const char* b) {
-  count_bytes(std::strlen(a));
+  count_steps(1 + std::strlen(a) / synchrodb::ScriptRun::kBytesPerStep);
   return std::strcmp(a, b);
 }
 
@@ -89,6 +93,8 @@ int synchrodb_lua_sprintf(char* out, int, std::size_t size, const char* format, 
     uselocale(before);
   }
   va_end(arguments);
+  constexpr std::uint64_t kStepsPerNumber = 32;
+  count_steps(kStepsPerNumber + static_cast<std::uint64_t>(std::max(written, 0)));
   return written;
 }
 

@@ -500,6 +500,8 @@ std::string error_text(lua_State* lua, int at) {
 }
 
 int locate_error(lua_State* lua) {
+  // Hooks may be off by then, and `tostring` may run code of the script.
+  if (ScriptRun::current()->ended() != ScriptRun::End::kNone) return 1;
   if (!lua_istable(lua, 1)) {
     lua_getglobal(lua, "tostring");
     lua_pushvalue(lua, 1);

@@ -63,7 +63,11 @@ class ScriptRun final : public Turns {
 
   // `others` get their turn now and then; null: nobody waits for one.
   ScriptRun(Turns* others, ScriptCommands* commands, std::uint64_t seed, std::uint64_t most_steps)
-      : commands_(commands), random_(seed), others_(others), most_steps_(most_steps) {
+      : commands_(commands),
+        random_(seed),
+        distances_(~seed),
+        others_(others),
+        most_steps_(most_steps) {
     running = this;
   }
   ~ScriptRun() override { running = nullptr; }
@@ -103,7 +107,7 @@ class ScriptRun final : public Turns {
 
   // Others have their turn if it is due. Raises an error in the script if it has ended. Parks.
   void look(lua_State* lua);
-  // From here on looks every kStepsAtOnce instructions of Lua.
+  // From here on looks after at most kStepsAtOnce instructions of Lua.
   static void watch(lua_State* lua);
   // Both.
   void work(lua_State* lua, std::uint64_t steps) {
@@ -141,6 +145,7 @@ class ScriptRun final : public Turns {
   std::vector<LibraryFunction>* registered_ = nullptr;
   int protocol_ = 2;
   ScriptRandom random_;
+  ScriptRandom distances_;  // between looks
   Turns* others_;
   std::uint64_t most_steps_;
   std::uint64_t steps_ = 0;

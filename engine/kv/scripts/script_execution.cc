@@ -11,6 +11,7 @@
 #include "engine/kv/numbers.h"
 #include "engine/kv/scripts/script_flags.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/kv/types/stream_read.h"
 #include "engine/kv/undo.h"
 
 namespace synchrodb {
@@ -20,6 +21,13 @@ namespace {
 Reply time_of(std::int64_t now_ms) {
   return Reply::array({Reply::bulk(std::to_string(now_ms / 1000)),
                        Reply::bulk(std::to_string(now_ms % 1000 * 1000))});
+}
+
+bool reads_streams_with_block(const CommandSpec& command, Args argv) {
+  if (command.read != &commands::xread && command.write != &commands::xreadgroup) return false;
+  StreamReading reading;
+  (void)parse_reading(argv, command.write != nullptr, reading);  // the command reports mistakes
+  return reading.patience_ms.has_value();
 }
 
 // Why a script cannot use a command at all.
@@ -39,6 +47,10 @@ std::optional<Reply> refusal(const CommandSpec* command, Args argv, std::uint32_
   if (beyond_undo || waits || command->has(kSession) ||
       command->group == CommandGroup::kScripting) {
     return Reply::error("ERR This Redis command is not allowed from script");
+  }
+  if (reads_streams_with_block(*command, argv)) {
+    return Reply::error("ERR " + std::string(argv[0]) +
+                        " command is not allowed with BLOCK option from scripts");
   }
   return std::nullopt;
 }
