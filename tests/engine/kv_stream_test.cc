@@ -1,7 +1,10 @@
 // Streams beyond what the survey beside redis-server compares: pieces, copies, snapshots.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
+#include <vector>
 
 #include "engine/kv/types/stream.h"
 #include "tests/engine/kv_support.h"
@@ -84,6 +87,60 @@ TEST_F(Streams, ACopyGoesItsOwnWay) {
   EXPECT_EQ(machine.read({"XPENDING", "t", "g"}).elements()[0], Reply::integer(7));
   EXPECT_EQ(machine.read({"XLEN", "s"}), Reply::integer(1500));
   EXPECT_EQ(machine.read({"XLEN", "t"}), Reply::integer(1498));
+}
+
+TEST_F(Streams, ManyConsumersKeepTheirOrderAndOutliveASnapshot) {
+  fill(3000);
+  ask({"XGROUP", "CREATE", "s", "g", "0"});
+  std::set<std::string> names;
+  for (int i = 0; i < 3000; ++i) {
+    // Some differ in their first bytes, some only in their last.
+    const std::string name = (i % 2 == 0 ? "consumer-" : "\xff") + std::to_string(i * 7 % 3001);
+    ask({"XREADGROUP", "GROUP", "g", name, "COUNT", "1", "STREAMS", "s", ">"});
+    if (i % 5 == 0) {
+      EXPECT_EQ(ask({"XGROUP", "DELCONSUMER", "s", "g", name}), ":1");
+    } else {
+      names.insert(name);
+    }
+  }
+  std::vector<Reply> expected;
+  expected.reserve(names.size());
+  for (const std::string& name : names) {
+    expected.push_back(Reply::array({Reply::bulk(name), Reply::bulk("1")}));
+  }
+  EXPECT_EQ(machine.read({"XPENDING", "s", "g"}).elements()[3], Reply::array(std::move(expected)));
+  expect_same_after_restoration();
+}
+
+TEST(ConsumerGroups, AreCopiedAndFreedPieceByPiece) {
+  constexpr std::size_t kConsumers = 20 * Collection::kMostPerPiece;
+  ConsumerGroup group;
+  for (std::size_t i = 0; i < kConsumers; ++i) group.see(std::to_string(i), 0);
+  {
+    ConsumerGroup copy = group;
+    copy.see("7", 1);
+    EXPECT_THAT(copy.take_copied(),
+                ::testing::AllOf(::testing::Gt(0U), ::testing::Le(Collection::kMostPerPiece)));
+    EXPECT_EQ(group.find("7")->seen_ms, 0);
+  }
+  std::size_t turns = 0;
+  for (bool done = false; !done; ++turns) {
+    std::size_t limit = Collection::kMostPerPiece;
+    done = group.free_some(limit);
+  }
+  EXPECT_GE(turns, kConsumers / Collection::kMostPerPiece);
+}
+
+TEST_F(Streams, HaveALimitOfGroups) {
+  fill(1);
+  for (std::size_t i = 0; i < Stream::kMostGroups; ++i) {
+    ASSERT_EQ(machine.run({"XGROUP", "CREATE", "s", std::to_string(i), "0"}), Reply::ok());
+  }
+  EXPECT_EQ(machine.run({"XGROUP", "CREATE", "s", "more", "0"}),
+            Reply::error("ERR a stream has at most 10000 consumer groups"));
+  expect_same_after_restoration();
+  ask({"XGROUP", "DESTROY", "s", "0"});
+  EXPECT_EQ(machine.run({"XGROUP", "CREATE", "s", "more", "0"}), Reply::ok());
 }
 
 TEST_F(Streams, MemoryIsGivenBack) {

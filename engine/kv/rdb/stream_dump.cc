@@ -138,6 +138,7 @@ void put_group(const ConsumerGroup& group, const Step& step, std::string& out) {
   }
   put_length(group.consumers().size(), out);
   for (const auto& [name, consumer] : group.consumers()) {
+    step();
     put_text(name, out);
     put_fixed64(static_cast<std::uint64_t>(consumer.seen_ms), out);
     put_length(consumer.pending, out);
@@ -172,6 +173,7 @@ bool read_group(Input& in, int version, const Allowance& allowance, Stream& stre
   }
   return stream.change_group(name, [&](ConsumerGroup& group) {
     for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+      allowance.step();
       const std::string consumer = in.string();
       const auto seen_ms = static_cast<std::int64_t>(in.little_endian(8));
       if (version >= 3) in.take(8);  // when it was last given something
@@ -212,6 +214,7 @@ void put_stream(const Value& value, const Step& step, std::string& out) {
   put_length(all.entries_added(), out);
   put_length(all.groups().size(), out);
   for (const auto& [name, group] : all.groups()) {
+    step();
     put_text(name, out);
     put_group(*group, step, out);
   }
@@ -241,6 +244,7 @@ std::optional<Value> read_stream(Input& in, int version, Allowance& allowance) {
     all.set_entries_added(added);
   }
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+    allowance.step();
     if (!read_group(in, version, allowance, all)) return std::nullopt;
   }
   if (!in.ok()) return std::nullopt;

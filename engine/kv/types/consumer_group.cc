@@ -8,10 +8,7 @@
 namespace synchrodb {
 namespace {
 
-// What a std::map takes for an element, near enough.
-constexpr std::size_t kNode = 48;
-
-std::uint64_t hash_of(const std::string& name, const StreamConsumer& consumer) {
+std::uint64_t hash_of(std::string_view name, const StreamConsumer& consumer) {
   const std::uint64_t h = hash_mix(stable_hash(name), consumer.number);
   return hash_mix(h, static_cast<std::uint64_t>(consumer.seen_ms));
 }
@@ -22,47 +19,44 @@ std::uint64_t hash_of(const StreamId& id, const PendingEntry& entry) {
   return hash_mix(h, entry.deliveries);
 }
 
-std::size_t bytes_of(const std::string& name) {
-  return 2 * (kNode + sizeof(std::string) + heap_of(name)) + sizeof(StreamConsumer);
-}
-
 }  // namespace
 
 const StreamConsumer* ConsumerGroup::find(std::string_view consumer) const {
-  const auto at = consumers_.find(consumer);
-  return at == consumers_.end() ? nullptr : &at->second;
+  const auto* found = consumers_.find(consumer);
+  return found == nullptr ? nullptr : &found->second;
 }
 
 void ConsumerGroup::add_consumer(std::string_view name, const StreamConsumer& consumer) {
-  const auto at = consumers_.emplace(name, consumer).first;
-  names_.emplace(consumer.number, at->first);
-  consumers_hash_ += hash_of(at->first, consumer);
-  name_bytes_ += bytes_of(at->first);
+  consumers_.insert({std::string(name), consumer});
+  names_.insert({consumer.number, std::string(name)});
+  consumers_hash_ += hash_of(name, consumer);
+  name_bytes_ += 2 * heap_of(name_of(consumer.number));
 }
 
 std::uint32_t ConsumerGroup::see(std::string_view name, std::int64_t now_ms) {
-  const auto at = consumers_.find(name);
-  if (at == consumers_.end()) {
-    const std::uint32_t number = names_.empty() ? 1 : names_.rbegin()->first + 1;
+  auto* found = consumers_.edit(name);
+  if (found == nullptr) {
+    const std::uint32_t number = names_.size() == 0 ? 1 : (--names_.end())->first + 1;
     add_consumer(name, {number, now_ms, 0});
     return number;
   }
-  consumers_hash_ -= hash_of(at->first, at->second);
-  at->second.seen_ms = now_ms;
-  consumers_hash_ += hash_of(at->first, at->second);
-  return at->second.number;
+  StreamConsumer& consumer = found->second;
+  consumers_hash_ -= hash_of(name, consumer);
+  consumer.seen_ms = now_ms;
+  consumers_hash_ += hash_of(name, consumer);
+  return consumer.number;
 }
 
 void ConsumerGroup::remove_idle(std::string_view name) {
-  const auto at = consumers_.find(name);
-  consumers_hash_ -= hash_of(at->first, at->second);
-  name_bytes_ -= bytes_of(at->first);
-  names_.erase(at->second.number);
-  consumers_.erase(at);
+  const StreamConsumer consumer = *find(name);
+  consumers_hash_ -= hash_of(name, consumer);
+  name_bytes_ -= 2 * heap_of(name_of(consumer.number));
+  names_.erase(consumer.number);
+  consumers_.erase(name);
 }
 
 void ConsumerGroup::count_pending(std::uint32_t consumer, std::ptrdiff_t change) {
-  std::size_t& pending = consumers_.find(names_.at(consumer))->second.pending;
+  std::size_t& pending = consumers_.edit(name_of(consumer))->second.pending;
   pending = static_cast<std::size_t>(static_cast<std::ptrdiff_t>(pending) + change);
 }
 
@@ -104,17 +98,17 @@ std::uint64_t ConsumerGroup::hash() const {
 
 std::size_t ConsumerGroup::heap_bytes() const {
   return heap_block(sizeof(ConsumerGroup)) + name_bytes_ + tree_bytes(pending_) +
-         tree_bytes(owned_);
+         tree_bytes(owned_) + tree_bytes(consumers_) + tree_bytes(names_);
 }
 
 bool ConsumerGroup::restore(std::string_view name, const StreamConsumer& consumer) {
-  if (consumers_.contains(name) || names_.contains(consumer.number)) return false;
+  if (find(name) != nullptr || names_.find(consumer.number) != nullptr) return false;
   add_consumer(name, consumer);
   return true;
 }
 
 bool ConsumerGroup::restore(const StreamId& id, const PendingEntry& entry) {
-  if (pending_.find(id) != nullptr || !names_.contains(entry.consumer)) return false;
+  if (pending_.find(id) != nullptr || names_.find(entry.consumer) == nullptr) return false;
   give(id, entry);
   return true;
 }

@@ -6,7 +6,7 @@
 #include <absl/container/btree_set.h>
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,7 +44,7 @@ class ConsumerGroup {
  public:
   using Pending = Pieces<absl::btree_map<StreamId, PendingEntry>>;
   using Owned = Pieces<absl::btree_set<OwnedEntry>>;
-  using Consumers = std::map<std::string, StreamConsumer, std::less<>>;
+  using Consumers = Pieces<absl::btree_map<std::string, StreamConsumer, std::less<>>>;
 
   // How many entries of the stream it has read, if that is known.
   static constexpr std::int64_t kUnknownCount = -1;
@@ -55,10 +55,10 @@ class ConsumerGroup {
   const Pending& pending() const { return pending_; }
   const Owned& owned() const { return owned_; }
   const Consumers& consumers() const { return consumers_; }
-  // Null: there is none.
+  // Null: there is none. This and the next die with a change of the group.
   const StreamConsumer* find(std::string_view consumer) const;
   // Of a consumer that is there.
-  const std::string& name_of(std::uint32_t consumer) const { return names_.at(consumer); }
+  const std::string& name_of(std::uint32_t consumer) const { return names_.find(consumer)->second; }
 
   // Notes that it was seen; makes it if there is none. Returns its number.
   std::uint32_t see(std::string_view consumer, std::int64_t now_ms);
@@ -78,9 +78,13 @@ class ConsumerGroup {
   std::size_t items() const { return 1 + consumers_.size() + pending_.size(); }
   bool restore(std::string_view name, const StreamConsumer& consumer);
   bool restore(const StreamId& id, const PendingEntry& entry);
-  std::size_t take_copied() { return pending_.take_copied() + owned_.take_copied(); }
+  std::size_t take_copied() {
+    return pending_.take_copied() + owned_.take_copied() + consumers_.take_copied() +
+           names_.take_copied();
+  }
   bool free_some(std::size_t& limit) {
-    return pending_.free_some(limit) && owned_.free_some(limit);
+    return pending_.free_some(limit) && owned_.free_some(limit) && consumers_.free_some(limit) &&
+           names_.free_some(limit);
   }
 
  private:
@@ -92,7 +96,7 @@ class ConsumerGroup {
   Pending pending_;
   Owned owned_;
   Consumers consumers_;
-  std::map<std::uint32_t, std::string> names_;
+  Pieces<absl::btree_map<std::uint32_t, std::string>> names_;
   std::uint64_t consumers_hash_ = 0;
   std::uint64_t pending_hash_ = 0;
   std::size_t name_bytes_ = 0;

@@ -230,25 +230,27 @@ void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
 // consumer is written anew.
 void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before,
                               const ConsumerGroup& after) {
-  const auto stays = [&](const ConsumerGroup::Consumers::value_type& old) {
-    turns_.worked();
-    const StreamConsumer* now = after.find(old.first);
-    return now != nullptr && now->number == old.second.number;
-  };
-  if (before != nullptr &&
-      !std::all_of(before->consumers().begin(), before->consumers().end(), stays)) {
+  bool lost = false;
+  if (before != nullptr) {
+    after.consumers().for_each_unshared(before->consumers(), [&](const auto* old, const auto* now) {
+      turns_.worked();
+      if (old != nullptr && (now == nullptr || now->second.number != old->second.number))
+        lost = true;
+    });
+  }
+  if (lost) {
     edit(DeltaEdit::kEraseGroup, name);
     before = nullptr;
   }
   const ConsumerGroup empty;
   if (before == nullptr) before = &empty;
   edit(DeltaEdit::kPutGroup, name, after.last_delivered, after.entries_read);
-  for (const auto& [consumer, now] : after.consumers()) {
+  after.consumers().for_each_unshared(before->consumers(), [&](const auto* old, const auto* now) {
     turns_.worked();
-    const StreamConsumer* old = before->find(consumer);
-    if (old != nullptr && old->seen_ms == now.seen_ms) continue;
-    edit(DeltaEdit::kPutConsumer, name, consumer, std::uint64_t{now.number}, now.seen_ms);
-  }
+    const auto& [consumer, state] = *now;  // none is lost
+    if (old != nullptr && old->second.seen_ms == state.seen_ms) return;
+    edit(DeltaEdit::kPutConsumer, name, consumer, std::uint64_t{state.number}, state.seen_ms);
+  });
   const auto gone = [&](const auto& old) { edit(DeltaEdit::kErasePending, name, old.first); };
   compare(before->pending(), after.pending(), gone, [&](const auto& now, bool /*is_new*/) {
     const PendingEntry& entry = now.second;

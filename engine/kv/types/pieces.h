@@ -13,6 +13,7 @@
 #include <memory>
 #include <numeric>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -20,6 +21,18 @@
 #include "engine/kv/types/collection.h"
 
 namespace synchrodb {
+
+// For keys that are the standard library's, beside which nothing can be declared.
+inline std::uint64_t order_of(std::uint32_t number) {
+  return number;
+}
+inline std::uint64_t order_of(std::string_view text) {
+  std::uint64_t order = 0;
+  for (std::size_t i = 0; i < sizeof(order); ++i) {
+    order = order << 8 | (i < text.size() ? static_cast<unsigned char>(text[i]) : 0U);
+  }
+  return order;
+}
 
 // The bytes of the strings in an element. Keys that hold one say so with text_bytes().
 template <class T>

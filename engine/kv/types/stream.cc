@@ -1,5 +1,7 @@
 #include "engine/kv/types/stream.h"
 
+#include <algorithm>
+
 #include "consensus/hash.h"
 #include "engine/kv/memory.h"
 
@@ -34,7 +36,7 @@ std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first
   }
   const std::size_t consumers = group.consumers().size();
   if (first + done <= consumers) {
-    auto at = std::next(group.consumers().begin(), static_cast<std::ptrdiff_t>(first + done - 1));
+    auto at = group.consumers().at_rank(first + done - 1);
     for (; at != group.consumers().end() && !full(); ++at, ++done) {
       put_item(Item::kConsumer, out);
       put_string(at->first, out);
@@ -172,7 +174,7 @@ ConsumerGroup& Stream::own(std::shared_ptr<ConsumerGroup>& group) {
 
 bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
                        std::int64_t entries_read) {
-  if (groups_.contains(name)) return false;
+  if (groups_.size() >= kMostGroups || groups_.contains(name)) return false;
   note_whole();
   auto group = std::make_shared<ConsumerGroup>();
   group->last_delivered = last_delivered;
@@ -298,9 +300,11 @@ bool Stream::restore_into_group(ByteReader& in, bool consumer) {
 bool Stream::free_some(std::size_t& limit) {
   if (!entries_.free_some(limit)) return false;
   while (!groups_.empty()) {
+    if (limit == 0) return false;
     std::shared_ptr<ConsumerGroup>& group = groups_.begin()->second;
     if (group.use_count() == 1 && !group->free_some(limit)) return false;
     groups_.erase(groups_.begin());
+    limit -= std::min<std::size_t>(limit, 1);
   }
   return true;
 }

@@ -25,6 +25,9 @@ class Stream final : public Collection {
   using Entries = Pieces<absl::btree_map<StreamId, std::string>>;
   using Groups = std::map<std::string, std::shared_ptr<ConsumerGroup>, std::less<>>;
 
+  // A copy of a stream copies the table of its groups at once.
+  static constexpr std::size_t kMostGroups = 10'000;
+
   const Entries& entries() const { return entries_; }
   StreamId last_id() const { return last_id_; }
   StreamId greatest_deleted() const { return greatest_deleted_; }
@@ -47,7 +50,7 @@ class Stream final : public Collection {
   const Groups& groups() const { return groups_; }
   // Null: there is none.
   const ConsumerGroup* find_group(std::string_view name) const;
-  // False: there is one already.
+  // False: there is one already, or there are kMostGroups.
   bool add_group(std::string_view name, const StreamId& last_delivered, std::int64_t entries_read);
   // Removes a group that is there. Copies of the stream may share it.
   std::shared_ptr<ConsumerGroup> take_group(std::string_view name);

@@ -151,6 +151,11 @@ Reply set_group(CollectionEdit& edit, Args args, const GroupOptions& options, bo
   if (creates && edit.value() != nullptr && stream::of(*edit.value()).find_group(args[3])) {
     return Reply::error("BUSYGROUP Consumer Group name already exists");
   }
+  if (creates && edit.value() != nullptr &&
+      stream::of(*edit.value()).groups().size() >= Stream::kMostGroups) {
+    return Reply::error("ERR a stream has at most " + std::to_string(Stream::kMostGroups) +
+                        " consumer groups");
+  }
   Stream& all = stream::of(edit.write());
   if (creates) {
     all.add_group(args[3], *id, options.entries_read);
@@ -241,12 +246,13 @@ Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, 
                   Reply::array({id_reply(at->id), Reply::integer(entry.delivered_ms),
                                 Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
     }
-    consumers.push_back(Facts()
-                            .put("name", Reply::bulk(name))
-                            .put("seen-time", Reply::integer(consumer.seen_ms))
-                            .put("pel-count", consumer.pending)
-                            .put("pending", Reply::array(std::move(pending)))
-                            .take());
+    add_element(context.turns, consumers,
+                Facts()
+                    .put("name", Reply::bulk(name))
+                    .put("seen-time", Reply::integer(consumer.seen_ms))
+                    .put("pel-count", consumer.pending)
+                    .put("pending", Reply::array(std::move(pending)))
+                    .take());
   }
   return Reply::array(std::move(consumers));
 }
@@ -283,6 +289,7 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
               });
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
+    context.step();
     groups.push_back(group_in_full(context, all, name, *group, most));
   }
   Facts facts;
@@ -312,6 +319,7 @@ Reply about_stream(const ReadContext& context, const Stream& all, Args args) {
 Reply about_groups(const ReadContext& context, const Stream& all) {
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
+    context.step();
     add_element(context.turns, groups,
                 Facts()
                     .put("name", Reply::bulk(name))
@@ -328,6 +336,7 @@ Reply about_groups(const ReadContext& context, const Stream& all) {
 Reply about_consumers(const ReadContext& context, const ConsumerGroup& group) {
   std::vector<Reply> consumers;
   for (const auto& [name, consumer] : group.consumers()) {
+    context.step();
     const std::int64_t idle =
         std::max<std::int64_t>(std::max(context.now_ms, context.clock_ms) - consumer.seen_ms, 0);
     add_element(context.turns, consumers,
