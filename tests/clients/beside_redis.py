@@ -1,5 +1,6 @@
 """Debian's redis-server and a node of ours, side by side, and their replies as text."""
 
+import re
 import socket
 import sys
 import tempfile
@@ -15,9 +16,14 @@ from wire import resp_request  # noqa: E402
 
 
 class Connection:
-    """Replies as the text in which tests/data keeps them."""
+    """Replies as the text in which tests/data keeps them.
 
-    def __init__(self, port):
+    That text is the same for some types. With `strict`, no two types read alike: a set is ~[…], a push >[…], a
+    verbatim string ="txt:…", and RESP3's null is _, while nil and nil-array are those of RESP2.
+    """
+
+    def __init__(self, port, strict=False):
+        self.strict = strict
         self.socket = socket.create_connection(("127.0.0.1", port), 30)
         self.file = self.socket.makefile("rb")
         self.address = "%s:%d" % self.socket.getsockname()
@@ -44,24 +50,29 @@ class Connection:
             return kind.decode() + quote(rest)
         if kind in b":,#(":
             return kind.decode() + rest.decode()
-        if kind == b"$" and rest == b"-1" or kind == b"_":
-            return "nil"
-        if kind in b"$=":
+        if kind == b"_":
+            return "_" if self.strict else "nil"
+        if kind == b"$":
+            return "nil" if rest == b"-1" else quote(self.file.read(int(rest) + 2)[:-2])
+        if kind == b"=":
             data = self.file.read(int(rest) + 2)[:-2]
-            return quote(data[4:] if kind == b"=" else data)
+            return "=" + quote(data) if self.strict else quote(data[4:])
         if kind == b"*" and rest == b"-1":
             return "nil-array"
         if kind in b"*~>":
-            return "[" + ", ".join(self.read() for _ in range(int(rest))) + "]"
+            mark = kind.decode() if self.strict and kind != b"*" else ""
+            return mark + "[" + ", ".join([self.read() for _ in range(int(rest))]) + "]"
         if kind != b"%":
             raise ValueError(f"not a reply: {line!r}")
         pairs = [self.read() + ": " + self.read() for _ in range(int(rest))]
         return "{" + ", ".join(pairs) + "}"
 
 
+ESCAPED = re.compile(rb'[^ !#-\[\]-~]')  # what cannot be printed, the quote and the backslash
+
+
 def quote(data):
-    return '"' + "".join(
-        chr(b) if 0x20 <= b <= 0x7E and b not in b'"\\' else "\\x%02x" % b for b in data) + '"'
+    return '"' + ESCAPED.sub(lambda found: b"\\x%02x" % found[0][0], data).decode() + '"'
 
 
 class BesideRedis(unittest.TestCase):
@@ -92,7 +103,7 @@ class BesideRedis(unittest.TestCase):
                         raise
                     time.sleep(0.02)
 
-    def connect(self, port):
-        connection = Connection(port)
+    def connect(self, port, strict=False):
+        connection = Connection(port, strict)
         self.addCleanup(connection.close)
         return connection

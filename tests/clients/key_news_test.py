@@ -11,8 +11,8 @@ import signal
 import threading
 import time
 
-import data_survey_test as survey
 from beside_redis import BesideRedis, Connection
+from data_calls import LEFT_OUT, MISSING, SETUP, Caller, documented
 from support import FAIL_OVER_SECONDS, ClusterTest, main
 
 SEED = 7014
@@ -48,14 +48,14 @@ REDIRECTS = [
 
 class SameAsRedis(BesideRedis):
     def test_events_of_every_command(self):
-        docs = {name: described for name, described in survey.DataSurvey.docs(self).items()
-                if described["group"] in survey.GROUPS and name.split("|")[0] not in survey.LEFT_OUT}
+        docs = {name: described for name, described in documented(self.redis_port).items()
+                if name.split("|")[0] not in LEFT_OUT | MISSING}
         sides = [self.listen(self.redis_port), self.listen(self.port)]
-        rng = random.Random(SEED)
+        sides[0][0].call([b"CONFIG", b"SET", b"hz", b"500"])  # or a wait of a millisecond takes a hundred
         differences = []
         told = 0
         for name in sorted(docs):
-            caller = survey.Caller(rng, name, docs[name])
+            caller = Caller(random.Random(f"{SEED} {name}"), name, docs[name])
             for argv in [caller.call() for _ in range(CASES_PER_COMMAND)]:
                 theirs, ours = (self.events_of(*side, argv) for side in sides)
                 told += len(theirs)
@@ -73,7 +73,7 @@ class SameAsRedis(BesideRedis):
     @staticmethod
     def events_of(client, listener, argv):
         end = ["PUBLISH", END, "x"]
-        calls = [["FLUSHALL"], *survey.SETUP, end, argv, end]
+        calls = [["FLUSHALL"], *SETUP, end, argv, end]
         client.calls([[word.encode() for word in call] for call in calls])
         heard = [[], []]
         for events in heard:
