@@ -16,11 +16,9 @@ namespace {
 // Its trigonometry takes as long as several lookups (Turns).
 constexpr std::size_t kUnitsPerDistance = 4;
 
-std::optional<Reply> take_length(std::string_view text, const char* name, const char* sign,
-                                 double& length) {
+std::optional<Reply> take_length(std::string_view text, const char* name, double& length) {
   const auto number = parse_double(text);
   if (!number) return Reply::error(std::string("ERR need numeric ") + name);
-  if (*number < 0) return Reply::error(std::string("ERR ") + sign + " cannot be negative");
   length = *number;
   return std::nullopt;
 }
@@ -34,7 +32,8 @@ std::optional<Reply> take_unit(std::string_view text, GeoSearch& search) {
 
 std::optional<Reply> take_radius(std::string_view radius, std::string_view unit,
                                  GeoSearch& search) {
-  if (auto error = take_length(radius, "radius", "radius", search.shape.radius)) return error;
+  if (auto error = take_length(radius, "radius", search.shape.radius)) return error;
+  if (search.shape.radius < 0) return Reply::error("ERR radius cannot be negative");
   if (auto error = take_unit(unit, search)) return error;
   search.shape.radius *= search.unit;
   return std::nullopt;
@@ -42,9 +41,11 @@ std::optional<Reply> take_radius(std::string_view radius, std::string_view unit,
 
 std::optional<Reply> take_box(std::string_view width, std::string_view height,
                               std::string_view unit, GeoSearch& search) {
-  constexpr const char* kSign = "height or width";
-  if (auto error = take_length(width, "width", kSign, search.shape.width)) return error;
-  if (auto error = take_length(height, "height", kSign, search.shape.height)) return error;
+  if (auto error = take_length(width, "width", search.shape.width)) return error;
+  if (auto error = take_length(height, "height", search.shape.height)) return error;
+  if (search.shape.width < 0 || search.shape.height < 0) {
+    return Reply::error("ERR height or width cannot be negative");
+  }
   if (auto error = take_unit(unit, search)) return error;
   search.shape.width *= search.unit;
   search.shape.height *= search.unit;

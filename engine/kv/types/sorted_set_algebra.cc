@@ -158,7 +158,8 @@ void intersect_scores(const ReadContext& context, Algebra& algebra, Take&& take)
       context.step();
       const auto other = algebra.inputs[i].score(member);
       if (!other) return true;
-      sum = algebra.join(sum, algebra.inputs[i].weighted(*other));
+      // As in Redis, infinity times zero is no number here: it zeroes a sum, and is no extreme.
+      sum = algebra.join(sum, *other * algebra.inputs[i].weight);
     }
     return take(member, sum);
   });

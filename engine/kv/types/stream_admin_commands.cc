@@ -364,7 +364,9 @@ Reply xgroup(WriteContext& context, Args args) {
         "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to "
         "use the MKSTREAM option to create an empty stream automatically.");
   }
-  if (subcommand == "create") return set_group(edit, args, options, true);
+  if (subcommand == "create") {
+    return args.size() <= 8 ? set_group(edit, args, options, true) : bad_call("XGROUP", args[1]);
+  }
   const bool exists = stream::of(*edit.value()).find_group(args[3]) != nullptr;
   if (subcommand == "destroy") {
     if (exists) {
@@ -374,7 +376,9 @@ Reply xgroup(WriteContext& context, Args args) {
     return Reply::integer(exists ? 1 : 0);
   }
   if (!exists) return errors::no_group_of_key(args[2], args[3]);
-  if (subcommand == "setid") return set_group(edit, args, options, false);
+  if (subcommand == "setid") {
+    return args.size() <= 7 ? set_group(edit, args, options, false) : bad_call("XGROUP", args[1]);
+  }
   return change_consumers(context, edit, subcommand, args);
 }
 
