@@ -14,7 +14,7 @@ import time
 
 import redis
 
-from beside_redis import BesideRedis
+from beside_redis import BesideRedis, Connection
 from support import FAIL_OVER_SECONDS, ClusterTest, main
 from wire import resp_request
 
@@ -47,6 +47,33 @@ CASES = [
     ("BLPOP q 0", ["CLIENT UNBLOCK @ TIMEOUT"]),
     ("BLMOVE q r LEFT LEFT 0", ["CLIENT UNBLOCK @ ERROR"]),
 ]
+# The same for who reads streams: s has an entry that group g has been given, and t has none.
+STREAMS = ["XADD s 1-1 a 1", "XGROUP CREATE s g $", "XGROUP CREATE t g $ MKSTREAM"]
+READERS = [
+    ("XREAD BLOCK 0 STREAMS s $", ["XADD s 2-1 b 2"]),
+    ("XREAD BLOCK 60000 STREAMS none s t 0 1-1 $", ["XADD t 2-1 b 2"]),
+    ("XREAD BLOCK 0 STREAMS q $", ["XADD q 2-1 b 2"]),
+    ("XREAD BLOCK 0 STREAMS s 5", ["XADD s 2-1 b 2", "XADD s 6-1 c 3"]),
+    ("XREAD BLOCK 0 STREAMS s $", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "EXEC"]),
+    ("XREAD COUNT 2 BLOCK 0 STREAMS s $", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "XADD s 4-1 d 4", "EXEC"]),
+    ("XREAD BLOCK 0 STREAMS s $", ["DEL s", "XADD s 1-0 b 2", "XADD s 2-1 c 3"]),
+    ("XREAD BLOCK 0 STREAMS s $", ["SET s text", "DEL s", "XADD s 2-1 b 2"]),
+    ("XREAD BLOCK 0 STREAMS q $", ["RENAME s q"]),
+    ("XREAD BLOCK 0 STREAMS s $", ["CLIENT UNBLOCK @"]),
+    ("XREAD BLOCK 0 STREAMS s $", ["CLIENT UNBLOCK @ ERROR"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["XADD s 2-1 b 2"]),
+    ("XREADGROUP GROUP g c BLOCK 60000 NOACK STREAMS s t > >", ["XADD t 2-1 b 2"]),
+    ("XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "EXEC"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >",
+     ["MULTI", "XADD s 2-1 b 2", "XREADGROUP GROUP g other STREAMS s >", "EXEC", "XADD s 3-1 c 3"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["XGROUP DELCONSUMER s g c", "XADD s 2-1 b 2"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["XGROUP DESTROY s g"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["DEL s"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["SET s text"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["FLUSHALL"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["CLIENT UNBLOCK @"]),
+    ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["CLIENT UNBLOCK @ ERROR"]),
+]
 # These are answered at once, or soon.
 AT_ONCE = [
     "BLPOP q 0.01", "BRPOP q r 0.01", "BLMOVE q r LEFT LEFT 0.01", "BRPOPLPUSH q r 0.01", "BLMPOP 0.01 1 q LEFT",
@@ -56,8 +83,18 @@ AT_ONCE = [
     "BLMPOP 0 1 full LEFT COUNT 0", "BLMOVE q r UP LEFT x", "BLMOVE text r LEFT LEFT x", "BZMPOP 0 1 z UP", "BLPOP q",
     "BLMOVE q r LEFT LEFT", "BZMPOP 0 2 z MIN", "MULTI", "BLPOP q 0", "BLMOVE q r LEFT LEFT 0", "BLMPOP 0 1 q LEFT",
     "BZPOPMIN z 0", "BLPOP full 0", "BRPOPLPUSH q r 0", "EXEC",
+    "XREAD BLOCK 10 STREAMS s $", "XREAD BLOCK 0 STREAMS s t 0 0", "XREAD BLOCK 0 STREAMS text $",
+    "XREAD BLOCK -1 STREAMS s $", "XREAD BLOCK 0.5 STREAMS s $", "XREAD BLOCK 0 STREAMS s >",
+    "XREADGROUP GROUP g c BLOCK 10 STREAMS s >", "XREADGROUP GROUP g c BLOCK 0 STREAMS s 0",
+    "XREADGROUP GROUP g c BLOCK 0 STREAMS s t > 0", "XREADGROUP GROUP none c BLOCK 0 STREAMS s >",
+    "XREADGROUP GROUP g c BLOCK 0 STREAMS q >", "XREADGROUP GROUP g c BLOCK 0 STREAMS s $",
+    "MULTI", "XREAD BLOCK 0 STREAMS s $", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "EXEC",
 ]
-KEYS = ["q", "r", "z", "other", "full"]
+LOOKS = [
+    *(look for key in ("q", "r", "z", "other", "full")
+      for look in (f"LRANGE {key} 0 -1", f"ZRANGE {key} 0 -1 WITHSCORES")),
+    *(look for key in ("s", "t") for look in (f"XRANGE {key} - +", f"XINFO GROUPS {key}", f"XPENDING {key} g")),
+]
 
 
 def words(call):
@@ -68,6 +105,7 @@ class BesideRedisTest(BesideRedis):
     def setUp(self):
         for port in (self.port, self.redis_port):
             self.connect(port).call([b"FLUSHALL"])
+        self.connect(self.redis_port).call(words("CONFIG SET hz 500"))  # or it ends a wait 100 ms late
 
     def wait_until_blocked(self, connection, clients):
         """Until so many wait; a command that waits is not answered with that."""
@@ -77,25 +115,21 @@ class BesideRedisTest(BesideRedis):
             time.sleep(0.002)
 
     def converse(self, port, protocol, waiting, others):
-        waiter, other = self.connect(port), self.connect(port)
+        waiter, other = self.connect(port, strict=True), self.connect(port, strict=True)
         for connection in (waiter, other):
             connection.call([b"HELLO", protocol])
-            connection.call([b"FLUSHALL"])
+        other.calls([words(call) for call in ("FLUSHALL", *STREAMS)])
         # What is sent behind it is answered after it.
         waiter.socket.sendall(resp_request(*words(waiting)) + resp_request(b"ECHO", b"behind"))
         self.wait_until_blocked(other, 1)
         replies = [other.call(words(call.replace("@", waiter.id))) for call in others]
         told = [waiter.read(), waiter.read()]
         self.wait_until_blocked(other, 0)
-        kept = []
-        for key in KEYS:
-            kept += [other.call([b"LRANGE", key.encode(), b"0", b"-1"]),
-                     other.call([b"ZRANGE", key.encode(), b"0", b"-1", b"WITHSCORES"])]
-        return told, replies, kept
+        return told, replies, other.calls([words(look) for look in LOOKS])
 
     def test_who_waits_is_answered_as_by_redis(self):
         for protocol in (b"2", b"3"):
-            for waiting, others in CASES:
+            for waiting, others in CASES + READERS:
                 with self.subTest(waiting=waiting, others=others, protocol=protocol):
                     theirs, ours = (self.converse(port, protocol, waiting, others)
                                     for port in (self.redis_port, self.port))
@@ -105,10 +139,10 @@ class BesideRedisTest(BesideRedis):
         for protocol in (b"2", b"3"):
             answers = []
             for port in (self.redis_port, self.port):
-                connection = self.connect(port)
+                connection = self.connect(port, strict=True)
                 connection.call([b"HELLO", protocol])
                 connection.calls([words(call) for call in
-                                  ("FLUSHALL", "SET text x", "RPUSH full a b c d e f g h i j")])
+                                  ("FLUSHALL", "SET text x", "RPUSH full a b c d e f g h i j", *STREAMS)])
                 answers.append([connection.call(words(call)) for call in AT_ONCE])
             for call, theirs, ours in zip(AT_ONCE, *answers):
                 with self.subTest(call=call, protocol=protocol):
@@ -235,6 +269,53 @@ class Workers(ClusterTest):
         client.rpush("q", "a", "b", "c")
         self.assertEqual({one.recv(100).split(b"\r\n")[4] for one in waiting}, {b"a", b"b"})
         self.assertEqual(client.lrange("q", 0, -1), ["c"])
+
+    def line_up(self, nodes):
+        """One waiter at each of these nodes, each clearly later than the one before."""
+        waiters = []
+        for place, node in enumerate(nodes):
+            waiter, observer = Connection(self.ports[node]), self.connect(node)
+            self.addCleanup(waiter.close)
+            waiter.socket.sendall(resp_request(b"BLPOP", b"q", b"0"))
+            waiters.append(waiter)
+            deadline = time.monotonic() + FAIL_OVER_SECONDS
+            while observer.info("clients")["blocked_clients"] < nodes[:place + 1].count(node):
+                self.assertLess(time.monotonic(), deadline)
+                time.sleep(0.002)
+            self.let_waiters_reach_the_leader([node], seconds=0.2)
+        return waiters
+
+    def let_waiters_reach_the_leader(self, nodes, seconds):
+        """No node shows the leader's queue. Writes go the same way, and are slow when the machine or a disk is."""
+        clients = [self.connect(node) for node in nodes]
+        for _ in range(4):
+            for client in clients:
+                client.incr("meanwhile")
+            time.sleep(seconds / 4)
+
+    def assert_served_in_order(self, waiters, node):
+        """By single elements, and by several at once."""
+        client = self.connect(node)
+        client.rpush("q", 0)
+        client.rpush("q", 1)
+        client.rpush("q", *range(2, len(waiters)), "left")
+        self.assertEqual([waiter.read() for waiter in waiters], [f'["q", "{i}"]' for i in range(len(waiters))])
+        self.assertEqual(client.lrange("q", 0, -1), ["left"])
+
+    def test_who_has_waited_longest_goes_first_at_whichever_node(self):
+        leader = self.cluster.leader()
+        waiters = self.line_up([(leader + step) % 3 for step in (1, 2, 0, 2, 1, 0)])
+        self.assert_served_in_order(waiters, self.follower())
+
+    def test_who_has_waited_longest_goes_first_under_the_next_leader(self):
+        leader = self.cluster.leader()
+        one, other = (leader + 1) % 3, (leader + 2) % 3
+        # Whichever of the two leads next, its own waiters are back first, and some have waited less.
+        waiters = self.line_up([one, other, leader, other, one, other, one])
+        self.cluster.kill(leader)
+        del waiters[2]  # it went with its node, and takes nothing
+        self.let_waiters_reach_the_leader([one, other], seconds=1)
+        self.assert_served_in_order(waiters, one)
 
     def test_thousands_wait_at_all_nodes(self):
         count = 2000
