@@ -5,6 +5,8 @@ other. And on three nodes, whoever leads.
 usage: functions_test.py SERVER
 """
 
+import itertools
+
 import redis
 from beside_redis import BesideRedis
 from function_cases import BODIES, COMMANDS, FUNCTIONS, HEADERS, LIBRARY
@@ -54,6 +56,50 @@ class Functions(BesideRedis):
             self.assertEqual(target.fcall("own", 0, "x")[0], b"x")
             self.assertEqual(target.fcall("f", 0, "x"), [b"x"])
             self.assertEqual(target.fcall("mine", 0), 1)
+
+    def test_restoring_by_each_policy(self):
+        def library(name, *functions):
+            return f"#!lua name={name}\n" + "".join(
+                f"redis.register_function('{function}', function() return '{name} of {len(functions)}' end)\n"
+                for function in functions)
+
+        dumped = [library("lib", "f"), library("other", "g")]
+        present = {
+            "nothing": [],
+            "other names": [library("mine", "h")],
+            "a library of that name": [library("lib", "f", "old"), library("mine", "h")],
+            "a function of that name": [library("mine", "g", "h")],
+            "both": [library("lib", "f", "old"), library("mine", "g", "h")],
+            "the function in a library that is replaced": [library("lib", "g", "old")],
+        }
+        servers = [redis.Redis(port=port) for port in (self.redis_port, self.port)]
+        connections = [self.connect(port, strict=True) for port in (self.redis_port, self.port)]
+
+        def load(server, libraries):
+            server.function_flush()
+            for code in libraries:
+                server.function_load(code)
+
+        def restore(server, connection, libraries, *arguments):
+            load(server, libraries)
+            reply = connection.call([b"FUNCTION", b"RESTORE", *arguments])
+            listed = [connection.call([b"FUNCTION", b"LIST", b"LIBRARYNAME", name]).count("library_name")
+                      for name in (b"lib", b"other", b"mine")]
+            return reply, listed, connection.calls([[b"FCALL", name, b"0"] for name in (b"f", b"g", b"h", b"old")])
+
+        payloads = {}
+        for source, server in zip(("redis", "ours"), servers, strict=True):
+            load(server, dumped)
+            payloads[source] = server.function_dump()
+        load(servers[0], [])
+        payloads["empty"] = servers[0].function_dump()
+        payloads["damaged"] = payloads["redis"].replace(b"lua", b"LUA")
+        policies = ([], [b"APPEND"], [b"REPLACE"], [b"FLUSH"], [b"replace"], [b"MERGE"], [b"FLUSH", b"APPEND"])
+        for there, payload, policy in itertools.product(present, payloads, policies):
+            with self.subTest(there=there, payload=payload, policy=policy):
+                theirs, ours = (restore(*side, present[there], payloads[payload], *policy)
+                                for side in zip(servers, connections, strict=True))
+                self.assertEqual(theirs, ours)
 
 
 class OnThreeNodes(RedisPyTest):
