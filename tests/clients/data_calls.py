@@ -9,9 +9,8 @@ import json
 import subprocess
 
 GROUPS = ("string", "generic", "hash", "set", "list", "sorted-set", "bitmap", "stream", "hyperloglog", "geo")
-# They tell of time, or of what is ours alone; or they wait.
-LEFT_OUT = {"object", "wait", "migrate", "move", "dump", "restore", "restore-asking", "ttl", "pttl", "expiretime",
-            "pexpiretime", "scan"}
+# They tell of what is each server's own: its bytes, cursors and replicas.
+LEFT_OUT = {"object", "wait", "dump", "restore", "restore-asking", "scan"}
 # All that Redis has in these groups and our server lacks.
 MISSING = {"migrate", "pfdebug", "pfselftest"}
 
@@ -63,7 +62,7 @@ SOUND = {
     "field": MEMBERS, "member": MEMBERS, "element": MEMBERS, "pivot": MEMBERS[:3], "value": [*MEMBERS, "3", "4.5"],
     "pattern": ["*", "a*", "[ab]", "?"], "keys pattern": ["*", "l*", "[hs]*", "w:?"],
     "sort pattern": ["w:*", "w:*", "#", "nosort", "h*sh->a"], "destination-db": ["0", "1"],
-    "rank": ["1", "2", "-1", "-2"], "num-matches": ["0", "1", "2"], "len": ["0", "1", "2", "4"],
+    "db": ["1", "15"], "rank": ["1", "2", "-1", "-2"], "num-matches": ["0", "1", "2"], "len": ["0", "1", "2", "4"],
     "index": ["0", "1", "-1", "4"], "lrem count": ["0", "1", "-1", "2"], "hrandfield count": ["1", "2", "10", "-5"],
     "srandmember count": ["1", "2", "10", "-5"], "zrandmember count": ["1", "2", "10", "-5"],
     "seconds": ["500000", "300"], "milliseconds": ["500000", "50000000"], "timeout": ["0.001"],

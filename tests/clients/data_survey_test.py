@@ -8,6 +8,7 @@ options must be in a call to which Redis answers with something.
 usage: data_survey_test.py SERVER
 """
 
+import itertools
 import math
 import random
 import re
@@ -25,6 +26,14 @@ TRIES_PER_OPTION = 100  # for one that those cases have missed
 RANDOM = {"hrandfield", "srandmember", "zrandmember", "spop", "randomkey"}
 UNORDERED = {"keys", "sscan", "smembers", "sinter", "sunion", "sdiff", "hgetall", "hkeys", "hvals", "hscan", "zscan"}
 HASH_TABLES = {"words", "longhash", "names"}
+
+# Too rare to be left to chance.
+CORNERS = [
+    "zinter 2 zset names WEIGHTS 2 inf WITHSCORES", "zinter 2 words names WEIGHTS inf inf WITHSCORES",
+    "zinter 2 words names WEIGHTS 2 inf AGGREGATE MIN WITHSCORES", "zunion 2 zset names WEIGHTS 2 inf WITHSCORES",
+    "zinterstore none 2 zset names WEIGHTS -1 inf AGGREGATE MAX", "geosearch places FROMLONLAT 13 38 BYBOX -1 x M",
+    "xgroup create stream new $ MKSTREAM MKSTREAM ENTRIESREAD 3", "xgroup setid stream g $ ENTRIESREAD 3 ENTRIESREAD 3",
+]
 
 # What tells all about the keys.
 STATE = [call for key in [*KEYS, "a", "b", "c"] for call in (
@@ -86,7 +95,7 @@ def comparable(call, reply):
         return reply
     if "HYLL" in reply:
         return reply[-20:]  # Redis keeps the last count in front
-    if command == "ttl":
+    if command in ("ttl", "pttl", "expiretime", "pexpiretime"):
         return reply if reply.startswith(":-") else len(reply)
     if command == "object":
         return re.sub('"(int|embstr|raw)"', "string", reply)  # by the value here, by its history there
@@ -117,7 +126,7 @@ def has(argv, *tokens):
 
 def has_ties(argv):
     """It is a SORT that leaves an order open: of a hash table as it is, or of texts that may be equal."""
-    patterns = [word for before, word in zip(argv, argv[1:]) if before.upper() == "BY"]
+    patterns = [word for before, word in itertools.pairwise(argv) if before.upper() == "BY"]
     if not argv[0].startswith("sort") or not patterns:
         return False
     return has(argv, "ALPHA") and patterns[0] != "w:*" if "*" in patterns[0] else argv[1] == "words"
@@ -158,6 +167,8 @@ class DataSurvey(BesideRedis):
         for protocol in ("2", "3"):
             for connection in (self.ours, self.theirs):
                 connection.call([b"HELLO", protocol.encode()])
+            for call in CORNERS:
+                self.compare(call.split())
             for name in names:
                 caller = Caller(random.Random(f"{SEED} {protocol} {name}"), name, docs[name])
                 missed += [f"RESP{protocol} {name} {word}" for word in self.survey(caller)]
