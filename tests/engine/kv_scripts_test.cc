@@ -161,6 +161,16 @@ TEST(KvScripts, CostlyInstructionsCountWhatTheyDo) {
   }
 }
 
+// The loop moves `...` past every position at which the steps may be counted.
+TEST(KvScripts, PassingManyValuesOnceIsAlwaysAffordable) {
+  Interpreter interpreter;
+  for (int before = 0; before <= ScriptRun::kStepsAtOnce; ++before) {
+    const std::string script = "return (function(...) for i = 1, " + std::to_string(before) +
+                               " do end return select('#', ...) end)(unpack({}, 1, 7000))";
+    ASSERT_EQ(run_alone(interpreter, script).reply, Reply::integer(7000)) << before;
+  }
+}
+
 class HostileScript : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(HostileScript, Ends) {

@@ -48,14 +48,18 @@ void ScriptRun::watch(lua_State* lua) {
 
 // `...` copies any number of values in one instruction, and leaves them on the stack for the next.
 // So the stack is a sample of the instructions since the last look, and the looks come at uneven
-// distances, which a loop cannot keep time with.
+// distances, which a loop cannot keep time with. The first crowded stack counts for itself alone: a
+// script that passes many values once must not fail by the luck of the draw.
 void ScriptRun::on_count(lua_State* lua, lua_Debug*) {
   constexpr int kMostRegisters = 250;  // of a function
   constexpr std::uint64_t kValuesPerStep = 4;
   const int values = lua_gettop(lua);
-  const std::uint64_t each =
-      values > kMostRegisters ? static_cast<std::uint64_t>(values) / kValuesPerStep : 1;
-  running->steps_ += each * static_cast<std::uint64_t>(lua_gethookcount(lua));
+  const auto instructions = static_cast<std::uint64_t>(lua_gethookcount(lua));
+  running->steps_ += instructions;
+  if (values > kMostRegisters) {
+    const std::uint64_t copies = std::exchange(running->saw_many_values_, true) ? instructions : 1;
+    running->steps_ += copies * (static_cast<std::uint64_t>(values) / kValuesPerStep);
+  }
   const auto earlier = static_cast<int>(running->distances_.next() % (kStepsAtOnce / 4));
   lua_sethook(lua, &on_count, LUA_MASKCOUNT, kStepsAtOnce - earlier);
   running->look(lua);

@@ -146,6 +146,7 @@ class ScriptRun final : public Turns {
   int protocol_ = 2;
   ScriptRandom random_;
   ScriptRandom distances_;  // between looks
+  bool saw_many_values_ = false;
   Turns* others_;
   std::uint64_t most_steps_;
   std::uint64_t steps_ = 0;
