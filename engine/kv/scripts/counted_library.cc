@@ -47,8 +47,9 @@ int counted_format(lua_State* lua) {
                          std::string_view(lua_tostring(lua, 1), lua_objlen(lua, 1)).find('q') !=
                              std::string_view::npos;
   if (may_quote) {
-    for (int argument = 2; argument <= lua_gettop(lua); ++argument)
+    for (int argument = 2; argument <= lua_gettop(lua); ++argument) {
       charge_characters(lua, argument);
+    }
   }
   return counted_text(lua);
 }

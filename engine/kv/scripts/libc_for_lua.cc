@@ -28,7 +28,8 @@ void count_steps(std::uint64_t steps) {
 }
 
 void count_bytes(std::size_t bytes) {
-  if (bytes >= ScriptRun::kBytesPerStep) count_steps(bytes / ScriptRun::kBytesPerStep);
+  if (bytes < ScriptRun::kBytesPerStep) return;  // most copies: spares them the thread-local
+  if (ScriptRun* run = ScriptRun::current()) run->charge_bytes(bytes);
 }
 
 locale_t plain_locale() {
