@@ -8,6 +8,7 @@
 #include "engine/kv/numbers.h"
 #include "engine/kv/rdb/dump.h"
 #include "engine/kv/types/edit.h"
+#include "engine/kv/types/stream_errors.h"
 
 namespace synchrodb::commands {
 namespace {
@@ -68,6 +69,7 @@ Reply restore(WriteContext& context, Args args) {
   std::optional<Value> value = rdb::restore(
       args[3], [&] { count_bulk_write(context); }, fault);
   if (!value) {
+    if (fault == rdb::Fault::kTooManyGroups) return errors::too_many_groups();
     return Reply::error(fault == rdb::Fault::kNotADump
                             ? "ERR DUMP payload version or checksum are wrong"
                             : "ERR Bad data format");

@@ -2,10 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "engine/kv/rdb/dump.h"
 #include "engine/kv/types/stream.h"
 #include "tests/engine/kv_support.h"
 
@@ -141,6 +143,37 @@ TEST_F(Streams, HaveALimitOfGroups) {
   expect_same_after_restoration();
   ask({"XGROUP", "DESTROY", "s", "0"});
   EXPECT_EQ(machine.run({"XGROUP", "CREATE", "s", "more", "0"}), Reply::ok());
+}
+
+TEST_F(Streams, RestoreNamesTheLimitOfGroups) {
+  const auto dump_with = [](std::size_t groups) {
+    std::string dump = "\x0f";     // a stream of Redis 5 …
+    dump += std::string(4, '\0');  // … without blocks or entries, whose last id is 0-0
+    rdb::put_length(groups, dump);
+    for (std::size_t i = 0; i < groups; ++i) {
+      rdb::put_text(std::to_string(i), dump);
+      dump += std::string(4, '\0');  // at 0-0, without pending entries or consumers
+    }
+    rdb::put_end(
+        9, [] {}, dump);
+    return dump;
+  };
+  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMostGroups + 1)}),
+            Reply::error("ERR a stream has at most 10000 consumer groups"));
+  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMostGroups)}), Reply::ok());
+}
+
+TEST(StreamCopies, ShareTheNamesOfGroupsAndOutliveTheOriginal) {
+  const std::string name(10'000, 'g');
+  auto original = std::make_unique<Stream>();
+  original->add_group(name, {}, 0);
+  Stream copy = *original;
+  copy.change_group(name, [](ConsumerGroup& group) { return group.see("ann", 1); });
+  EXPECT_EQ(static_cast<const void*>(copy.groups().begin()->first.data()),
+            original->groups().begin()->first.data());
+  EXPECT_EQ(original->find_group(name)->find("ann"), nullptr);
+  original.reset();
+  EXPECT_EQ(copy.groups().begin()->first, name);
 }
 
 TEST_F(Streams, MemoryIsGivenBack) {

@@ -55,6 +55,9 @@ class Reader {
  public:
   Reader(std::string_view bytes, const Step& step) : allowance_(step), in_(bytes, &allowance_) {}
 
+  // Why value() found nothing.
+  Fault fault() const { return fault_; }
+
   Found value() {
     const auto form = static_cast<Form>(in_.byte());
     Found found = value(form);
@@ -97,11 +100,11 @@ class Reader {
       case Form::kPackedLists:
         return lists(form == Form::kPackedLists);
       case Form::kStream1:
-        return read_stream(in_, 1, allowance_);
+        return read_stream(in_, 1, allowance_, fault_);
       case Form::kStream2:
-        return read_stream(in_, 2, allowance_);
+        return read_stream(in_, 2, allowance_, fault_);
       case Form::kStream3:
-        return read_stream(in_, 3, allowance_);
+        return read_stream(in_, 3, allowance_, fault_);
     }
     return std::nullopt;
   }
@@ -202,6 +205,7 @@ class Reader {
 
   Allowance allowance_;
   Input in_;
+  Fault fault_ = Fault::kBadData;
 };
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -310,8 +314,9 @@ std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fau
   fault = Fault::kNotADump;
   const std::optional<std::string_view> whole = without_end(dump, step);
   if (!whole || whole->empty()) return std::nullopt;
-  Found value = Reader(*whole, step).value();
-  fault = value ? Fault::kNone : Fault::kBadData;
+  Reader reader(*whole, step);
+  Found value = reader.value();
+  fault = value ? Fault::kNone : reader.fault();
   return value;
 }
 

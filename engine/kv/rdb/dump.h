@@ -19,15 +19,15 @@ namespace synchrodb::rdb {
 
 std::string dump(const Value& value, const Step& step);
 
-enum class Fault : std::uint8_t { kNone, kNotADump, kBadData };
+enum class Fault : std::uint8_t { kNone, kNotADump, kBadData, kTooManyGroups };
 // Nothing, and why, if the bytes are no dump.
 std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault);
 
 // ---- Of streams, without type and end.
 void put_stream(const Value& value, const Step& step, std::string& out);
 class Input;
-// `version`: 1, 2 or 3.
-std::optional<Value> read_stream(Input& in, int version, Allowance& allowance);
+// `version`: 1, 2 or 3. Sets `fault` only if the stream exceeds a limit.
+std::optional<Value> read_stream(Input& in, int version, Allowance& allowance, Fault& fault);
 
 // ---- For all.
 void put_length(std::uint64_t length, std::string& out);

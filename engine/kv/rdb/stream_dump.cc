@@ -214,13 +214,13 @@ void put_stream(const Value& value, const Step& step, std::string& out) {
   put_length(all.entries_added(), out);
   put_length(all.groups().size(), out);
   for (const auto& [name, group] : all.groups()) {
-    step();
+    step_over(name.size(), step);
     put_text(name, out);
     put_group(*group, step, out);
   }
 }
 
-std::optional<Value> read_stream(Input& in, int version, Allowance& allowance) {
+std::optional<Value> read_stream(Input& in, int version, Allowance& allowance, Fault& fault) {
   Value value = Value::empty(Type::kStream);
   Stream& all = stream::of(value);
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
@@ -243,7 +243,12 @@ std::optional<Value> read_stream(Input& in, int version, Allowance& allowance) {
     if (added < length || added > std::numeric_limits<std::int64_t>::max()) return std::nullopt;
     all.set_entries_added(added);
   }
-  for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+  const std::size_t groups = in.count();
+  if (groups > Stream::kMostGroups) {
+    fault = Fault::kTooManyGroups;
+    return std::nullopt;
+  }
+  for (std::size_t left = groups; left > 0 && in.ok(); --left) {
     allowance.step();
     if (!read_group(in, version, allowance, all)) return std::nullopt;
   }

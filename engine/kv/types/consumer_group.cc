@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "consensus/assert.h"
 #include "consensus/hash.h"
 #include "engine/kv/memory.h"
 
@@ -24,6 +25,12 @@ std::uint64_t hash_of(const StreamId& id, const PendingEntry& entry) {
 const StreamConsumer* ConsumerGroup::find(std::string_view consumer) const {
   const auto* found = consumers_.find(consumer);
   return found == nullptr ? nullptr : &found->second;
+}
+
+const std::string& ConsumerGroup::name_of(std::uint32_t consumer) const {
+  const auto* found = names_.find(consumer);
+  SYNCHRODB_ASSERT(found != nullptr, "a consumer's number has a name");
+  return found->second;
 }
 
 void ConsumerGroup::add_consumer(std::string_view name, const StreamConsumer& consumer) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,6 +50,8 @@ class ConsumerGroup {
   // How many entries of the stream it has read, if that is known.
   static constexpr std::int64_t kUnknownCount = -1;
 
+  // Its copies share the name, and the table of a stream's groups refers to it.
+  std::shared_ptr<const std::string> shared_name;
   StreamId last_delivered;
   std::int64_t entries_read = kUnknownCount;
 
@@ -58,7 +61,7 @@ class ConsumerGroup {
   // Null: there is none. This and the next die with a change of the group.
   const StreamConsumer* find(std::string_view consumer) const;
   // Of a consumer that is there.
-  const std::string& name_of(std::uint32_t consumer) const { return names_.find(consumer)->second; }
+  const std::string& name_of(std::uint32_t consumer) const;
 
   // Notes that it was seen; makes it if there is none. Returns its number.
   std::uint32_t see(std::string_view consumer, std::int64_t now_ms);

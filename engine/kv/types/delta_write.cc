@@ -216,11 +216,11 @@ void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
       });
   edit(DeltaEdit::kCounters, after.last_id(), after.greatest_deleted(), after.entries_added());
   for (const auto& [name, group] : before.groups()) {
-    turns_.worked();
+    turns_.worked(Turns::units_of(name.size()));
     if (after.find_group(name) == nullptr) edit(DeltaEdit::kEraseGroup, name);
   }
   for (const auto& [name, group] : after.groups()) {
-    turns_.worked();
+    turns_.worked(Turns::units_of(name.size()));
     const ConsumerGroup* old = before.find_group(name);
     if (old != group.get()) write_group(name, old, *group);
   }
@@ -234,8 +234,9 @@ void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before
   if (before != nullptr) {
     after.consumers().for_each_unshared(before->consumers(), [&](const auto* old, const auto* now) {
       turns_.worked();
-      if (old != nullptr && (now == nullptr || now->second.number != old->second.number))
+      if (old != nullptr && (now == nullptr || now->second.number != old->second.number)) {
         lost = true;
+      }
     });
   }
   if (lost) {

@@ -12,6 +12,7 @@ namespace {
 enum class Item : std::uint8_t { kHead = 0, kEntry = 1, kGroup = 2, kConsumer = 3, kPending = 4 };
 
 constexpr std::size_t kMapNode = 64;
+constexpr std::size_t kSharedName = 64;  // the string object and its reference counts
 
 std::uint64_t hash_of(const StreamId& id, std::string_view fields) {
   return hash_mix(hash_mix(id.ms, id.sequence), stable_hash(fields));
@@ -155,7 +156,8 @@ const ConsumerGroup* Stream::find_group(std::string_view name) const {
 
 void Stream::count_group(const Groups::value_type& group, bool in) {
   const std::uint64_t hash = hash_mix(stable_hash(group.first), group.second->hash());
-  const std::size_t bytes = kMapNode + heap_of(group.first) + group.second->heap_bytes();
+  const std::size_t bytes =
+      kMapNode + kSharedName + heap_of(*group.second->shared_name) + group.second->heap_bytes();
   if (in) {
     groups_hash_ += hash;
     group_bytes_ += bytes;
@@ -177,9 +179,11 @@ bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
   if (groups_.size() >= kMostGroups || groups_.contains(name)) return false;
   note_whole();
   auto group = std::make_shared<ConsumerGroup>();
+  group->shared_name = std::make_shared<const std::string>(name);
   group->last_delivered = last_delivered;
   group->entries_read = entries_read;
-  count_group(*groups_.emplace(name, std::move(group)).first, true);
+  const std::string_view key = *group->shared_name;
+  count_group(*groups_.emplace(key, std::move(group)).first, true);
   return true;
 }
 

@@ -23,7 +23,8 @@ class Stream final : public Collection {
  public:
   // An entry's fields and values as put_string() writes them, in turn.
   using Entries = Pieces<absl::btree_map<StreamId, std::string>>;
-  using Groups = std::map<std::string, std::shared_ptr<ConsumerGroup>, std::less<>>;
+  // The keys point into the groups, so that a copy of the table copies no name.
+  using Groups = std::map<std::string_view, std::shared_ptr<ConsumerGroup>>;
 
   // A copy of a stream copies the table of its groups at once.
   static constexpr std::size_t kMostGroups = 10'000;

@@ -153,8 +153,7 @@ Reply set_group(CollectionEdit& edit, Args args, const GroupOptions& options, bo
   }
   if (creates && edit.value() != nullptr &&
       stream::of(*edit.value()).groups().size() >= Stream::kMostGroups) {
-    return Reply::error("ERR a stream has at most " + std::to_string(Stream::kMostGroups) +
-                        " consumer groups");
+    return errors::too_many_groups();
   }
   Stream& all = stream::of(edit.write());
   if (creates) {
@@ -257,7 +256,7 @@ Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, 
   return Reply::array(std::move(consumers));
 }
 
-Reply group_in_full(const ReadContext& context, const Stream& all, const std::string& name,
+Reply group_in_full(const ReadContext& context, const Stream& all, std::string_view name,
                     const ConsumerGroup& group, std::size_t most) {
   std::vector<Reply> pending;
   for (auto at = group.pending().begin();
@@ -270,7 +269,7 @@ Reply group_in_full(const ReadContext& context, const Stream& all, const std::st
                               Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
   }
   return Facts()
-      .put("name", Reply::bulk(name))
+      .put("name", bulk(name))
       .put("last-delivered-id", id_reply(group.last_delivered))
       .put("entries-read", known_count(group.entries_read))
       .put("lag", lag_of(all, group))
@@ -290,7 +289,7 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
     context.step();
-    groups.push_back(group_in_full(context, all, name, *group, most));
+    add_element(context.turns, groups, group_in_full(context, all, name, *group, most));
   }
   Facts facts;
   put_head(all, facts);
@@ -322,7 +321,7 @@ Reply about_groups(const ReadContext& context, const Stream& all) {
     context.step();
     add_element(context.turns, groups,
                 Facts()
-                    .put("name", Reply::bulk(name))
+                    .put("name", bulk(name))
                     .put("consumers", group->consumers().size())
                     .put("pending", group->pending().size())
                     .put("last-delivered-id", id_reply(group->last_delivered))

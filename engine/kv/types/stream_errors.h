@@ -1,10 +1,11 @@
-// Redis' error texts about streams.
+// Errors about streams, in Redis' words where it has the same error.
 #pragma once
 
 #include <string>
 #include <string_view>
 
 #include "engine/kv/reply.h"
+#include "engine/kv/types/stream.h"
 
 namespace synchrodb::errors {
 
@@ -27,6 +28,10 @@ inline Reply no_group(std::string_view key, std::string_view group, std::string_
 inline Reply no_group_of_key(std::string_view key, std::string_view group) {
   return Reply::error("NOGROUP No such consumer group '" + quoted(group) + "' for key name '" +
                       quoted(key) + "'");
+}
+inline Reply too_many_groups() {
+  return Reply::error("ERR a stream has at most " + std::to_string(Stream::kMostGroups) +
+                      " consumer groups");
 }
 
 }  // namespace synchrodb::errors
