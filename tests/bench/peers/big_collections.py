@@ -18,7 +18,15 @@ BATCHES = 2000  # in which a collection grows
 BACKGROUND_SECONDS = 0.7  # for what goes on after the reply
 IN_THE_BACKGROUND = ("BGSAVE", "DEL", "PEXPIRE")
 
-# `element(n)` gives the arguments of `add`. The commands run in order, on `big` and on its copy `copy`.
+
+def nth_consumer(n):
+    if n == 0:
+        return "XGROUP", "CREATE", "big", "group", 0, "MKSTREAM"
+    return "XGROUP", "CREATECONSUMER", "big", "group", f"consumer:{n}"
+
+
+# `element(n)` gives the arguments of `add`, or a whole command where there is no `add` that takes many.
+# The commands run in order, on `big` and on its copy `copy`.
 Kind = namedtuple("Kind", "count add element commands")
 KINDS = {
     "hash": Kind(MILLION, "HSET", lambda n: (f"field:{n}", n), [
@@ -30,10 +38,15 @@ KINDS = {
     "sorted set": Kind(MILLION, "ZADD", lambda n: (n, f"member:{n}"), [
         "ZRANGE big 0 -1", "ZUNION 2 big copy WITHSCORES", "ZINTERCARD 1 big", "ZRANGESTORE result big 0 -1",
         "GEOSEARCH big FROMMEMBER member:0 BYRADIUS 1000 km ASC WITHDIST", "ZMPOP 1 copy MIN COUNT 1000000"]),
-    "stream": Kind(MILLION, "XADD", lambda n: ("*", "field", n), [
+    "stream": Kind(MILLION, None, lambda n: ("XADD", "big", "*", "field", n), [
         "XREAD STREAMS big 0", "XGROUP CREATE copy group 0", "XREADGROUP GROUP group one STREAMS copy >",
         "XPENDING copy group - + 1000000", "XAUTOCLAIM copy group other 0 0 COUNT 1000000",
         "XGROUP DESTROY copy group", "XTRIM copy MAXLEN 1"]),
+    "consumers": Kind(200_000, None, nth_consumer, [
+        "XINFO CONSUMERS big group", "XINFO STREAM big FULL", "XPENDING big group",
+        "XGROUP DELCONSUMER copy group consumer:1", "XGROUP DESTROY copy group"]),
+    "groups, 1 kB": Kind(10_000, None, lambda n: ("XGROUP", "CREATE", "big", f"{n:01000}", 0, "MKSTREAM"), [
+        "XINFO GROUPS big", "XINFO STREAM big FULL", "XADD copy * field 1"]),
     "hash, 10 kB": Kind(10_000, "HSET", lambda n: (n, WIDE), ["HGETALL big", "HDEL copy 1 2 3 4 5 6 7 8"]),
     "list, 10 kB": Kind(10_000, "RPUSH", lambda n: (WIDE,), ["LRANGE big 0 -1", "LPOP copy 10000"]),
 }
@@ -45,8 +58,8 @@ def grow(caller, kind, count):
     size = max(count // BATCHES, 1)
     for begin in range(0, count, size):
         elements = [kind.element(n) for n in range(begin, begin + size)]
-        if kind.add == "XADD":  # takes one entry
-            caller.all([(kind.add, "big", *element) for element in elements])
+        if kind.add is None:
+            caller.all(elements)
         else:
             caller.call(kind.add, "big", *(word for element in elements for word in element))
 

@@ -1,7 +1,7 @@
 """The CPU time of the longest turn of each node's loop while a cluster of three works on a large
 collection. The client talks to a follower, so requests and replies are forwarded, too. CPU time, because
-three nodes and their client wait for each other's cores on one machine. At the end the cluster is split,
-and each kind of collection moves to the new group.
+three nodes and their client share one core. At the end the cluster is split, and each kind of collection
+moves to the new group.
 
 Usage: peers.py --turns [--dir DIR] [--server PATH] [--quick]
 """
@@ -11,7 +11,6 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -20,7 +19,7 @@ from pathlib import Path
 
 from big_collections import KINDS, Kind, execute, grow, steps
 from large import Caller
-from processes import PeerError, Process, stolen_share
+from processes import PeerError, stolen_share
 from servers import SynchroDb
 
 ROUNDS = 3
@@ -46,14 +45,16 @@ class PatientCluster(SynchroDb):
 
 
 @contextlib.contextmanager
-def cores_awake(folder: Path) -> Iterator[None]:
-    with contextlib.ExitStack() as stack:
-        for core in os.sched_getaffinity(0):
-            command = [sys.executable, Path(__file__).with_name("keep_awake.py"), core]
-            spinner = Process(command, folder / f"awake-{core}")
-            spinner.start()
-            stack.callback(spinner.stop)
+def one_core() -> Iterator[None]:
+    """For this process and those that it starts. A host stops a virtual machine that has used up its CPU
+    quota, and is slow to resume a halted core that another waits for. Both count as the CPU time of
+    whichever thread was running. A single core exhausts no quota and waits for no other."""
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {max(cores)})
+    try:
         yield
+    finally:
+        os.sched_setaffinity(0, cores)
 
 
 def take_longest_turn_ms(node: Caller) -> int:
@@ -123,7 +124,7 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
     machine = Path("/proc/stat")
     before = machine.read_text()
     say(f"{'type':<14}{'leader, ms':>12}{'followers, ms':>16}  during (a figure for each round)")
-    with tempfile.TemporaryDirectory(prefix="synchrodb-turns-", dir=folder) as own, cores_awake(Path(own)):
+    with tempfile.TemporaryDirectory(prefix="synchrodb-turns-", dir=folder) as own, one_core():
         system = PatientCluster(own)
         try:
             system.start()
