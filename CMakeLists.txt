@@ -112,7 +112,8 @@ endif()
 
 # What a tool that reads the sources needs before it: generated headers.
 add_custom_target(generated)
-foreach(schema synchrodb_wire_schema synchrodb_grpc_schema_sources synchrodb_load_schema_sources)
+foreach(schema synchrodb_wire_schema synchrodb_grpc_schema_sources synchrodb_health_schema_sources
+               synchrodb_load_schema_sources)
   if(TARGET ${schema})
     add_dependencies(generated ${schema})
   endif()

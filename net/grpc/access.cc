@@ -20,7 +20,7 @@ bool is_this_machine(std::string_view peer) {
   return false;
 }
 
-std::optional<grpc::Status> Access::refuses(grpc::CallbackServerContext& context) const {
+std::optional<grpc::Status> Access::refuses(grpc::ServerContext& context) const {
   if (password_.empty()) {
     if (!only_this_machine_ || is_this_machine(context.peer())) return {};
     return not_executed(

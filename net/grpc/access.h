@@ -21,7 +21,7 @@ class Access {
       : password_(std::move(password)), only_this_machine_(only_this_machine) {}
 
   // Nothing: the caller may go on. Any thread.
-  std::optional<grpc::Status> refuses(grpc::CallbackServerContext& context) const;
+  std::optional<grpc::Status> refuses(grpc::ServerContext& context) const;
 
  private:
   std::string password_;

@@ -2,56 +2,63 @@
 #pragma once
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/support/async_stream.h>
 #include <kj/async.h>
 #include <kj/debug.h>
 #include <kj/timer.h>
 
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "consensus/assert.h"
-#include "net/client/database.h"
+#include "net/grpc/access.h"
 #include "net/grpc/budget.h"
 #include "net/grpc/call_statistics.h"
-#include "net/grpc/inbox.h"
+#include "net/grpc/poller.h"
 
 namespace synchrodb::net {
 
-// What all streams share.
+// What the streams of a service share.
 struct StreamHost {
-  Inbox& inbox;
+  Poller& poller;
+  const Access& access;
   Budget& budget;
   CallStatistics& statistics;
-  Database& database;
   kj::Timer& timer;
-  kj::Duration most_patience;       // for one answer of the cluster
-  kj::ForkedPromise<void> closing;  // the server shuts down
 };
 
-// Belongs to the loop's thread, which gRPC's threads only tell of events; deletes itself when gRPC
-// has done with it.
-template <class Response>
-class AnswerStream : public grpc::ServerWriteReactor<Response> {
+// Belongs to the loop's thread, which the poller only tells of events; deletes itself when gRPC has
+// done with it.
+template <class Request, class Response>
+class AnswerStream {
  public:
-  AnswerStream(StreamHost& host, Method method, grpc::CallbackServerContext& context)
-      : host_(host), method_(method), context_(context), share_(host.budget) {}
-  ~AnswerStream() noexcept override = default;
+  using Writer = grpc::ServerAsyncWriter<Response>;
+  struct Handler {
+    // The service's RequestX().
+    std::function<void(grpc::ServerContext*, Request*, Writer*, grpc::CompletionQueue*,
+                       grpc::ServerCompletionQueue*, void*)>
+        await;
+    std::function<std::unique_ptr<AnswerStream>()> make;
+  };
 
-  // Any thread, once.
-  void begin() {
-    host_.inbox.post([this] {
-      if (!share_.enter(0)) {
-        return end({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls are under way"});
-      }
-      work_ = run()
-                  .then([this](const grpc::Status& status) { end(status); },
-                        [this](const kj::Exception& exception) { end(status_of_end(exception)); })
-                  .eagerlyEvaluate(nullptr);
-    });
+  // Serves the method's calls until the server shuts down.
+  static void accept(Handler handler) {
+    constexpr int kAwaited = 4;  // further calls wait inside gRPC
+    const auto shared = std::make_shared<const Handler>(std::move(handler));
+    for (int i = 0; i < kAwaited; ++i) await(shared);
   }
 
+  virtual ~AnswerStream() noexcept = default;
+
  protected:
+  AnswerStream(StreamHost& host, Method method)
+      : presence_(host.poller), host_(host), method_(method), share_(host.budget) {
+    context_.AsyncNotifyWhenDone(&on_done_);
+  }
+
   // All there is to tell. Dropped when the client has gone.
   virtual kj::Promise<grpc::Status> run() = 0;
 
@@ -65,12 +72,13 @@ class AnswerStream : public grpc::ServerWriteReactor<Response> {
     auto paf = kj::newPromiseAndFulfiller<void>();
     written_ = kj::mv(paf.fulfiller);
     writing_ = true;
-    this->StartWrite(&response_);
+    writer_.Write(response_, &on_written_);
     return host_.timer.timeoutAfter(kReaderPatience, kj::mv(paf.promise));
   }
 
-  StreamHost& host() { return host_; }
-  grpc::CallbackServerContext& context() { return context_; }
+  const Request& request() const { return request_; }
+  kj::Timer& timer() { return host_.timer; }
+  grpc::ServerContext& context() { return context_; }
 
  private:
   // As a node has it with those who watch it.
@@ -84,22 +92,47 @@ class AnswerStream : public grpc::ServerWriteReactor<Response> {
     return {grpc::StatusCode::INTERNAL, exception.getDescription().cStr()};
   }
 
-  void OnWriteDone(bool ok) final {
-    host_.inbox.post([this, ok] {
-      writing_ = false;
-      share_.shrink(0);
-      if (ending_) return finish();
-      if (ok) written_->fulfill();  // else it is cancelled, and OnCancel comes
-    });
+  static void await(const std::shared_ptr<const Handler>& handler) {
+    AnswerStream* stream = handler->make().release();
+    stream->handler_ = handler;
+    grpc::ServerCompletionQueue* queue = stream->host_.poller.queue();
+    handler->await(&stream->context_, &stream->request_, &stream->writer_, queue, queue,
+                   &stream->on_arrival_);
   }
-  void OnCancel() final {
-    host_.inbox.post([this] {
-      work_ = nullptr;
-      end(grpc::Status::CANCELLED);
-    });
+
+  Completion on_loop(void (AnswerStream::*handle)(bool)) {
+    return [this, handle](bool ok) {
+      host_.poller.to_loop([this, handle, ok] { (this->*handle)(ok); });
+    };
   }
-  void OnDone() final {
-    host_.inbox.post([this] { delete this; });
+
+  void arrive(bool ok) {
+    if (!ok) return delete this;  // the server has shut down
+    await(handler_);
+    if (const auto refusal = host_.access.refuses(context_)) return end(*refusal);
+    request_bytes_ = request_.SpaceUsedLong();
+    if (!share_.enter(request_bytes_)) {
+      return end({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls are under way"});
+    }
+    work_ = run()
+                .then([this](const grpc::Status& status) { end(status); },
+                      [this](const kj::Exception& exception) { end(status_of_end(exception)); })
+                .eagerlyEvaluate(nullptr);
+  }
+  void after_write(bool ok) {
+    writing_ = false;
+    share_.shrink(request_bytes_);
+    if (ending_) return finish();
+    if (ok) written_->fulfill();  // else it is cancelled, and after_call() comes
+  }
+  // Before finish() only if it was cancelled.
+  void after_call(bool ok) {
+    work_ = nullptr;
+    end(grpc::Status::CANCELLED);
+    release(ok);
+  }
+  void release(bool /*ok*/) {
+    if (--awaited_ == 0) delete this;
   }
 
   void end(const grpc::Status& status) {
@@ -114,13 +147,23 @@ class AnswerStream : public grpc::ServerWriteReactor<Response> {
   void finish() {
     giving_up_ = nullptr;
     host_.statistics.ended(method_, ending_->error_code());
-    this->Finish(*ending_);
+    writer_.Finish(*ending_, &on_finished_);
   }
 
+  Poller::Presence presence_;
   StreamHost& host_;
   Method method_;
-  grpc::CallbackServerContext& context_;
+  std::shared_ptr<const Handler> handler_;
+  grpc::ServerContext context_;
+  Writer writer_{&context_};
+  Completion on_arrival_ = on_loop(&AnswerStream::arrive);
+  Completion on_written_ = on_loop(&AnswerStream::after_write);
+  Completion on_finished_ = on_loop(&AnswerStream::release);
+  Completion on_done_ = on_loop(&AnswerStream::after_call);
+  int awaited_ = 2;  // the last two, which come in either order
   Share share_;
+  Request request_;
+  std::size_t request_bytes_ = 0;
   Response response_;
   bool writing_ = false;
   kj::Own<kj::PromiseFulfiller<void>> written_;

@@ -1,50 +1,83 @@
 #include "net/grpc/database_rpc.h"
 
+#include <functional>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "net/grpc/scan_stream.h"
 #include "net/grpc/statuses.h"
-#include "net/grpc/watch_stream.h"
 
 namespace synchrodb::net {
 namespace {
 
 constexpr kj::Duration kSweep = 100 * kj::MILLISECONDS;
 
-// A stream that says no, and nothing else.
-template <class Response>
-class RefusedStream final : public grpc::ServerWriteReactor<Response> {
- public:
-  explicit RefusedStream(const grpc::Status& status) { this->Finish(status); }
-  void OnDone() override { delete this; }
-};
-
 }  // namespace
 
-DatabaseRpc::DatabaseRpc(Database& database, kj::Timer& timer, Access access,
+DatabaseRpc::DatabaseRpc(Poller& poller, Database& database, kj::Timer& timer, Access access,
                          const RpcLimits& limits)
-    : access_(std::move(access)),
+    : poller_(poller),
+      access_(std::move(access)),
       limits_(limits),
       budget_(limits.calls, limits.bytes),
       timer_(timer),
       batcher_(database, timer),
-      calls_(batcher_, statistics_, limits.patience),
-      streams_{inbox_, budget_, statistics_, database, timer, limits.patience, nullptr} {
+      calls_(poller, batcher_, statistics_, limits.patience),
+      streams_{poller, access_, budget_, statistics_, timer},
+      watches_{database, limits.watches} {
   auto paf = kj::newPromiseAndFulfiller<void>();
   closing_ = kj::mv(paf.fulfiller);
-  streams_.closing = paf.promise.fork();
-  SetMessageAllocatorFor_Get(&get_);
-  SetMessageAllocatorFor_Put(&put_);
-  SetMessageAllocatorFor_Delete(&delete_);
-  SetMessageAllocatorFor_CompareAndSet(&compare_and_set_);
-  SetMessageAllocatorFor_Transact(&transact_);
-  SetMessageAllocatorFor_Read(&read_);
-  SetMessageAllocatorFor_OpenSession(&open_session_);
-  SetMessageAllocatorFor_CloseSession(&close_session_);
+  watches_.closing = paf.promise.fork();
 }
 
-kj::Promise<void> DatabaseRpc::run() {
-  return inbox_.run().exclusiveJoin(sweep());
+void DatabaseRpc::accept() {
+  accept(Method::kGet, &Service::RequestGet);
+  accept(Method::kPut, &Service::RequestPut);
+  accept(Method::kDelete, &Service::RequestDelete);
+  accept(Method::kCompareAndSet, &Service::RequestCompareAndSet);
+  accept(Method::kTransact, &Service::RequestTransact);
+  accept(Method::kRead, &Service::RequestRead);
+  accept(Method::kOpenSession, &Service::RequestOpenSession);
+  accept(Method::kCloseSession, &Service::RequestCloseSession);
+  const auto scan = [this] {
+    return std::make_unique<ScanStream>(streams_, batcher_.database(), limits_.patience);
+  };
+  const auto watch = [this] { return std::make_unique<WatchStream>(streams_, watches_); };
+  ScanStream::accept({std::bind_front(&Service::RequestScan, &service_), scan});
+  WatchStream::accept({std::bind_front(&Service::RequestWatch, &service_), watch});
+  sweeping_ = sweep().eagerlyEvaluate(nullptr);
+}
+
+template <class Base, class Request, class Response>
+void DatabaseRpc::accept(Method method,
+                         void (Base::*await)(grpc::ServerContext*, Request*,
+                                             grpc::ServerAsyncResponseWriter<Response>*,
+                                             grpc::CompletionQueue*, grpc::ServerCompletionQueue*,
+                                             void*)) {
+  using Call = TypedCall<Request, Response>;
+  Call::accept({poller_, std::bind_front(await, &service_),
+                [this, method](Call& call) { admit(method, call); }});
+}
+
+template <class Request, class Response>
+void DatabaseRpc::admit(Method method, TypedCall<Request, Response>& call) {
+  std::optional<grpc::Status> refusal = access_.refuses(call.context());
+  if (!refusal && !call.share.emplace(budget_).enter(call.request.SpaceUsedLong())) {
+    refusal = not_executed(call.context(), grpc::StatusCode::RESOURCE_EXHAUSTED,
+                           "too many calls are under way, or calls that are too large");
+  }
+  if (refusal) {
+    statistics_.ended(method, refusal->error_code());
+    return call.finish(*refusal);
+  }
+  poller_.to_loop([this, method, &call] {
+    calls_.begin({method, &call,
+                  [&call](Batcher& batcher, CallOptions options) {
+                    return begin_call(batcher, call.request, call.response, options);
+                  },
+                  [&call] { return call.share->grow(call.response.ByteSizeLong()); }});
+  });
 }
 
 kj::Promise<void> DatabaseRpc::sweep() {
@@ -52,61 +85,6 @@ kj::Promise<void> DatabaseRpc::sweep() {
     calls_.sweep();
     return sweep();
   });
-}
-
-kj::Promise<void> DatabaseRpc::drained() {
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  auto done = std::make_shared<kj::Own<kj::PromiseFulfiller<void>>>(kj::mv(paf.fulfiller));
-  inbox_.post([done] { (*done)->fulfill(); });
-  return kj::mv(paf.promise);
-}
-
-template <class Request, class Response>
-grpc::ServerUnaryReactor* DatabaseRpc::answer(Method method, grpc::CallbackServerContext& context,
-                                              const Request& request, Response& response) {
-  grpc::ServerUnaryReactor* const reactor = context.DefaultReactor();
-  Share& share =
-      static_cast<CallMessages<Request, Response>*>(context.GetRpcAllocatorState())->share;
-  std::optional<grpc::Status> no = access_.refuses(context);
-  if (!no && !share.enter(request.SpaceUsedLong())) {
-    no = not_executed(context, grpc::StatusCode::RESOURCE_EXHAUSTED,
-                      "too many calls are under way, or calls that are too large");
-  }
-  if (no) {
-    statistics_.ended(method, no->error_code());
-    reactor->Finish(*no);
-    return reactor;
-  }
-  inbox_.post([this, method, &context, reactor, &request, &response, &share] {
-    calls_.begin({method, &context, reactor,
-                  [&request, &response](Batcher& batcher, CallOptions call) {
-                    return begin_call(batcher, request, response, call);
-                  },
-                  [&response, &share] { return share.grow(response.ByteSizeLong()); }});
-  });
-  return reactor;
-}
-
-grpc::ServerWriteReactor<v1::ScanResponse>* DatabaseRpc::Scan(grpc::CallbackServerContext* context,
-                                                              const v1::ScanRequest* request) {
-  if (const auto no = access_.refuses(*context)) {
-    statistics_.ended(Method::kScan, no->error_code());
-    return new RefusedStream<v1::ScanResponse>(*no);
-  }
-  auto* stream = new ScanStream(streams_, *context, *request);
-  stream->begin();
-  return stream;
-}
-
-grpc::ServerWriteReactor<v1::WatchResponse>* DatabaseRpc::Watch(
-    grpc::CallbackServerContext* context, const v1::WatchRequest* request) {
-  if (const auto no = access_.refuses(*context)) {
-    statistics_.ended(Method::kWatch, no->error_code());
-    return new RefusedStream<v1::WatchResponse>(*no);
-  }
-  auto* stream = new WatchStream(streams_, *context, *request, watches_, limits_.watches);
-  stream->begin();
-  return stream;
 }
 
 }  // namespace synchrodb::net

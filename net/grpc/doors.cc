@@ -1,7 +1,6 @@
 #include "net/grpc/doors.h"
 
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
-#include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
@@ -79,11 +78,10 @@ void limit(grpc::ServerBuilder& builder, const GrpcOptions& options) {
 
 }  // namespace
 
-Result<std::unique_ptr<grpc::Server>> open_grpc_doors(const GrpcOptions& options,
-                                                      grpc::Service& service) {
+Result<std::unique_ptr<grpc::Server>> open_grpc_doors(
+    const GrpcOptions& options, Poller& poller, std::initializer_list<grpc::Service*> services) {
   Result<std::shared_ptr<grpc::ServerCredentials>> shown = credentials(options);
   if (!shown) return shown.error();
-  grpc::EnableDefaultHealthCheckService(true);
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   grpc::ServerBuilder builder;
   limit(builder, options);
@@ -94,7 +92,8 @@ Result<std::unique_ptr<grpc::Server>> open_grpc_doors(const GrpcOptions& options
     addresses.push_back(Destination{host, options.port}.text());
     builder.AddListeningPort(addresses[i], shown.value(), &bound[i]);
   }
-  builder.RegisterService(&service);
+  for (grpc::Service* service : services) builder.RegisterService(service);
+  poller.attach(builder);
   std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   if (server == nullptr) {
     const std::size_t failed =

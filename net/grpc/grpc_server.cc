@@ -2,7 +2,6 @@
 
 #include <absl/synchronization/mutex.h>
 #include <grpc/support/log.h>
-#include <grpcpp/health_check_service_interface.h>
 #include <kj/async-unix.h>
 
 #include <chrono>
@@ -15,6 +14,7 @@
 
 #include "engine/env/sync.h"
 #include "net/grpc/doors.h"
+#include "net/grpc/health_rpc.h"
 #include "net/grpc/metrics.h"
 #include "net/http/http_server.h"
 #include "net/log/log.h"
@@ -61,16 +61,17 @@ class GrpcServer {
   void open_http();
   // Health checks tell what the cluster says to a read.
   void probe();
-  void tell_health(bool serving);
   void watch_signals();
   void shut_down();
   void fail(const std::string& why);
 
   const GrpcOptions& options_;
   Loop loop_;
+  Poller poller_;
   std::unique_ptr<Dialer> dialer_;
   std::unique_ptr<Database> database_;
   std::unique_ptr<DatabaseRpc> rpc_;
+  std::unique_ptr<HealthRpc> health_;
   kj::Promise<void> serving_ = nullptr;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<grpc::Server> server_;
@@ -106,10 +107,10 @@ void GrpcServer::main_fiber() {
   if (!dialer) return fail("--cluster-tls: " + dialer.error().message);
   dialer_ = std::move(dialer).value();
   database_ = std::make_unique<Database>(*dialer_, options_.nodes, database_options(options_));
-  rpc_ = std::make_unique<DatabaseRpc>(*database_, loop_.timer(),
+  rpc_ = std::make_unique<DatabaseRpc>(poller_, *database_, loop_.timer(),
                                        Access(options_.requirepass, options_.protected_mode),
                                        options_.limits);
-  serving_ = rpc_->run().eagerlyEvaluate(nullptr);
+  health_ = std::make_unique<HealthRpc>(poller_, loop_.timer(), options_.limits.calls);
   std::string failure;
   try {
     open_http();
@@ -125,13 +126,18 @@ void GrpcServer::main_fiber() {
 
 bool GrpcServer::open_doors() {
   Result<std::unique_ptr<grpc::Server>> opened = Error{};
-  loop_.beside(beside_, [&] { opened = open_grpc_doors(options_, *rpc_); });
+  loop_.beside(beside_, [&] {
+    opened = open_grpc_doors(options_, poller_, {&rpc_->service(), &health_->service()});
+  });
   if (!opened) {
     fail(opened.error().message);
     return false;
   }
   server_ = std::move(opened).value();
-  tell_health(false);
+  if (shutting_down_) return false;  // the signal came meanwhile, and the loop is stopping
+  rpc_->accept();
+  health_->accept();
+  serving_ = poller_.run().eagerlyEvaluate(nullptr);
   return true;
 }
 
@@ -147,12 +153,6 @@ void GrpcServer::open_http() {
   });
 }
 
-void GrpcServer::tell_health(bool serving) {
-  for (const char* service : {"", "synchrodb.v1.Database"}) {
-    server_->GetHealthCheckService()->SetServingStatus(service, serving);
-  }
-}
-
 void GrpcServer::probe() {
   while (!shutting_down_) {
     CallOptions call;
@@ -165,7 +165,7 @@ void GrpcServer::probe() {
       log_event(answer.ok() ? LogLevel::kInfo : LogLevel::kWarning, "health",
                 answer.ok() ? "the cluster answers" : "the cluster does not answer",
                 {{"why", answer.why}});
-      tell_health(answer.ok());
+      health_->set_serving(answer.ok());
     }
     not_ready_ = answer.ok() ? "" : answer.why;
     sleep_until(loop_, monotonic_now() + seconds(1));
@@ -191,12 +191,13 @@ void GrpcServer::shut_down() {
   shutting_down_ = true;
   not_ready_ = "shutting down";
   if (server_ != nullptr) {
-    server_->GetHealthCheckService()->Shutdown();
+    health_->close();
     rpc_->close();
     sleep_until(loop_, monotonic_now() + kFarewell);
     loop_.beside(beside_,
                  [this] { server_->Shutdown(std::chrono::system_clock::now() + kDrainPatience); });
-    loop_.await(rpc_->drained());
+    while (poller_.has_calls()) sleep_until(loop_, monotonic_now() + milliseconds(5));
+    poller_.stop();
   }
   loop_.stop();
 }

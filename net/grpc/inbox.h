@@ -1,4 +1,4 @@
-// How gRPC's threads hand work to the event loop.
+// How another thread hands work to the event loop.
 #pragma once
 
 #include <kj/async.h>

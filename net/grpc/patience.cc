@@ -5,7 +5,7 @@
 
 namespace synchrodb::net {
 
-kj::Duration patience_for(const grpc::CallbackServerContext& context, kj::Duration most) {
+kj::Duration patience_for(const grpc::ServerContext& context, kj::Duration most) {
   using std::chrono::system_clock;
   const system_clock::time_point deadline = context.deadline();
   if (deadline == system_clock::time_point::max()) return most;

@@ -11,28 +11,27 @@ namespace synchrodb::net {
 
 kj::Promise<grpc::Status> ScanStream::run() {
   for (const Result<>& ok :
-       {known(request_), known(request_.from()), known(request_.from().since())}) {
+       {known(request()), known(request().from()), known(request().from().since())}) {
     if (!ok) return status_of_error(ok.error(), context());
   }
-  Result<KeysOf> keys = read_range(request_.range());
+  Result<KeysOf> keys = read_range(request().range());
   if (!keys) return status_of_error(keys.error(), context());
-  const Result<Freshness> freshness = read_consistency(request_.consistency());
+  const Result<Freshness> freshness = read_consistency(request().consistency());
   if (!freshness) return status_of_error(freshness.error(), context());
   keys_ = std::move(keys).value();
   freshness_ = freshness.value();
-  cursor_ = request_.from().cursor();
-  since_ = read_position(request_.from().since(), request_.from().since().index() != 0);
+  cursor_ = request().from().cursor();
+  since_ = read_position(request().from().since(), request().from().since().index() != 0);
   return next_page();
 }
 
 kj::Promise<grpc::Status> ScanStream::next_page() {
   CallOptions call;
-  call.timeout = patience_for(context(), host().most_patience);
-  const std::uint32_t limit = request_.limit() == 0 ? 0 : request_.limit() - told_;
+  call.timeout = patience_for(context(), most_patience_);
+  const std::uint32_t limit = request().limit() == 0 ? 0 : request().limit() - told_;
   constexpr std::uint32_t kMostOfOneAnswer = 10'000;  // database.capnp
-  return host()
-      .database
-      .scan(keys_, cursor_, std::min(limit, kMostOfOneAnswer), request_.keys_only(), freshness_,
+  return database_
+      .scan(keys_, cursor_, std::min(limit, kMostOfOneAnswer), request().keys_only(), freshness_,
             call)
       .then([this](ScanAnswer answer) { return tell(std::move(answer)); });
 }
@@ -55,7 +54,7 @@ kj::Promise<grpc::Status> ScanStream::tell(ScanAnswer answer) {
     *page.mutable_next()->mutable_since() = page.since();
   }
   return write(std::move(page)).then([this]() -> kj::Promise<grpc::Status> {
-    const bool enough = request_.limit() != 0 && told_ >= request_.limit();
+    const bool enough = request().limit() != 0 && told_ >= request().limit();
     if (cursor_ == 0 || enough) return grpc::Status::OK;
     return next_page();
   });

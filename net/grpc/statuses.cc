@@ -37,13 +37,13 @@ std::string printable(const std::string& words) {
   return text;
 }
 
-grpc::Status not_executed(grpc::CallbackServerContext& context, grpc::StatusCode code,
+grpc::Status not_executed(grpc::ServerContext& context, grpc::StatusCode code,
                           const std::string& why) {
   context.AddTrailingMetadata(kOutcome, "not-executed");
   return {code, printable(why)};
 }
 
-grpc::Status status_of(const Answer& answer, grpc::CallbackServerContext& context) {
+grpc::Status status_of(const Answer& answer, grpc::ServerContext& context) {
   switch (answer.kind) {
     case Answer::Kind::kOk:
       return grpc::Status::OK;
@@ -57,7 +57,7 @@ grpc::Status status_of(const Answer& answer, grpc::CallbackServerContext& contex
           "the write is executed once or not at all: " + printable(answer.why)};
 }
 
-grpc::Status status_of_error(const Error& error, grpc::CallbackServerContext& context) {
+grpc::Status status_of_error(const Error& error, grpc::ServerContext& context) {
   const bool unsupported = error.code == ErrorCode::kUnsupported;
   return not_executed(
       context, unsupported ? grpc::StatusCode::UNIMPLEMENTED : grpc::StatusCode::INVALID_ARGUMENT,

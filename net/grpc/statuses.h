@@ -16,13 +16,13 @@ std::string printable(const std::string& words);
 
 // The status of an answer; what a client must know of a write's fate goes into the trailing
 // metadata.
-grpc::Status status_of(const Answer& answer, grpc::CallbackServerContext& context);
+grpc::Status status_of(const Answer& answer, grpc::ServerContext& context);
 
 // Of a call that was not executed, and never will be.
-grpc::Status not_executed(grpc::CallbackServerContext& context, grpc::StatusCode code,
+grpc::Status not_executed(grpc::ServerContext& context, grpc::StatusCode code,
                           const std::string& why);
 
 // Of a request that was refused before anything was sent: kUnsupported or kInvalid.
-grpc::Status status_of_error(const Error& error, grpc::CallbackServerContext& context);
+grpc::Status status_of_error(const Error& error, grpc::ServerContext& context);
 
 }  // namespace synchrodb::net

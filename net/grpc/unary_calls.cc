@@ -12,7 +12,7 @@ void UnaryCalls::begin(Asked asked) {
   over_.clear();
   under_way_.push_back({std::move(asked)});
   const Place call = std::prev(under_way_.end());
-  grpc::CallbackServerContext& context = *call->asked.context;
+  grpc::ServerContext& context = call->asked.call->context();
   if (closed_) {
     return finish(call, not_executed(context, grpc::StatusCode::UNAVAILABLE,
                                      "the server shuts down: try another one"));
@@ -37,23 +37,23 @@ grpc::Status UnaryCalls::status_of_answer(UnderWay& call, const Answer& answer) 
   const bool read = method == Method::kGet || method == Method::kRead;
   // What a write did is told, whatever it weighs.
   if (answer.ok() && !call.asked.weigh() && read) {
-    return not_executed(*call.asked.context, grpc::StatusCode::RESOURCE_EXHAUSTED,
+    return not_executed(call.asked.call->context(), grpc::StatusCode::RESOURCE_EXHAUSTED,
                         "too many answers are under way");
   }
-  return status_of(answer, *call.asked.context);
+  return status_of(answer, call.asked.call->context());
 }
 
 void UnaryCalls::finish(Place call, const grpc::Status& status) {
   statistics_.ended(call->asked.method, status.error_code());
   over_.splice(over_.end(), under_way_, call);
-  call->asked.reactor->Finish(status);  // from here on the context may be gone
+  poller_.to_poller([finished = call->asked.call, status] { finished->finish(status); });
 }
 
 void UnaryCalls::sweep() {
   over_.clear();
   for (Place call = under_way_.begin(); call != under_way_.end();) {
     const Place next = std::next(call);
-    if (call->asked.context->IsCancelled()) finish(call, grpc::Status::CANCELLED);
+    if (call->asked.call->is_cancelled()) finish(call, grpc::Status::CANCELLED);
     call = next;
   }
   over_.clear();

@@ -16,27 +16,27 @@ constexpr std::size_t kMessageBytes = std::size_t{1} << 20;
 }  // namespace
 
 WatchStream::~WatchStream() noexcept {
-  if (watch_.get() != nullptr) --watches_;
+  if (watch_.get() != nullptr) --watches_.count;
 }
 
 kj::Promise<grpc::Status> WatchStream::run() {
-  for (const Result<>& ok : {known(request_), known(request_.after())}) {
+  for (const Result<>& ok : {known(request()), known(request().after())}) {
     if (!ok) return status_of_error(ok.error(), context());
   }
-  Result<KeysOf> keys = read_range(request_.range());
+  Result<KeysOf> keys = read_range(request().range());
   if (!keys) return status_of_error(keys.error(), context());
-  if (watches_ >= most_watches_) {
+  if (watches_.count >= watches_.most) {
     return grpc::Status(grpc::StatusCode::RESOURCE_EXHAUSTED, "there are too many watches");
   }
-  ++watches_;
-  watch_ = host().database.watch_after(std::move(keys).value(),
-                                       read_position(request_.after(), request_.has_after()),
-                                       Quiet::kSignsOfLife);
+  ++watches_.count;
+  watch_ = watches_.database.watch_after(std::move(keys).value(),
+                                         read_position(request().after(), request().has_after()),
+                                         Quiet::kSignsOfLife);
   auto told = watch_->begun().then([this](std::uint64_t) {
     news_.position = watch_->begun_after();
     return tell_from(0).then([this] { return follow(); });
   });
-  return told.exclusiveJoin(host().closing.addBranch().then([] {
+  return told.exclusiveJoin(watches_.closing.addBranch().then([] {
     return grpc::Status(grpc::StatusCode::UNAVAILABLE,
                         "the server shuts down: go on at another one, after the last position");
   }));
@@ -53,7 +53,7 @@ kj::Promise<grpc::Status> WatchStream::tell(WatchedChanges news) {
     return not_executed(context(), code, news.failed);
   }
   const bool quiet = news.changes.empty() && !news.missed;
-  if (quiet && host().timer.now() - last_told_ < kSignOfLife) return follow();
+  if (quiet && timer().now() - last_told_ < kSignOfLife) return follow();
   news_ = std::move(news);
   return tell_from(0).then([this] { return follow(); });
 }
@@ -72,7 +72,7 @@ kj::Promise<void> WatchStream::tell_from(std::size_t next) {
   // The entry of the next change is not told to its end.
   if (rest) position.at(news_.group - 1) = news_.changes[next].index - 1;
   write_position(position, *response.mutable_position());
-  last_told_ = host().timer.now();
+  last_told_ = timer().now();
   auto written = write(std::move(response));
   if (!rest) return written;
   return written.then([this, next] { return tell_from(next); });

@@ -3,20 +3,24 @@
 
 #include <cstddef>
 
+#include "net/client/database.h"
 #include "net/grpc/answer_stream.h"
-#include "net/grpc/synchrodb_v1.pb.h"
+#include "net/grpc/synchrodb_v1.grpc.pb.h"
 
 namespace synchrodb::net {
 
-class WatchStream final : public AnswerStream<v1::WatchResponse> {
+// What all watches share.
+struct Watches {
+  Database& database;
+  std::size_t most;
+  kj::ForkedPromise<void> closing = nullptr;  // the server shuts down
+  std::size_t count = 0;
+};
+
+class WatchStream final : public AnswerStream<v1::WatchRequest, v1::WatchResponse> {
  public:
-  // The request must outlive the stream, as gRPC has it. `watches` counts those that there are.
-  WatchStream(StreamHost& host, grpc::CallbackServerContext& context,
-              const v1::WatchRequest& request, std::size_t& watches, std::size_t most_watches)
-      : AnswerStream(host, Method::kWatch, context),
-        request_(request),
-        watches_(watches),
-        most_watches_(most_watches) {}
+  WatchStream(StreamHost& host, Watches& watches)
+      : AnswerStream(host, Method::kWatch), watches_(watches) {}
   ~WatchStream() noexcept override;
 
  private:
@@ -26,9 +30,7 @@ class WatchStream final : public AnswerStream<v1::WatchResponse> {
   // As many of the changes from `next` on as a message takes, then the rest.
   kj::Promise<void> tell_from(std::size_t next);
 
-  const v1::WatchRequest& request_;
-  std::size_t& watches_;
-  std::size_t most_watches_;
+  Watches& watches_;
   kj::Own<DatabaseWatch> watch_;  // null: it has not begun
   WatchedChanges news_;           // what is being told
   kj::TimePoint last_told_ = kj::origin<kj::TimePoint>();

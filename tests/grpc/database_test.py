@@ -11,6 +11,12 @@ import grpc
 from grpc_support import Case, GrpcCase, GrpcServer, main, outcome_of, v1
 
 Code = grpc.StatusCode
+# The health protocol is spelled in bytes, so that the tests do not share the server's schema of it.
+HEALTH = {b"\x08\x01": "serving", b"\x08\x02": "not serving", b"\x08\x03": "unknown service"}
+
+
+def health_request(service):
+    return b"\x0a" + bytes([len(service)]) + service if service else b""
 
 
 class Keys(GrpcCase):
@@ -349,15 +355,52 @@ class Routing(Case):
 class Operation(GrpcCase):
     def health(self, service=b""):
         check = self.server.channel().unary_unary("/grpc.health.v1.Health/Check")
-        # HealthCheckRequest{service = 1}; HealthCheckResponse{status = 1}: 1 is SERVING, 2 is not.
-        request = b"\x0a" + bytes([len(service)]) + service if service else b""
-        return {b"\x08\x01": "serving", b"\x08\x02": "not serving"}[check(request, timeout=30)]
+        return HEALTH[check(health_request(service), timeout=30)]
+
+    def watch_health(self, service=b""):
+        watch = self.server.channel().unary_stream("/grpc.health.v1.Health/Watch")
+        return map(HEALTH.get, watch(health_request(service), timeout=60))
 
     def test_health_follows_the_cluster(self) -> None:
         for service in (b"", b"synchrodb.v1.Database"):
             self.assertEqual(self.health(service), "serving")
         self.node.end()
         self.eventually(lambda: self.health() == "not serving", self.server.log)
+
+    def test_a_health_watch_reports_each_change(self) -> None:
+        watch = self.watch_health(b"synchrodb.v1.Database")
+        self.assertEqual(next(watch), "serving")
+        self.node.end()
+        self.assertEqual(next(watch), "not serving")
+
+    def test_the_health_of_another_service_is_unknown(self) -> None:
+        check = self.server.channel().unary_unary("/grpc.health.v1.Health/Check")
+        self.assertEqual(self.failure(check, health_request(b"other"))[0], Code.NOT_FOUND)
+        self.assertEqual(next(self.watch_health(b"other")), "unknown service")
+
+    def test_a_health_watch_reports_the_shutdown_and_ends(self) -> None:
+        watch = self.watch_health()
+        self.assertEqual(next(watch), "serving")
+        self.server.process.terminate()
+        self.assertEqual(next(watch), "not serving")
+        with self.assertRaises(grpc.RpcError) as ended:
+            next(watch)
+        self.assertEqual((ended.exception.code(), ended.exception.details()),
+                         (Code.UNAVAILABLE, "the server shuts down"))
+        self.assertEqual(self.server.process.wait(30), 0, self.server.log())
+
+    def test_unknown_methods_and_malformed_requests_leave_every_method_serving(self) -> None:
+        channel = self.server.channel()
+        unknown = channel.unary_unary("/synchrodb.v1.Database/Guess")
+        get = channel.unary_unary("/synchrodb.v1.Database/Get")
+        scan = channel.unary_stream("/synchrodb.v1.Database/Scan")
+        for _ in range(20):  # more than the calls that a method awaits at once
+            self.assertEqual(self.failure(unknown, b"")[0], Code.UNIMPLEMENTED)
+            self.assertEqual(self.failure(get, b"\x0a\x7f")[0], Code.INTERNAL)
+            self.assertEqual(self.failure(scan, b"\x0a\x7f")[0], Code.INTERNAL)
+        self.database.Put(v1.PutRequest(key=b"k", value=b"1"), timeout=30)
+        self.assertEqual(self.database.Get(v1.GetRequest(key=b"k"), timeout=30).record.value, b"1")
+        self.assertEqual(len(next(self.database.Scan(v1.ScanRequest(), timeout=30)).records), 1)
 
     def test_metrics_count_calls(self) -> None:
         self.database.Get(v1.GetRequest(key=b"k"))

@@ -47,6 +47,24 @@ class Limits(GrpcCase):
         there = [i for i in range(400) if database.Get(v1.GetRequest(key=b"k%d" % i)).HasField("record")]
         self.assertEqual(there, [i for i, error in enumerate(ends) if error is None])
 
+    def test_cancelled_calls_are_released_and_do_not_delay_a_shutdown(self) -> None:
+        server, database = self.limited("--call-timeout-ms", 60000)
+
+        def cancel_calls_under_way():
+            calls = [database.Put.future(v1.PutRequest(key=b"k%d" % i), timeout=60) for i in range(100)]
+            calls += [database.Scan(v1.ScanRequest(), timeout=60) for _ in range(20)]
+            calls += [database.Watch(v1.WatchRequest(), timeout=60) for _ in range(20)]
+            self.eventually(lambda: server.metric("grpc_calls") == len(calls), server.log)
+            for call in calls:
+                call.cancel()
+
+        with self.paused_node():
+            cancel_calls_under_way()
+            self.eventually(lambda: server.metric("grpc_calls") == 0, server.log)
+            cancel_calls_under_way()
+            server.process.terminate()
+            self.assertEqual(server.process.wait(30), 0, server.log())
+
     def test_a_request_beyond_the_memory_limit_is_refused(self) -> None:
         server, database = self.limited("--max-memory", "32mb", "--call-timeout-ms", 60000)
         request = v1.PutRequest(key=b"k", value=bytes(MEBIBYTE))
