@@ -230,10 +230,17 @@ Reply brief(const Stream& all) {
       .take();
 }
 
+// For a group or a consumer whose elements were counted as they were made. add_element() would walk
+// all of them again, in one turn.
+void add_counted(const ReadContext& context, std::vector<Reply>& all, std::string_view name,
+                 Reply one) {
+  if (context.turns != nullptr) context.turns->worked(Turns::units_of(name.size()));
+  append_in_turns(context.turns, all, std::move(one));
+}
+
 Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, std::size_t most) {
   std::vector<Reply> consumers;
   for (const auto& [name, consumer] : group.consumers()) {
-    context.step();
     std::vector<Reply> pending;
     for (auto at = group.owned().lower_bound(OwnedEntry{consumer.number, {}});
          at != group.owned().end() && at->consumer == consumer.number &&
@@ -245,7 +252,7 @@ Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, 
                   Reply::array({id_reply(at->id), Reply::integer(entry.delivered_ms),
                                 Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
     }
-    add_element(context.turns, consumers,
+    add_counted(context, consumers, name,
                 Facts()
                     .put("name", Reply::bulk(name))
                     .put("seen-time", Reply::integer(consumer.seen_ms))
@@ -288,8 +295,7 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
               });
   std::vector<Reply> groups;
   for (const auto& [name, group] : all.groups()) {
-    context.step();
-    add_element(context.turns, groups, group_in_full(context, all, name, *group, most));
+    add_counted(context, groups, name, group_in_full(context, all, name, *group, most));
   }
   Facts facts;
   put_head(all, facts);

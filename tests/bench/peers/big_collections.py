@@ -40,8 +40,8 @@ KINDS = {
         "GEOSEARCH big FROMMEMBER member:0 BYRADIUS 1000 km ASC WITHDIST", "ZMPOP 1 copy MIN COUNT 1000000"]),
     "stream": Kind(MILLION, None, lambda n: ("XADD", "big", "*", "field", n), [
         "XREAD STREAMS big 0", "XGROUP CREATE copy group 0", "XREADGROUP GROUP group one STREAMS copy >",
-        "XPENDING copy group - + 1000000", "XAUTOCLAIM copy group other 0 0 COUNT 1000000",
-        "XGROUP DESTROY copy group", "XTRIM copy MAXLEN 1"]),
+        "XPENDING copy group - + 1000000", "XINFO STREAM copy FULL COUNT 0",
+        "XAUTOCLAIM copy group other 0 0 COUNT 1000000", "XGROUP DESTROY copy group", "XTRIM copy MAXLEN 1"]),
     "consumers": Kind(200_000, None, nth_consumer, [
         "XINFO CONSUMERS big group", "XINFO STREAM big FULL", "XPENDING big group",
         "XGROUP DELCONSUMER copy group consumer:1", "XGROUP DESTROY copy group"]),
