@@ -37,12 +37,17 @@ Result<std::unique_ptr<ResultFile>> ResultFile::open(const std::string& path, bo
   }
   if (fd < 0) return io_error(path, "cannot create or write");
   std::unique_ptr<ResultFile> file(new ResultFile(path, fd, created));
+  struct stat status {};
+  if (::fstat(fd, &status) != 0) return io_error(path, "cannot read");
+  // A device such as /dev/null belongs to the whole machine, and holds no rows to protect.
+  if (!S_ISREG(status.st_mode)) return file;
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
     return Error{ErrorCode::kInvalid, "out: another campaign is writing to " + path};
   }
-  struct stat status {};
-  if (::fstat(fd, &status) != 0) return io_error(path, "cannot read");
-  if (S_ISREG(status.st_mode) && status.st_size > 0) {
+  // Under the lock, since its last holder may have written more.
+  const off_t size = ::lseek(fd, 0, SEEK_END);
+  if (size < 0) return io_error(path, "cannot read");
+  if (size > 0) {
     if (!resume) {
       return Error{ErrorCode::kInvalid,
                    "out: " + path + " exists; add --resume to continue it, or name another file"};

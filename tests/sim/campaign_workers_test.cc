@@ -322,6 +322,22 @@ TEST_F(CampaignTest, OnlyOneCampaignWritesToAFile) {
   EXPECT_THAT(second, HasSubstr("another campaign is writing"));
 }
 
+TEST_F(CampaignTest, CampaignsShareADevice) {
+  options_.out = "/dev/null";
+  std::string second;
+  options_.on_row = [&](std::string_view) -> Result<> {
+    if (second.empty()) {
+      CampaignOptions other = options_;
+      other.on_row = nullptr;
+      const Result<CampaignResult> result = run_campaign(other);
+      second = result ? "it ran" : result.error().message;
+    }
+    return {};
+  };
+  run();
+  EXPECT_EQ(second, "it ran");
+}
+
 TEST_F(CampaignTest, APlanWithTheNoiseOfEachSeed) {
   options_.plan = generate_plan(3, {});
   options_.plan_path = "my plan.json";
