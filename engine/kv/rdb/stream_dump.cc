@@ -1,6 +1,7 @@
 // Streams in Redis' dumps: blocks of up to a hundred entries, which share the fields of the first;
 // then groups, with what is pending, and their consumers.
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "engine/kv/numbers.h"
@@ -213,10 +214,10 @@ void put_stream(const Value& value, const Step& step, std::string& out) {
   put_id(all.greatest_deleted(), out);
   put_length(all.entries_added(), out);
   put_length(all.groups().size(), out);
-  for (const auto& [name, group] : all.groups()) {
+  for (const auto& [name, listed] : all.groups()) {
     step_over(name.size(), step);
     put_text(name, out);
-    put_group(*group, step, out);
+    put_group(*listed.group, step, out);
   }
 }
 

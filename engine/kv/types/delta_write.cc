@@ -215,14 +215,14 @@ void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
         edit(DeltaEdit::kPutEntry, now.first, now.second);
       });
   edit(DeltaEdit::kCounters, after.last_id(), after.greatest_deleted(), after.entries_added());
-  for (const auto& [name, group] : before.groups()) {
+  for (const auto& [name, listed] : before.groups()) {
     turns_.worked(Turns::units_of(name.size()));
     if (after.find_group(name) == nullptr) edit(DeltaEdit::kEraseGroup, name);
   }
-  for (const auto& [name, group] : after.groups()) {
+  for (const auto& [name, listed] : after.groups()) {
     turns_.worked(Turns::units_of(name.size()));
     const ConsumerGroup* old = before.find_group(name);
-    if (old != group.get()) write_group(name, old, *group);
+    if (old != listed.group.get()) write_group(name, old, *listed.group);
   }
 }
 

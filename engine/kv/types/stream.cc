@@ -11,7 +11,7 @@ namespace {
 // What comes next in the stream's bytes. In snapshots.
 enum class Item : std::uint8_t { kHead = 0, kEntry = 1, kGroup = 2, kConsumer = 3, kPending = 4 };
 
-constexpr std::size_t kMapNode = 64;
+constexpr std::size_t kTableEntry = 64;
 constexpr std::size_t kSharedName = 64;  // the string object and its reference counts
 
 std::uint64_t hash_of(const StreamId& id, std::string_view fields) {
@@ -25,7 +25,7 @@ void put_item(Item item, std::string& out) {
 // Of a group, from the item with `first` others before it on; until `out` has `limit` bytes.
 std::size_t put_group(const Stream::Groups::value_type& named, std::size_t first, std::size_t limit,
                       std::string& out) {
-  const ConsumerGroup& group = *named.second;
+  const ConsumerGroup& group = *named.second.group;
   std::size_t done = 0;
   const auto full = [&] { return out.size() >= limit && done > 0; };
   if (first == 0) {
@@ -151,21 +151,23 @@ std::int64_t Stream::entries_up_to(const StreamId& id) const {
 
 const ConsumerGroup* Stream::find_group(std::string_view name) const {
   const auto at = groups_.find(name);
-  return at == groups_.end() ? nullptr : at->second.get();
+  return at == groups_.end() ? nullptr : at->second.group.get();
 }
 
-void Stream::count_group(const Groups::value_type& group, bool in) {
-  const std::uint64_t hash = hash_mix(stable_hash(group.first), group.second->hash());
+void Stream::count_group(Groups::value_type& named, bool in) {
+  const ConsumerGroup& group = *named.second.group;
+  const std::uint64_t hash = hash_mix(stable_hash(named.first), group.hash());
   const std::size_t bytes =
-      kMapNode + kSharedName + heap_of(*group.second->shared_name) + group.second->heap_bytes();
+      kTableEntry + kSharedName + heap_of(*group.shared_name) + group.heap_bytes();
+  named.second.items = group.items();
   if (in) {
     groups_hash_ += hash;
     group_bytes_ += bytes;
-    group_items_ += group.second->items();
+    group_items_ += group.items();
   } else {
     groups_hash_ -= hash;
     group_bytes_ -= bytes;
-    group_items_ -= group.second->items();
+    group_items_ -= group.items();
   }
 }
 
@@ -183,7 +185,7 @@ bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
   group->last_delivered = last_delivered;
   group->entries_read = entries_read;
   const std::string_view key = *group->shared_name;
-  count_group(*groups_.emplace(key, std::move(group)).first, true);
+  count_group(*groups_.emplace(key, Listed{std::move(group)}).first, true);
   return true;
 }
 
@@ -191,7 +193,7 @@ std::shared_ptr<ConsumerGroup> Stream::take_group(std::string_view name) {
   note_whole();
   const auto at = groups_.find(name);
   count_group(*at, false);
-  return std::move(groups_.extract(at).mapped());
+  return std::move(groups_.extract(at).mapped().group);
 }
 
 // ---- as a collection ---------------------------------------------------------------------------
@@ -226,10 +228,10 @@ std::size_t Stream::put(std::size_t first, std::size_t limit, std::string& out) 
     }
   }
   std::size_t before = 1 + entries_.size();
-  for (const auto& group : groups_) {
-    const std::size_t behind = before + group.second->items();
-    while (!full() && first + done >= before && first + done < behind) {
-      done += put_group(group, first + done - before, limit, out);
+  for (auto at = groups_.begin(); at != groups_.end() && !full(); ++at) {
+    const std::size_t behind = before + at->second.items;
+    while (!full() && first + done < behind) {
+      done += put_group(*at, first + done - before, limit, out);
     }
     before = behind;
   }
@@ -305,7 +307,7 @@ bool Stream::free_some(std::size_t& limit) {
   if (!entries_.free_some(limit)) return false;
   while (!groups_.empty()) {
     if (limit == 0) return false;
-    std::shared_ptr<ConsumerGroup>& group = groups_.begin()->second;
+    std::shared_ptr<ConsumerGroup>& group = groups_.begin()->second.group;
     if (group.use_count() == 1 && !group->free_some(limit)) return false;
     groups_.erase(groups_.begin());
     limit -= std::min<std::size_t>(limit, 1);

@@ -7,7 +7,6 @@
 #include <absl/container/btree_map.h>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,8 +22,13 @@ class Stream final : public Collection {
  public:
   // An entry's fields and values as put_string() writes them, in turn.
   using Entries = Pieces<absl::btree_map<StreamId, std::string>>;
+  struct Listed {
+    std::shared_ptr<ConsumerGroup> group;
+    // group->items(), so that put() finds its place without a cache miss for each group before it.
+    std::size_t items = 0;
+  };
   // The keys point into the groups, so that a copy of the table copies no name.
-  using Groups = std::map<std::string_view, std::shared_ptr<ConsumerGroup>>;
+  using Groups = absl::btree_map<std::string_view, Listed>;
 
   // A copy of a stream copies the table of its groups at once.
   static constexpr std::size_t kMostGroups = 10'000;
@@ -84,7 +88,7 @@ class Stream final : public Collection {
   void take_out(const StreamId& id);
   // Before an entry comes (no fields) or goes.
   void note(const StreamId& id, const std::string* fields);
-  void count_group(const Groups::value_type& group, bool in);
+  void count_group(Groups::value_type& named, bool in);
   // For writing: nobody else sees it.
   static ConsumerGroup& own(std::shared_ptr<ConsumerGroup>& group);
   bool restore_head(ByteReader& in);
@@ -112,7 +116,7 @@ auto Stream::change_group(std::string_view name, Change&& change) {
     Stream& stream;
     Groups::value_type& group;
     ~Counted() {
-      stream.copied_in_groups_ += group.second->take_copied();
+      stream.copied_in_groups_ += group.second.group->take_copied();
       stream.count_group(group, true);
     }
   };
@@ -120,7 +124,7 @@ auto Stream::change_group(std::string_view name, Change&& change) {
   Groups::value_type& group = *groups_.find(name);
   count_group(group, false);
   const Counted counted{*this, group};
-  return change(own(group.second));
+  return change(own(group.second.group));
 }
 
 namespace stream {

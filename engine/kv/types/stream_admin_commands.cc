@@ -294,8 +294,8 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
                 add_element(context.turns, entries, entry_reply(id, fields));
               });
   std::vector<Reply> groups;
-  for (const auto& [name, group] : all.groups()) {
-    add_counted(context, groups, name, group_in_full(context, all, name, *group, most));
+  for (const auto& [name, listed] : all.groups()) {
+    add_counted(context, groups, name, group_in_full(context, all, name, *listed.group, most));
   }
   Facts facts;
   put_head(all, facts);
@@ -323,16 +323,17 @@ Reply about_stream(const ReadContext& context, const Stream& all, Args args) {
 
 Reply about_groups(const ReadContext& context, const Stream& all) {
   std::vector<Reply> groups;
-  for (const auto& [name, group] : all.groups()) {
+  for (const auto& [name, listed] : all.groups()) {
+    const ConsumerGroup& group = *listed.group;
     context.step();
     add_element(context.turns, groups,
                 Facts()
                     .put("name", bulk(name))
-                    .put("consumers", group->consumers().size())
-                    .put("pending", group->pending().size())
-                    .put("last-delivered-id", id_reply(group->last_delivered))
-                    .put("entries-read", known_count(group->entries_read))
-                    .put("lag", lag_of(all, *group))
+                    .put("consumers", group.consumers().size())
+                    .put("pending", group.pending().size())
+                    .put("last-delivered-id", id_reply(group.last_delivered))
+                    .put("entries-read", known_count(group.entries_read))
+                    .put("lag", lag_of(all, group))
                     .take());
   }
   return Reply::array(std::move(groups));
