@@ -378,6 +378,28 @@ class Operation(GrpcCase):
         self.assertEqual(self.failure(check, health_request(b"other"))[0], Code.NOT_FOUND)
         self.assertEqual(next(self.watch_health(b"other")), "unknown service")
 
+    def test_health_needs_no_password(self) -> None:
+        node = Case.server(self, "--requirepass", "open sesame")
+        self.server = GrpcServer(self, [node.rpc], "--requirepass", "open sesame").started()
+        self.assertEqual(self.failure(self.server.database().Get, v1.GetRequest(key=b"k"))[0],
+                         Code.UNAUTHENTICATED)
+        self.assertEqual(self.health(), "serving")
+        self.assertEqual(next(self.watch_health()), "serving")
+
+    def test_health_watches_have_a_limit_of_their_own(self) -> None:
+        self.server = GrpcServer(self, [self.node.rpc], "--max-calls", 2).started()
+        database = self.server.database()
+        watches = [database.Watch(v1.WatchRequest(), timeout=60) for _ in range(2)]
+        for watch in watches:
+            next(watch)
+        self.assertEqual(self.failure(database.Get, v1.GetRequest(key=b"k"))[0],
+                         Code.RESOURCE_EXHAUSTED)
+        health_watches = [self.watch_health() for _ in range(2)]
+        self.assertEqual([next(watch) for watch in health_watches], ["serving"] * 2)
+        one_more = self.server.channel().unary_stream("/grpc.health.v1.Health/Watch")
+        self.assertEqual(self.failure(one_more, b"")[0], Code.RESOURCE_EXHAUSTED)
+        self.assertEqual(self.health(), "serving")
+
     def test_a_health_watch_reports_the_shutdown_and_ends(self) -> None:
         watch = self.watch_health()
         self.assertEqual(next(watch), "serving")
