@@ -15,6 +15,7 @@
 
 #include "consensus/assert.h"
 #include "net/grpc/access.h"
+#include "net/grpc/awaiting.h"
 #include "net/grpc/budget.h"
 #include "net/grpc/call_statistics.h"
 #include "net/grpc/poller.h"
@@ -37,19 +38,12 @@ class AnswerStream {
  public:
   using Writer = grpc::ServerAsyncWriter<Response>;
   struct Handler {
-    // The service's RequestX().
-    std::function<void(grpc::ServerContext*, Request*, Writer*, grpc::CompletionQueue*,
-                       grpc::ServerCompletionQueue*, void*)>
-        await;
+    RequestCall<Request, Writer> await;
     std::function<std::unique_ptr<AnswerStream>()> make;
   };
 
   // Serves the method's calls until the server shuts down.
-  static void accept(Handler handler) {
-    constexpr int kAwaited = 4;  // further calls wait inside gRPC
-    const auto shared = std::make_shared<const Handler>(std::move(handler));
-    for (int i = 0; i < kAwaited; ++i) await(shared);
-  }
+  static void accept(Handler handler) { await_first_calls(std::move(handler), await); }
 
   virtual ~AnswerStream() noexcept = default;
 

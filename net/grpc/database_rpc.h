@@ -9,9 +9,9 @@
 #include "net/grpc/answer_stream.h"
 #include "net/grpc/budget.h"
 #include "net/grpc/call_statistics.h"
+#include "net/grpc/pending_calls.h"
 #include "net/grpc/poller.h"
 #include "net/grpc/synchrodb_v1.grpc.pb.h"
-#include "net/grpc/unary_calls.h"
 #include "net/grpc/watch_stream.h"
 
 namespace synchrodb::net {
@@ -64,7 +64,7 @@ class DatabaseRpc {
   CallStatistics statistics_;
   kj::Timer& timer_;
   Batcher batcher_;
-  UnaryCalls calls_;
+  PendingCalls calls_;
   kj::Own<kj::PromiseFulfiller<void>> closing_;
   StreamHost streams_;
   Watches watches_;

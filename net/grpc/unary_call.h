@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "net/grpc/awaiting.h"
 #include "net/grpc/budget.h"
 #include "net/grpc/poller.h"
 
@@ -57,20 +58,13 @@ class TypedCall final : public UnaryCall {
   using Writer = grpc::ServerAsyncResponseWriter<Response>;
   struct Handler {
     Poller& poller;
-    // The service's RequestX().
-    std::function<void(grpc::ServerContext*, Request*, Writer*, grpc::CompletionQueue*,
-                       grpc::ServerCompletionQueue*, void*)>
-        await;
+    RequestCall<Request, Writer> await;
     // On the poller's thread; sees to it that the call is finished.
     std::function<void(TypedCall&)> serve;
   };
 
   // Serves the method's calls until the server shuts down.
-  static void accept(Handler handler) {
-    constexpr int kAwaited = 4;  // further calls wait inside gRPC
-    const auto shared = std::make_shared<const Handler>(std::move(handler));
-    for (int i = 0; i < kAwaited; ++i) await(shared);
-  }
+  static void accept(Handler handler) { await_first_calls(std::move(handler), await); }
 
   void finish(const grpc::Status& status) override {
     writer_.Finish(response, status, on_finished());

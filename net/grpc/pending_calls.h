@@ -6,7 +6,6 @@
 
 #include <functional>
 #include <list>
-#include <optional>
 
 #include "net/client/batcher.h"
 #include "net/grpc/call_statistics.h"
@@ -17,7 +16,7 @@
 namespace synchrodb::net {
 
 // The calls that are under way. The loop's thread.
-class UnaryCalls {
+class PendingCalls {
  public:
   // A call as the loop sees it. `begin` sends it; `weigh` counts the answer, and is false if there
   // is no room for it.
@@ -28,8 +27,8 @@ class UnaryCalls {
     std::function<bool()> weigh;
   };
 
-  UnaryCalls(Poller& poller, Batcher& batcher, CallStatistics& statistics,
-             kj::Duration most_patience)
+  PendingCalls(Poller& poller, Batcher& batcher, CallStatistics& statistics,
+               kj::Duration most_patience)
       : poller_(poller),
         batcher_(batcher),
         statistics_(statistics),

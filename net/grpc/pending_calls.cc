@@ -1,4 +1,4 @@
-#include "net/grpc/unary_calls.h"
+#include "net/grpc/pending_calls.h"
 
 #include <utility>
 
@@ -8,7 +8,7 @@
 
 namespace synchrodb::net {
 
-void UnaryCalls::begin(Asked asked) {
+void PendingCalls::begin(Asked asked) {
   over_.clear();
   under_way_.push_back({std::move(asked)});
   const Place call = std::prev(under_way_.end());
@@ -32,7 +32,7 @@ void UnaryCalls::begin(Asked asked) {
           .eagerlyEvaluate(nullptr);
 }
 
-grpc::Status UnaryCalls::status_of_answer(UnderWay& call, const Answer& answer) {
+grpc::Status PendingCalls::status_of_answer(UnderWay& call, const Answer& answer) {
   const Method method = call.asked.method;
   const bool read = method == Method::kGet || method == Method::kRead;
   // What a write did is told, whatever it weighs.
@@ -43,13 +43,13 @@ grpc::Status UnaryCalls::status_of_answer(UnderWay& call, const Answer& answer) 
   return status_of(answer, call.asked.call->context());
 }
 
-void UnaryCalls::finish(Place call, const grpc::Status& status) {
+void PendingCalls::finish(Place call, const grpc::Status& status) {
   statistics_.ended(call->asked.method, status.error_code());
   over_.splice(over_.end(), under_way_, call);
   poller_.to_poller([finished = call->asked.call, status] { finished->finish(status); });
 }
 
-void UnaryCalls::sweep() {
+void PendingCalls::sweep() {
   over_.clear();
   for (Place call = under_way_.begin(); call != under_way_.end();) {
     const Place next = std::next(call);
