@@ -19,8 +19,8 @@ class ResultFile {
 
   // Creates `path`, or with `resume` continues it: a last line that was cut off is dropped, and so
   // is a summary (see finish()) at its end. Without `resume` a file that holds anything is left
-  // alone and refused; so is one that another campaign writes to. Campaigns may share a device or a
-  // pipe. Errors name the path.
+  // alone and refused; so is one that another campaign writes to. Only a regular file is locked.
+  // Errors name the path.
   static Result<std::unique_ptr<ResultFile>> open(const std::string& path, bool resume,
                                                   const OnLine& on_line);
   ~ResultFile();
