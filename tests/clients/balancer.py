@@ -19,11 +19,13 @@ class Balancer:
         self.port: int = self._listener.getsockname()[1]
         self._changed = threading.Condition()
         self._open: dict[socket.socket, int] = {}  # the port that each client was passed to
-        threading.Thread(target=self._accept, daemon=True).start()
+        self._acceptor = threading.Thread(target=self._accept, daemon=True)
+        self._acceptor.start()
 
     def close(self) -> None:
         """Takes no more connections. Those that are open end with their clients."""
         self._listener.shutdown(socket.SHUT_RDWR)  # wakes accept()
+        self._acceptor.join()
         self._listener.close()
 
     def wait_until_moved_on(self, seconds: float) -> None:

@@ -23,7 +23,15 @@ class FakeServer:
         self.received = []
         self.thread = threading.Thread(target=self._serve, daemon=True)
         self.thread.start()
-        case.addCleanup(self.listener.close)
+        case.addCleanup(self._stop)
+
+    def _stop(self):
+        # Closing alone leaves the thread in accept(). After a signal that call starts again, with
+        # a descriptor that is the next test's listener by then.
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.thread.join(DEADLINE)
+        self.listener.close()
+        assert not self.thread.is_alive()
 
     def _serve(self):
         while True:
