@@ -67,12 +67,11 @@ class GrpcServer {
 
   const GrpcOptions& options_;
   Loop loop_;
-  Poller poller_;
+  Poller poller_{loop_.io().unixEventPort};
   std::unique_ptr<Dialer> dialer_;
   std::unique_ptr<Database> database_;
   std::unique_ptr<DatabaseRpc> rpc_;
   std::unique_ptr<HealthRpc> health_;
-  kj::Promise<void> serving_ = nullptr;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<grpc::Server> server_;
   WorkerThread beside_{"grpc server"};  // what blocks, or needs a large stack
@@ -137,7 +136,7 @@ bool GrpcServer::open_doors() {
   if (shutting_down_) return false;  // the signal came meanwhile, and the loop is stopping
   rpc_->accept();
   health_->accept();
-  serving_ = poller_.run().eagerlyEvaluate(nullptr);
+  poller_.start();
   return true;
 }
 

@@ -20,10 +20,9 @@ Poller::~Poller() {
   SYNCHRODB_ASSERT(!thread_.joinable(), "a poller that ran was stopped");
 }
 
-kj::Promise<void> Poller::run() {
+void Poller::start() {
   thread_ = std::thread([this] { poll(); });
   pthread_setname_np(thread_.native_handle(), "grpc poller");
-  return inbox_.run();
 }
 
 void Poller::stop() {
@@ -46,7 +45,7 @@ void Poller::poll() {
       complete(ok);
     } while (--left > 0 && next_at_once());
     if (for_loop_.empty()) continue;
-    inbox_.post([jobs = std::exchange(for_loop_, {})] {
+    inbox_.sender()->post([jobs = std::exchange(for_loop_, {})] {
       for (const Job& job : jobs) job();
     });
   }

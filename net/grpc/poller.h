@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "net/grpc/inbox.h"
+#include "net/loop/inbox.h"
 
 namespace synchrodb::net {
 
@@ -41,7 +41,8 @@ class Poller {
     std::atomic<std::size_t>& calls_;
   };
 
-  Poller() = default;
+  // On the thread of the loop that has this port.
+  explicit Poller(kj::UnixEventPort& port) : inbox_(port) {}
   ~Poller();
   Poller(const Poller&) = delete;
   Poller& operator=(const Poller&) = delete;
@@ -51,8 +52,8 @@ class Poller {
   grpc::ServerCompletionQueue* queue() const { return queue_.get(); }
 
   // ---- The loop's thread.
-  // Once the server has started. The loop gets its jobs until the promise is dropped.
-  kj::Promise<void> run();
+  // Once the server has started.
+  void start();
   void to_poller(Job job);
   bool has_calls() const { return calls_ != 0; }
   // After the server's shutdown, when it has no calls left.

@@ -13,6 +13,7 @@
 #include "engine/fibers/stack_pool.h"
 #include "net/loop/fiber_scheduler.h"
 #include "net/loop/fine_timer.h"
+#include "net/loop/inbox.h"
 #include "net/loop/timer_queue.h"
 
 namespace synchrodb::net {
@@ -25,11 +26,9 @@ constexpr std::size_t kFibersPerTurn = 1024;
 constexpr Duration kLongTurn = milliseconds(2);
 // Of one fiber. It ends with the turn at the latest.
 constexpr Duration kTimeSlice = milliseconds(1);
-// KJ's timers stand still while the machine sleeps, the seam's clock does not: look again this
+// The alarm stands still while the machine sleeps, the seam's clock does not: look again this
 // often.
 constexpr Duration kLongestWait = seconds(1);
-// A millisecond more or less matters to shorter waits.
-constexpr Duration kShortWait = milliseconds(10);
 // What was put off until KJ has nothing else to do (kj::evalLast) waits no longer than this,
 // however busy the fibers are: messages to other nodes leave that way.
 constexpr Duration kLongestPutOff = milliseconds(1);
@@ -79,7 +78,8 @@ Fiber* handle_of(const Record& record) {
 }  // namespace
 
 struct Loop::Impl {
-  explicit Impl(Loop& owner) : loop(owner), fine_timer(owner.io_->unixEventPort) {}
+  explicit Impl(Loop& owner)
+      : loop(owner), fine_timer(owner.io_->unixEventPort), inbox(owner.io_->unixEventPort) {}
 
   Record& allocate();
   Record* find(Fiber* fiber);
@@ -91,7 +91,7 @@ struct Loop::Impl {
   void resume(Record& record);
   bool is_stale(const TimerQueue::Item& item) const;
   void fire_timers();
-  kj::Promise<void> after(Duration duration);
+  void set_alarm(Instant now, Duration after_now);
   void gather_events();
   void wait_for_events();
   void turn();
@@ -112,6 +112,9 @@ struct Loop::Impl {
   std::size_t live = 0;
   TimerQueue timers;
   FineTimer fine_timer;
+  kj::Promise<void> alarm = nullptr;  // ends the wait for events
+  Instant alarm_at = kNever;
+  Inbox inbox;  // of the threads beside the loop
   std::vector<std::function<void()>> end_of_turn;
   std::function<void(Duration)> turn_observer;
   kj::PromiseFulfiller<void>* waiting = nullptr;
@@ -253,21 +256,30 @@ void Loop::Impl::gather_events() {
   kj::evalLater([] {}).wait(loop.io_->waitScope);
 }
 
-kj::Promise<void> Loop::Impl::after(Duration duration) {
-  if (duration < kShortWait) return fine_timer.after(duration);
-  return loop.timer().afterDelay(duration.ns * kj::NANOSECONDS);
+// An alarm that will go off too early is left as it is. That costs one empty turn, where setting it
+// would cost a system call at every wait.
+void Loop::Impl::set_alarm(Instant now, Duration after_now) {
+  if (now < alarm_at && alarm_at <= now + after_now) return;
+  alarm = nullptr;
+  alarm_at = now + after_now;
+  alarm = fine_timer.after(after_now)
+              .then([this] {
+                alarm_at = kNever;
+                notify();
+              })
+              .eagerlyEvaluate(nullptr);
 }
 
 void Loop::Impl::wait_for_events() {
   while (!timers.empty() && is_stale(timers.earliest())) timers.pop();
+  const Instant now = monotonic_now();
   Duration longest = kLongestWait;
-  if (!timers.empty()) {
-    longest = std::min(longest, timers.earliest().deadline - monotonic_now());
-  }
-  if (longest <= Duration{}) return;  // a promise that is dropped unfulfilled costs a stack trace
+  if (!timers.empty()) longest = std::min(longest, timers.earliest().deadline - now);
+  if (longest <= Duration{}) return;
+  set_alarm(now, longest);
   auto paf = kj::newPromiseAndFulfiller<void>();
   waiting = paf.fulfiller.get();
-  paf.promise.exclusiveJoin(after(longest)).wait(loop.io_->waitScope);
+  paf.promise.wait(loop.io_->waitScope);
   waiting = nullptr;
   nothing_left = monotonic_now();
 }
@@ -381,16 +393,16 @@ bool Loop::time_slice_is_over() {
 
 void Loop::beside(WorkerThread& thread, std::function<void()> work) {
   SYNCHRODB_ASSERT(impl_->running != nullptr, "only fibers wait for a thread");
-  auto paf = kj::newPromiseAndCrossThreadFulfiller<void>();
   bool done = false;
-  Fiber* const self = current();
-  auto watched = paf.promise
-                     .then([this, &done, self] {
-                       done = true;
-                       wake(self);
-                     })
-                     .eagerlyEvaluate(nullptr);
-  thread.give({std::move(work), kj::mv(paf.fulfiller)});
+  const auto finish = [this, &done, self = current()] {
+    done = true;
+    wake(self);
+  };
+  // The loop may be gone before post() returns; the sender is not.
+  thread.post([&work, &finish, sender = impl_->inbox.sender()] {
+    work();
+    sender->post([&finish] { finish(); });
+  });
   while (!done) impl_->suspend(kNever);
   if (impl_->running->cancelled) throw Cancelled{};
 }

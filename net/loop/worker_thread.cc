@@ -19,10 +19,10 @@ WorkerThread::~WorkerThread() {
   thread_.join();
 }
 
-void WorkerThread::give(Job job) {
+void WorkerThread::post(std::function<void()> work) {
   {
     const std::lock_guard lock(mutex_);
-    jobs_.push_back(std::move(job));
+    jobs_.push_back(std::move(work));
   }
   news_.notify_one();
 }
@@ -32,12 +32,11 @@ void WorkerThread::run() {
   while (true) {
     news_.wait(lock, [this] { return ending_ || !jobs_.empty(); });
     if (jobs_.empty()) return;
-    Job job = std::move(jobs_.front());
+    std::function<void()> work = std::move(jobs_.front());
     jobs_.pop_front();
     lock.unlock();
-    job.work();
-    if (job.done.get() != nullptr) job.done->fulfill();
-    job.done = nullptr;
+    work();
+    work = nullptr;
     lock.lock();
   }
 }

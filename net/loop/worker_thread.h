@@ -1,8 +1,6 @@
 // A thread beside the loop, for calls that block.
 #pragma once
 
-#include <kj/async.h>
-
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -20,23 +18,15 @@ class WorkerThread {
   WorkerThread(const WorkerThread&) = delete;
   WorkerThread& operator=(const WorkerThread&) = delete;
 
-  // For work that nobody waits for. Any thread.
-  void post(std::function<void()> work) { give({std::move(work), {}}); }
+  // Any thread. A fiber that waits for its work uses Loop::beside().
+  void post(std::function<void()> work);
 
  private:
-  friend class Loop;
-
-  struct Job {
-    std::function<void()> work;
-    kj::Own<kj::CrossThreadPromiseFulfiller<void>> done;
-  };
-
-  void give(Job job);
   void run();
 
   std::mutex mutex_;
   std::condition_variable news_;
-  std::deque<Job> jobs_;
+  std::deque<std::function<void()>> jobs_;
   bool ending_ = false;
   std::thread thread_;
 };

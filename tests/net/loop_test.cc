@@ -65,6 +65,20 @@ TEST(Loop, ShortWaitsAreShort) {
   });
 }
 
+TEST(Loop, AWaitOutlastsTheAlarmOfAnEarlierOne) {
+  Loop loop;
+  WorkerThread thread("quick");
+  loop.run([&] {
+    Fiber* const sleeper = loop.spawn("sleeper", [&] { loop.park(after(20)); });
+    loop.beside(thread, [] { usleep(1000); });
+    loop.wake(sleeper);
+    const Instant until = after(40);
+    EXPECT_FALSE(loop.park(until));
+    EXPECT_GE(monotonic_now(), until);
+    loop.stop();
+  });
+}
+
 TEST(Loop, AwaitGivesTheValueOrThrowsTheFailure) {
   Loop loop;
   int value = 0;
