@@ -7,8 +7,13 @@ namespace {
 
 constexpr std::int64_t kKiB = 1024;
 constexpr std::int64_t kMiB = 1024 * kKiB;
-constexpr std::uint64_t kFillAhead = std::uint64_t{1} << 20;
 constexpr int kRpcPortOffset = 10'000;
+
+// A sync that includes filler takes milliseconds. The nodes' logs grow in step, so each fills by
+// another amount, up to 1 MiB: a majority syncs at full speed while one of them fills.
+std::uint64_t fill_ahead_bytes(NodeId node) {
+  return (16 - node.value % 8) * 64 * kKiB;
+}
 constexpr int kHttpPortOffset = 20'000;
 
 std::uint16_t above(std::uint16_t port, int offset) {
@@ -118,7 +123,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.raft.compaction_step = 1024;  // entries that have left the cache are slow to free
   node.raft.priority = static_cast<std::uint64_t>(consensus.election_priority);
   node.storage.segment_bytes = static_cast<std::uint64_t>(storage.wal_segment_mb * kMiB);
-  node.storage.fill_ahead_bytes = kFillAhead;
+  node.storage.fill_ahead_bytes = fill_ahead_bytes(node_id(options));
   node.storage.confirm_after = milliseconds(storage.wal_confirm_after_ms);
   node.replica.snapshot.policy.every_bytes = as_size(storage.snapshot_every_mb * kMiB);
   node.replica.snapshot.policy.growth_percent =

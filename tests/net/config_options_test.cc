@@ -225,5 +225,16 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
   EXPECT_TRUE(node.replica.repeated_writes_wait);
 }
 
+TEST(ServerOptionsDefaults, NodesFillTheirLogsAheadByDifferentAmounts) {
+  std::set<std::uint64_t> amounts;
+  ServerOptions options;
+  for (options.node.node_id = 1; options.node.node_id <= 7; ++options.node.node_id) {
+    amounts.insert(node_options(options).storage.fill_ahead_bytes);
+  }
+  EXPECT_EQ(amounts.size(), 7U);
+  EXPECT_GE(*amounts.begin(), 512U << 10);
+  EXPECT_LE(*amounts.rbegin(), 1024U << 10);
+}
+
 }  // namespace
 }  // namespace synchrodb::net
