@@ -18,10 +18,17 @@ capnp::ReaderOptions generous_reader() {
   return options;
 }
 
+// The calls of one turn share a write, with the Finish messages of earlier ones.
+kj::Own<kj::AsyncIoStream> coalescing(kj::Own<kj::AsyncIoStream> open, kj::Timer& timer) {
+  auto stream = kj::heap<CoalescingStream>(kj::mv(open));
+  stream->hold_finishes(timer);
+  return stream;
+}
+
 }  // namespace
 
-NodeLink::Connection::Connection(kj::Own<kj::AsyncIoStream> open)
-    : stream(kj::heap<CoalescingStream>(kj::mv(open))),  // calls of one turn share a write
+NodeLink::Connection::Connection(kj::Own<kj::AsyncIoStream> open, kj::Timer& timer)
+    : stream(coalescing(kj::mv(open), timer)),
       network(*stream, capnp::rpc::twoparty::Side::CLIENT, generous_reader()),
       rpc(capnp::makeRpcClient(network)) {}
 
@@ -74,7 +81,7 @@ void NodeLink::move_to(const std::string& address) {
 
 kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::log_in(const Destination& node) {
   auto login = dialer_.connect(node).then([this](kj::Own<kj::AsyncIoStream> stream) {
-    auto connection = kj::refcounted<Connection>(kj::mv(stream));
+    auto connection = kj::refcounted<Connection>(kj::mv(stream), dialer_.timer());
     auto request = connection->node().databaseRequest();
     request.setPassword({reinterpret_cast<const kj::byte*>(password_.data()), password_.size()});
     auto sent = request.send();

@@ -16,7 +16,7 @@ class NodeLink {
  public:
   // One connection, and the database behind it. Lives while somebody holds it.
   struct Connection : kj::Refcounted {
-    explicit Connection(kj::Own<kj::AsyncIoStream> open);
+    Connection(kj::Own<kj::AsyncIoStream> open, kj::Timer& timer);
 
     wire::Node::Client node();
 

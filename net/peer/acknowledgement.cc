@@ -12,16 +12,27 @@ bool has_no_results(capnp::rpc::Return::Reader answer) {
   return answer.isResults() && answer.getResults().getContent().targetSize().wordCount == 0;
 }
 
-}  // namespace
-
-bool is_acknowledgement(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) {
+bool is_small_and(bool (*test)(capnp::rpc::Message::Reader),
+                  kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) {
   if (message.size() != 2 || message[1].size() > kMostBytes) return false;
   const kj::ArrayPtr<const capnp::word> segment(
       reinterpret_cast<const capnp::word*>(message[1].begin()),
       message[1].size() / sizeof(capnp::word));
   capnp::SegmentArrayMessageReader reader(kj::arrayPtr(&segment, 1));
-  const auto root = reader.getRoot<capnp::rpc::Message>();
-  return root.isFinish() || (root.isReturn() && has_no_results(root.getReturn()));
+  return test(reader.getRoot<capnp::rpc::Message>());
+}
+
+}  // namespace
+
+bool is_acknowledgement(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) {
+  const auto acknowledges = [](capnp::rpc::Message::Reader root) {
+    return root.isFinish() || (root.isReturn() && has_no_results(root.getReturn()));
+  };
+  return is_small_and(acknowledges, message);
+}
+
+bool is_finish(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) {
+  return is_small_and([](capnp::rpc::Message::Reader root) { return root.isFinish(); }, message);
 }
 
 }  // namespace synchrodb::net

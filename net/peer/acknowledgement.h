@@ -10,4 +10,7 @@ namespace synchrodb::net {
 // without results, as of a streaming call.
 bool is_acknowledgement(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message);
 
+// Whether it is a Finish.
+bool is_finish(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message);
+
 }  // namespace synchrodb::net

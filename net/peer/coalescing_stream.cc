@@ -6,8 +6,6 @@
 #include <cstring>
 #include <utility>
 
-#include "net/peer/acknowledgement.h"
-
 namespace synchrodb::net {
 namespace {
 
@@ -79,7 +77,7 @@ kj::Promise<void> CoalescingStream::write(kj::ArrayPtr<const kj::ArrayPtr<const 
 }
 
 bool CoalescingStream::may_wait(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) const {
-  return timer_ != nullptr && unacknowledged_ < kMostUnacknowledged && is_acknowledgement(message);
+  return is_held_ != nullptr && unacknowledged_ < kMostUnacknowledged && is_held_(message);
 }
 
 kj::Promise<void> CoalescingStream::written() {

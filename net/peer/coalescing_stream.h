@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "net/peer/acknowledgement.h"
+
 namespace synchrodb::net {
 
 // Cap'n Proto 0.9 writes each message by itself, and reads each one in two steps. Here all messages
@@ -22,7 +24,9 @@ class CoalescingStream final : public kj::AsyncIoStream {
   // From now on what nobody waits for (acknowledgement.h) travels with what is sent next, or leaves
   // by itself after kPatience or once kMostUnacknowledged bytes have come: each message to a peer
   // would wake it a second time otherwise. `timer` outlives this.
-  void hold_acknowledgements(kj::Timer& timer) { timer_ = &timer; }
+  void hold_acknowledgements(kj::Timer& timer) { hold(is_acknowledgement, timer); }
+  // The same for Finish messages alone: for a client, whose Returns pace its watches.
+  void hold_finishes(kj::Timer& timer) { hold(is_finish, timer); }
 
   // Called whenever another part of a large message has arrived: all that is sent behind it waits,
   // signs of life, too. Must not end the stream.
@@ -58,6 +62,12 @@ class CoalescingStream final : public kj::AsyncIoStream {
   static constexpr std::size_t kMostUnacknowledged = 16 * 1024;
   static constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 
+  using MessageTest = bool (*)(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>>);
+
+  void hold(MessageTest is_held, kj::Timer& timer) {
+    is_held_ = is_held;
+    timer_ = &timer;
+  }
   kj::Promise<std::size_t> read_in_parts(kj::byte* to, std::size_t have, std::size_t least,
                                          std::size_t most);
   void account(std::size_t read);
@@ -76,6 +86,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
   std::vector<kj::byte> queued_;
   std::vector<kj::byte> leaving_;
   std::size_t unacknowledged_ = 0;  // read since the last flush
+  MessageTest is_held_ = nullptr;
   kj::Timer* timer_ = nullptr;
   std::function<void()> heard_;
   bool flushing_ = false;

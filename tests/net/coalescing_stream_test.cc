@@ -153,6 +153,13 @@ TEST(CoalescingStream, AcknowledgementsTravelWithTheNextMessage) {
   EXPECT_TRUE(peer.leaves(call()));
 }
 
+TEST(CoalescingStream, AClientHoldsFinishesButNoReturns) {
+  Patient client;
+  client.stream.hold_finishes(client.timer);
+  EXPECT_FALSE(client.leaves(finish()));
+  EXPECT_TRUE(client.leaves(answer_without_results()));
+}
+
 TEST(CoalescingStream, AnAnswerIsNoAcknowledgement) {
   Patient peer;
   EXPECT_TRUE(peer.leaves(answer_with_results()));
