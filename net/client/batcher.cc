@@ -6,6 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,12 @@ constexpr std::size_t kMostBatchesUnderWay = 64;
 constexpr kj::Duration kCancellationCheck = 20 * kj::MILLISECONDS;
 constexpr kj::Duration kLongestWait = 5 * kj::MILLISECONDS;
 constexpr kj::Duration kShortestTimeout = 10 * kLongestWait;
+// At most one call in so many is deferred because it repeats a key.
+constexpr std::size_t kCallsForDeferredRepeat = 8;
+// How many of the last batch's callers, and of those who waited for it, the next one lingers for.
+// The rest arrive while it is under way. Under a steady stream of calls, which has no lull, this
+// bounds a batch at four times its size without lingering.
+constexpr std::size_t kExpectedPercent = 80;
 // A batch has the deadline of its most urgent call. The others lose at most this part of their
 // time.
 constexpr int kDeadlineSlack = 16;
@@ -94,6 +101,7 @@ struct Puts {
 struct BatchHost {
   Database& database;
   kj::Timer& timer;
+  Batcher::Lull lull;
   Batcher::Counters counters = {};
 };
 
@@ -112,7 +120,8 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
     const bool suits = bytes <= kLargestBatched && timeout >= kShortestTimeout;
     if (!suits || !is_open()) return kind_.send_one(host_.database, std::move(step), call);
     auto paf = kj::newPromiseAndFulfiller<Result>();
-    waiting_.push_back({std::move(step), host_.timer.now() + timeout, kj::mv(paf.fulfiller)});
+    const kj::TimePoint now = host_.timer.now();
+    waiting_.push_back({std::move(step), now + kLongestWait, now + timeout, kj::mv(paf.fulfiller)});
     schedule();
     return kj::mv(paf.promise);
   }
@@ -120,6 +129,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
  private:
   struct Waiter {
     Step step;
+    kj::TimePoint send_by;
     kj::TimePoint deadline;
     kj::Own<kj::PromiseFulfiller<Result>> fulfiller;
   };
@@ -130,25 +140,50 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
            !host_.database.has_several_groups();
   }
 
-  // An idle queue sends what has come in this turn of the loop.
+  bool is_overdue() const { return host_.timer.now() >= waiting_.front().send_by; }
+
+  bool is_due() const {
+    return !waiting_.empty() && ((under_way_ == 0 && waiting_.size() >= expected_) || is_overdue());
+  }
+
+  // What is due leaves with all that comes in this turn of the loop.
   void schedule() {
     if (waiting_.empty()) return;
-    bool& scheduled = under_way_ == 0 ? flushes_soon_ : flushes_late_;
+    bool& scheduled = is_due() ? flushes_soon_ : flushes_late_;
     if (std::exchange(scheduled, true)) return;
     kj::Promise<void> due =
-        under_way_ == 0 ? kj::evalLater([] {}) : host_.timer.afterDelay(kLongestWait);
+        is_due() ? kj::evalLater([] {}) : host_.timer.atTime(waiting_.front().send_by);
     tasks_.add(due.then([this, &scheduled] {
       scheduled = false;
-      flush();
+      if (is_due()) flush();
+      schedule();
     }));
   }
 
+  // When the last batch under way has ended, with so many calls.
+  void linger(std::size_t answered) {
+    if (!host_.lull) return;
+    expected_ = std::min(kMostCallsInBatch, (answered + waiting_.size()) * kExpectedPercent / 100);
+    if (expected_ <= std::max<std::size_t>(waiting_.size(), 1)) return;
+    lingering_ = host_.lull()
+                     .then([this] {
+                       expected_ = 0;
+                       schedule();
+                     })
+                     .eagerlyEvaluate(nullptr);
+  }
+
   void flush() {
+    const bool may_defer = Kind::kKeysDiffer && !is_overdue();
     Batch all = std::exchange(waiting_, {});
+    expected_ = 0;
+    lingering_ = nullptr;
     std::erase_if(all, [](Waiter& waiter) { return !is_waiting(waiter); });
+    if (may_defer) waiting_ = take_few_repeats(all);
     std::stable_sort(all.begin(), all.end(),
                      [](const Waiter& a, const Waiter& b) { return a.deadline < b.deadline; });
     Batch batch;
+    batch.reserve(std::min(all.size(), kMostCallsInBatch));
     for (Waiter& waiter : all) {
       if (!batch.empty() && !fits(batch, waiter)) send(std::exchange(batch, {}));
       batch.push_back(std::move(waiter));
@@ -156,8 +191,26 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
     if (!batch.empty()) send(std::move(batch));
   }
 
-  static bool has_key(const Batch& batch, const std::string& key) {
-    return std::ranges::any_of(batch, [&](const Waiter& one) { return one.step.key == key; });
+  // Takes out the calls whose key an earlier one has, if they are few: they join the next batch
+  // rather than split this one. The many callers of a hot key would wait in vain.
+  static Batch take_few_repeats(Batch& calls) {
+    if (calls.size() > kMostCallsInBatch) return {};
+    std::vector<std::size_t> places;
+    for (std::size_t i = 1; i < calls.size(); ++i) {
+      if (has_key(std::span(calls).first(i), calls[i].step.key)) places.push_back(i);
+    }
+    if (places.size() * kCallsForDeferredRepeat > calls.size()) return {};
+    Batch repeats;
+    for (const std::size_t place : places) {
+      const auto repeat = calls.begin() + static_cast<std::ptrdiff_t>(place - repeats.size());
+      repeats.push_back(std::move(*repeat));
+      calls.erase(repeat);
+    }
+    return repeats;
+  }
+
+  static bool has_key(std::span<const Waiter> calls, const std::string& key) {
+    return std::ranges::any_of(calls, [&](const Waiter& one) { return one.step.key == key; });
   }
 
   bool fits(const Batch& batch, const Waiter& waiter) const {
@@ -213,10 +266,12 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
         if (is_waiting(waiter)) waiter.fulfiller->reject(kj::cp(exception));
       }
     };
-    tasks_.add(answered.exclusiveJoin(abandoned(*batch)).catch_(std::move(reject)).then([this] {
-      --under_way_;
-      schedule();
-    }));
+    tasks_.add(answered.exclusiveJoin(abandoned(*batch))
+                   .catch_(std::move(reject))
+                   .then([this, calls = batch->size()] {
+                     if (--under_way_ == 0) linger(calls);
+                     schedule();
+                   }));
   }
 
   void deal(Batch& batch, BatchAnswer got) {
@@ -257,8 +312,10 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
 
   BatchHost& host_;
   Kind kind_;
-  Batch waiting_;
+  Batch waiting_;  // the oldest first
   std::size_t under_way_ = 0;
+  std::size_t expected_ = 0;  // calls, before the next flush
+  kj::Promise<void> lingering_ = nullptr;
   bool flushes_soon_ = false;
   bool flushes_late_ = false;
   std::size_t largest_value_ = 0;
@@ -270,7 +327,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
 }  // namespace
 
 struct Batcher::State {
-  State(Database& database, kj::Timer& timer) : host{database, timer} {}
+  State(Database& database, kj::Timer& timer, Lull lull) : host{database, timer, std::move(lull)} {}
 
   BatchHost host;
   // In the order of Freshness.
@@ -280,7 +337,8 @@ struct Batcher::State {
   BatchQueue<Puts> puts{host, Puts{}};
 };
 
-Batcher::Batcher(Database& database, kj::Timer& timer) : state_(kj::heap<State>(database, timer)) {}
+Batcher::Batcher(Database& database, kj::Timer& timer, Lull lull)
+    : state_(kj::heap<State>(database, timer, std::move(lull))) {}
 
 Batcher::~Batcher() noexcept(false) = default;
 

@@ -7,15 +7,21 @@
 // may lose up to a sixteenth of its time.
 //
 // A call is sent at once while no batch of its kind is under way; otherwise it waits for that one,
-// but no longer than 5 ms. These go straight to the database: puts with a condition or a WriteName,
-// large keys and values, calls with less than 50 ms of time, and every call to a cluster of several
-// groups, where a batch would need two-phase commit.
+// but no longer than 5 ms. So may a put whose key is in the batch already. These go straight to the
+// database: puts with a condition or a WriteName, large keys and values, calls with less than 50 ms
+// of time, and every call to a cluster of several groups, where a batch would need two-phase
+// commit.
+//
+// Callers that ask again as soon as they are answered would settle into two halves that take turns,
+// at twice the batches. So a batcher that can tell when its callers pause lingers after a batch:
+// until most of them are back, or until that pause, within the same 5 ms.
 #pragma once
 
 #include <kj/async.h>
 #include <kj/timer.h>
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "net/client/database.h"
@@ -24,8 +30,12 @@ namespace synchrodb::net {
 
 class Batcher {
  public:
-  // Both outlive the batcher, and that the promises that it gave.
-  Batcher(Database& database, kj::Timer& timer);
+  // Resolves when calls have stopped arriving.
+  using Lull = std::function<kj::Promise<void>()>;
+
+  // Database and timer outlive the batcher, and that the promises that it gave. Without `lull` it
+  // never lingers.
+  Batcher(Database& database, kj::Timer& timer, Lull lull = {});
   ~Batcher() noexcept(false);
   Batcher(const Batcher&) = delete;
   Batcher& operator=(const Batcher&) = delete;

@@ -22,7 +22,7 @@ DatabaseRpc::DatabaseRpc(Poller& poller, Database& database, kj::Timer& timer, A
       limits_(limits),
       budget_(limits.calls, limits.bytes),
       timer_(timer),
-      batcher_(database, timer),
+      batcher_(database, timer, std::bind_front(&Poller::lull, &poller)),
       calls_(poller, batcher_, statistics_, limits.patience),
       streams_{poller, access_, budget_, statistics_, timer},
       watches_{database, limits.watches} {

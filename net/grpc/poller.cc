@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -13,6 +14,13 @@ namespace {
 
 // The loop gets its jobs when the queue runs dry, or after this many completions.
 constexpr int kMostCompletionsInBatch = 64;
+// The kernel adds its timer slack, 50 µs by default.
+constexpr std::chrono::microseconds kLull(30);
+
+void complete(void* tag, bool ok) {
+  const Completion completion = *static_cast<Completion*>(tag);  // a copy outlives its owner
+  completion(ok);
+}
 
 }  // namespace
 
@@ -34,21 +42,56 @@ void Poller::stop() {
 void Poller::poll() {
   void* tag = nullptr;
   bool ok = false;
-  const auto next_at_once = [&] {
-    return queue_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC)) ==
-           grpc::CompletionQueue::GOT_EVENT;
-  };
   while (queue_->Next(&tag, &ok)) {
-    int left = kMostCompletionsInBatch;
-    do {
-      const Completion complete = *static_cast<Completion*>(tag);  // a copy outlives its owner
-      complete(ok);
-    } while (--left > 0 && next_at_once());
-    if (for_loop_.empty()) continue;
-    inbox_.sender()->post([jobs = std::exchange(for_loop_, {})] {
-      for (const Job& job : jobs) job();
-    });
+    complete(tag, ok);
+    complete_ready();
+    pass_on();
+    if (watches_for_lull_) watch_for_lull();
   }
+}
+
+// Without waiting. False if there was nothing.
+bool Poller::complete_ready() {
+  void* tag = nullptr;
+  bool ok = false;
+  int done = 0;
+  for (; done < kMostCompletionsInBatch; ++done) {
+    const auto found = queue_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC));
+    if (found != grpc::CompletionQueue::GOT_EVENT) break;
+    complete(tag, ok);
+  }
+  return done > 0;
+}
+
+void Poller::pass_on() {
+  if (for_loop_.empty()) return;
+  inbox_.sender()->post([jobs = std::exchange(for_loop_, {})] {
+    for (const Job& job : jobs) job();
+  });
+}
+
+// It sleeps between two looks because gRPC rounds its timeouts up to milliseconds.
+void Poller::watch_for_lull() {
+  do {
+    pass_on();
+    while (complete_ready()) pass_on();
+    std::this_thread::sleep_for(kLull);
+  } while (complete_ready());
+  watches_for_lull_ = false;
+  inbox_.sender()->post([this] { report_lull(); });
+}
+
+kj::Promise<void> Poller::lull() {
+  to_poller([this] { watches_for_lull_ = true; });
+  // Under a steady load there is no lull, and the waiters give up.
+  std::erase_if(lull_waiters_, [](auto& waiter) { return !waiter->isWaiting(); });
+  auto paf = kj::newPromiseAndFulfiller<void>();
+  lull_waiters_.push_back(kj::mv(paf.fulfiller));
+  return kj::mv(paf.promise);
+}
+
+void Poller::report_lull() {
+  for (auto& waiter : std::exchange(lull_waiters_, {})) waiter->fulfill();
 }
 
 void Poller::to_poller(Job job) {

@@ -55,6 +55,9 @@ class Poller {
   // Once the server has started.
   void start();
   void to_poller(Job job);
+  // Resolves once the poller has run the jobs given so far, and then had nothing to do for about a
+  // tenth of a millisecond. Calls and jobs that come meanwhile may wait for that long.
+  kj::Promise<void> lull();
   bool has_calls() const { return calls_ != 0; }
   // After the server's shutdown, when it has no calls left.
   void stop();
@@ -64,6 +67,10 @@ class Poller {
 
  private:
   void poll();
+  bool complete_ready();
+  void pass_on();
+  void watch_for_lull();
+  void report_lull();
   void hand_over();
   void run_handed_over();
 
@@ -73,6 +80,9 @@ class Poller {
 
   std::vector<Job> for_loop_;  // the poller's, until it has a batch
   Inbox inbox_;
+
+  bool watches_for_lull_ = false;                                  // the poller's
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> lull_waiters_;  // the loop's
 
   std::vector<Job> for_poller_;  // the loop's, until its pending events have run
   kj::Promise<void> handing_over_ = nullptr;

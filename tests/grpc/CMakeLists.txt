@@ -1,7 +1,7 @@
 # synchrodb-grpc and clients of gRPC. They mostly wait.
 add_executable(grpc_cpp_client cpp_client.cc)
 target_link_libraries(grpc_cpp_client PRIVATE synchrodb_options synchrodb_grpc_schema)
-add_executable(test_grpc access_test.cc)
+add_executable(test_grpc access_test.cc poller_test.cc)
 target_link_libraries(test_grpc PRIVATE synchrodb_grpc GTest::gtest GTest::gtest_main)
 gtest_discover_tests(test_grpc DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 60 LABELS unit)
 

@@ -1,10 +1,12 @@
 // Batched calls against a real server: each caller gets what it would have got alone.
 #include "net/client/batcher.h"
 
+#include <kj/timer.h>
 #include <kj/vector.h>
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/net/support/database_support.h"
 
@@ -164,6 +166,112 @@ TEST_F(Batching, ReportsAnUnansweredBatchOfPutsAsUnknown) {
   cluster_.go_on(0);
   EXPECT_EQ(batcher_.counters().batches, 1);
   for (const PutAnswer& put : puts) EXPECT_EQ(put.kind, Answer::Kind::kUnknown);
+}
+
+// A batcher whose clock and lulls are the test's.
+class Lingering : public Batching {
+ public:
+  ~Lingering() noexcept override {}
+
+ protected:
+  kj::Promise<void> await_lull() {
+    auto paf = kj::newPromiseAndFulfiller<void>();
+    lulls_.push_back(kj::mv(paf.fulfiller));
+    return kj::mv(paf.promise);
+  }
+
+  void turn() {
+    wait(kj::evalLast([] {}));
+  }
+
+  // One batch of so many puts, answered.
+  void answer_batch(int count) {
+    at_once(count, [&](int i) { return lingering_.put(key(i), "v"); });
+    turn();
+  }
+
+  // Each in a turn of its own.
+  void put_one_by_one(int count) {
+    for (int i = 0; i < count; ++i) {
+      puts_.add(lingering_.put(key(static_cast<int>(puts_.size())), "v"));
+      turn();
+    }
+  }
+
+  // How many entries those puts took: the keys of one have the same version.
+  std::size_t entries_of_puts() {
+    std::set<std::uint64_t> versions;
+    for (const PutAnswer& put : wait(kj::joinPromises(puts_.releaseAsArray()))) {
+      EXPECT_TRUE(put.ok()) << put.why;
+      versions.insert(put.version);
+    }
+    return versions.size();
+  }
+
+  std::uint64_t batches() const { return lingering_.counters().batches; }
+
+  kj::TimerImpl clock_{kj::origin<kj::TimePoint>()};
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> lulls_;
+  Batcher lingering_{*database_, clock_, [this] { return await_lull(); }};
+  kj::Vector<kj::Promise<PutAnswer>> puts_;
+};
+
+TEST_F(Lingering, EndsWhenMostCallersAreBack) {
+  answer_batch(10);
+  put_one_by_one(7);
+  ASSERT_EQ(batches(), 1);
+  put_one_by_one(1);
+  ASSERT_EQ(batches(), 2);
+  EXPECT_EQ(entries_of_puts(), 1);
+}
+
+TEST_F(Lingering, EndsAtALull) {
+  answer_batch(10);
+  put_one_by_one(3);
+  ASSERT_EQ(batches(), 1);
+  ASSERT_EQ(lulls_.size(), 1);
+  lulls_[0]->fulfill();
+  turn();
+  ASSERT_EQ(batches(), 2);
+  EXPECT_EQ(entries_of_puts(), 1);
+}
+
+TEST_F(Lingering, EndsAfterFiveMilliseconds) {
+  answer_batch(10);
+  put_one_by_one(1);
+  clock_.advanceTo(clock_.now() + 4 * kj::MILLISECONDS);
+  put_one_by_one(2);
+  ASSERT_EQ(batches(), 1);
+  clock_.advanceTo(clock_.now() + 1 * kj::MILLISECONDS);
+  turn();
+  ASSERT_EQ(batches(), 2);
+  EXPECT_EQ(entries_of_puts(), 1);
+}
+
+TEST_F(Lingering, NeverDelaysOneOrTwoCallers) {
+  for (const int callers : {1, 1, 2, 2}) answer_batch(callers);
+  EXPECT_TRUE(lulls_.empty());
+}
+
+TEST_F(Lingering, DefersARepeatedKeyRatherThanSplitABatch) {
+  for (int i = 0; i < 17; ++i) puts_.add(lingering_.put(key(i == 8 ? 0 : i), std::to_string(i)));
+  turn();
+  ASSERT_EQ(batches(), 1);
+  EXPECT_EQ(lingering_.counters().calls, 16);
+  EXPECT_TRUE(wait(kj::mv(puts_[0])).ok());
+  turn();
+  EXPECT_EQ(wait(database_->get(key(0))).record->value, "0");
+  ASSERT_EQ(lulls_.size(), 1);
+  lulls_[0]->fulfill();
+  EXPECT_TRUE(wait(kj::mv(puts_[8])).ok());
+  EXPECT_EQ(wait(database_->get(key(0))).record->value, "8");
+}
+
+TEST_F(Lingering, DoesNotDeferTheCallersOfAHotKey) {
+  for (int i = 0; i < 16; ++i) puts_.add(lingering_.put(key(i % 2), "v"));
+  turn();
+  ASSERT_EQ(batches(), 8);
+  EXPECT_EQ(entries_of_puts(), 8);
 }
 
 class BatchingWithGroups : public Batching {
