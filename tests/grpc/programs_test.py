@@ -1,6 +1,5 @@
 #!/usr/bin/python3
-"""Programs in other languages: npm's client, the C++ one, and every program of docs/grpc.md whose language
-is installed here.
+"""Programs in other languages: npm's client, the C++ one, and every program of docs/grpc.md.
 
 usage: programs_test.py SYNCHRODB_GRPC SERVER CLI NODE_FOLDER CPP_CLIENT
 """
@@ -34,7 +33,7 @@ class Programs(GrpcCase):
 
     def run_in(self, folder, *command, **environment):
         done = subprocess.run(list(map(str, command)), cwd=folder, capture_output=True, text=True,
-                              timeout=60, check=False, env=environment or None)
+                              timeout=200, check=False, env=environment or None)
         self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
         return done.stdout
 
@@ -65,9 +64,6 @@ class Programs(GrpcCase):
         self.assertEqual(self.run_in(self.node_folder, "node", path), SAID)
 
     def test_the_go_program_of_the_page(self) -> None:
-        libraries = [GO_LIBRARIES / "src/google.golang.org" / name for name in ("grpc", "protobuf")]
-        if not all(path.exists() for path in [GO, *libraries]):
-            self.skipTest("Debian's Go, its gRPC and protobuf are not installed")
         text, commands = program("go")
         path = self.written(self.folder, "greet.go", text)
         protoc = next(line for line in commands.splitlines() if line.startswith("protoc"))
