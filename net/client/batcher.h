@@ -7,10 +7,10 @@
 // may lose up to a sixteenth of its time.
 //
 // A call is sent at once while no batch of its kind is under way; otherwise it waits for that one,
-// but no longer than 5 ms. So may a put whose key is in the batch already. These go straight to the
-// database: puts with a condition or a WriteName, large keys and values, calls with less than 50 ms
-// of time, and every call to a cluster of several groups, where a batch would need two-phase
-// commit.
+// but no longer than 5 ms. A put whose key is already in a batch may wait for the next, within the
+// same bound. These go straight to the database: puts with a condition or a WriteName, large keys
+// and values, calls with less than 50 ms of time, and every call to a cluster of several groups,
+// where a batch would need two-phase commit.
 //
 // Callers that ask again as soon as they are answered would settle into two halves that take turns,
 // at twice the batches. So a batcher that can tell when its callers pause lingers after a batch:

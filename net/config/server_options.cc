@@ -8,13 +8,13 @@ namespace {
 constexpr std::int64_t kKiB = 1024;
 constexpr std::int64_t kMiB = 1024 * kKiB;
 constexpr int kRpcPortOffset = 10'000;
+constexpr int kHttpPortOffset = 20'000;
 
 // A sync that includes filler takes milliseconds. The nodes' logs grow in step, so each fills by
 // another amount, up to 1 MiB: a majority syncs at full speed while one of them fills.
 std::uint64_t fill_ahead_bytes(NodeId node) {
   return (16 - node.value % 8) * 64 * kKiB;
 }
-constexpr int kHttpPortOffset = 20'000;
 
 std::uint16_t above(std::uint16_t port, int offset) {
   return static_cast<std::uint16_t>(port + offset);
