@@ -16,8 +16,10 @@
 // the system by a thread of its own, however idle the program is. No huge pages are asked for: in a
 // virtual machine the first touch of one can take 4 ms. That thread merges free slabs under a lock
 // that the loop needs, which took up to 50 ms after a large collection: larger slabs are fewer.
+// The requests of one turn are allocated and freed together, more than the usual cache holds.
 extern "C" const char* malloc_conf;
-const char* malloc_conf = "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16";
+const char* malloc_conf =
+    "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16,tcache_nslots_small_max:1024";
 
 int main(int argc, char** argv) {
   using namespace synchrodb::net;

@@ -265,20 +265,34 @@ static_assert(std::all_of(std::begin(kCommands), std::end(kCommands), [](const C
 
 // Names are found through a table of twice the next power of two, built at compile time.
 constexpr std::size_t kBuckets = 512;
-static_assert(kCount * 2 <= kBuckets && kCount < 256);
+static_assert(kCount * 2 <= kBuckets);
 
-constexpr std::size_t bucket_of(std::string_view name) {
-  std::uint32_t h = 2166136261u;  // FNV-1a of the lower-case name
-  for (const char c : name) h = (h ^ static_cast<unsigned char>(to_lower(c))) * 16777619u;
-  return (h ^ (h >> 15)) % kBuckets;
+// The length of a name and its first letters, in lower case: all of most names, in one word.
+constexpr std::size_t kLettersInWord = 7;
+constexpr std::uint64_t word_of(std::string_view name) {
+  std::uint64_t word = name.size();
+  for (const char c : name.substr(0, kLettersInWord)) {
+    word = word << 8 | static_cast<unsigned char>(to_lower(c));
+  }
+  return word << 8 * (kLettersInWord - std::min(name.size(), kLettersInWord));
 }
 
+constexpr std::size_t bucket_of(std::uint64_t word) {
+  return ((word ^ word >> 32) * 0x9e37'79b9'7f4a'7c15 >> 48) % kBuckets;
+}
+
+struct Bucket {
+  std::uint64_t word = 0;  // 0: empty
+  std::size_t command = 0;
+};
+
 constexpr auto kIndex = [] {
-  std::array<std::uint8_t, kBuckets> index{};  // position in kCommands + 1; 0: empty
+  std::array<Bucket, kBuckets> index{};
   for (std::size_t i = 0; i < kCount; ++i) {
-    std::size_t at = bucket_of(kCommands[i].name);
-    while (index[at] != 0) at = (at + 1) % kBuckets;
-    index[at] = static_cast<std::uint8_t>(i + 1);
+    const std::uint64_t word = word_of(kCommands[i].name);
+    std::size_t at = bucket_of(word);
+    while (index[at].word != 0) at = (at + 1) % kBuckets;
+    index[at] = {word, i};
   }
   return index;
 }();
@@ -297,9 +311,11 @@ std::span<const CommandSpec> command_table() {
 
 const CommandSpec* find_command(std::string_view name) {
   if (name.size() > kLongestName) return nullptr;
-  for (std::size_t at = bucket_of(name); kIndex[at] != 0; at = (at + 1) % kBuckets) {
-    const CommandSpec& command = kCommands[kIndex[at] - 1];
-    if (equals_ignoring_case(command.name, name)) return &command;
+  const std::uint64_t word = word_of(name);
+  for (std::size_t at = bucket_of(word); kIndex[at].word != 0; at = (at + 1) % kBuckets) {
+    if (kIndex[at].word != word) continue;
+    const CommandSpec& command = kCommands[kIndex[at].command];
+    if (name.size() <= kLettersInWord || equals_ignoring_case(command.name, name)) return &command;
   }
   return nullptr;
 }

@@ -26,18 +26,6 @@ constexpr std::size_t kMaxRemovalsPerEntry = 1000;
 
 constexpr std::size_t kPrefetchedAtOnce = StateMachine::kPrefetchedAtOnce;
 
-// The first arguments of a request: as far as a script's first key.
-struct FirstArguments {
-  std::array<std::string_view, 4> arguments;
-  std::size_t count = 0;
-
-  void command(std::size_t) {}
-  void argument(std::string_view bytes) {
-    if (count < arguments.size()) arguments[count++] = bytes;
-  }
-  void watch(std::string_view, std::uint64_t) {}
-};
-
 // The key that a command begins with, if it does.
 std::optional<std::string_view> first_key(Args args) {
   if (args.size() < 2) return std::nullopt;
@@ -46,6 +34,18 @@ std::optional<std::string_view> first_key(Args args) {
   if (command->first_key == 1) return args[1];
   const bool script = command->group == CommandGroup::kScripting && command->key_count_at == 2;
   return script && args.size() > 3 && args[2] != "0" ? std::optional(args[3]) : std::nullopt;
+}
+
+// That of a request's first command, if it is in the first database: in the others only a few
+// requests in a row would profit. The rest of the request is not looked at.
+std::optional<std::string_view> first_key_in(std::string_view payload) {
+  ByteReader in(payload);
+  RequestHead head;
+  if (!read_head(in, head) || head.database > 0 || in.count() == 0) return std::nullopt;
+  std::array<std::string_view, 4> arguments;  // as far as a script's first key
+  const std::size_t count = std::min(in.count(), arguments.size());
+  for (std::size_t i = 0; i < count; ++i) arguments[i] = in.string();
+  return first_key(Args(arguments).first(count));
 }
 
 // The first keys of the next commands, whose lookups would otherwise wait for the memory one by
@@ -314,16 +314,10 @@ Reply MachineState::execute(WriteContext& context, Args args) {
 }
 
 void MachineState::prefetch(std::span<const std::string_view> payloads) const {
-  // Of the first database: of the others only a few requests in a row would profit.
   std::array<KeyRef, kPrefetchedAtOnce> keys;
   std::size_t found = 0;
   for (const std::string_view payload : payloads.first(std::min(payloads.size(), keys.size()))) {
-    RequestHead head;
-    FirstArguments begin;
-    if (!read_request(payload, head, begin) || head.database > 0) continue;
-    if (const auto key = first_key(Args(begin.arguments).first(begin.count))) {
-      keys[found++] = KeyRef(*key);
-    }
+    if (const auto key = first_key_in(payload)) keys[found++] = KeyRef(*key);
   }
   first().prefetch({keys.data(), found});
 }

@@ -2,7 +2,6 @@
 
 #include <cstdio>
 
-#include "consensus/assert.h"
 #include "engine/kv/quoted_words.h"
 
 namespace synchrodb {
@@ -14,69 +13,10 @@ bool Reply::has_error_code(std::string_view code) const {
          (all.size() == code.size() || all[code.size()] == ' ');
 }
 
-const std::string& Reply::text() const& {
-  const auto* value = std::get_if<std::string>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply carries no text");
-  return *value;
-}
-
-std::string&& Reply::text() && {
-  auto* value = std::get_if<std::string>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply carries no text");
-  return std::move(*value);
-}
-
-std::int64_t Reply::number() const {
-  const auto* value = std::get_if<std::int64_t>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply is not an integer");
-  return *value;
-}
-
-double Reply::real_number() const {
-  const auto* value = std::get_if<double>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply is not a double");
-  return *value;
-}
-
-const std::vector<Reply>& Reply::elements() const& {
-  const auto* value = std::get_if<std::vector<Reply>>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply has no elements");
-  return *value;
-}
-
-std::vector<Reply>&& Reply::elements() && {
-  auto* value = std::get_if<std::vector<Reply>>(&value_);
-  SYNCHRODB_ASSERT(value != nullptr, "this reply has no elements");
-  return std::move(*value);
-}
-
-std::size_t bytes_of(const Reply& reply) {
-  switch (reply.kind()) {
-    case Reply::Kind::kStatus:
-    case Reply::Kind::kError:
-    case Reply::Kind::kBulk:
-    case Reply::Kind::kVerbatim:
-      return reply.text().size();
-    case Reply::Kind::kArray:
-    case Reply::Kind::kMap:
-    case Reply::Kind::kSet:
-    case Reply::Kind::kPush:
-    case Reply::Kind::kPairs:
-    case Reply::Kind::kPairMap: {
-      std::size_t bytes = 0;
-      for (const Reply& element : reply.elements()) {
-        bytes += element.kind() == Reply::Kind::kBulk ? element.text().size() : bytes_of(element);
-      }
-      return bytes;
-    }
-    case Reply::Kind::kNil:
-    case Reply::Kind::kNilArray:
-    case Reply::Kind::kInteger:
-    case Reply::Kind::kDouble:
-    case Reply::Kind::kBoolean:
-      return 0;
-  }
-  return 0;
+std::size_t bytes_of_elements(const std::vector<Reply>& elements) {
+  std::size_t bytes = 0;
+  for (const Reply& element : elements) bytes += bytes_of(element);
+  return bytes;
 }
 
 namespace {

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "consensus/assert.h"
 #include "engine/env/result.h"
 
 namespace synchrodb {
@@ -68,16 +69,17 @@ class Reply {
   // True if this is the error with the given code, e.g. has_error_code("SESSIONEXPIRED").
   bool has_error_code(std::string_view code) const;
 
+  bool has_text() const { return std::holds_alternative<std::string>(value_); }
   // Status, error, bulk and verbatim only.
-  const std::string& text() const&;
-  std::string&& text() &&;
+  const std::string& text() const& { return held<std::string>(value_); }
+  std::string&& text() && { return std::move(held<std::string>(value_)); }
   // Integer and boolean only. (Named `number` because `integer` makes one.)
-  std::int64_t number() const;
-  double real_number() const;
+  std::int64_t number() const { return held<std::int64_t>(value_); }
+  double real_number() const { return held<double>(value_); }
   bool has_elements() const { return std::holds_alternative<std::vector<Reply>>(value_); }
   // Of all kinds that have some.
-  const std::vector<Reply>& elements() const&;
-  std::vector<Reply>&& elements() &&;
+  const std::vector<Reply>& elements() const& { return held<std::vector<Reply>>(value_); }
+  std::vector<Reply>&& elements() && { return std::move(held<std::vector<Reply>>(value_)); }
 
   bool operator==(const Reply&) const = default;
 
@@ -85,6 +87,13 @@ class Reply {
   using Value = std::variant<std::monostate, std::int64_t, double, std::string, std::vector<Reply>>;
   template <class T>
   Reply(Kind kind, T value) : value_(std::move(value)), kind_(kind) {}
+
+  template <class T, class Variant>
+  static auto held(Variant& value) -> decltype(*std::get_if<T>(&value)) {
+    auto* found = std::get_if<T>(&value);
+    SYNCHRODB_ASSERT(found != nullptr, "this reply is of another kind");
+    return *found;
+  }
 
   Value value_;
   Kind kind_ = Kind::kNil;
@@ -108,7 +117,11 @@ Result<Reply> decode_reply(std::string_view bytes);
 inline constexpr int kMaxReplyDepth = 16;
 
 // Of texts and bulks, those of elements included: what makes a reply large.
-std::size_t bytes_of(const Reply& reply);
+std::size_t bytes_of_elements(const std::vector<Reply>& elements);
+inline std::size_t bytes_of(const Reply& reply) {
+  if (reply.has_text()) return reply.text().size();
+  return reply.has_elements() ? bytes_of_elements(reply.elements()) : 0;
+}
 
 // As redis-cli prints it on a terminal; for tests and traces.
 std::string to_string(const Reply& reply);

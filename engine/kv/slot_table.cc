@@ -86,18 +86,19 @@ const SlotTable::Cell* SlotTable::likely_cell(std::uint64_t hash) const {
 void SlotTable::prefetch_record(std::uint64_t hash) const {
   const Cell* cell = likely_cell(hash);
   if (cell == nullptr) return;
-  __builtin_prefetch(cell->record.get());
-  __builtin_prefetch(cell->record.get() + 1);  // the key
+  // memcmp reads 32 bytes of a key, even of a shorter one.
+  prefetch_bytes(cell->record.get(), sizeof(Record) + 32);
 }
 
 const Collection* SlotTable::prefetch_value(std::uint64_t hash) const {
+  constexpr std::size_t kMostOfText = 256;
   constexpr std::size_t kMostOfPacked = 512;
   constexpr std::size_t kUsualCollection = 192;
   const Cell* cell = likely_cell(hash);
   if (cell == nullptr) return nullptr;
   const Value& value = cell->record->value;
   if (value.is_text()) {
-    __builtin_prefetch(value.text().data());
+    prefetch_bytes(value.text().data(), std::min(value.text().size(), kMostOfText));
   } else if (const Packed* packed = value.packed()) {
     prefetch_bytes(packed->bytes().data(), std::min(packed->bytes().size(), kMostOfPacked));
   } else {

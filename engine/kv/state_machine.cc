@@ -92,6 +92,7 @@ Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& d
                                  Turns* turns) const {
   RequestHead head;
   RequestViews views;
+  views.reserve_for(request);
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
   const Keyspace& keys = std::as_const(state_->databases).at(head.database);
   if (shard_steps::begins_with_step(views)) {

@@ -71,6 +71,7 @@ class Connection {
     bool writes;
   };
 
+  // batches.cc
   void batch(std::vector<std::string> argv, std::uint8_t database, bool writes);
   void execute_batch();
   void execute_in_groups(Request batch);
@@ -79,6 +80,7 @@ class Connection {
   void answer_batch(const Request& request, Reply reply, Places places, Duration took);
   void put_reply(std::size_t place, Reply reply);
   void note_reads(std::size_t reads, std::size_t bytes);
+
   bool tracks() const { return tracking_ != nullptr && tracking_->on(); }
   void track(const Request& request);
   void transaction(Request request);
@@ -114,7 +116,8 @@ class Connection {
   std::size_t pending_bytes_ = 0;
   bool pending_writes_ = false;
   std::size_t pending_reads_ = 0;
-  std::size_t most_reads_;  // in one batch, by how large the replies have been
+  std::size_t most_reads_ = 8;  // in one batch, by how large the replies have been
+  std::size_t expected_ = 0;    // commands of a pipeline, by the last one
   bool lost_ = false;
   bool led_here_ = false;
   Index last_write_;

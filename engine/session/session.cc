@@ -195,10 +195,8 @@ Reply Session::finish_watch(const WatchStep& step, const Reply& versions) {
   return Reply::ok();
 }
 
-bool Session::may_wait(const std::vector<std::string>& argv) const {
-  if (in_transaction_ || argv.empty()) return false;
-  const CommandSpec* command = find_command(argv[0]);
-  return command != nullptr && (command->has(kBlocking) || following(*command, argv));
+bool Session::may_wait(const CommandSpec& command, const std::vector<std::string>& argv) const {
+  return !in_transaction_ && (command.has(kBlocking) || following(command, argv));
 }
 
 void Session::reset() {

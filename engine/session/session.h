@@ -84,7 +84,7 @@ class Session {
   void reset();
 
   // Whether a command may wait for something to take, as things are.
-  bool may_wait(const std::vector<std::string>& argv) const;
+  bool may_wait(const CommandSpec& command, const std::vector<std::string>& argv) const;
 
  private:
   Step wait(const CommandSpec& command, std::vector<std::string> argv);

@@ -29,9 +29,32 @@ void empty(std::vector<T>& list) {
   }
 }
 
+// A command of no more bytes than this is within all limits, whatever it holds.
+std::size_t bytes_within(const RequestLimits& limits) {
+  return std::min<std::uint64_t>({limits.bulk_bytes, limits.elements, limits.payload_bytes,
+                                  limits.line_bytes, limits.request_bytes});
+}
+
+// Takes a whole line such as "$12\r\n" off `rest`, if its number is short and plain.
+inline std::optional<std::size_t> take_length(char type, std::string_view& rest) {
+  constexpr std::size_t kMostDigits = 5;
+  if (rest.empty() || rest.front() != type) return std::nullopt;
+  const std::size_t most = std::min(rest.size(), 1 + kMostDigits);
+  std::size_t length = 0;
+  std::size_t end = 1;
+  for (; end < most && rest[end] >= '0' && rest[end] <= '9'; ++end) {
+    length = length * 10 + static_cast<std::size_t>(rest[end] - '0');
+  }
+  if (end == 1 || end + 2 > rest.size() || rest[end] != '\r') return std::nullopt;
+  if (rest[1] == '0' && end > 2) return std::nullopt;
+  rest.remove_prefix(end + 2);
+  return length;
+}
+
 }  // namespace
 
-RequestParser::RequestParser(RequestLimits limits) : limits_(limits) {
+RequestParser::RequestParser(RequestLimits limits)
+    : limits_(limits), small_bytes_(bytes_within(limits)) {
   SYNCHRODB_ASSERT(limits.request_bytes <= std::numeric_limits<std::uint32_t>::max(),
                    "places in a command have 32 bits");
 }
@@ -108,6 +131,7 @@ RequestParser::Progress RequestParser::read_inline() {
 
 RequestParser::Progress RequestParser::read_multibulk() {
   if (at_ == 0) {
+    if (authenticated_ && read_small_command()) return Progress::kDone;
     const Progress counted = read_count();
     if (counted != Progress::kDone) return counted;
   }
@@ -124,6 +148,25 @@ RequestParser::Progress RequestParser::read_multibulk() {
     --elements_left_;
   }
   return finish();
+}
+
+// Most commands are small and arrive whole, so they need no limit checked and no state kept.
+// False: this is another one, and nothing of it has been read.
+bool RequestParser::read_small_command() {
+  const std::string_view bytes = buffer_.pending().substr(0, small_bytes_);
+  std::string_view rest = bytes;
+  const std::size_t count = take_length('*', rest).value_or(0);
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::optional<std::size_t> size = take_length('$', rest);
+    if (!size || *size + 2 > rest.size()) {
+      empty(argv_);
+      return false;
+    }
+    argv_.emplace_back(rest.data(), *size);
+    rest.remove_prefix(*size + 2);
+  }
+  if (count > 0) at_ = bytes.size() - rest.size();
+  return count > 0;
 }
 
 RequestParser::Progress RequestParser::read_count() {

@@ -90,6 +90,7 @@ class RequestParser {
   Progress advance();
   Progress read_inline();
   Progress read_multibulk();
+  bool read_small_command();
   Progress read_count();
   Progress find_length();
   Progress read_bulk_length();
@@ -106,6 +107,7 @@ class RequestParser {
   std::string_view line() const;
 
   RequestLimits limits_;
+  std::size_t small_bytes_;  // of a command that cannot exceed any of them
   InputBuffer buffer_;
   std::vector<WordPlace> places_;  // of argv_: the buffer may move before it is whole
   std::vector<std::string_view> argv_;

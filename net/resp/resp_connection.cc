@@ -204,15 +204,20 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
                                       : copy_in_turns(words, {server_.clock_, server_.loop_});
   if (is_http(argv[0])) return close_http();
   wait_while_paused(argv);
-  if (ServerCommands::may_park(argv) || client_.session.may_wait(argv)) {
+  const CommandSpec* const command = find_command(argv[0]);
+  const bool waits = command != nullptr && client_.session.may_wait(*command, argv);
+  if (waits || (command == nullptr && ServerCommands::may_park(argv))) {
     connection_.finish();
     if (connection_.lost()) return;
     client_.last_write = std::max(client_.last_write, connection_.last_write());
     print_replies();
     send();
   }
+  // What is about the connection, such as SUBSCRIBE, counts from here on.
+  if (command == nullptr) connection_.finish();
+  if (connection_.lost()) return;
   const bool about_next = tracking_.on() && equals_ignoring_case(argv[0], "client");
-  execute(std::move(argv));
+  execute(std::move(argv), waits);
   if (connection_.lost()) return;
   if (!about_next && !client_.session.in_transaction()) tracking_.end_exception();
   note_manner();
@@ -229,10 +234,7 @@ void RespConnection::close_http() {
             {{"client", client_.address}});
 }
 
-void RespConnection::execute(std::vector<std::string> argv) {
-  // What is about the connection, such as SUBSCRIBE, counts from here on.
-  if (find_command(argv[0]) == nullptr) connection_.finish();
-  if (connection_.lost()) return;
+void RespConnection::execute(std::vector<std::string> argv, bool waits) {
   if (std::optional<Reply> reply = server_.commands_.execute(client_, argv)) {
     connection_.add_reply(std::move(*reply));
     for (Reply& more : client_.more_replies) connection_.add_reply(std::move(more));
@@ -242,7 +244,7 @@ void RespConnection::execute(std::vector<std::string> argv) {
     connection_.add_reply(client_.session.refuse(std::move(*elsewhere)));
     return;
   }
-  execute_data(std::move(argv));
+  execute_data(std::move(argv), waits);
 }
 
 void RespConnection::close_subscriber(const char* why) {
@@ -275,7 +277,7 @@ void RespConnection::push_stale(const StaleKeys& stale, bool for_another) {
   }
 }
 
-void RespConnection::execute_data(std::vector<std::string> argv) {
+void RespConnection::execute_data(std::vector<std::string> argv, bool waits) {
   const bool trusting = server_.options_.requests.reads == ReadPolicy::kLease;
   // What EXEC certifies must have been read as new as WATCH was.
   const bool stale = client_.readonly && client_.session.watched().empty();
@@ -285,7 +287,7 @@ void RespConnection::execute_data(std::vector<std::string> argv) {
   connection_.set_pipeline_order(server_.options_.requests.pipeline_order);
   connection_.set_led_here(!client_.forwarded &&
                            server_.options_.requests.follower_mode == FollowerMode::kMoved);
-  if (client_.session.may_wait(argv)) return take(std::move(argv));
+  if (waits) return take(std::move(argv));
   connection_.add(std::move(argv));
   // What of a transaction is not in the log is answered once the log has.
   const QueuedCommands queued = ServerCommands::take_queued(client_);

@@ -55,8 +55,9 @@ class RespConnection {
   void let_client_read();
   void handle(const std::span<const std::string_view>& words);
   void close_http();
-  void execute(std::vector<std::string> argv);
-  void execute_data(std::vector<std::string> argv);
+  // `waits`: Session::may_wait.
+  void execute(std::vector<std::string> argv, bool waits);
+  void execute_data(std::vector<std::string> argv, bool waits);
   void take(std::vector<std::string> argv);
   bool client_waits();
   void wait_while_paused(const std::vector<std::string>& argv);

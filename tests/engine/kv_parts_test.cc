@@ -287,6 +287,9 @@ TEST(CommandTable, NamesAreFoundInAnyCase) {
     EXPECT_EQ(find_command(command.name), &command);
     EXPECT_EQ(find_command(upper), &command);
     EXPECT_EQ(find_command(std::string(command.name) + "_"), nullptr);
+    EXPECT_EQ(find_command(std::string(command.name) + '\0'), nullptr);
+    upper.back() = '_';
+    EXPECT_EQ(find_command(upper), nullptr);
   }
   EXPECT_EQ(find_command(""), nullptr);
   EXPECT_EQ(find_command(std::string(1000, 'x')), nullptr);

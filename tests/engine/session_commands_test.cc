@@ -55,7 +55,7 @@ TEST(Session, FollowsStreamsIfAskedToWait) {
   EXPECT_EQ(std::get<FollowStep>(waits).timeout, kLongestWait);
   const Argv named = {"XREADGROUP", "GROUP", "block", "5", "STREAMS", "s", ">"};
   EXPECT_TRUE(std::holds_alternative<WriteStep>(session.handle(named)));
-  EXPECT_FALSE(session.may_wait(named));
+  EXPECT_FALSE(session.may_wait(*find_command(named[0]), named));
 }
 
 TEST(Session, SubmitsInWordsThatEveryVersionKnows) {

@@ -118,6 +118,16 @@ TEST(RespParser, LengthsThatAreNoNumbers) {
   }
 }
 
+TEST(RespParser, LengthsAreCheckedInACommandThatArrivesWhole) {
+  EXPECT_EQ(error("*01\r\n$1\r\na\r\n"), kProtocolError + "invalid multibulk length");
+  EXPECT_EQ(error("*2\r\n$1\r\na\r\n$01\r\nb\r\n"), kProtocolError + "invalid bulk length");
+  EXPECT_EQ(error("*1\r\n$00\r\n\r\n"), kProtocolError + "invalid bulk length");
+  for (const std::size_t size : {9'999U, 65'500U, 65'536U, 100'000U}) {
+    const Argv argv{"SET", "k", std::string(size, 'v')};
+    EXPECT_EQ(commands(multibulk(argv) + multibulk({"PING"})), (std::vector<Argv>{argv, {"PING"}}));
+  }
+}
+
 TEST(RespParser, SomethingElseThanABulk) {
   EXPECT_EQ(error("*1\r\nPING\r\n"), kProtocolError + "expected '$', got 'P'");
   EXPECT_EQ(error("*2\r\n$3\r\nGET\r\n:1\r\n"), kProtocolError + "expected '$', got ':'");
