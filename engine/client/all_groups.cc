@@ -131,7 +131,7 @@ Outcome Client::survey(const Request& request, ReadConsistency consistency) {
     return scan(request, consistency);
   std::vector<Reply> parts;
   std::vector<SlotRange> covered;
-  for (GroupId id = kFirstGroup; id.value <= kMostGroups; id = id.next()) {
+  for (GroupId id = kFirstGroup; id <= routes().map.highest_owner(); id = id.next()) {
     // The first knows of moves that this client has missed.
     if (id != kFirstGroup && routes().map.count_of(id) == 0) continue;
     const bool wanted = !surveyed_ || surveyed_(id);

@@ -275,14 +275,9 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
 void Process::check_routes() {
   const SlotMap& now = node_->routes().map;
   if (now == routes_) return;
-  const SlotMap before = std::exchange(routes_, now);
-  for (const SlotMap* map : {&before, &now}) {
-    for (const SlotMap::Run& run : map->runs()) {
-      const std::uint16_t slot = run.slots.first;
-      if (now.at(slot).epoch >= before.at(slot).epoch) continue;
-      return broken_("went back to an earlier owner of slot " + std::to_string(slot));
-    }
-  }
+  const std::optional<std::uint16_t> slot = routes_.first_newer_slot(now);
+  routes_ = now;
+  if (slot) broken_("went back to an earlier owner of slot " + std::to_string(*slot));
 }
 
 void Process::on_worked(GroupId, std::size_t units) {

@@ -45,6 +45,24 @@ RC_GTEST_PROP(SlotMap, ComesToTheSameInAnyOrderOfNews, ()) {
   RC_ASSERT(SlotMap::read(in) == forwards);
 }
 
+RC_GTEST_PROP(SlotMap, FindsTheFirstSlotThatAnotherMapHasOlderNewsOf, ()) {
+  SlotMap one;
+  SlotMap other;
+  for (const SlotMap::Run& move : draw_moves()) {
+    if (*rc::gen::arbitrary<bool>()) one.learn(move);
+    if (*rc::gen::arbitrary<bool>()) other.learn(move);
+  }
+  std::optional<std::uint16_t> first;
+  GroupId highest;
+  for (std::uint16_t slot = 0; slot < kHashSlots; ++slot) {
+    if (!first && one.at(slot).epoch > other.at(slot).epoch) first = slot;
+    highest = std::max(highest, one.owner(slot));
+  }
+  RC_ASSERT(one.first_newer_slot(other) == first);
+  RC_ASSERT(one.highest_owner() == highest);
+  RC_ASSERT(other.learn(one) == first.has_value());
+}
+
 RC_GTEST_PROP(Directory, SpreadsSlotsEvenlyAndMovesNoMoreThanItMust, ()) {
   SlotMap map;
   for (const SlotMap::Run& move : draw_moves()) map.learn(move);

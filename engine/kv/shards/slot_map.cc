@@ -8,6 +8,8 @@
 namespace synchrodb {
 namespace {
 
+constexpr std::size_t kUsualRunBytes = 7;  // encoded
+
 void append_run(std::vector<SlotMap::Run>& runs, const SlotMap::Run& next) {
   if (!runs.empty() && runs.back().group == next.group && runs.back().epoch == next.epoch) {
     runs.back().slots.last = next.slots.last;
@@ -71,6 +73,22 @@ std::uint32_t SlotMap::count_of(GroupId group) const {
   return count;
 }
 
+std::optional<std::uint16_t> SlotMap::first_newer_slot(const SlotMap& other) const {
+  auto mine = runs_.cbegin();
+  auto theirs = other.runs_.cbegin();
+  while (mine != runs_.cend()) {
+    if (mine->epoch > theirs->epoch) return std::max(mine->slots.first, theirs->slots.first);
+    const std::uint16_t last = std::min(mine->slots.last, theirs->slots.last);
+    if (mine->slots.last == last) ++mine;
+    if (theirs->slots.last == last) ++theirs;
+  }
+  return std::nullopt;
+}
+
+GroupId SlotMap::highest_owner() const {
+  return std::ranges::max(runs_, {}, &Run::group).group;
+}
+
 bool SlotMap::learn(const Run& run) {
   SlotMap other;
   other.runs_.clear();
@@ -82,7 +100,9 @@ bool SlotMap::learn(const Run& run) {
 }
 
 bool SlotMap::learn(const SlotMap& other) {
+  if (!defect(Defect::kMapIgnoresEpochs) && !other.first_newer_slot(*this)) return false;
   std::vector<Run> merged;
+  merged.reserve(runs_.size() + 2);  // one move cuts a run into three
   auto mine = runs_.cbegin();
   auto theirs = other.runs_.cbegin();
   for (std::uint32_t slot = 0; slot < kHashSlots;) {
@@ -99,6 +119,7 @@ bool SlotMap::learn(const SlotMap& other) {
 }
 
 void SlotMap::put(std::string& out) const {
+  out.reserve(out.size() + runs_.size() * kUsualRunBytes);
   for (const Run& run : runs_) {
     put_range(run.slots, out);
     put_varint(run.group.value, out);
@@ -109,6 +130,7 @@ void SlotMap::put(std::string& out) const {
 SlotMap SlotMap::read(ByteReader& in) {
   SlotMap map;
   map.runs_.clear();
+  map.runs_.reserve(std::min<std::size_t>(in.remaining() / kUsualRunBytes, kHashSlots));
   for (std::uint32_t slot = 0; slot < kHashSlots;) {
     const Run run{read_range(in), read_group(in), in.varint()};
     if (run.slots.first != slot) in.fail();

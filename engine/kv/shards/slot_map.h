@@ -55,6 +55,9 @@ class SlotMap {
   // The longest ranges that the group owns, in ascending order.
   std::vector<SlotRange> ranges_of(GroupId group) const;
   std::uint32_t count_of(GroupId group) const;
+  GroupId highest_owner() const;
+  // The first slot that has a higher epoch here than in `other`.
+  std::optional<std::uint16_t> first_newer_slot(const SlotMap& other) const;
 
   // Slots of the same or a higher epoch stay as they are. Both tell whether anything has changed.
   bool learn(const Run& run);
