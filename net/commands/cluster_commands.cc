@@ -66,10 +66,17 @@ bool reachable(const ClusterFacts& cluster, const MemberFacts& member) {
   return member.node == cluster.self || member.connected;
 }
 
+// Clients would keep a map with holes, but ask another node after this error.
+std::optional<Reply> refuse_partial_map(const ClusterFacts& cluster) {
+  const auto has_master = [](const MasterRange& range) { return static_cast<bool>(range.master); };
+  if (std::ranges::all_of(cluster.ranges, has_master)) return std::nullopt;
+  return Reply::error("LOADING this node does not know the master of every slot yet");
+}
+
 Reply cluster_info(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
   const ReplicaFacts replica = call.context.replica();
-  const bool serves = static_cast<bool>(cluster.leader);
+  const bool serves = cluster.serves();
   std::string text;
   const auto put = [&text](std::string_view key, std::string_view value) {
     text.append(key).append(":").append(value).append("\r\n");
@@ -94,6 +101,13 @@ Reply cluster_info(Call& call) {
 Reply cluster_myid(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
   return bulk(node_name(cluster.id, cluster.self));
+}
+
+// A shard is a master with its replicas, and has the master's name.
+Reply cluster_myshardid(Call& call) {
+  const ClusterFacts cluster = call.context.cluster();
+  const NodeId master = master_of(cluster, cluster.self);
+  return bulk(node_name(cluster.id, master ? master : cluster.self));
 }
 
 // A line of CLUSTER NODES: id, address, flags, master, pings, pongs, epoch, link, slots.
@@ -125,6 +139,7 @@ std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts
 
 Reply cluster_nodes(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
+  if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const Term term = call.context.replica().term;
   std::string lines;
   for (const MemberFacts* member : in_order(cluster)) {
@@ -163,7 +178,8 @@ Reply cluster_count_failure_reports(Call& call) {
 
 Reply cluster_slots(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
-  if (!cluster.master()) return Reply::array({});
+  if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
+  if (cluster.ranges.empty() && !cluster.master()) return Reply::array({});
   std::vector<Reply> all;
   for (const MasterRange& served : ranges_of(cluster)) {
     std::vector<Reply> range = {Reply::integer(served.slots.first),
@@ -209,6 +225,7 @@ Reply describe_shard(const ClusterFacts& cluster, const ReplicaFacts& replica, N
 
 Reply cluster_shards(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
+  if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const ReplicaFacts replica = call.context.replica();
   std::vector<Reply> shards;
   for (const NodeId master : masters_of(cluster)) {
@@ -347,6 +364,8 @@ constexpr ServerCommand kCluster[] = {
                    "Force a node cluster to handshake with another node.", "3.0.0", "O(1)"),
     server_command(kGroup, "cluster|myid", 2, kStale, &cluster_myid, "", "Return the node id.",
                    "3.0.0", "O(1)"),
+    server_command(kGroup, "cluster|myshardid", 2, kStale, &cluster_myshardid, "",
+                   "Return the node shard id.", "7.2.0", "O(1)", "nondeterministic_output"),
     server_command(kGroup, "cluster|nodes", 2, kStale, &cluster_nodes, "",
                    "Get Cluster config for the node.", "3.0.0",
                    "O(N) where N is the total number of Cluster nodes", "nondeterministic_output"),
@@ -387,6 +406,8 @@ constexpr std::string_view kHelp =
     "    Return the hash slot for <key>.\n"
     "MYID\n"
     "    Return the node id.\n"
+    "MYSHARDID\n"
+    "    Return the node's shard id.\n"
     "NODES\n"
     "    Return cluster configuration seen by node. Output format:\n"
     "    <id> <ip:port> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...\n"

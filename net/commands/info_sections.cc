@@ -97,7 +97,7 @@ void info_persistence(Call& call, InfoWriter& out) {
   const ReplicaFacts replica = call.context.replica();
   out.section("Persistence");
   // Clients (ioredis) wait while this says 1: nothing is served as long as nobody leads.
-  out.put("loading", !call.context.cluster().leader);
+  out.put("loading", !call.context.cluster().serves());
   out.put("async_loading", 0);
   out.put("rdb_changes_since_last_save", replica.entries_since_snapshot);
   out.put("rdb_bgsave_in_progress", replica.snapshot_in_progress);

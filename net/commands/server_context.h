@@ -94,7 +94,10 @@ struct ClusterFacts {
   std::vector<MemberFacts> members;  // by node, `self` among them
   // With several groups: all slots, ascending. With one it is empty, and master() has them.
   std::vector<MasterRange> ranges = {};
+  bool other_group_is_led = false;  // as far as this node knows
 
+  // False: this node is cut off, or no group can serve.
+  bool serves() const { return leader || other_group_is_led; }
   // Who is shown to clients as the master. Redis shows a failed one until it is replaced, and
   // there are clients that take a cluster without a master for broken for good.
   NodeId master() const { return leader ? leader : last_leader; }

@@ -96,6 +96,7 @@ constexpr std::array kParameters{
     standard_only(number("cluster-announce-port", "0", 0, 65535), kAnnounced),
     standard_only(number("cluster-announce-tls-port", "0", 0, 65535), kAnnounced),
     fixed("cluster-config-file", "nodes.conf"),
+    fixed("cluster-databases", "16"),  // Valkey's: its valkey-cli aborts a reshard without it
     fixed("cluster-enabled", "no"),
     bytes("cluster-link-sendbuf-limit", "0", 0),
     number("cluster-migration-barrier", "1", 0, kMaxInt),

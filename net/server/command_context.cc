@@ -183,6 +183,9 @@ ClusterFacts CommandContext::cluster() {
   facts.leader = protocol.status().leader;
   facts.last_leader = master_of(kFirstGroup);
   if (parts_.sharded()) facts.ranges = master_ranges();
+  facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
+    return other != replica && other->protocol().status().leader;
+  });
   const std::vector<PeerStatus> peers = protocol.peers();
   for (const NodeId node : protocol.configuration().members()) {
     MemberFacts member;

@@ -4,6 +4,7 @@ import itertools
 import json
 import random
 import re
+import shutil
 import socket
 import subprocess
 import threading
@@ -316,14 +317,16 @@ def slot_counts(cluster):
     return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
 
 
-def test_redis_cli_reshards_and_rebalances(sharded):
+@pytest.mark.parametrize("cli", ["redis-cli"] + ["valkey-cli"] * bool(shutil.which("valkey-cli")))
+def test_redis_cli_reshards_and_rebalances(sharded, cli):
     node = sharded.nodes[1]
+    assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]  # valkey-cli asks
     keys = [f"key{i}" for i in range(5000)]
     connect(node).call("MSET", *(word for key in keys for word in (key, key)))
     names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode() for group in sharded.groups()]
 
     def manage(word, *flags):
-        done = subprocess.run(["redis-cli", "--cluster", word, f"127.0.0.1:{node.port}", *flags],
+        done = subprocess.run([cli, "--cluster", word, f"127.0.0.1:{node.port}", *flags],
                               capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == 0 and "[ERR]" not in done.stdout, done.stdout + done.stderr
 

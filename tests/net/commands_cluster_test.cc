@@ -120,6 +120,30 @@ TEST_F(ClusterCommands, ShowsTheLastMasterUntilThereIsAnother) {
   EXPECT_TRUE(ask({"cluster", "slots"}).starts_with("[[:0, :16383, [\"127.0.0.1\", :7001, "));
 }
 
+TEST_F(ClusterCommands, ReplicasHaveTheShardIdOfTheirMaster) {
+  lead(2);
+  EXPECT_EQ(reply_to({"cluster", "myshardid"}).text(), kSecond);
+  context.cluster_facts.ranges = {{{0, 99}, NodeId{2}}, {{100, 16383}, NodeId{1}}};
+  EXPECT_EQ(reply_to({"cluster", "myshardid"}).text(), kName);
+}
+
+TEST_F(ClusterCommands, AnElectionInOneOfSeveralGroupsIsNoFailure) {
+  lead(0);
+  context.cluster_facts.ranges = {{{0, 99}, NodeId{2}}, {{100, 16383}, NodeId{1}}};
+  context.cluster_facts.other_group_is_led = true;
+  EXPECT_NE(reply_to({"cluster", "info"}).text().find("cluster_state:ok\r\n"), std::string::npos);
+  EXPECT_TRUE(info_has("loading:0", "persistence"));
+  EXPECT_EQ(reply_to({"cluster", "slots"}).elements().size(), 2u);
+}
+
+TEST_F(ClusterCommands, AMapWithHolesIsNotShown) {
+  lead(0);
+  context.cluster_facts.ranges = {{{0, 99}, NodeId{}}, {{100, 16383}, NodeId{2}}};
+  for (const char* view : {"slots", "shards", "nodes"}) {
+    EXPECT_TRUE(reply_to({"cluster", view}).has_error_code("LOADING")) << view;
+  }
+}
+
 TEST_F(ClusterCommands, RoleIsMasterWhereTheLeaderIs) {
   EXPECT_EQ(ask({"role"}), "[\"master\", :42, [[\"10.0.0.2\", \"7002\", \"41\"]]]");
   EXPECT_TRUE(info_has("role:master", "replication"));
