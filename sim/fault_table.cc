@@ -4,6 +4,7 @@
 #include <array>
 
 #include "consensus/assert.h"
+#include "sim/plan.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -61,7 +62,7 @@ constexpr std::array kSlowNodeParameters{FaultParameter{"extra-us", 2'000, 1, 10
 constexpr std::array kWipeAndRejoinParameters{FaultParameter{"down-ms", 1'000, 1, 600'000}};
 constexpr std::array kMemoryLimitParameters{FaultParameter{"bytes", 65'536, 1'024, 1'000'000'000}};
 constexpr std::array kMembershipChangeParameters{FaultParameter{"kind", 0, 0, 4},
-                                                 FaultParameter{"min-voters", 3, 1, 15}};
+                                                 FaultParameter{"min-voters", 3, 1, kMaxNodes}};
 constexpr std::array kReconfiguredRestartParameters{FaultParameter{"timeout-percent", 150, 50, 400},
                                                     FaultParameter{"down-ms", 300, 1, 600'000}};
 constexpr std::array kBuggifyParameters{FaultParameter{"ppm", 250'000, 0, 1'000'000}};

@@ -146,7 +146,7 @@ std::string write_plan(const Plan& plan);
 Result<Plan> read_plan(std::string_view json);
 
 // Limits of a plan; validate() refuses what exceeds them.
-inline constexpr std::uint32_t kMaxNodes = 15;
+inline constexpr std::uint32_t kMaxNodes = 31;
 inline constexpr std::uint32_t kMaxClients = 1'000;
 inline constexpr std::uint32_t kMaxKeys = 100'000;
 inline constexpr std::int64_t kMaxMilliRate = 1'000'000'000;  // a million operations a second

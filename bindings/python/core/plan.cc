@@ -103,7 +103,7 @@ const std::vector<Field<Plan>>& plan_fields() {
   static const std::vector<Field<Plan>> fields{
       field("seed", &Plan::seed, "the seed that generated it; information only"),
       field("noise_key", &Plan::noise_key, "from which all small draws come"),
-      field("nodes", &Plan::nodes, "founding members, 1 to 15"),
+      field("nodes", &Plan::nodes, "founding members, 1 to 31"),
       field("time", &Plan::time, "seconds of the faulty phase and the healing together"),
       field("faulty_time", &Plan::faulty_time,
             "seconds of the faulty phase; two thirds of `time` if not given"),
@@ -148,7 +148,7 @@ const std::vector<Field<Plan>>& plan_fields() {
 
 const std::vector<Field<PlanShape>>& shape_fields() {
   static const std::vector<Field<PlanShape>> fields{
-      field("nodes", &PlanShape::nodes, "founding members, 1 to 15"),
+      field("nodes", &PlanShape::nodes, "founding members, 1 to 31"),
       field("time", &PlanShape::time, "seconds"),
       field("workload", &PlanShape::workload, "a name of workload_table(); empty: drawn"),
       milli_field("rate", &PlanShape::milli_rate, "operations a second, of all clients together"),

@@ -24,7 +24,7 @@ from .run import simulate as simulate_plan
 class Test:
     """A test: a value that runs in the simulator (`simulate`) and on real servers (`on`).
 
-    `nodes`: founding members, 1 to 15. `workload`: of `synchrodb.workloads`, or one's own.
+    `nodes`: founding members, 1 to 31. `workload`: of `synchrodb.workloads`, or one's own.
     `nemesis`: of `synchrodb.nemesis`; None: all goes well. `time_limit`: seconds in all; faults
     strike in the first two thirds, or until the last moment that a nemesis names (`at`), then the
     cluster heals. `generator`, `checker`: instead of the
