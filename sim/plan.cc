@@ -14,7 +14,6 @@
 #include "sim/options.h"
 #include "sim/oracle/property_table.h"
 #include "sim/swarm/schedule.h"
-#include "sim/swarm/shards.h"
 #include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
@@ -358,7 +357,6 @@ Result<> validate(const Plan& plan) {
   if (Result<> r = check_strategy(plan.strategy); !r) return r;
   if (Result<> r = validate_options(plan.options); !r) return r;
   if (Result<> r = check_workload(plan.workload); !r) return r;
-  if (Result<> r = check_over_groups(plan.workload.mix, plan.options); !r) return r;
   if (Result<> r = check_faults(plan); !r) return r;
   if (Result<> r = check_code(plan); !r) return r;
   if (Result<> r = check_branches(plan); !r) return r;

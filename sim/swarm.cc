@@ -76,8 +76,8 @@ const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
 
 void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& workload) {
   Draw draw(seed, "workload");
-  const bool sharded = asks_for_groups(shape);
-  const WorkloadSpec& drawn = sharded ? draw_sharded_spec(seed) : draw_spec(seed, draw);
+  const WorkloadSpec& drawn =
+      asks_for_groups(shape) ? draw_sharded_spec(seed) : draw_spec(seed, draw);
   const WorkloadSpec* named = find_workload(shape.workload);
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;
@@ -85,7 +85,6 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& wor
   workload.clients = shape.clients == 0 ? clients : shape.clients;
   workload.keys = draw.pick<std::uint32_t>({1, 2, 4, 8, 8, 16});
   for (const OperationKind& operation : spec.operations) {
-    if (sharded && !runs_over_groups(operation)) continue;
     // What leases allow is only seen by reads that trust them.
     const bool trusting =
         operation.name.starts_with("lease-") && Draw(seed, "operation/trusting").coin();
@@ -98,7 +97,7 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& wor
     std::vector<const OperationKind*> candidates;
     bool present = false;
     for (const OperationKind& operation : spec.operations) {
-      if (operation.mutates != mutates || (sharded && !runs_over_groups(operation))) continue;
+      if (operation.mutates != mutates) continue;
       candidates.push_back(&operation);
       present = present || workload.mix.contains(std::string(operation.name));
     }

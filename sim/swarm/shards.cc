@@ -20,15 +20,18 @@ constexpr std::array<std::string_view, 12> kFurtherWorkloads{
     "hashes", "lists",           "sets",   "sorted-sets", "bitmaps", "hyperloglogs",
     "geo",    "stream-commands", "pubsub", "lists",       "expiry",  "expiry"};
 
-bool has_groups(const std::map<std::string, std::int64_t>& options) {
-  const auto groups = options.find("groups");
-  return groups != options.end() && groups->second > 1;
+// Leaders commit far ahead of what they have applied, and serve reads by their lease meanwhile.
+void delay_applying(Plan& plan) {
+  plan.buggify["replica.long-commands"] = 450'000;
+  plan.buggify.erase("mover.slow");
+  trust_leases(plan);
 }
 
 }  // namespace
 
 bool asks_for_groups(const PlanShape& shape) {
-  return has_groups(shape.options);
+  const auto groups = shape.options.find("groups");
+  return groups != shape.options.end() && groups->second > 1;
 }
 
 PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape) {
@@ -43,19 +46,6 @@ const WorkloadSpec& draw_sharded_spec(std::uint64_t seed) {
   Draw further(seed, "workload/sharded/further");
   if (further.chance(1, 3)) return *find_workload(further.pick(kFurtherWorkloads));
   return *find_workload(Draw(seed, "workload/sharded").pick(kShardedWorkloads));
-}
-
-// Its keys have no hash tag.
-bool runs_over_groups(const OperationKind& operation) {
-  return operation.name != "script";
-}
-
-Result<> check_over_groups(const std::map<std::string, std::int64_t>& mix,
-                           const std::map<std::string, std::int64_t>& options) {
-  if (!has_groups(options)) return {};
-  const auto scripts = mix.find("script");
-  if (scripts == mix.end() || scripts->second == 0) return {};
-  return Error{ErrorCode::kInvalid, "workload.mix.script: its scripts need all keys in one group"};
 }
 
 void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
@@ -74,6 +64,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
   set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
   set("pipeline-order", draw.pick<std::int64_t>({0, 1}));
+  if (draw.chance(1, 10) && shape.faults.empty()) delay_applying(plan);
   // As servers forward. At a fixed interval, hundreds of clients can keep a leader that also serves
   // the operator's drills too busy to answer any of them.
   set("client-attempt-growth", 2);

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <string>
 
 #include "sim/plan.h"
 #include "sim/workload/workload_table.h"
@@ -15,9 +13,6 @@ bool asks_for_groups(const PlanShape& shape);
 PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape);
 
 const WorkloadSpec& draw_sharded_spec(std::uint64_t seed);
-bool runs_over_groups(const OperationKind& operation);
-Result<> check_over_groups(const std::map<std::string, std::int64_t>& mix,
-                           const std::map<std::string, std::int64_t>& options);
 
 void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan);
 

@@ -17,15 +17,6 @@ namespace {
 constexpr std::uint64_t kRuns = 40;
 constexpr std::array<std::uint64_t, 14> kShares{0, 2, 3, 2, 2, 1, 3, 2, 2, 2, 2, 3, 1, 2};
 
-// What leases allow is only seen by reads that trust them.
-void trust_leases(Plan& plan, std::int64_t times = 1) {
-  for (const OperationKind& operation : find_workload(plan.workload.name)->operations) {
-    if (operation.name.starts_with("lease-")) {
-      plan.workload.mix[std::string(operation.name)] = operation.weight * times;
-    }
-  }
-}
-
 // Nothing odd but what the situation itself asks for.
 void keep_options(const PlanShape& shape, Plan& plan,
                   std::initializer_list<std::string_view> kept) {
@@ -137,6 +128,14 @@ void scene_of_echoes(Draw& draw, const PlanShape& shape, Plan& plan) {
 }
 
 }  // namespace
+
+void trust_leases(Plan& plan, std::int64_t times) {
+  for (const OperationKind& operation : find_workload(plan.workload.name)->operations) {
+    if (operation.name.starts_with("lease-")) {
+      plan.workload.mix[std::string(operation.name)] = operation.weight * times;
+    }
+  }
+}
 
 void set_unless_fixed(const PlanShape& shape, Plan& plan, const std::string& option,
                       std::int64_t value) {

@@ -58,6 +58,10 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
 // Adds the situation's own faults.
 void play(Situation situation, std::uint64_t seed, Plan& plan);
 
+// What leases allow is only seen by reads that trust them: puts those in the mix, at `times` their
+// usual weight.
+void trust_leases(Plan& plan, std::int64_t times = 1);
+
 // An option that nobody has fixed.
 void set_unless_fixed(const PlanShape& shape, Plan& plan, const std::string& option,
                       std::int64_t value);

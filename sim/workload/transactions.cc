@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <utility>
 
 #include "engine/kv/scripts/sha.h"
+#include "engine/kv/shards/reach.h"
 #include "sim/marks.h"
 
 namespace synchrodb::sim {
@@ -31,6 +33,14 @@ constexpr const char* kCaller = R"(
   redis.call('set', 'order of ' .. #text, table.concat(text, ' '))
   return replies)";
 
+// With several groups. It first touches all keys, so it fails before it writes if one that is not
+// declared is locked, or is not served by the script's group.
+constexpr const char* kShardedCaller = R"(
+  local replies, commands = {}, cjson.decode(ARGV[1])
+  redis.call('exists', unpack(ARGV, 2))
+  for i, command in ipairs(commands) do replies[i] = redis.call(unpack(command)) end
+  return replies)";
+
 // As a list in JSON; there is nothing to escape.
 std::string encode_commands(const std::vector<std::vector<std::string>>& commands) {
   std::string text = "[";
@@ -42,6 +52,19 @@ std::string encode_commands(const std::vector<std::vector<std::string>>& command
     text += "]";
   }
   return text + "]";
+}
+
+// For kShardedCaller: some keys are declared, and all follow its first argument.
+void name_keys(const std::vector<std::vector<std::string>>& commands, RandomStream& random,
+               std::vector<std::string>& eval) {
+  std::vector<std::string_view> keys;
+  for (const std::vector<std::string>& argv : commands) {
+    std::ranges::copy(reach_of(argv).keys, std::back_inserter(keys));
+  }
+  const auto declared = static_cast<std::ptrdiff_t>(1 + random.below(keys.size()));
+  eval[2] = std::to_string(declared);
+  eval.insert(eval.begin() + 3, keys.begin(), keys.begin() + declared);
+  eval.insert(eval.end(), keys.begin(), keys.end());
 }
 
 std::int64_t number_in(const std::string& text) {
@@ -59,9 +82,10 @@ Transactions::End end_of(const Outcome& outcome) {
 }  // namespace
 
 Transactions::Transactions(check::TransactionKind kind, std::uint32_t keys, std::uint32_t clients,
-                           std::size_t value_bytes, std::function<std::int64_t()> now)
+                           std::size_t value_bytes, bool sharded, std::function<std::int64_t()> now)
     : history_(kind),
       value_bytes_(value_bytes),
+      sharded_(sharded),
       now_(std::move(now)),
       clients_(static_cast<std::int32_t>(clients)),
       next_process_(kFirstProcess / clients_ * clients_) {
@@ -287,17 +311,21 @@ Transactions::End Transactions::scripted(RedisClient& client, RandomStream& rand
                                          std::int32_t process) {
   Commands commands;
   add_several(random, commands);
-  std::vector<std::string> argv{"EVALSHA", sha_of(kCaller), "0", encode_commands(commands.argv)};
+  const char* const script = sharded_ ? kShardedCaller : kCaller;
+  std::vector<std::string> argv{"EVALSHA", sha_of(script), "0", encode_commands(commands.argv)};
+  if (sharded_) name_keys(commands.argv, random, argv);
   const check::TransactionId id = history_.invoke(process, now_());
   std::vector<Reply> replies = client.send({argv});
   if (replies.size() == 1 && replies[0].has_error_code("NOSCRIPT")) {
     argv[0] = "EVAL";
-    argv[1] = kCaller;
+    argv[1] = script;
     replies = client.send({argv});
     SOMETIMES(true, "a script was sent because no node knew it");
   }
   if (replies.size() != 1) return complete(id, commands.pieces, Answers{End::kUnknown, {}});
   if (replies[0].kind() != Reply::Kind::kArray) {
+    SOMETIMES(replies[0].is_error() && replies[0].text().starts_with("ERR Script attempted"),
+              "a script was refused an undeclared key");
     return complete(id, commands.pieces, Answers{End::kFailed, {}});
   }
   SOMETIMES(true, "a script was executed");

@@ -33,9 +33,10 @@ class Transactions {
   enum class End : std::uint8_t { kOk, kFailed, kUnknown };
 
   // `clients`: how far process numbers of one client are apart. `value_bytes`: how long the values
-  // of registers are at least. `now`: true time in nanoseconds since the start of the run.
+  // of registers are at least. `sharded`: the run has several groups. `now`: true time in
+  // nanoseconds since the start of the run.
   Transactions(check::TransactionKind kind, std::uint32_t keys, std::uint32_t clients,
-               std::size_t value_bytes, std::function<std::int64_t()> now);
+               std::size_t value_bytes, bool sharded, std::function<std::int64_t()> now);
 
   // Each parks, and records what it did as `process`, which is lost if the end is unknown.
   End perform(RedisClient& client, RandomStream& random, std::int32_t process, Kind kind);
@@ -104,6 +105,7 @@ class Transactions {
   check::TransactionHistory history_;
   OperationCount count_;
   std::size_t value_bytes_;
+  bool sharded_;
   std::function<std::int64_t()> now_;
   std::vector<Key> keys_;
   std::vector<Key> old_keys_;

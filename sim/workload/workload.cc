@@ -136,8 +136,8 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
     keys_.push_back(Key{name, history_.key(name), numeric});
   }
   if (const auto kind = transactions_of(plan.name)) {
-    transactions_ =
-        std::make_unique<Transactions>(*kind, plan.keys, plan.clients, values_.bytes, now_);
+    transactions_ = std::make_unique<Transactions>(*kind, plan.keys, plan.clients, values_.bytes,
+                                                   !witnesses_.one_log, now_);
   }
   if (plan.name == "own-keys") own_keys_ = std::make_unique<OwnKeys>(plan.clients);
   if (plan.name == "queues") {

@@ -74,14 +74,18 @@ TEST(Shards, EveryWorkloadRunsWhileSlotsMove) {
   EXPECT_TRUE(marks.contains("all replies over groups were checked by the model"));
 }
 
-TEST(Shards, ScriptsOverGroupsAreRefused) {
+TEST(Shards, ScriptsStayWithinTheirGroupWhileSlotsMove) {
   PlanShape shape = sharded(2);
   shape.workload = "list-append";
+  shape.faults = {"none"};
+  shape.options["slot-move-ms"] = 50;
   Plan plan = generate_plan(1, shape);
-  plan.workload.mix["script"] = 1;
-  ASSERT_FALSE(validate(plan).ok());
-  EXPECT_EQ(validate(plan).error().message,
-            "workload.mix.script: its scripts need all keys in one group");
+  plan.workload.keys = 4;
+  plan.workload.mix = {{"script", 3}, {"multi", 1}, {"mget", 1}};
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
+  const std::set<std::string> marks(result.marks.begin(), result.marks.end());
+  EXPECT_TRUE(marks.contains("a script was refused an undeclared key"));
 }
 
 }  // namespace
