@@ -141,6 +141,7 @@ enum class Defect : std::uint8_t {
   kDecisionDropsMessages,
   kLeaseReadPassesSeal,
   kGiverRefusesToTake,
+  kReadOverGroupsNotValidated,
   kCount,
 };
 
@@ -452,6 +453,8 @@ inline constexpr std::array kDefectNames{
     DefectName{Defect::kGiverRefusesToTake, "giver-refuses-to-take",
                "a group that has given slots away keeps the opposite move waiting for ever",
                "dragonfly#3716"},
+    DefectName{Defect::kReadOverGroupsNotValidated, "read-over-groups-not-validated",
+               "MGET reads each group once, and sees half of a transaction", "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

@@ -173,7 +173,7 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
     case Reach::Scope::kKeys:
       if (reach.runs_script) return refuse_spread();
       if (asks_for_versions(request)) return read_versions(request);
-      return commit_over_groups(request, keys_by_group(reach), Naming::kHere);
+      return run_over_groups(request, keys_by_group(reach), consistency);
     case Reach::Scope::kSurvey:
       return survey(request, consistency);
     case Reach::Scope::kEverywhere:
@@ -190,6 +190,12 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
           : "CROSSSLOT with several groups, a command must name its keys, not a pattern or a "
             "range; "
             "nothing was executed");
+}
+
+Outcome Client::run_over_groups(const Request& request, KeysByGroup keys,
+                                ReadConsistency consistency) {
+  if (std::optional<Outcome> read = read_over_groups(request, consistency)) return *std::move(read);
+  return commit_over_groups(request, std::move(keys), Naming::kHere);
 }
 
 Outcome Client::refuse_spread() {

@@ -73,8 +73,9 @@ class Client {
  private:
   // Paces the attempts at one call.
   class Retry;
-  class Commit;      // two_phase_commit.cc
-  class NamedWrite;  // named_writes.cc
+  class Commit;          // two_phase_commit.cc
+  class NamedWrite;      // named_writes.cc
+  class OptimisticRead;  // optimistic_read.cc
   using KeysByGroup = std::map<GroupId, std::vector<std::string_view>>;
   // Whether a request has its session and sequence number already.
   enum class Naming : std::uint8_t { kHere, kByCaller };
@@ -93,6 +94,7 @@ class Client {
   // is time to give up.
   bool await_activation(const Request& request, Retry& retry);
   Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
+  Outcome run_over_groups(const Request& request, KeysByGroup keys, ReadConsistency consistency);
   // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
   Outcome refuse_spread();
   Outcome read_versions(const Request& request);
@@ -106,6 +108,9 @@ class Client {
 
   // named_writes.cc
   Outcome close_for(SessionId session);
+
+  // optimistic_read.cc. Nothing: it takes two-phase commit.
+  std::optional<Outcome> read_over_groups(const Request& request, ReadConsistency consistency);
 
   // two_phase_commit.cc
   KeysByGroup keys_by_group(const Reach& reach);

@@ -154,6 +154,7 @@ Record& Keyspace::insert(const KeyRef& key, Value value, std::int64_t expiry_ms,
   Record& record = *table.insert(key.hash, std::move(fresh));
   table_bytes_ += table.memory_bytes();
   ++page.keys;
+  ++page.insertions[key.slot % kSlotsPerPage];
   ++size_;
   count_in(record, key.hash);
   index_expiry(record, key.hash);

@@ -161,6 +161,11 @@ class Keyspace {
     return {std::uint64_t{slot} << kCursorHashBits};
   }
   static std::uint64_t slot_at(ScanCursor cursor) { return cursor.value >> kCursorHashBits; }
+  // How often a key was added to the slot since the last clear(), modulo 2^32.
+  std::uint32_t insertions(std::uint16_t slot) const {
+    const auto& page = pages_[slot / kSlotsPerPage];
+    return page ? page->insertions[slot % kSlotsPerPage] : 0;
+  }
   // How many keys are in lower slots; slot <= kHashSlots.
   std::size_t keys_before(std::uint32_t slot) const;
   // The key with `rank` keys before it; rank < size().
@@ -176,6 +181,7 @@ class Keyspace {
   struct Page {
     std::array<SlotTable, kSlotsPerPage> slots;
     std::size_t keys = 0;
+    std::array<std::uint32_t, kSlotsPerPage> insertions{};
   };
   struct ByExpiry {
     std::int64_t expiry_ms;

@@ -221,7 +221,8 @@ std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
                                  : std::as_const(base_.databases).at(head.database);
   state.statistics = base_.statistics;
   bool due = false;
-  std::optional<Reply> reply = attempt([&] { return state.read(keys, views, now, due, this); });
+  std::optional<Reply> reply =
+      attempt([&] { return state.read(state.reading(keys, now, due, this), views); });
   if (!reply || due) return std::nullopt;
   base_.statistics = state.statistics;  // unlike an entry, a read is not executed again
   return reply;

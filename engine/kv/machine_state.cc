@@ -341,22 +341,20 @@ ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
   return context;
 }
 
-Reply MachineState::read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
-                         Turns* pauses) {
+Reply MachineState::read(const ReadContext& context, const RequestViews& request) {
   const KeyStatistics before = statistics;
-  const ReadContext context = reading(keys, now, due, pauses);
   const Args all(request.arguments);
   ReplyLimit limit(context.feature_level);
   const auto run_next = [&](Args args) {
     if (limit.exceeded()) return Reply::nil();
     Reply next = run_read(context, args);
-    limit.add(bytes_of(next, pauses));
+    limit.add(bytes_of(next, context.turns));
     return next;
   };
-  Reply reply =
-      request.counts.size() == 1 ? run_read(context, all) : run_all(keys, request, run_next);
+  Reply reply = request.counts.size() == 1 ? run_read(context, all)
+                                           : run_all(context.keys, request, run_next);
   if (limit.exceeded()) reply = Reply::error(std::string(errors::kReplyTooLarge));
-  if (due) statistics = before;  // it will be asked again
+  if (*context.due) statistics = before;  // it will be asked again
   return reply;
 }
 

@@ -72,8 +72,8 @@ struct MachineState {
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
   ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
-  Reply read(const Keyspace& keys, const RequestViews& request, WallTime now, bool& due,
-             Turns* pauses);
+  // `context` is one of reading().
+  Reply read(const ReadContext& context, const RequestViews& request);
   // Null, too, for a command that an older member does not know.
   const CommandSpec* known_command(std::string_view name) const {
     const CommandSpec* command = find_command(name);
@@ -101,6 +101,10 @@ struct MachineState {
   };
   std::optional<Switch> switched;
   std::uint64_t announced = 0;
+  // For fingerprints (shards/fingerprint.cc), and not replicated: the snapshot that this state
+  // began with, and how many commands for all groups, such as SWAPDB, it has run since.
+  Index restored_at;
+  std::uint64_t changes_of_all = 0;
   std::optional<StateWriter> writer;
   std::optional<StateReader> reader;
   KeyStatistics statistics;      // of the machine: outlives this state

@@ -96,11 +96,11 @@ Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& d
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
   const Keyspace& keys = std::as_const(state_->databases).at(head.database);
   if (shard_steps::begins_with_step(views)) {
-    return shard_steps::read(state_->shards, state_->reading(keys, now, due, turns), views);
+    return shard_steps::read(*state_, state_->reading(keys, now, due, turns), views);
   }
   const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
   if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
-  return state_->read(keys, views, now, due, turns);
+  return state_->read(state_->reading(keys, now, due, turns), views);
 }
 
 const EncodedReply* StateMachine::reply_to(SessionId session, std::uint64_t sequence) const {

@@ -102,7 +102,7 @@ Result<> StateMachine::finish_restore() {
   State& state = *state_;
   SYNCHRODB_ASSERT(state.reader, "begin_restore() comes first");
   if (Result<> whole = state.reader->finish(); !whole) return whole;
-  state.applied = state.reader->applied();
+  state.restored_at = state.applied = state.reader->applied();
   state.stamp = state.reader->stamp();
   state.feature_level = state.reader->feature_level();
   if (state.reader->digest() != state.digest()) {

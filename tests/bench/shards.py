@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What several groups cost on three nodes of this machine: a move, a backup, a move under load, a
-transaction over two groups, the throughput of plain and of cluster clients beside one group, and many idle groups.
+transaction and a read over two groups, the throughput of plain and of cluster clients beside one group, and many
+idle groups.
 
 usage: shards.py [--megabytes 300] [--seconds 3] [--only idle]
 """
@@ -173,6 +174,19 @@ def measure_transaction(options):
                   f"{over / within:.1f} times")
 
 
+def measure_reads(options):
+    """Through every node."""
+    with start(2) as cluster:
+        settle(cluster, 2)
+        cluster.nodes[1].call("MSET", "a", 1, "b", 2, "c", 3)
+        one, two = [], []
+        for node in cluster.running():
+            for taken, keys in ((one, "bc"), (two, "ba"), (one, "ad"), (two, "cd")):
+                taken += latencies(node, lambda _, keys=keys: ("MGET", *keys), for_seconds(options.seconds / 6))
+        within, over = statistics.median(one), statistics.median(two)
+        print(f"MGET, median: {within:.2f} ms in one group, {over:.2f} ms over two: {over / within:.1f} times")
+
+
 def measure_throughput():
     for pipeline, requests in ((1, 60_000), (16, 200_000)):
         rates = []
@@ -241,7 +255,7 @@ def measure_idle(options):
 
 MEASUREMENTS = {"move": measure_moves, "busy-move": measure_busy_move,
                 "busy-collections": measure_busy_collections, "transaction": measure_transaction,
-                "throughput": lambda _: measure_throughput(), "idle": measure_idle}
+                "read": measure_reads, "throughput": lambda _: measure_throughput(), "idle": measure_idle}
 
 
 def main():

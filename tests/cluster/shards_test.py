@@ -177,6 +177,20 @@ def test_pipeline_order_decides_how_many_entries_a_pipeline_takes(sharded):
     assert entries_of_the_first_group("per-slot") < 30
 
 
+def test_reads_over_groups_write_no_entry_and_move_no_value(sharded):
+    node = sharded.nodes[sharded.leader()]
+    client = Redis(port=node.port)
+    large = b"x" * (9 << 20)
+    client.set(IN_1, large)
+    client.set(IN_3, "small")
+    before = client.info("replication")["master_repl_offset"]
+    for _ in range(20):
+        assert client.exists(IN_3, IN_2, IN_1, IN_3) == 3
+        assert client.pipeline().strlen(IN_1).mget(IN_3, IN_2).execute() == [len(large), [b"small", None]]
+    assert client.mget(IN_3, IN_2, IN_1) == [b"small", None, large]
+    assert client.info("replication")["master_repl_offset"] - before < 10  # locks would take 80
+
+
 def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
     client = connect(sharded.nodes[1])
     client.call("SET", "{b}text", random.Random(1).randbytes(9 << 20))

@@ -13,36 +13,13 @@
 #include "engine/session/connection.h"
 #include "engine/session/gateway.h"
 #include "tests/engine/kv_support.h"
+#include "tests/engine/support/one_fiber.h"
 
 namespace synchrodb {
 namespace {
 
-// One fiber, the test itself: whoever parks waits for the deadline, and time is there at once.
-class OneFiber final : public Fibers, public Clock {
- public:
-  Fiber* spawn(const char*, std::function<void()>) override { return nullptr; }
-  Fiber* current() override { return nullptr; }
-  bool park(Instant deadline) override {
-    now_ = std::max(now_, deadline);
-    return false;
-  }
-  void wake(Fiber*) override {}
-  void cancel(Fiber*) override {}
-  Instant now() override { return now_; }
-  WallInterval wall_now() override { return {}; }
-
- private:
-  Instant now_{};
-};
-
-class Counting final : public RandomStream {
- public:
-  std::uint64_t next() override { return ++drawn_ << 32; }
-
- private:
-  std::uint64_t drawn_ = 0;
-};
-
+using testing::Counting;
+using testing::OneFiber;
 using Status = ClientReply::Status;
 
 // Answers the calls in their order; the last answer is given for ever.

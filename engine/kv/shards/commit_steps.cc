@@ -35,6 +35,7 @@ Reply run_for_all(MachineState& state, std::uint8_t database, Args args) {
   head.database = database;
   WriteContext context = state.writing(head);
   Reply reply = state.execute(context, args);
+  ++state.changes_of_all;
   if (!reply.is_error()) state.shards.phase = ShardState::Phase::kIdle;
   state.shards.changed();
   return reply;

@@ -38,7 +38,7 @@ std::optional<ShardStep> ShardStep::decode(std::string_view bytes) {
   ShardStep step{static_cast<Kind>(in.byte()), read_move(in), in.varint(),
                  read_transaction_id(in),      in.varint(),   WallTime{in.signed_varint()}};
   if (in.ok() && !in.at_end()) step.sealed = Index{in.varint()};
-  const bool sound = in.ok() && in.at_end() && step.kind <= Kind::kMoveSession;
+  const bool sound = in.ok() && in.at_end() && step.kind <= Kind::kFingerprint;
   return sound ? std::optional(step) : std::nullopt;
 }
 

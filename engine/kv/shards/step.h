@@ -67,6 +67,9 @@ struct ShardStep {
     // Under the name of a write; see SessionPlace. Its reply if it was executed here, else a
     // refusal.
     kMoveSession = 22,
+    // Reads, of the commands that follow.
+    kReadPart = 23,     // [the fingerprint of their keys, their reply]
+    kFingerprint = 24,  // [the fingerprint]
   } kind = Kind::kLayout;
   Move move = {};
   std::uint64_t attempt = 0;

@@ -26,7 +26,10 @@ inline Reply malformed() {
 Reply apply(MachineState& state, const RequestHead& head);
 
 // survey.cc: steps that only read. `context` is of the request's database.
-Reply read(const ShardState& shards, const ReadContext& context, const RequestViews& request);
+Reply read(MachineState& state, const ReadContext& context, const RequestViews& request);
+// fingerprint.cc: kReadPart and kFingerprint.
+Reply read_part(MachineState& state, const ReadContext& context, const ShardStep& step,
+                const RequestViews& commands);
 
 // session_steps.cc. The refusal of a session that has moved, or moves by this request; nothing: the
 // request goes its usual way.

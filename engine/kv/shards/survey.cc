@@ -98,12 +98,16 @@ Reply outcome_of(const ShardState& shards, const ShardStep& step) {
 
 }  // namespace
 
-Reply read(const ShardState& shards, const ReadContext& context, const RequestViews& request) {
+Reply read(MachineState& state, const ReadContext& context, const RequestViews& request) {
+  const ShardState& shards = state.shards;
   const std::optional<ShardStep> step = ShardStep::decode(request.arguments[1]);
   if (!step) return malformed();
   if (step->kind == ShardStep::Kind::kLayout) return shards.layout();
   if (step->kind == ShardStep::Kind::kOutcome) return outcome_of(shards, *step);
   const RequestViews next = commands_behind(request);
+  if (step->kind == ShardStep::Kind::kReadPart || step->kind == ShardStep::Kind::kFingerprint) {
+    return read_part(state, context, *step, next);
+  }
   if (step->kind != ShardStep::Kind::kSurvey ||
       reach_of(next, false).scope != Reach::Scope::kSurvey) {
     return malformed();

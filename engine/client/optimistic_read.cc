@@ -1,0 +1,100 @@
+// A read over groups that takes no lock and no log entry; see engine/shards/README.md.
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/client/client.h"
+#include "engine/client/retry.h"
+#include "engine/client/split_read.h"
+#include "engine/kv/errors.h"
+#include "engine/kv/reply_limit.h"
+
+namespace synchrodb {
+
+// One attempt. Its steps give false once it has failed.
+class Client::OptimisticRead {
+ public:
+  OptimisticRead(Client& client, const SplitRead& read, std::uint8_t database,
+                 ReadConsistency consistency)
+      : client_(client), read_(read), database_(database), consistency_(consistency) {}
+
+  // Nothing: a transaction holds one of the keys, or one has changed meanwhile.
+  std::optional<Outcome> run() && {
+    if (!read_all() || !validate()) return std::move(failure_);
+    last_.reply = read_.join(std::move(replies_));
+    return std::move(last_);
+  }
+
+ private:
+  using Kind = ShardStep::Kind;
+
+  bool read_all() {
+    ReplyLimit limit(kShardsLevel);
+    for (const auto& [id, commands] : read_.commands()) {
+      if (!ask(id, Kind::kReadPart, 2)) return false;
+      std::vector<Reply> answer = std::move(last_.reply).elements();
+      if (!limit.add(answer[1])) return fail(outcomes::failed(errors::kReplyOverLimit));
+      fingerprints_[id] = std::move(answer[0]);
+      if (commands.size() == 1) {
+        replies_[id] = replies_of(std::move(answer[1]));
+      } else if (answer[1].has_elements() && answer[1].elements().size() == commands.size()) {
+        replies_[id] = std::move(answer[1]).elements();
+      } else {
+        return fail(outcomes::failed(errors::kReplyOverLimit));  // a batch has no other error
+      }
+    }
+    return true;
+  }
+
+  // The keys of the others were what they are when the last group was read.
+  bool validate() {
+    if (defect(Defect::kReadOverGroupsNotValidated)) return true;
+    fingerprints_.erase(std::prev(fingerprints_.end()));
+    return std::ranges::all_of(fingerprints_, [this](const auto& seen) {
+      return ask(seen.first, Kind::kFingerprint, 1) && last_.reply.elements()[0] == seen.second;
+    });
+  }
+
+  // True: `last_` has so many elements.
+  bool ask(GroupId id, Kind kind, std::size_t elements) {
+    Request request = one_command(ShardStep{kind}.command(), database_);
+    std::ranges::copy(read_.commands().at(id), std::back_inserter(request.commands));
+    last_ = client_.group(id).read_request(encode(request), consistency_);
+    if (outcomes::busy(last_)) return false;
+    if (!outcomes::answered(last_)) return fail(outcomes::not_executed(std::move(last_)));
+    return last_.reply.has_elements() && last_.reply.elements().size() == elements;
+  }
+
+  bool fail(Outcome outcome) {
+    failure_ = std::move(outcome);
+    return false;
+  }
+
+  Client& client_;
+  const SplitRead& read_;
+  std::uint8_t database_;
+  ReadConsistency consistency_;
+  SplitRead::Replies replies_;
+  std::map<GroupId, Reply> fingerprints_;
+  Outcome last_;
+  std::optional<Outcome> failure_;
+};
+
+std::optional<Outcome> Client::read_over_groups(const Request& request,
+                                                ReadConsistency consistency) {
+  // Where keys change all the time, only locks let a read end.
+  constexpr int kAttempts = 2;
+  const std::optional<SplitRead> read = SplitRead::of(request, routes());
+  if (!read) return std::nullopt;
+  // Each replica lags by its own measure: together they could show half of a transaction.
+  if (consistency == ReadConsistency::kStale) consistency = ReadConsistency::kLinearizable;
+  for (int i = 0; i < kAttempts; ++i) {
+    std::optional<Outcome> outcome =
+        OptimisticRead(*this, *read, request.database, consistency).run();
+    if (outcome) return outcome;
+  }
+  return std::nullopt;
+}
+
+}  // namespace synchrodb
