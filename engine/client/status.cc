@@ -9,7 +9,7 @@
 namespace synchrodb {
 
 Result<ClientReply> ask_status(Fibers& fibers, Transport& transport, NodeId node, GroupId group,
-                               Instant deadline) {
+                               Instant deadline, NodeId behind) {
   struct Call {
     explicit Call(Fibers& its_fibers) : done(its_fibers) {}
     Event done;
@@ -20,12 +20,22 @@ Result<ClientReply> ask_status(Fibers& fibers, Transport& transport, NodeId node
   ClientRequest request;
   request.kind = ClientRequest::Kind::kStatus;
   request.group = group;
+  request.target = behind;
   transport.call(node, std::move(request), deadline, [call](Result<ClientReply> reply) {
     call->reply.emplace(std::move(reply));
     call->done.set();
   });
   while (!call->reply) call->done.wait();
   return *std::move(call->reply);
+}
+
+void relay_status(Transport& transport, ClientRequest request, Instant deadline,
+                  std::shared_ptr<Responder> responder) {
+  const NodeId target = std::exchange(request.target, NodeId{});
+  transport.call(target, std::move(request), deadline,
+                 [responder = std::move(responder)](Result<ClientReply> reply) {
+                   responder->reply(reply ? std::move(reply).value() : ClientReply{});
+                 });
 }
 
 }  // namespace synchrodb

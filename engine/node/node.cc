@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/raft.h"
+#include "engine/client/status.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/shards/cut.h"
 
@@ -137,6 +138,11 @@ void Node::on_sign_of_life(NodeId from) {
 }
 
 void Node::on_request(ClientRequest request, std::unique_ptr<Responder> responder) {
+  if (request.kind == ClientRequest::Kind::kStatus && request.target) {
+    relay_status(env_.transport, std::move(request), env_.clock.now() + kStatusTimeout,
+                 std::move(responder));
+    return;
+  }
   if (Replica* replica = this->replica(request.group)) {
     replica->request(std::move(request), std::move(responder));
     return;

@@ -8,8 +8,6 @@
 namespace synchrodb {
 namespace {
 
-constexpr Duration kStatusTimeout = milliseconds(500);
-
 // Nothing: the node did not answer. Zero: it knows no leader.
 std::optional<NodeId> leader_known_to(Env& env, NodeId node, GroupId group) {
   const Result<ClientReply> reply =
@@ -30,7 +28,16 @@ std::optional<std::vector<NodeId>> leaders_known_to(Env& env, NodeId node,
   return leaders;
 }
 
-// From a random one on: a node may hear a leader that it cannot reach, and must not always be next.
+// A node may follow a leader that does not hear it.
+bool reaches_all(Env& env, NodeId node, const std::vector<NodeId>& leaders) {
+  return std::ranges::all_of(leaders, [&](NodeId leader) {
+    const Result<ClientReply> reply = ask_status(env.fibers, env.transport, node, kFirstGroup,
+                                                 env.clock.now() + kStatusTimeout * 2, leader);
+    return reply && reply.value().status == ClientReply::Status::kOk;
+  });
+}
+
+// From a random one on, so that a node that cannot help is not always next.
 std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
   std::vector<NodeId> nodes;
   for (const PeerStatus& peer : protocol.peers()) {
@@ -46,6 +53,7 @@ std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
 
 bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
                           const std::vector<GroupId>& needed) {
+  NodeId successor;
   for (const NodeId node : candidates(env, led.protocol())) {
     const std::optional<std::vector<NodeId>> leaders = leaders_known_to(env, node, needed);
     if (!leaders) continue;
@@ -54,9 +62,13 @@ bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
       cut_off = !leader_known_to(env, (*leaders)[i], needed[i]);
     }
     if (!cut_off || !leads(led)) return false;
-    return client.group(led.group()).transfer(node).kind == Outcome::Kind::kOk;
+    // One that is cut off as well may yet have a neighbour that is not.
+    const bool linked = reaches_all(env, node, *leaders);
+    if (linked || !successor) successor = node;
+    if (linked) break;
   }
-  return false;
+  return successor && leads(led) &&
+         client.group(led.group()).transfer(successor).kind == Outcome::Kind::kOk;
 }
 
 }  // namespace synchrodb

@@ -10,8 +10,8 @@
 namespace synchrodb {
 
 // Transfers the leadership of `led` if a leader of `needed` does not answer this node, and another
-// voter follows the leaders of them all. So a group that has no leader causes no transfer.
-// Returns whether one has begun. Parks.
+// voter follows the leaders of them all; if possible to one that they answer. So a group that has
+// no leader causes no transfer. Returns whether one has begun. Parks.
 bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
                           const std::vector<GroupId>& needed);
 
