@@ -19,7 +19,7 @@ from common import Findings, Settings, Table, leave, play, spread
 #: Some twenty times a real core's, so that few operations saturate a node.
 COSTS = {"work-ns-per-request": 300_000, "work-ns-per-message": 100_000,
          "work-ns-per-entry": 40_000}
-NODES, QUICK_NODES = (3, 5, 9, 15), (3, 9)
+NODES, QUICK_NODES = (3, 5, 9, 15, 30), (3, 9)
 GROUPS, QUICK_GROUPS = (1, 3, 5, 9, 15), (1, 3)
 #: The mean time between two moves, ms; 0: no slot moves.
 MOVES_MS, QUICK_MOVES_MS = (0, 1_000, 200, 50), (0, 50)
