@@ -48,7 +48,7 @@ struct ClientRequest {
     kStaleRead,  // whatever this node has applied
     kChange,     // membership change
     kTransfer,   // leadership transfer to `target`; 0: to whom the leader chooses
-    kStatus,
+    kStatus,     // of this node, or relayed from `target`
     kWait,  // a kWrite that is Waiting (engine/kv/command.h): the leader tries it once there is
             // something to take, and answers kOk with errors::kNothingYet after `patience`
     kReplyPiece,  // more of a reply that comes in pieces
@@ -56,7 +56,7 @@ struct ClientRequest {
   GroupId group;
   std::string payload;         // kWrite, kWait, reads
   ConfigurationChange change;  // kChange
-  NodeId target;               // kTransfer
+  NodeId target;               // kTransfer, kStatus
   Duration patience;           // kWait; zero: none any more
   Duration waited;             // kWait: for so long already; who has waited longest goes first
   // A reply that outweighs so many elements (engine/kv/large_replies.h) comes in pieces. 0: never.
