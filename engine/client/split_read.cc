@@ -12,7 +12,8 @@ bool answers_key_by_key(const CommandSpec& command) {
 }  // namespace
 
 std::optional<SplitRead> SplitRead::of(const Request& request, const Routes& routes) {
-  if (!request.watched.empty()) return std::nullopt;
+  const bool pipeline = !request.transaction && request.commands.size() != 1;
+  if (pipeline || !request.watched.empty()) return std::nullopt;
   SplitRead read;
   read.transaction_ = request.transaction;
   for (const Command& argv : request.commands) {
