@@ -38,6 +38,12 @@ std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) 
   return slot;
 }
 
+// Nobody has answered in time. The rest of a batch that is run command by command then fails too,
+// as the whole batch would have: otherwise each of a thousand would wait for a timeout of its own.
+bool is_unserved(const Outcome& outcome) {
+  return outcome.kind != Outcome::Kind::kOk && !outcome.reply.is_error();
+}
+
 }  // namespace
 
 void Connection::batch(std::vector<std::string> argv, std::uint8_t database, bool writes) {
@@ -127,8 +133,12 @@ void Connection::conclude(Request& batch, bool writes, Reply reply, Places place
   if (!writes && (apart || (refused && reply.text() == errors::kReplyTooLarge))) {
     // Reads that are too much together may be asked for apart.
     std::vector<Reply> each;
+    std::optional<Outcome> outage;
     for (std::vector<std::string>& argv : batch.commands) {
-      each.push_back(read(encode(one_command(argv, batch.database)), consistency_));
+      const std::string one = encode(one_command(argv, batch.database));
+      Outcome outcome = outage ? *outage : gateway_.read(one, consistency_, led_here_);
+      if (is_unserved(outcome)) outage = outcome;
+      each.push_back(reply_to_read(std::move(outcome)));
     }
     reply = Reply::array(std::move(each));
   }
@@ -151,10 +161,13 @@ void Connection::note_reads(std::size_t reads, std::size_t bytes) {
 // For want of memory, or of an upgrade, a batch is refused as a whole, but those of its commands
 // that need none are welcome, and may even make room for the others.
 void Connection::execute_singly(Request batch, Places places) {
+  std::optional<Outcome> outage;
   for (std::size_t i = 0; i < batch.commands.size() && !lost_; ++i) {
     Request one = one_command(std::move(batch.commands[i]), batch.database);
     const Instant begin = clock_.now();
-    Reply reply = write(one, places[i]);
+    Outcome outcome = outage ? *outage : gateway_.write(one);
+    if (is_unserved(outcome)) outage = outcome;
+    Reply reply = settled(std::move(outcome), places[i]);
     if (lost_) return;
     completed_(one.commands.front(), clock_.now() - begin, reply);
     put_reply(places[i], std::move(reply));

@@ -46,6 +46,7 @@ class Scripted final : public Transport {
   }
   void then_unavailable() { answers_.emplace_back(Error{ErrorCode::kUnavailable, "no link"}); }
   void then_nothing() { answers_.emplace_back(Error{ErrorCode::kTimeout, "no answer"}); }
+  void forget_answers() { answers_.clear(); }
   // Not even that there will be no answer.
   void then_silence() { answers_.emplace_back(Error{ErrorCode::kTimeout, kSilence}); }
 
@@ -308,6 +309,25 @@ TEST_F(PipelineOverGroups, InStrictOrderEndsABatchAtEachChangeOfGroup) {
   nodes_.then(Status::kOk);
   send({{"INCR", "b"}, {"INCR", "a"}, {"INCR", "c"}, {"INCR", "d"}});
   EXPECT_EQ(requests(), (Argv{"b", "a", "c", "d"}));
+}
+
+TEST_F(PipelineOverGroups, ThatAMoveHasPartedWaitsForOneTimeoutOnly) {
+  SlotMap moved;
+  moved.learn({{hash_slot("c"), hash_slot("c")}, GroupId{2}, 2});
+  for (const char* command : {"TTL", "INCR"}) {
+    routes_.map = {};
+    const bool writes = command == std::string("INCR");
+    if (writes) nodes_.then(Status::kOk);  // opens the session
+    nodes_.then_reply(
+        Refusal{Refusal::Why::kElsewhere, Reply::bulk(Layout{2, moved}.encode())}.reply(), {});
+    nodes_.then_unavailable();
+    const Instant begin = time_.now();
+    const std::vector<Reply> replies = send({{command, "b"}, {command, "c"}, {command, "b"}});
+    EXPECT_EQ(replies.size(), 3U);
+    for (const Reply& reply : replies) EXPECT_TRUE(reply.has_error_code("CLUSTERDOWN")) << command;
+    EXPECT_EQ(time_.now() - begin, seconds(5)) << command;
+    nodes_.forget_answers();
+  }
 }
 
 TEST_F(PipelineOverGroups, SendsEachGroupOneRequestAndAnswersInOrder) {

@@ -380,7 +380,7 @@ TEST_P(ShapeValidation, NamesTheField) {
 INSTANTIATE_TEST_SUITE_P(
     Shapes, ShapeValidation,
     ::testing::Values(WrongShape{[](PlanShape& s) { s.nodes = 0; }, "nodes: 0 is outside"},
-                      WrongShape{[](PlanShape& s) { s.nodes = 16; }, "nodes: 16 is outside"},
+                      WrongShape{[](PlanShape& s) { s.nodes = 32; }, "nodes: 32 is outside"},
                       WrongShape{[](PlanShape& s) { s.time = {}; }, "time: "},
                       WrongShape{[](PlanShape& s) { s.time = seconds(-1); }, "time: "},
                       WrongShape{[](PlanShape& s) { s.workload = "chess"; }, "workload: "},
