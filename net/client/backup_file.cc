@@ -15,6 +15,7 @@
 #include <xxhash.h>
 
 #include "engine/storage/crc32c.h"
+#include "net/disk/posix_file.h"
 
 namespace synchrodb::net {
 namespace {
@@ -25,9 +26,9 @@ constexpr std::size_t kChecksumAt = 12;
 constexpr std::size_t kClusterAt = 16;
 constexpr std::size_t kPieceBytes = 1 << 20;
 
-Error failure(const std::string& what, const std::string& path) {
-  const ErrorCode code = errno == ENOSPC ? ErrorCode::kNoSpace : ErrorCode::kIo;
-  return {code, what + " " + path + ": " + std::strerror(errno)};
+Error failure(const std::string& what, const std::string& path, int number = errno) {
+  const ErrorCode code = number == ENOSPC ? ErrorCode::kNoSpace : ErrorCode::kIo;
+  return {code, what + " " + path + ": " + std::strerror(number)};
 }
 
 Error corrupt(const std::string& path, const std::string& why) {
@@ -87,16 +88,6 @@ Result<BackupHeader> decode_header(std::string_view in, const std::string& path)
   return header;
 }
 
-bool write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return true;
-}
-
 // As much as there is, up to the buffer's size; less only at the end. -1: an error.
 ssize_t read_full(int fd, char* buffer, std::size_t size) {
   std::size_t done = 0;
@@ -110,27 +101,12 @@ ssize_t read_full(int fd, char* buffer, std::size_t size) {
   return static_cast<ssize_t>(done);
 }
 
-// A file's descriptor, closed at the end of the scope.
-class OpenFile {
- public:
-  explicit OpenFile(int fd) : fd_(fd) {}
-  ~OpenFile() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  OpenFile(const OpenFile&) = delete;
-  OpenFile& operator=(const OpenFile&) = delete;
-  int fd() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 // The name in the folder is durable too.
 Result<> sync_folder_of(const std::string& path) {
   std::filesystem::path folder = std::filesystem::path(path).parent_path();
   if (folder.empty()) folder = ".";
-  const OpenFile file(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (file.fd() < 0 || ::fsync(file.fd()) != 0) return failure("cannot sync", folder.string());
+  const Descriptor file(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!file || ::fsync(file.get()) != 0) return failure("cannot sync", folder.string());
   return {};
 }
 
@@ -161,8 +137,8 @@ Result<std::unique_ptr<BackupWriter>> BackupWriter::create(const std::string& pa
   writer->fd_ =
       ::open(writer->beside_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (writer->fd_ < 0) return failure("cannot write", writer->beside_);
-  if (!write_all(writer->fd_, std::string(kBackupHeaderBytes, '\0'))) {
-    return failure("cannot write", writer->beside_);
+  if (const int error = write_fully(writer->fd_, 0, std::string(kBackupHeaderBytes, '\0'))) {
+    return failure("cannot write", writer->beside_, error);
   }
   return writer;
 }
@@ -173,8 +149,11 @@ BackupWriter::~BackupWriter() {
   ::unlink(beside_.c_str());
 }
 
+// In bulk, because the disk may be a node's too: its log would wait while the whole file is synced.
 Result<> BackupWriter::append(std::string_view bytes) {
-  if (!write_all(fd_, bytes)) return failure("cannot write", beside_);
+  if (const int error = write_in_bulk(fd_, kBackupHeaderBytes + bytes_, bytes)) {
+    return failure("cannot write", beside_, error);
+  }
   XXH3_64bits_update(&hash_->state, bytes.data(), bytes.size());
   bytes_ += bytes.size();
   return {};
@@ -183,10 +162,10 @@ Result<> BackupWriter::append(std::string_view bytes) {
 Result<BackupHeader> BackupWriter::commit(BackupHeader header) {
   header.bytes = bytes_;
   header.checksum = XXH3_64bits_digest(&hash_->state);
-  if (::lseek(fd_, 0, SEEK_SET) != 0 || !write_all(fd_, encode_header(header)) ||
-      ::fsync(fd_) != 0) {
-    return failure("cannot write", beside_);
+  if (const int error = write_fully(fd_, 0, encode_header(header))) {
+    return failure("cannot write", beside_, error);
   }
+  if (::fsync(fd_) != 0) return failure("cannot write", beside_);
   Result<BackupHeader> read = read_backup(beside_);
   if (!read) return read.error();
   if (read.value().checksum != header.checksum || read.value().bytes != header.bytes) {
@@ -204,10 +183,10 @@ Result<BackupHeader> BackupWriter::commit(BackupHeader header) {
 
 Result<BackupHeader> read_backup(const std::string& path,
                                  const std::function<void(std::string_view)>& on_payload) {
-  const OpenFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.fd() < 0) return failure("cannot open", path);
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return failure("cannot open", path);
   std::string buffer(kPieceBytes, '\0');
-  ssize_t got = read_full(file.fd(), buffer.data(), kBackupHeaderBytes);
+  ssize_t got = read_full(file.get(), buffer.data(), kBackupHeaderBytes);
   if (got < 0) return failure("cannot read", path);
   Result<BackupHeader> header =
       decode_header(std::string_view(buffer).substr(0, static_cast<std::size_t>(got)), path);
@@ -216,7 +195,7 @@ Result<BackupHeader> read_backup(const std::string& path,
   XXH3_state_t hash;
   XXH3_64bits_reset(&hash);
   std::uint64_t bytes = 0;
-  while ((got = read_full(file.fd(), buffer.data(), buffer.size())) > 0) {
+  while ((got = read_full(file.get(), buffer.data(), buffer.size())) > 0) {
     const auto piece = std::string_view(buffer).substr(0, static_cast<std::size_t>(got));
     XXH3_64bits_update(&hash, piece.data(), piece.size());
     bytes += piece.size();
