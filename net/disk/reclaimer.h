@@ -1,5 +1,6 @@
 // Closes descriptors on a thread of its own. The last close of a removed file frees its blocks,
-// which for a large one takes as long as a hundred syncs.
+// which for a large one takes as long as a hundred syncs and can hold up the syncs of other files.
+// So such a file is first truncated in steps, unless it has another name or somebody has it open.
 #pragma once
 
 #include <cerrno>
