@@ -96,10 +96,19 @@ class Cutting {
       if (parts_.back().replica == nullptr) return failure(id, "has not started at this node");
     }
     for (const Part& part : parts_) {
+      if (part.replica->protocol().status().commit < part.first) hasten(part.replica->group());
       if (await_applied(env_, *part.replica, part.first, deadline - env_.clock.now())) continue;
       return failure(part.replica->group(), "is behind at this node");
     }
     return {};
+  }
+
+  // A follower learns of a commit with the next entry or heartbeat, and clients may be locked out
+  // until then. An empty transaction is such an entry.
+  void hasten(GroupId group) {
+    Request nothing;
+    nothing.transaction = true;
+    client_.group(group).post(nothing);
   }
 
   void await_snapshots() {

@@ -1,7 +1,9 @@
 // Whole runs with several groups.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
+#include <utility>
 
 #include "sim/run.h"
 #include "sim/workload/workload_table.h"
@@ -47,6 +49,31 @@ TEST(Shards, WithoutFaultsNoClientNoticesAMove) {
     EXPECT_GT(result.ok, 500U);
     EXPECT_EQ(result.fail + result.info, 0U);
   }
+}
+
+TEST(Shards, ABackupAtAFollowerKeepsNoClientWaitingForAHeartbeat) {
+  PlanShape shape = sharded(4);
+  shape.nodes = 3;
+  shape.time = seconds(30);
+  shape.workload = "register";
+  shape.faults = {"none"};
+  shape.options.insert({{"backup-ms", 300}, {"heartbeat-ms", 400}, {"election-timeout-ms", 1'600}});
+  shape.options.insert({{"slot-move-ms", 0}, {"flush-ms", 0}, {"typed-ms", 0}});
+  shape.options["split-after-ms"] = 0;
+  RecordedHistory recorded;
+  RunOptions options;
+  options.recorded = [&recorded](RecordedHistory history) { recorded = std::move(history); };
+  const RunResult result = run(generate_plan(3, shape), options);
+  ASSERT_EQ(std::ranges::count(result.marks, "a backup of several groups was restored"), 1);
+
+  Duration longest;
+  for (const check::Operation& operation : recorded.history.operations()) {
+    // After the first elections, and before the last phase stops nodes.
+    if (operation.invoke_time < seconds(6).ns || operation.invoke_time > seconds(15).ns) continue;
+    longest = std::max(longest, nanoseconds(operation.complete_time - operation.invoke_time));
+  }
+  EXPECT_GT(longest, Duration{});
+  EXPECT_LT(longest, milliseconds(100));
 }
 
 TEST(Shards, TheSamePlanGivesTheSameRun) {
