@@ -16,6 +16,7 @@ MINUTES ?= 30
 ENTRIES ?= 2
 NODES ?= 3
 GROUPS = 1
+TIME =
 PORT ?= 7001
 DEMO_SEEDS ?= 0..300
 DEMO_DEFECT ?= duplicate-command-applied
@@ -129,8 +130,8 @@ campaign: sim-build ## Many seeds: make campaign SEEDS=0..100000
 	@$(SIM) campaign --seeds $(SEEDS) --jobs $(JOBS)
 
 .PHONY: shard-campaign
-shard-campaign: sim-build ## The same with 2 to 8 groups and moves; goes on after Ctrl-C
-	@.ci/shard-campaign $(SIM) $(SEEDS) $(JOBS) build/shard-campaign
+shard-campaign: sim-build ## The same with 2 to 8 groups and moves; goes on after Ctrl-C: make shard-campaign [TIME=5s]
+	@.ci/shard-campaign $(SIM) $(SEEDS) $(JOBS) build/shard-campaign $(TIME)
 
 .PHONY: tuned-sim
 tuned-sim: setup-build ## A profile-guided build of the simulator, for campaigns of hours: build/tuned/bin/
