@@ -42,7 +42,8 @@ def _hasten(lists):
     """Half the time of a build is the optimiser's, and this one need not be quick."""
     text = lists.read_text(encoding="utf-8")
     assert "-O2 -DNDEBUG" in text
-    lists.write_text(text.replace("-O2 -DNDEBUG", "-O0 -w") + """
+    flags = "-O0 -w -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/="
+    lists.write_text(text.replace("-O2 -DNDEBUG", flags) + """
 set_target_properties(synchrodb_net PROPERTIES UNITY_BUILD OFF)
 set_source_files_properties(
   kv/state_machine.cc DIRECTORY engine PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -64,7 +65,9 @@ def released_server():
         _hasten(source / "CMakeLists.txt")
         _run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DSYNCHRODB_TESTS=OFF",
              "-DSYNCHRODB_PYTHON=OFF", "-DCMAKE_UNITY_BUILD=ON")
-        _run("cmake", "--build", build, "--target", "synchrodb-server")
+        # With relative paths, here and in __FILE__, ccache has the objects of another clone.
+        _run("cmake", "--build", build, "--target", "synchrodb-server",
+             env={**os.environ, "CCACHE_BASEDIR": str(FOLDER)})
     return str(server)
 
 
