@@ -157,7 +157,7 @@ if(SYNCHRODB_PYTHON)
       ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 
-  set_tests_properties(cluster.shards PROPERTIES FIXTURES_REQUIRED npm)
+  set_tests_properties(cluster.shards PROPERTIES FIXTURES_REQUIRED "npm;valkey")
 
   # The last release beside this build. Its server is built once, from git's history, which a shallow
   # clone does not have.

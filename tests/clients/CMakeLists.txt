@@ -29,6 +29,11 @@ target_link_libraries(hiredis_test PRIVATE synchrodb_options GTest::gtest GTest:
                                            ${HIREDIS})
 client_test(hiredis converse_test.py ${server} $<TARGET_FILE:hiredis_test>)
 
+add_test(NAME clients.valkey
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_valkey ${CMAKE_BINARY_DIR}/clients/valkey)
+set_tests_properties(clients.valkey PROPERTIES LABELS clients TIMEOUT 300 FIXTURES_SETUP valkey
+  SKIP_RETURN_CODE 77)
+
 set(node_folder ${CMAKE_BINARY_DIR}/clients/node)
 add_test(NAME clients.npm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/node/install ${node_folder})
 set_tests_properties(clients.npm PROPERTIES LABELS clients TIMEOUT 300 FIXTURES_SETUP npm)

@@ -331,8 +331,16 @@ def slot_counts(cluster):
     return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
 
 
-@pytest.mark.parametrize("cli", ["redis-cli"] + ["valkey-cli"] * bool(shutil.which("valkey-cli")))
-def test_redis_cli_reshards_and_rebalances(sharded, cli):
+@pytest.fixture(params=["redis-cli", "valkey-cli"])
+def cli(request, binaries):
+    fetched = Path(binaries.server).parents[1] / "clients/valkey/bin"
+    path = shutil.which(request.param) or shutil.which(request.param, path=fetched)
+    if path is None and request.param == "valkey-cli":
+        pytest.skip("valkey-cli is not installed, nor micromamba to fetch it")
+    return path
+
+
+def test_redis_cli_reshards_and_rebalances(cli, sharded):
     node = sharded.nodes[1]
     assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]  # valkey-cli asks
     keys = [f"key{i}" for i in range(5000)]
