@@ -55,11 +55,25 @@ foreach(source ${benchmarks})
     SYNCHRODB_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")
 endforeach()
 
-# The shape of the sources and of the binaries.
 function(python_test name)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endfunction()
+
+# Tests of real servers in real time. Each has two processors to itself, but for the background.
+function(real_time)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS real-time)
+  set_tests_properties(${ARGN} PROPERTIES PROCESSORS 2)
+endfunction()
+
+# Long computations, whose command begins with `nice`. One at a time, they take what CPU the real-time
+# tests leave.
+function(background)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS background)
+  set_tests_properties(${ARGN} PROPERTIES RESOURCE_LOCK background TIMEOUT 1800)
+endfunction()
+
+# The shape of the sources and of the binaries.
 python_test(layering.self_test layering/self_test.py)
 python_test(layering.includes layering/layering.py includes ${CMAKE_SOURCE_DIR})
 python_test(layering.banned_calls layering/layering.py banned ${CMAKE_SOURCE_DIR})
@@ -67,11 +81,11 @@ python_test(layering.one_definition layering/layering.py names ${CMAKE_SOURCE_DI
 python_test(layering.folders layering/layering.py folders ${CMAKE_SOURCE_DIR})
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/.ci/format-check)
 add_test(NAME types
-         COMMAND mypy --config-file ${CMAKE_SOURCE_DIR}/pyproject.toml
+         COMMAND nice mypy --config-file ${CMAKE_SOURCE_DIR}/pyproject.toml
                  --cache-dir ${CMAKE_BINARY_DIR}/mypy -p synchrodb
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/bindings/python)
-add_test(NAME lint COMMAND ${CMAKE_SOURCE_DIR}/.ci/lint)
-set_tests_properties(lint PROPERTIES TIMEOUT 1800 PROCESSORS 2)
+add_test(NAME lint COMMAND nice ${CMAKE_SOURCE_DIR}/.ci/lint)
+background(types lint)
 
 # The command line, against Debian's redis-server and a node with canned answers.
 foreach(side resp administration interactive)
@@ -132,8 +146,11 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
   set_tests_properties(defects.rules PROPERTIES LABELS defects)
   python_test(defects.judgement defects/judgement_test.py ${sim_with_defects})
   set_tests_properties(defects.judgement PROPERTIES LABELS defects)
-  python_test(defects.plans defects/defects.py replay --clean ${sim} --defects ${sim_with_defects})
+  add_test(NAME defects.plans
+           COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/defects/defects.py
+                   replay --clean ${sim} --defects ${sim_with_defects})
   set_tests_properties(defects.plans PROPERTIES LABELS defects)
+  background(defects.plans)
 endif()
 
 # The real server, and those who mean it no good or have no manners. They mostly wait.
@@ -153,8 +170,9 @@ if(SYNCHRODB_PYTHON)
                      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${subject}_test.py -q -rA
                      -p no:cacheprovider --server $<TARGET_FILE:synchrodb-server>
                      --cli $<TARGET_FILE:synchrodb-cli> --sim $<TARGET_FILE:synchrodb-sim>)
-    set_tests_properties(cluster.${subject} PROPERTIES TIMEOUT 900 LABELS cluster PROCESSORS 2
+    set_tests_properties(cluster.${subject} PROPERTIES TIMEOUT 900 LABELS cluster
       ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
+    real_time(cluster.${subject})
   endforeach()
 
   set_tests_properties(cluster.shards PROPERTIES FIXTURES_REQUIRED "npm;valkey")
@@ -166,10 +184,11 @@ if(SYNCHRODB_PYTHON)
                    ${CMAKE_CURRENT_SOURCE_DIR}/upgrades/upgrade_test.py -q -rA
                    -p no:cacheprovider --server $<TARGET_FILE:synchrodb-server>
                    --cli $<TARGET_FILE:synchrodb-cli> --sim $<TARGET_FILE:synchrodb-sim>)
-  set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800 LABELS upgrades PROCESSORS 2
+  set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800 LABELS upgrades
     RESOURCE_LOCK released_server
     SKIP_REGULAR_EXPRESSION "this clone does not have commit"
     ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
+  real_time(upgrades.node_by_node)
 endif()
 
 add_subdirectory(clients)

@@ -17,12 +17,14 @@ set_tests_properties(grpc.programs PROPERTIES FIXTURES_REQUIRED npm)
 set(tests database collections shards limits security programs)
 if(SYNCHRODB_PYTHON AND TARGET synchrodb-sim)
   python_test(grpc.kills kills_test.py ${programs} $<TARGET_FILE:synchrodb-sim>)
-  set_tests_properties(grpc.kills PROPERTIES PROCESSORS 2
-    ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python")
+  set_tests_properties(grpc.kills PROPERTIES ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python")
   list(APPEND tests kills)
 endif()
 list(TRANSFORM tests PREPEND grpc.)
 set_tests_properties(${tests} PROPERTIES LABELS grpc TIMEOUT 300)
+if(grpc.kills IN_LIST tests)
+  real_time(grpc.kills)
+endif()
 
 # It may have to build the released server first.
 python_test(grpc.batches batches_test.py ${programs})

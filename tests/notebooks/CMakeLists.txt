@@ -17,5 +17,4 @@ foreach(notebook ${notebooks})
     TIMEOUT 300 LABELS notebooks ENVIRONMENT "${environment};SYNCHRODB_NOTEBOOK=${name}")
 endforeach()
 
-# Real servers, in real time.
-set_tests_properties(notebooks.5_from_simulation_to_a_real_cluster PROPERTIES PROCESSORS 2)
+real_time(notebooks.5_from_simulation_to_a_real_cluster)
