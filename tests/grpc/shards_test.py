@@ -65,6 +65,11 @@ class Shards(Case):
         self.addCleanup(watch.cancel)
         return watch
 
+    def entries(self):
+        """In the logs of all groups."""
+        since = next(self.database.Scan(v1.ScanRequest(limit=1), timeout=DEADLINE)).since
+        return since.index + sum(since.others)
+
     def counts(self, database, request):
         answer = database.Transact(request, timeout=DEADLINE)
         return [int(result.fields[0].value) for result in answer.results]
@@ -170,17 +175,22 @@ class Shards(Case):
         self.assertEqual(next(changes)[0].deleted, keys[0])
 
     def test_a_write_without_a_name_takes_one_entry_whichever_group_came_before(self):
-        def entries():
-            since = next(self.database.Scan(v1.ScanRequest(limit=1), timeout=DEADLINE)).since
-            return since.index + sum(since.others)
-
         self.split()
         for key in KEYS * 2:  # the server learns where they are
             self.put(key, b"x")
-        before = entries()
+        before = self.entries()
         for key in KEYS * 50:
             self.put(key, b"x")
-        self.assertIn(entries() - before, range(150, 200))
+        self.assertIn(self.entries() - before, range(150, 200))
+
+    def test_a_read_over_groups_takes_no_entry(self):
+        self.split()
+        versions = [self.put(key, key) for key in KEYS]
+        before = self.entries()
+        for _ in range(20):
+            read = self.database.Read(v1.ReadRequest(operations=map(get, KEYS)), timeout=DEADLINE)
+            self.assertEqual([result.record.version for result in read.results], versions)
+        self.assertLess(self.entries() - before, 20)  # locks would take 100
 
     def test_a_flush_is_told_as_missed(self):
         self.split()
