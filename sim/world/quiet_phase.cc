@@ -42,9 +42,9 @@ void World::await_convergence() {
     return finish();
   }
   if (kernel_.now() > TrueTime{plan_.time.ns} + liveness_budget() + seconds(20)) {
-    // The last operations need not have met the group that is lost.
-    if (cluster_->groups() > 1) return judge_outage(std::move(open));
-    return violate({"liveness", std::move(open)});
+    // The last operations need not have met the group that is lost, or may have come before the
+    // change of members that lost it.
+    return judge_outage(std::move(open));
   }
   kernel_.after(kConvergenceLook, [this] { await_convergence(); });
 }

@@ -40,6 +40,12 @@ TEST(FoundPlans, Pass) {
   }
 }
 
+// The operator removes living voters beside one whose disk is gone, after the last operations.
+TEST(FoundPlans, AQuorumThatIsGivenAwayAtTheVeryEndIsNoViolation) {
+  const RunResult result = run(plan_in(SYNCHRODB_TEST_DATA "/quorum-given-away.json"));
+  EXPECT_EQ(result.verdict, Verdict::kUnknown) << result.violated << ": " << result.detail;
+}
+
 // Whether the partition cuts the link that matters depends on the noise, so several are tried.
 bool reaches(const std::string& name, const std::string& mark) {
   Plan plan = plan_in(SYNCHRODB_TEST_DATA "/plans/" + name);
