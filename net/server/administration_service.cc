@@ -293,6 +293,12 @@ kj::Promise<void> AdministrationService::remove(RemoveContext context) {
     if (node == parts_.identity.node && parts_.sharded()) {
       refuse(name + " would not see all groups remove it: ask another node. Nothing was changed");
     }
+    // A node whose disk is lost could never be removed afterwards.
+    const std::string needed = what_makes_it_needed(parts_, configuration().voters, node);
+    if (!needed.empty()) {
+      refuse("without " + name + " no majority would be running (" + needed +
+             "): nothing was changed. Start or remove the silent nodes first");
+    }
     change({{}, {}, {node}}, "removing " + name);
     await_other_groups(kChangePatience);
     parts_.transport.forget(node);

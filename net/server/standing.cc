@@ -79,4 +79,23 @@ std::string what_keeps_it_out(const ServerParts& parts, NodeId node, const std::
          "folder";
 }
 
+std::string what_makes_it_needed(const ServerParts& parts, std::vector<NodeId> voters,
+                                 NodeId node) {
+  const auto takes_part = [&parts](NodeId voter) {
+    const std::optional<Standing> standing = ask_standing(parts, voter, kPatience);
+    return standing && standing->kept_out.empty();
+  };
+  if (std::erase(voters, node) == 0) return "";
+  std::size_t answering = 0;
+  std::string silent;
+  for (const NodeId voter : voters) {
+    if (!takes_part(voter)) {
+      silent += (silent.empty() ? "node " : ", node ") + std::to_string(voter.value);
+    } else if (++answering * 2 > voters.size()) {
+      return "";
+    }
+  }
+  return takes_part(node) ? "no answer from " + silent : "";
+}
+
 }  // namespace synchrodb::net

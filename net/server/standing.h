@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "net/server/server_parts.h"
 
@@ -26,5 +27,9 @@ std::string what_it_lacks(const ServerParts& parts, NodeId node);
 // Why the node at `rpc`, which is to become a member as `node`, never can, for people; empty: it
 // can, or nobody answers there yet. Parks.
 std::string what_keeps_it_out(const ServerParts& parts, NodeId node, const std::string& rpc);
+
+// Why the cluster would stop without `node`, for people; empty: a majority of the other voters
+// answers, or `node` does not either. Parks.
+std::string what_makes_it_needed(const ServerParts& parts, std::vector<NodeId> voters, NodeId node);
 
 }  // namespace synchrodb::net

@@ -246,6 +246,19 @@ def test_the_only_voter_stays(cluster_of):
         assert "only voter" in said and took < 3
 
 
+def test_a_voter_stays_while_the_majority_needs_it(cluster_of):
+    with cluster_of(3) as cluster:
+        leader = cluster.nodes[cluster.leader()]
+        dead, living = (number for number in cluster.nodes if number != leader.id)
+        cluster.kill(dead)
+        said, _ = refusal(leader, "remove", living)
+        assert f"no majority would be running (no answer from node {dead})" in said
+        assert len(members(leader)) == 3 and leader.acknowledges()
+        leader.cli("cluster", "remove", dead)
+        leader.cli("cluster", "remove", living)
+        assert list(members(leader)) == [leader.id] and leader.acknowledges()
+
+
 def test_without_a_majority_nothing_is_changed(cluster_of):
     with cluster_of(3) as cluster:
         cluster.kill(2, 3)
