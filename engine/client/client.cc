@@ -5,6 +5,7 @@
 
 #include "consensus/defects.h"
 #include "engine/client/retry.h"
+#include "engine/client/split_read.h"
 #include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/given_back.h"
@@ -17,7 +18,8 @@ bool is_pipeline(const Request& request) {
 }
 
 bool asks_for_versions(const Request& request) {
-  return !request.transaction && equals_ignoring_case(request.commands[0][0], "synchrodb.versions");
+  return !request.transaction && request.watched.empty() &&
+         equals_ignoring_case(request.commands[0][0], "synchrodb.versions");
 }
 
 std::optional<Refusal> refusal_in(const Outcome& outcome) {
@@ -210,15 +212,16 @@ Outcome Client::refuse_spread() {
 
 // For WATCH, which needs no single moment: each key is watched from its own on.
 Outcome Client::read_versions(const Request& request) {
-  const std::vector<std::string>& argv = request.commands.front();
-  std::vector<Reply> versions;
-  for (std::size_t i = 1; i < argv.size(); ++i) {
-    Outcome one = read_request(encode(one_command({argv[0], argv[i]}, request.database)),
-                               ReadConsistency::kLinearizable);
-    if (!outcomes::answered(one)) return one;
-    versions.push_back(one.reply.elements().front());
+  const std::optional<SplitRead> read = SplitRead::of(request, routes());
+  SYNCHRODB_ASSERT(read, "versions are read key by key");
+  SplitRead::Replies replies;
+  for (const auto& [id, commands] : read->commands()) {
+    Outcome part = read_request(encode(one_command(commands.front(), request.database)),
+                                ReadConsistency::kLinearizable);
+    if (!outcomes::answered(part)) return part;
+    replies[id] = replies_of(std::move(part.reply));
   }
-  return outcomes::of(Reply::array(std::move(versions)));
+  return outcomes::of(read->join(std::move(replies)));
 }
 
 Outcome Client::route_wait(Request& request, Patience patience, Instant until) {

@@ -6,7 +6,8 @@ namespace synchrodb {
 namespace {
 
 bool answers_key_by_key(const CommandSpec& command) {
-  return command.name == "mget" || command.name == "exists" || command.name == "touch";
+  return command.name == "mget" || command.name == "exists" || command.name == "touch" ||
+         command.name == "synchrodb.versions";
 }
 
 }  // namespace

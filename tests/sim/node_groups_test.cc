@@ -20,9 +20,12 @@ class Loopback final : public Transport {
   bool send(PeerMessage) override { return true; }
   void call(NodeId, ClientRequest request, Instant, Done done) override {
     if (node_ == nullptr) return done(Error{ErrorCode::kUnavailable, "it is starting"});
+    ++calls;
     node_->on_request(std::move(request), std::make_unique<Answer>(std::move(done)));
   }
   void serve(PeerHandler* node) override { node_ = node; }
+
+  int calls = 0;
 
  private:
   struct Answer final : Responder {
@@ -93,6 +96,23 @@ TEST_F(NodeWithTwoGroups, ATransactionRightAfterAnotherTakesTwoCommits) {
     }
     disk.on_sync_started = nullptr;
     EXPECT_EQ(syncs, 20);
+  });
+}
+
+TEST_F(NodeWithTwoGroups, WatchAsksEachGroupOnce) {
+  run_client([this] {
+    using enum ReadConsistency;
+    std::vector<std::string> all{"SYNCHRODB.VERSIONS"};
+    std::vector<Reply> expected;
+    for (int i = 0; i < 100; ++i) {
+      all.push_back("key" + std::to_string(i));
+      write({"SET", all.back(), "v"});
+      expected.push_back(
+          client_.read({all.front(), all.back()}, kLinearizable).reply.elements().at(0));
+    }
+    transport_.calls = 0;
+    EXPECT_EQ(client_.read(all, kLinearizable).reply, Reply::array(expected));
+    EXPECT_EQ(transport_.calls, 2);
   });
 }
 
