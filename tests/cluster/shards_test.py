@@ -273,10 +273,8 @@ def test_scripts_and_functions_are_known_to_every_group(cluster_of):
 
 
 def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
-    with cluster_of(4, groups=3) as cluster:
+    with cluster_of(4, groups=3, follower_mode="moved") as cluster:
         settle(cluster)
-        for one in cluster.running():
-            one.call("CONFIG", "SET", "follower-mode", "moved")
         node = cluster.nodes[1]
         client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)])
         assert (len(client.get_primaries()), len(client.get_replicas())) == (3, 1)

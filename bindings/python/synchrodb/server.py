@@ -147,12 +147,18 @@ class Node:
             return connection.call(words, timeout)
 
     def acknowledges(self, timeout: float = 5) -> bool:
-        """Whether a write through it is acknowledged."""
-        from .resp import Connection
+        """Whether a write through it is acknowledged, or by the node that its -MOVED names."""
+        from .resp import Connection, ErrorReply
+
+        def write(address: str) -> Any:
+            with Connection(address, timeout=timeout) as connection:
+                return connection.call(["SET", PROBE, "1"])
 
         try:
-            with Connection(self.address, timeout=timeout) as connection:
-                return connection.call(["SET", PROBE, "1"]) == "OK"
+            reply = write(self.address)
+            if isinstance(reply, ErrorReply) and str(reply).startswith("MOVED "):
+                reply = write(str(reply).split()[-1])
+            return bool(reply == "OK")
         except _core.Error:
             return False
 
