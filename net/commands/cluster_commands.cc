@@ -242,7 +242,7 @@ Reply cluster_keyslot(Call& call) {
   return Reply::integer(hash_slot(call[2]));
 }
 
-// ---- Keys of a slot, by a scan of this node's keys: SCAN goes by slots, so it can start there.
+// ---- Keys of a slot in the selected database: SCAN goes by slots, so it can start there.
 
 // Calls `visit` with each key of the slot, as long as it returns true. An error if the read fails.
 template <class Visit>
@@ -250,7 +250,8 @@ std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
   // A cursor is a slot above 49 bits of hash (engine/kv/keyspace.h); zero is the start.
   std::string cursor = std::to_string(slot << 49);
   do {
-    Reply page = call.context.read({"SCAN", cursor, "COUNT", "1000"}, 0);
+    Reply page =
+        call.context.read({"SCAN", cursor, "COUNT", "1000"}, call.client.session.database());
     if (page.is_error()) return page;
     const std::vector<Reply> parts = std::move(page).elements();
     cursor = parts.at(0).text();

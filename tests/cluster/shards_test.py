@@ -431,6 +431,16 @@ def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(s
     assert set(told) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
 
 
+def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
+    client = connect(sharded.nodes[1])
+    client.call("SET", "{a}first", 1)
+    client.call("SELECT", 1)
+    client.call("SET", "{a}second", 1)
+    slot = client.call("CLUSTER", "KEYSLOT", "a")
+    sharded.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
+                 "the node has the key", 10)
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]
