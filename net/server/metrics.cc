@@ -8,6 +8,7 @@
 
 #include "engine/kv/shards/shard_state.h"
 #include "net/disk/hex.h"
+#include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {
@@ -188,7 +189,7 @@ void add_keys(Families& out, const ServerParts& parts) {
 // The synchrodb_raft_ gauges are those of the first group.
 void add_groups(Families& out, const ServerParts& parts) {
   out.gauge("synchrodb_slots_to_move", "Slots that are moving, or queued to.",
-            parts.replica()->state_machine().shards().directory.slots_left());
+            slots_to_move(parts.replica()->state_machine().shards()));
   for (const Replica* replica : parts.node.replicas()) {
     const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
       out.gauge(name, help, static_cast<double>(value),

@@ -19,16 +19,20 @@ const ShardState& first_group(const ServerParts& parts) {
   return parts.replica()->state_machine().shards();
 }
 
-// The assignments, cut where owners change, without what is in its place already.
-std::vector<Move> moves_of(const SlotMap& map, const std::vector<Assignment>& assignments) {
+// The assignments, cut where owners change, without what is in its place by then.
+template <class Assignments>
+std::vector<Move> moves_of(const SlotMap& map, const Assignments& assignments) {
+  std::vector<GroupId> owners;
+  for (const SlotMap::Run& run : map.runs()) owners.resize(run.slots.last + 1U, run.group);
   std::vector<Move> moves;
   for (const Assignment& one : assignments) {
-    for (std::uint32_t slot = one.slots.first; slot <= one.slots.last;) {
-      SlotRange slots = map.owned_from(static_cast<std::uint16_t>(slot));
-      slots.last = std::min(slots.last, one.slots.last);
-      const GroupId source = map.owner(slots.first);
-      if (source != one.target) moves.push_back({0, slots, source, one.target});
-      slot = slots.last + 1U;
+    for (std::uint16_t slot = one.slots.first; slot <= one.slots.last; ++slot) {
+      const GroupId source = std::exchange(owners[slot], one.target);
+      if (source == one.target) continue;
+      const bool goes_on = !moves.empty() && moves.back().slots.last + 1 == slot &&
+                           moves.back().source == source && moves.back().target == one.target;
+      if (!goes_on) moves.push_back({0, {slot, slot}, source, one.target});
+      moves.back().slots.last = slot;
     }
   }
   return moves;
@@ -83,6 +87,16 @@ bool await_rest(const ServerParts& parts) {
 
 }  // namespace
 
+std::uint32_t slots_to_move(const ShardState& first) {
+  const std::optional<Move>& under_way = first.directory.move;
+  if (!under_way) return 0;
+  SlotMap afterwards = first.map;
+  afterwards.learn({under_way->slots, under_way->target, under_way->id});
+  std::uint32_t count = under_way->slots.size();
+  for (const Move& move : moves_of(afterwards, first.directory.queue)) count += move.slots.size();
+  return count;
+}
+
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
   ShardWish wish{params.getGroups(), params.getRebalance(), {}};
   require(wish.groups <= kMostGroups, "a cluster has at most 1024 groups: nothing was changed");
@@ -106,7 +120,7 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
            " groups, and none is ever removed: nothing was changed");
   }
   if (shards.directory.move) {
-    refuse("slots are being moved, " + std::to_string(shards.directory.slots_left()) +
+    refuse("slots are being moved, " + std::to_string(slots_to_move(shards)) +
            " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
   }
   ShardPlan plan{std::max(wish.groups, now), parts.replica()->protocol().configuration().voters,
@@ -136,7 +150,7 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
 
 void fill_shards(const ServerParts& parts, wire::Shards::Builder out) {
   const Directory& directory = first_group(parts).directory;
-  out.setSlotsToMove(directory.slots_left());
+  out.setSlotsToMove(slots_to_move(first_group(parts)));
   auto groups = out.initGroups(static_cast<unsigned>(directory.groups()));
   for (unsigned i = 0; i < groups.size(); ++i) fill_shard(parts, GroupId{i + 1U}, groups[i]);
 }

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "engine/kv/shards/directory.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/wire/administration.capnp.h"
 #include "net/server/server_parts.h"
 
@@ -15,6 +15,9 @@ struct ShardWish {
   bool rebalance = false;
   std::vector<Assignment> moves;
 };
+
+// By the first group's state: those under way, and those queued that are not in their place yet.
+std::uint32_t slots_to_move(const ShardState& first);
 
 // Refuses what is out of bounds.
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params);

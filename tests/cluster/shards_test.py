@@ -441,6 +441,17 @@ def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
                  "the node has the key", 10)
 
 
+def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
+    node = sharded.nodes[1]
+    planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
+    assert [one["slots"] for one in planned["moves"]] == [[0, 8]]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=300)  # the first move takes seconds
+    node.cli("cluster", "move", "5000-11000,5000-11000", 2, "--no-wait")  # group 2 has 5462-10922
+    assert layout(node)["slots_to_move"] == 540
+    assert "synchrodb_slots_to_move 540" in node.cli("cluster", "metrics")
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]

@@ -10,8 +10,8 @@ namespace {
 std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shards) {
   const Directory& directory = shards.directory;
   if (directory.move) {
-    return Reply::error("ERR slots are being moved, " + std::to_string(directory.slots_left()) +
-                        " are left");
+    return Reply::error("ERR slots are being moved, at most " +
+                        std::to_string(directory.slots_left()) + " are left");
   }
   const std::uint64_t groups = std::max(plan.groups, directory.groups());
   for (const Assignment& assignment : plan.assignments) {
