@@ -8,6 +8,7 @@ import shutil
 import socket
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -450,6 +451,19 @@ def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
     node.cli("cluster", "move", "5000-11000,5000-11000", 2, "--no-wait")  # group 2 has 5462-10922
     assert layout(node)["slots_to_move"] == 540
     assert "synchrodb_slots_to_move 540" in node.cli("cluster", "metrics")
+
+
+def test_a_move_that_is_cancelled_fails(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", "0-16383", 3, check=False)
+        sharded.wait(lambda: layout(node)["slots_to_move"] > 0, "slots are moving")
+        sharded.nodes[2].cli("cluster", "cancel-moves")
+    astray = 16384 - slot_counts(sharded)[2]
+    assert moved.result().returncode != 0
+    assert f"{astray} slots are not where they were to go" in moved.result().stderr
 
 
 def test_what_cannot_be_done_is_refused_in_words(sharded):

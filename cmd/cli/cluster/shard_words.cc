@@ -136,8 +136,36 @@ void show_progress(std::uint32_t all, std::uint32_t left, double seconds) {
   std::fprintf(stderr, "\r\033[K%s (after Ctrl-C they go on moving)", line.c_str());
 }
 
+std::uint32_t count_astray(const std::vector<SlotMove>& planned, const Shards& shards) {
+  std::vector<std::uint64_t> owners(kHashSlots);
+  for (const Shard& shard : shards.groups) {
+    for (const Slots slots : shard.slots) {
+      for (std::size_t slot = slots.first; slot <= slots.last && slot < kHashSlots; ++slot) {
+        owners[slot] = shard.group;
+      }
+    }
+  }
+  std::uint32_t astray = 0;
+  for (const SlotMove& move : planned) {
+    for (std::size_t slot = move.slots.first; slot <= move.slots.last && slot < kHashSlots;
+         ++slot) {
+      if (owners[slot] != move.target) ++astray;
+    }
+  }
+  return astray;
+}
+
+int conclude_moves(const Operator& op, const std::vector<SlotMove>& planned, const Shards& shards) {
+  const std::uint32_t astray = count_astray(planned, shards);
+  if (astray == 0) return print_shards(op, shards);
+  return op.fail({ErrorCode::kUnavailable,
+                  std::to_string(astray) +
+                      " slots are not where they were to go: the moves were cancelled, or other "
+                      "moves have followed. See `cluster groups`"});
+}
+
 // The time-out is for each sign of progress, not for all of it.
-int follow_moves(Operator& op) {
+int follow_moves(Operator& op, const std::vector<SlotMove>& planned) {
   using Clock = std::chrono::steady_clock;
   const auto since = [](Clock::time_point then) {
     return std::chrono::duration<double>(Clock::now() - then).count();
@@ -149,7 +177,7 @@ int follow_moves(Operator& op) {
     const Result<Shards> shards = ask_shards(op);
     if (shows) std::fputs("\r\033[K", stderr);
     if (!shards) return op.fail(shards.error());
-    if (shards.value().slots_to_move == 0) return print_shards(op, shards.value());
+    if (shards.value().slots_to_move == 0) return conclude_moves(op, planned, shards.value());
     if (std::exchange(left, shards.value().slots_to_move) != shards.value().slots_to_move) {
       progressed = Clock::now();
     }
@@ -173,7 +201,7 @@ int plan_command(Operator& op, const ShardArguments& arguments) {
   const bool idle = moves.value().empty() && !op.json();
   if (arguments.wish.dry_run || arguments.no_wait || idle)
     return print_moves(op, moves.value(), arguments.wish.dry_run);
-  return follow_moves(op);
+  return follow_moves(op, moves.value());
 }
 
 int move_command(Operator& op, ShardArguments arguments) {
@@ -187,7 +215,7 @@ int cancel_command(Operator& op) {
   Result<Operator::Client*> node = op.node();
   if (!node) return op.fail(node.error());
   const Result<> cancelled = op.ask(node.value()->cancel_moves());
-  return cancelled ? follow_moves(op) : op.fail(cancelled.error());
+  return cancelled ? follow_moves(op, {}) : op.fail(cancelled.error());
 }
 
 }  // namespace
