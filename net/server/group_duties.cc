@@ -58,10 +58,10 @@ void follow_groups_option(const ServerParts& parts, bool is_founder) {
   sleep_until(parts.loop, monotonic_now() + seconds(2));  // in which the log is applied
   const std::uint64_t groups = parts.node.replicas().size();
   if (groups == wanted) return;
-  log_event(
-      LogLevel::kWarning, "shards",
-      "the option groups only counts when a cluster is founded: see `synchrodb-cli cluster split`",
-      {{"option", wanted}, {"cluster", groups}});
+  log_event(LogLevel::kWarning, "shards",
+            "the option groups differs from the cluster's, and is ignored: only that of a new "
+            "cluster's first leader counts. See `synchrodb-cli cluster split`",
+            {{"option", wanted}, {"cluster", groups}});
 }
 
 void keep_slots_even(const ServerParts& parts) {
