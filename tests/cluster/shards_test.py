@@ -462,7 +462,7 @@ def test_a_move_that_is_cancelled_fails(sharded):
         sharded.wait(lambda: layout(node)["slots_to_move"] > 0, "slots are moving")
         sharded.nodes[2].cli("cluster", "cancel-moves")
     astray = 16384 - slot_counts(sharded)[2]
-    assert moved.result().returncode != 0
+    assert moved.result().returncode == 1
     assert f"{astray} slots are not where they were to go" in moved.result().stderr
 
 

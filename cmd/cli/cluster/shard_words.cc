@@ -158,7 +158,7 @@ std::uint32_t count_astray(const std::vector<SlotMove>& planned, const Shards& s
 int conclude_moves(const Operator& op, const std::vector<SlotMove>& planned, const Shards& shards) {
   const std::uint32_t astray = count_astray(planned, shards);
   if (astray == 0) return print_shards(op, shards);
-  return op.fail({ErrorCode::kUnavailable,
+  return op.fail({ErrorCode::kInvalid,
                   std::to_string(astray) +
                       " slots are not where they were to go: the moves were cancelled, or other "
                       "moves have followed. See `cluster groups`"});
