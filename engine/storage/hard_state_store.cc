@@ -101,6 +101,7 @@ Result<> HardStateStore::recover(bool expected) {
 // that is not equal is damage of one copy, mended from the other.
 Result<> HardStateStore::mend(const std::vector<Judged>& a, const std::vector<Judged>& b) {
   std::vector<std::uint32_t> used;
+  std::vector<std::uint32_t> only_in_a;
   for (std::uint32_t i = 0; i < a.size(); ++i) {
     const bool a_good = a[i].verdict == Verdict::kGood;
     const bool b_good = b[i].verdict == Verdict::kGood;
@@ -111,6 +112,12 @@ Result<> HardStateStore::mend(const std::vector<Judged>& a, const std::vector<Ju
     if (slot.sequence != 0 && !slot_of_.emplace(slot.group, i).second) return hard_state_lost();
     slots_.push_back(slot);
     used.push_back(i);
+    if (a_good && b[i].verdict == Verdict::kBlank) only_in_a.push_back(i);
+  }
+  // An interrupted first change may be in the page cache alone. If B got it first, a loss of power
+  // would leave B the only copy, and damage to it would look like the loss of both.
+  if (!only_in_a.empty()) {
+    if (Result<> r = write_slots(0, only_in_a); !r) return r;
   }
   // Both copies are written again even if they are equal: if a sync failed before the restart, what
   // was read may be a page cache's belief, and will now be reported as durable.
