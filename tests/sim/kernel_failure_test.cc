@@ -188,7 +188,7 @@ TEST(FailureDeathTest, ARealSleepAborts) {
   EXPECT_DEATH(
       {
         Kernel kernel;
-        kernel.at(at_ms(1), [] { boost::this_fiber::sleep_for(std::chrono::milliseconds(1)); });
+        kernel.at(at_ms(1), [] { boost::this_fiber::sleep_for(std::chrono::seconds(30)); });
         kernel.run(at_ms(2));
       },
       "wait in real time leaked");
