@@ -23,30 +23,38 @@ void World::start_quiet_phase() {
     kernel_.after(liveness_budget(), [this] {
       if (!script_->finished()) judge_outage("the script's final phase did not end");
     });
-    script_->start_final([this] { kernel_.after(Duration{}, [this] { await_convergence(); }); });
+    script_->start_final([this] { start_convergence(); });
     return;
   }
   clients_.front()->start_final_operations(
       kernel_.now() + liveness_budget(), last_struck_.has_value(),
       [this](const std::optional<std::string>& missing) {
         if (missing) return judge_outage("in the last phase, no " + *missing + " was served");
-        kernel_.after(Duration{}, [this] { await_convergence(); });
+        start_convergence();
       });
 }
 
-void World::await_convergence() {
+// The last operations begin late if a client has waited out several timeouts at a node that is
+// down.
+void World::start_convergence() {
+  const TrueTime deadline =
+      std::max(TrueTime{plan_.time.ns} + seconds(20), kernel_.now()) + liveness_budget();
+  kernel_.after(Duration{}, [this, deadline] { await_convergence(deadline); });
+}
+
+void World::await_convergence(TrueTime deadline) {
   if (options_.behaviour != nullptr) return finish();
   std::string open = unsettled();
   if (open.empty()) {
     compare_contents();
     return finish();
   }
-  if (kernel_.now() > TrueTime{plan_.time.ns} + liveness_budget() + seconds(20)) {
+  if (kernel_.now() > deadline) {
     // The last operations need not have met the group that is lost, or may have come before the
     // change of members that lost it.
     return judge_outage(std::move(open));
   }
-  kernel_.after(kConvergenceLook, [this] { await_convergence(); });
+  kernel_.after(kConvergenceLook, [this, deadline] { await_convergence(deadline); });
 }
 
 std::string World::unsettled() {

@@ -75,7 +75,8 @@ class World {
   std::optional<std::string> legitimate_outage() const;
   std::optional<std::string> legitimate_outage(GroupId group) const;
   void start_quiet_phase();
-  void await_convergence();
+  void start_convergence();
+  void await_convergence(TrueTime deadline);
   // What is not at rest yet; empty: all is.
   std::string unsettled();
   std::string unsettled(GroupId group);
