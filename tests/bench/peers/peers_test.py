@@ -98,6 +98,12 @@ class Tables(unittest.TestCase):
         self.assertTrue(found["idle: CPU a node"].reached)
         self.assertIs(found["idle: resident a node"].reached, False)
 
+    def test_cpu_of_a_write_is_held_against_redis(self):
+        for seconds, reached in ((0.02, True), (0.03, False)):
+            self.middle["synchrodb", self.set_cell].cpu_per_1000 = seconds
+            found = {t.words: t for t in table.targets(self.middle, {}, {})}
+            self.assertIs(found["CPU of a write, pipeline 1, by redis's (load)"].reached, reached)
+
     def test_types_are_held_against_strings(self):
         middle = {
             (system, Cell("redis-benchmark", operation, 50, 1)): figures(throughput)

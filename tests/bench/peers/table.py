@@ -79,11 +79,12 @@ def targets(middle, failover, idle):
     found += grpc_targets(middle)
     for driver in ("load", "redis-benchmark"):
         found += [
-            throughput("set", 1, "redis", 0.5, driver),
-            throughput("set", 16, "redis", 0.5, driver),
-            throughput("get", 1, "redis", 0.85, driver),
-            throughput("get", 16, "redis", 0.35, driver),
+            throughput("set", 1, "redis", 0.65, driver),
+            throughput("set", 16, "redis", 0.55, driver),
+            throughput("get", 1, "redis", 0.9, driver),
+            throughput("get", 16, "redis", 0.9, driver),
         ]
+    found += [cpu_target(middle, 1, 2.4), cpu_target(middle, 16, 3)]
     found += type_targets(middle)
     gap = median(failover[OURS]) if failover.get(OURS) else None
     etcd_gap = median(failover["etcd"]) if failover.get("etcd") else None
@@ -95,6 +96,13 @@ def targets(middle, failover, idle):
         Target("idle: CPU a node", None if cpu is None else cpu * 100, 1, False, " %"),
         Target("idle: resident a node", resident, 32, False, " MiB"),
     ]
+
+
+def cpu_target(middle: dict, pipeline: int, bound: float) -> Target:
+    """What a write costs all nodes together."""
+    cell = Cell("load", "set", CLIENTS, pipeline)
+    return Target(f"CPU of a write, pipeline {pipeline}, by redis's (load)",
+                  ratio(middle, OURS, "redis", cell, "cpu_per_1000"), bound, False, "x")
 
 
 def grpc_targets(middle):
