@@ -466,6 +466,41 @@ def test_a_move_that_is_cancelled_fails(sharded):
     assert f"{astray} slots are not where they were to go" in moved.result().stderr
 
 
+def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
+    assert not layout(sharded.nodes[1])["may_be_stale"]
+    assert "out of date" not in sharded.nodes[1].cli("cluster", "groups")
+    stranger = sharded.new_node(4, via=1)
+    sharded.wait(lambda: stranger.cli("cluster", "groups", check=False).returncode == 0, "node 4 answers")
+    assert "out of date" in stranger.cli("cluster", "groups")
+    sharded.forget(4)
+
+    cut_off, removed = sharded.followers()
+    sharded.isolate(cut_off)
+    sharded.wait(lambda: layout(sharded.nodes[cut_off])["may_be_stale"], "the node misses its leader", 10)
+    sharded.heal()
+    settle(sharded)
+    sharded.remove(removed, via=cut_off)
+    sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
+
+
+def test_a_command_without_an_answer_says_whether_slots_move(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, check=False)
+        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3072, "some slots have moved")
+        sharded.kill(1)
+    assert moved.result().returncode == 3 and "the moves go on" in moved.result().stderr
+    sharded.wait_for_slots()
+    assert layout(sharded.nodes[2])["groups"][2]["slots"][0] == [0, 4095]
+
+    sharded.kill(2)
+    for flags, said in ((["--dry-run"], "nothing was changed"), ([], "may have taken effect")):
+        done = sharded.nodes[3].cli("cluster", "rebalance", "--timeout", 0.3, *flags, check=False)
+        assert done.returncode == 3 and said in done.stderr, done.stderr
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]

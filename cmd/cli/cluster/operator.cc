@@ -47,22 +47,24 @@ Result<Operator::Client*> Operator::node() {
   return client_.get();
 }
 
-Result<> Operator::ask(kj::Promise<void> promise) {
-  const Result<bool> done = ask(promise.then([] { return true; }));
+Result<> Operator::ask(kj::Promise<void> promise, const char* consequence) {
+  const Result<bool> done = ask(promise.then([] { return true; }), consequence);
   if (!done) return done.error();
   return {};
 }
 
-Error Operator::lost(const kj::Exception& exception) const {
+Error Operator::lost(const kj::Exception& exception, const char* consequence) const {
   Error error = net::error_of(exception);
   const std::string node = context_.options.rpc.text();
+  const auto ending = [consequence](const std::string& doubt) {
+    return consequence != nullptr ? consequence : doubt + ". `cluster status` shows what holds";
+  };
   if (error.code == ErrorCode::kUnavailable) {
     error.message = "the connection to " + node + " was lost before the answer came (" +
-                    error.message +
-                    "): whether the call took effect is unknown. `cluster status` shows what holds";
+                    error.message + "): " + ending("whether the call took effect is unknown");
   } else if (error.code == ErrorCode::kTimeout) {
-    error.message = "no answer from " + node + " within " + format_span(timeout_seconds_) +
-                    ": the call may still take effect. `cluster status` shows what holds";
+    error.message = "no answer from " + node + " within " + format_span(timeout_seconds_) + ": " +
+                    ending("the call may still take effect");
   }
   return error;
 }

@@ -32,10 +32,11 @@ class Operator {
   // A connection to the asked node; afresh after a failure.
   Result<Client*> node();
   void disconnect() { client_ = nullptr; }
-  // Waits for an answer, at most as long as the time-out.
+  // Waits for an answer, at most as long as the time-out. If none comes, the error ends with
+  // `consequence`; by default, that the outcome is unknown and `cluster status` shows it.
   template <class T>
-  Result<T> ask(kj::Promise<T> promise);
-  Result<> ask(kj::Promise<void> promise);
+  Result<T> ask(kj::Promise<T> promise, const char* consequence = nullptr);
+  Result<> ask(kj::Promise<void> promise, const char* consequence = nullptr);
 
   // Says what went wrong and, where there is something, what to do next; on standard output too
   // with --json. Returns the exit code.
@@ -45,7 +46,7 @@ class Operator {
   int done(const std::string& text, const Json& json) const;
 
  private:
-  Error lost(const kj::Exception& exception) const;
+  Error lost(const kj::Exception& exception, const char* consequence) const;
 
   const Context& context_;
   bool json_;
@@ -54,13 +55,13 @@ class Operator {
 };
 
 template <class T>
-Result<T> Operator::ask(kj::Promise<T> promise) {
+Result<T> Operator::ask(kj::Promise<T> promise, const char* consequence) {
   try {
     return context_.dialer.timer()
         .timeoutAfter(timeout(), kj::mv(promise))
         .wait(context_.io.waitScope);
   } catch (const kj::Exception& exception) {
-    return lost(exception);
+    return lost(exception, consequence);
   }
 }
 

@@ -20,6 +20,12 @@ using net::administration::ShardWish;
 using net::administration::SlotMove;
 using net::administration::Slots;
 
+// What it means if the node does not answer.
+constexpr const char* kNothingChanged = "nothing was changed. Ask another node";
+constexpr const char* kOutcomeUnknown =
+    "the call may have taken effect, or still may. See `cluster groups` at another node";
+constexpr const char* kMovesGoOn = "the moves go on. See `cluster groups` at another node";
+
 struct ShardArguments {
   ShardWish wish;
   std::string slots;
@@ -80,8 +86,15 @@ std::vector<std::string> shard_row(const Shard& shard) {
           ranges};
 }
 
+// The map and the moves are in the first group's log, which reaches a node only from its leader.
+bool may_be_stale(const Shards& shards) {
+  return shards.groups.empty() || shards.groups.front().leader == 0;
+}
+
 int print_shards(const Operator& op, const Shards& shards) {
-  Json json = {{"groups", Json::array()}, {"slots_to_move", shards.slots_to_move}};
+  Json json = {{"groups", Json::array()},
+               {"slots_to_move", shards.slots_to_move},
+               {"may_be_stale", may_be_stale(shards)}};
   std::vector<std::vector<std::string>> table = {
       {"GROUP", "LEADER", "VOTERS", "SLOTS", "KEYS", "MEMORY", "RANGES"}};
   for (const Shard& shard : shards.groups) {
@@ -99,6 +112,11 @@ int print_shards(const Operator& op, const Shards& shards) {
   text.pop_back();
   if (shards.slots_to_move > 0)
     text += "\n" + std::to_string(shards.slots_to_move) + " slots are still to move";
+  if (may_be_stale(shards)) {
+    text +=
+        "\nthis may be out of date: the node knows no leader of group 1. It may be cut off, or "
+        "not a member: see `cluster status`, or ask another node";
+  }
   return op.done(text, json);
 }
 
@@ -119,14 +137,14 @@ int print_moves(const Operator& op, const std::vector<SlotMove>& moves, bool dry
   return op.done(moves.empty() ? "no slot has to move" : text, json);
 }
 
-Result<Shards> ask_shards(Operator& op) {
+Result<Shards> ask_shards(Operator& op, const char* consequence) {
   Result<Operator::Client*> node = op.node();
   if (!node) return node.error();
-  return op.ask(node.value()->shards());
+  return op.ask(node.value()->shards(), consequence);
 }
 
 int groups_command(Operator& op) {
-  const Result<Shards> shards = ask_shards(op);
+  const Result<Shards> shards = ask_shards(op, kNothingChanged);
   return shards ? print_shards(op, shards.value()) : op.fail(shards.error());
 }
 
@@ -174,7 +192,7 @@ int follow_moves(Operator& op, const std::vector<SlotMove>& planned) {
   const auto start = Clock::now();
   auto progressed = start;
   for (std::uint32_t all = 0, left = 0;;) {
-    const Result<Shards> shards = ask_shards(op);
+    const Result<Shards> shards = ask_shards(op, kMovesGoOn);
     if (shows) std::fputs("\r\033[K", stderr);
     if (!shards) return op.fail(shards.error());
     if (shards.value().slots_to_move == 0) return conclude_moves(op, planned, shards.value());
@@ -196,7 +214,9 @@ int follow_moves(Operator& op, const std::vector<SlotMove>& planned) {
 int plan_command(Operator& op, const ShardArguments& arguments) {
   Result<Operator::Client*> node = op.node();
   if (!node) return op.fail(node.error());
-  const Result<std::vector<SlotMove>> moves = op.ask(node.value()->plan_shards(arguments.wish));
+  const Result<std::vector<SlotMove>> moves =
+      op.ask(node.value()->plan_shards(arguments.wish),
+             arguments.wish.dry_run ? kNothingChanged : kOutcomeUnknown);
   if (!moves) return op.fail(moves.error());
   const bool idle = moves.value().empty() && !op.json();
   if (arguments.wish.dry_run || arguments.no_wait || idle)
@@ -214,7 +234,7 @@ int move_command(Operator& op, ShardArguments arguments) {
 int cancel_command(Operator& op) {
   Result<Operator::Client*> node = op.node();
   if (!node) return op.fail(node.error());
-  const Result<> cancelled = op.ask(node.value()->cancel_moves());
+  const Result<> cancelled = op.ask(node.value()->cancel_moves(), kOutcomeUnknown);
   return cancelled ? follow_moves(op, {}) : op.fail(cancelled.error());
 }
 
