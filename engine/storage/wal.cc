@@ -95,11 +95,12 @@ Result<> Wal::write(BatchBuilder& batch) {
 }
 
 Result<> Wal::fill_ahead(std::uint32_t end) {
-  // Batches this large would gain little, and write everything twice.
-  constexpr std::uint32_t kLargeBatch = 128 * 1024 / kSector;
-  if (end - next_sector_ >= kLargeBatch) {
-    written_ = std::max(written_, end + kLargeBatch / 8);  // nor do the small ones between them
-  }
+  // Batches this large would gain little, and write everything twice. A move's parcel of whole
+  // values may be only half full, and must count as large.
+  constexpr std::uint32_t kLargeBatch = 56 * 1024 / kSector;
+  // So much of small batches after a large one starts no filler either.
+  constexpr std::uint32_t kBetweenLarge = 16 * 1024 / kSector;
+  if (end - next_sector_ >= kLargeBatch) written_ = std::max(written_, end + kBetweenLarge);
   if (end <= written_) return {};
   const std::uint32_t count = std::min(fill_ahead_, sectors_ - end);
   written_ = end + count;

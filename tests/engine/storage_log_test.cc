@@ -568,5 +568,27 @@ TEST_F(StorageLog, ANewSegmentIsWrittenAheadOfTheLog) {
   EXPECT_EQ(reopen().at(kGroup).entries.size(), 7U);
 }
 
+TEST_F(StorageLog, TheParcelsOfAMoveAreWrittenOnce) {
+  constexpr std::size_t kHalfAParcel = 60 << 10;
+  options_.segment_bytes = 1 << 20;
+  options_.fill_ahead_bytes = 256 << 10;
+  open();
+  const auto has_filler = [&] {
+    const std::string bytes = disk_.contents(storage::segment_name(1));
+    const auto last = static_cast<std::uint32_t>(bytes.find_last_not_of('\0') / storage::kSector);
+    return bytes.substr(last * storage::kSector, storage::kSector) == storage::filler(last, 1);
+  };
+  std::uint64_t index = 0;
+  while (index == 0 || has_filler()) {  // what the first, small batch has filled
+    append(kGroup, ++index, 1, kHalfAParcel);
+    ASSERT_LE(index, 5U);
+  }
+  append(kGroup, ++index, 1);  // a client's write between two parcels
+  EXPECT_FALSE(has_filler());
+  append(kGroup, ++index, 1, kHalfAParcel);
+  EXPECT_FALSE(has_filler());
+  EXPECT_EQ(reopen().at(kGroup).entries.size(), index);
+}
+
 }  // namespace
 }  // namespace synchrodb
