@@ -8,6 +8,7 @@ JOBS ?= $(shell nproc)
 SIM := build/release/bin/synchrodb-sim
 SIM_DEFECTS := build/defects/bin/synchrodb-sim
 SIM_DEV := build/dev/bin/synchrodb-sim
+TUNED_SERVER := build/tuned-server/synchrodb-server
 
 # Options of the targets below, for the command line: make campaign SEEDS=0..100000
 SEEDS ?= 0..10000
@@ -17,9 +18,14 @@ ENTRIES ?= 2
 NODES ?= 3
 GROUPS = 1
 TIME =
+TUNED =
 PORT ?= 7001
 DEMO_SEEDS ?= 0..300
 DEMO_DEFECT ?= duplicate-command-applied
+
+# With TUNED=1, a target depends on the profile-guided server and names it to its program.
+server_build := $(if $(filter 1,$(TUNED)),tuned-server)
+server_option := $(if $(server_build),--server $(CURDIR)/$(TUNED_SERVER))
 
 define configured
 	@cmake --preset $(1) --log-level=WARNING >build/$(1).configure.log 2>&1 \
@@ -101,17 +107,17 @@ bench: setup ## Run the benchmarks: make bench [FILTER=regex]
 	  echo "== $$(basename $$bench)"; "$$bench" --benchmark_filter='$(or $(FILTER),.)' || exit; done
 
 .PHONY: bench-peers
-bench-peers: ## Against redis and etcd, one run: make bench-peers [ARGS="--quick"; ARGS=--help]
+bench-peers: $(server_build) ## Against redis and etcd, one run: make bench-peers [TUNED=1] [ARGS="--quick"; ARGS=--help]
 	@.ci/setup build test peers && mkdir -p build
 	$(call configured,release)
 	@cmake --build --preset release -j $(JOBS) --target binaries synchrodb-load
-	@tests/bench/peers/peers.py $(ARGS)
+	@tests/bench/peers/peers.py $(server_option) $(ARGS)
 
 .PHONY: bench-shards
-bench-shards: ## What several groups cost: a move, a transaction, throughput beside one group, idle groups
+bench-shards: $(server_build) ## What several groups cost: a move, a transaction, throughput beside one group, idle groups
 	@.ci/setup build test && mkdir -p build
 	$(call built,release,binaries)
-	@tests/bench/shards.py $(ARGS)
+	@tests/bench/shards.py $(server_option) $(ARGS)
 
 .PHONY: redis-suite
 redis-suite: build ## Redis' own test suite against a node: make redis-suite [ARGS="--basic --names"; ARGS=--help]
@@ -119,11 +125,11 @@ redis-suite: build ## Redis' own test suite against a node: make redis-suite [AR
 	@tests/clients/redis_suite.py $(ARGS)
 
 .PHONY: soak
-soak: ## Faults on real processes, judged: make soak [MINUTES=30] [ARGS="--kills 500"; ARGS=--help]
+soak: $(server_build) ## Faults on real processes, judged: make soak [MINUTES=30] [ARGS="--kills 500"; ARGS=--help]
 	@.ci/setup build test && mkdir -p build
 	$(call configured,release)
 	@cmake --build --preset release -j $(JOBS) --target binaries
-	@tests/cluster/soak.py --minutes $(MINUTES) $(ARGS)
+	@tests/cluster/soak.py --minutes $(MINUTES) $(server_option) $(ARGS)
 
 .PHONY: campaign
 campaign: sim-build ## Many seeds: make campaign SEEDS=0..100000
@@ -135,7 +141,12 @@ shard-campaign: sim-build ## The same with 2 to 8 groups and moves; goes on afte
 
 .PHONY: tuned-sim
 tuned-sim: setup-build ## A profile-guided build of the simulator, for campaigns of hours: build/tuned/bin/
-	@.ci/tuned-sim $(JOBS)
+	@.ci/tuned sim $(JOBS)
+
+.PHONY: tuned-server
+tuned-server: build ## A profile-guided build of the server; TUNED=1 gives it to package, soak and the benchmarks
+	@.ci/setup tuned
+	@.ci/tuned server $(JOBS)
 
 .PHONY: defects
 defects: defects-sim-build ## Table: each deliberate defect, and the seed that finds it
@@ -186,11 +197,11 @@ bare-clone: ## Continuous integration in a fresh clone of the last commit
 	@.ci/bare-clone-check
 
 .PHONY: package
-package: ## Make a Debian package and a Python wheel: build/package/ (how to install: packaging/README.md)
+package: $(server_build) ## Make a Debian package and a Python wheel: build/package/ (how to install: packaging/README.md)
 	@.ci/setup build package wheel
 	@mkdir -p build
 	$(call built,release,binaries)
-	@.ci/package
+	@.ci/package $(server_option)
 
 .PHONY: fresh-machine
 fresh-machine: ## The first hour and the packages of the last commit, on a bare Debian in a folder

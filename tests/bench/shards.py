@@ -21,11 +21,11 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 
 from client import Client  # noqa: E402
-from local_cluster import LocalCluster  # noqa: E402
+from local_cluster import Binaries, LocalCluster  # noqa: E402
 
 
-def start(groups):
-    return LocalCluster(3, options={"groups": groups}, fault_injection=False)
+def start(options, groups):
+    return LocalCluster(3, Binaries(options.server), options={"groups": groups}, fault_injection=False)
 
 
 def settle(cluster, groups):
@@ -71,7 +71,7 @@ def measure_moves(options):
 
 
 def measure_move(options, value_bytes):
-    with start(2) as cluster:
+    with start(options, 2) as cluster:
         settle(cluster, 2)
         node = cluster.nodes[1]
         node.cli("cluster", "move", "0-16383", 1)
@@ -104,7 +104,7 @@ def measure_backup(cluster, write):
 
 def measure_busy_move(options):
     """One slot of 200,000 keys, which 50 clients overwrite as fast as they can."""
-    with start(2) as cluster:
+    with start(options, 2) as cluster:
         settle(cluster, 2)
         node = cluster.nodes[1]
         load = ["-r", "200000", "-P", "16", "SET", "{b}:__rand_int__", "x" * 100]  # in the first group
@@ -133,7 +133,7 @@ def measure_busy_collections(options):
     loads = {"hash": ["HSET", "b", "__rand_int__", element], "sorted set": ["ZADD", "b", "__rand_int__", element],
              "list": ["LPUSH", "b", element], "stream": ["XADD", "b", "*", "field", element]}
     for kind, command in loads.items():
-        with start(2) as cluster:
+        with start(options, 2) as cluster:
             settle(cluster, 2)
             node = cluster.nodes[1]
             load = ["-r", str(10**9), *command]
@@ -161,7 +161,7 @@ def sets_at(node):
 
 def measure_transaction(options):
     """Through every node. Without a pause a transaction also waits for the last one to release its lock."""
-    with start(2) as cluster:
+    with start(options, 2) as cluster:
         settle(cluster, 2)
         for pace, pause in (("2 ms apart", 0.002), ("back to back", 0)):
             one, two = [], []
@@ -176,7 +176,7 @@ def measure_transaction(options):
 
 def measure_reads(options):
     """Through every node."""
-    with start(2) as cluster:
+    with start(options, 2) as cluster:
         settle(cluster, 2)
         cluster.nodes[1].call("MSET", "a", 1, "b", 2, "c", 3)
         one, two = [], []
@@ -187,14 +187,14 @@ def measure_reads(options):
         print(f"MGET, median: {within:.2f} ms in one group, {over:.2f} ms over two: {over / within:.1f} times")
 
 
-def measure_throughput():
+def measure_throughput(options):
     for pipeline, requests in ((1, 60_000), (16, 200_000)):
         rates = []
         for groups, option, flags in ((1, ("pipeline-order", "strict"), []),
                                       (3, ("pipeline-order", "strict"), []),
                                       (3, ("pipeline-order", "per-slot"), []),
                                       (3, ("follower-mode", "moved"), ["--cluster"])):
-            with start(groups) as cluster:
+            with start(options, groups) as cluster:
                 settle(cluster, groups)
                 for node in cluster.running():
                     node.call("CONFIG", "SET", *option)
@@ -243,7 +243,7 @@ def fail_over(cluster):
 
 def measure_idle(options):
     for groups in (1, options.groups):
-        with start(groups) as cluster:
+        with start(options, groups) as cluster:
             await_rest(cluster, groups)
             before = [cpu_seconds(node) for node in cluster.running()]
             time.sleep(options.seconds)
@@ -255,7 +255,7 @@ def measure_idle(options):
 
 MEASUREMENTS = {"move": measure_moves, "busy-move": measure_busy_move,
                 "busy-collections": measure_busy_collections, "transaction": measure_transaction,
-                "read": measure_reads, "throughput": lambda _: measure_throughput(), "idle": measure_idle}
+                "read": measure_reads, "throughput": measure_throughput, "idle": measure_idle}
 
 
 def main():
@@ -264,6 +264,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency or idle time")
     parser.add_argument("--groups", type=int, default=1000, help="that are idle")
     parser.add_argument("--only", choices=MEASUREMENTS)
+    parser.add_argument("--server", help="another synchrodb-server")
     options = parser.parse_args()
     for name, measure in MEASUREMENTS.items():
         if options.only in (None, name):

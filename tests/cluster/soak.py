@@ -219,8 +219,9 @@ def main():
     except KeyboardInterrupt:
         print("\ninterrupted", file=sys.stderr)
     print(table(total))
+    server = f" --server {arguments.server}" if arguments.server else ""
     for seed in total.failures:
-        print(f"repeat a failure: tests/cluster/soak.py --round {seed} --groups {arguments.groups}")
+        print(f"repeat a failure: tests/cluster/soak.py --round {seed} --groups {arguments.groups}{server}")
     return 1 if total.failures else 0
 
 

@@ -33,3 +33,5 @@ gtest_discover_tests(test_load DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 120 LABEL
 python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>
             $<TARGET_FILE:synchrodb-server>)
 python_test(peers.unit peers_test.py)
+python_test(peers.training training.py $<TARGET_FILE:synchrodb-server> $<TARGET_FILE:synchrodb-cli>
+            --requests 200)
