@@ -1,13 +1,10 @@
 #include "engine/wire/frame.h"
 
-#include <cstring>
-
 #include "engine/storage/crc32c.h"
 
 namespace synchrodb {
 namespace {
 
-constexpr char kMagic[4] = {'S', 'y', 'D', 'B'};
 constexpr std::size_t kVersionAt = 4;
 constexpr std::size_t kKindAt = 6;
 constexpr std::size_t kZeroAt = 7;
@@ -42,7 +39,7 @@ void seal_frame(std::string& frame, FrameKind kind) {
   SYNCHRODB_ASSERT(frame.size() >= kFrameHeaderBytes && frame.size() % 8 == 0,
                    "a frame is a header and whole words");
   SYNCHRODB_ASSERT(frame.size() <= kMaxFrameBytes, "the message does not fit a frame");
-  std::memcpy(frame.data(), kMagic, sizeof kMagic);
+  kFrameMagic.copy(frame.data(), kFrameMagic.size());
   frame[kVersionAt] = static_cast<char>(kProtocolVersion & 0xff);
   frame[kVersionAt + 1] = static_cast<char>(kProtocolVersion >> 8);
   frame[kKindAt] = static_cast<char>(kind);
@@ -56,7 +53,7 @@ Result<std::size_t> frame_size(std::string_view header) {
     return corrupt("header: " + std::to_string(header.size()) + " of " +
                    std::to_string(kFrameHeaderBytes) + " bytes");
   }
-  if (std::memcmp(header.data(), kMagic, sizeof kMagic) != 0) return corrupt("magic: not SyDB");
+  if (!header.starts_with(kFrameMagic)) return corrupt("magic: not SyDB");
   const std::uint32_t version = load32(header, kVersionAt) & 0xffff;
   if (version != kProtocolVersion) {
     return Error{ErrorCode::kUnsupported, "frame: version: " + std::to_string(version) +

@@ -22,6 +22,7 @@ namespace synchrodb {
 
 enum class FrameKind : std::uint8_t { kPeer = 1, kClientRequest = 2, kClientReply = 3 };
 
+inline constexpr std::string_view kFrameMagic = "SyDB";
 inline constexpr std::uint16_t kProtocolVersion = 1;
 inline constexpr std::size_t kFrameHeaderBytes = 16;
 // Header and body. Larger frames are neither made nor accepted.

@@ -14,7 +14,10 @@ interface Node {
   # For nodes of the same cluster. `back` is the caller's own service: of the two connections between
   # two nodes that of the lower id carries messages both ways, and that of the higher requests; either
   # everything where it is the only one. Null from older nodes with the higher id.
-  peer @0 (hello :Hello, back :Peer) -> (hello :Hello, peer :Peer);
+  # `readsFrames`: on this connection, its sender takes frames of kind kPeer between the RPC messages
+  # (net/peer/frame_channel.h). Older nodes do not, and get them by `deliver`.
+  peer @0 (hello :Hello, back :Peer, readsFrames :Bool)
+       -> (hello :Hello, peer :Peer, readsFrames :Bool);
   # For operators. `password` is empty where the server has none: in protected mode it is then for
   # loopback, and for who shows a certificate, alone.
   administration @1 (password :Data) -> (administration :Administration);
@@ -52,7 +55,8 @@ struct Address {
 }
 
 interface Peer {
-  # Messages of consensus, each a frame of kind kPeer. One-way: whatever is lost is lost.
+  # Messages of consensus, each a frame of kind kPeer, where either node does without `readsFrames`.
+  # One-way: whatever is lost is lost.
   deliver @0 (frames :List(Data)) -> stream;
   # A client's request that another node forwards: frames of kinds kClientRequest and kClientReply.
   request @1 (frame :Data) -> (frame :Data);

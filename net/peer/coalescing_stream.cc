@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "consensus/assert.h"
+
 namespace synchrodb::net {
 namespace {
 
@@ -27,16 +29,31 @@ kj::Promise<std::size_t> CoalescingStream::tryRead(void* buffer, std::size_t lea
   std::memcpy(to, ahead_.begin() + ahead_begin_, have);
   ahead_begin_ += have;
   if (have >= least) return have;
-  if (most - have >= kReadAhead / 2 && allowance_ == kNoLimit) {  // large: no second copy
+  if (most - have >= kMostBuffered && allowance_ == kNoLimit) {  // large: no second copy
     return read_in_parts(to, have, least, most);
   }
-  return inner_->tryRead(ahead_.begin(), 1, kReadAhead)
-      .then([this, to, have, least, most](std::size_t read) -> kj::Promise<std::size_t> {
-        if (read == 0) return have;
+  return read_ahead().then([this, to, have, least, most](bool more) -> kj::Promise<std::size_t> {
+    if (!more) return have;
+    return behind(have, tryRead(to + have, least - have, most - have));
+  });
+}
+
+void CoalescingStream::skip(std::size_t bytes) {
+  SYNCHRODB_ASSERT(bytes <= ahead_end_ - ahead_begin_, "only what has arrived is skipped");
+  ahead_begin_ += bytes;
+}
+
+kj::Promise<bool> CoalescingStream::read_ahead() {
+  const std::size_t kept = ahead_end_ - ahead_begin_;
+  SYNCHRODB_ASSERT(kept <= kMostBuffered, "there is room to read into");
+  std::memmove(ahead_.begin(), ahead_.begin() + ahead_begin_, kept);
+  ahead_begin_ = 0;
+  ahead_end_ = kept;
+  return inner_->tryRead(ahead_.begin() + kept, 1, kReadAhead - kept)
+      .then([this](std::size_t read) {
         account(read);
-        ahead_begin_ = 0;
-        ahead_end_ = read;
-        return behind(have, tryRead(to + have, least - have, most - have));
+        ahead_end_ += read;
+        return read > 0;
       });
 }
 
@@ -73,19 +90,33 @@ kj::Promise<void> CoalescingStream::write(kj::ArrayPtr<const kj::ArrayPtr<const 
   } else {
     flush_this_turn();
   }
-  return written();
+  return when_writable();
+}
+
+void CoalescingStream::queue(std::string_view bytes) {
+  const auto* first = reinterpret_cast<const kj::byte*>(bytes.data());
+  queued_.insert(queued_.end(), first, first + bytes.size());
+}
+
+bool CoalescingStream::flush_now() {
+  urgent_ = true;
+  if (!broken_ && !std::exchange(flushing_, true)) {
+    flusher_ = kj::evalNow([this] { return flush(); }).eagerlyEvaluate([this](kj::Exception&&) {
+      fail();
+    });
+  }
+  return writable();
 }
 
 bool CoalescingStream::may_wait(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) const {
   return is_held_ != nullptr && unacknowledged_ < kMostUnacknowledged && is_held_(message);
 }
 
-kj::Promise<void> CoalescingStream::written() {
+kj::Promise<void> CoalescingStream::when_writable() {
+  if (writable()) return kj::READY_NOW;
   if (broken_) return KJ_EXCEPTION(DISCONNECTED, "an earlier write to the peer failed");
-  // One waiter stops the RPC system: it writes one message after the other.
-  if (queued_.size() < kHighWater || room_.get() != nullptr) return kj::READY_NOW;
   auto paf = kj::newPromiseAndFulfiller<void>();
-  room_ = kj::mv(paf.fulfiller);
+  waiting_.push_back(kj::mv(paf.fulfiller));
   return kj::mv(paf.promise);
 }
 
@@ -112,10 +143,7 @@ kj::Promise<void> CoalescingStream::flush() {
   unacknowledged_ = 0;
   leaving_.swap(queued_);
   queued_.clear();
-  if (room_.get() != nullptr) {
-    auto room = kj::mv(room_);
-    room->fulfill();
-  }
+  for (auto& writer : std::exchange(waiting_, {})) writer->fulfill();
   return inner_->write(leaving_.data(), leaving_.size()).then([this]() -> kj::Promise<void> {
     // A large message must not cost its memory for ever.
     if (leaving_.capacity() > 2 * kHighWater) leaving_ = {};
@@ -128,9 +156,8 @@ kj::Promise<void> CoalescingStream::flush() {
 void CoalescingStream::fail() {
   broken_ = true;
   inner_->abortRead();
-  if (room_.get() != nullptr) {
-    auto room = kj::mv(room_);
-    room->reject(KJ_EXCEPTION(DISCONNECTED, "the write to the peer failed"));
+  for (auto& writer : std::exchange(waiting_, {})) {
+    writer->reject(KJ_EXCEPTION(DISCONNECTED, "the write to the peer failed"));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <limits>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,9 @@ namespace synchrodb::net {
 // more than kHighWater bytes are queued.
 class CoalescingStream final : public kj::AsyncIoStream {
  public:
+  // So much input can be looked at in place. Larger messages are read into their own memory.
+  static constexpr std::size_t kMostBuffered = 32 * 1024;
+
   explicit CoalescingStream(kj::Own<kj::AsyncIoStream> inner);
 
   // From now on what nobody waits for (acknowledgement.h) travels with what is sent next, or leaves
@@ -37,6 +41,22 @@ class CoalescingStream final : public kj::AsyncIoStream {
   void limit_input(std::size_t bytes) { allowance_ = bytes; }
   void lift_input_limit() { allowance_ = kNoLimit; }
 
+  // What has arrived and has not been read or skipped; valid until the next read.
+  std::string_view buffered() const {
+    return {ahead_.asChars().begin() + ahead_begin_, ahead_end_ - ahead_begin_};
+  }
+  void skip(std::size_t bytes);
+  // Waits until more is buffered, where at most kMostBuffered bytes are; false: the input has
+  // ended.
+  kj::Promise<bool> read_ahead();
+
+  // Writing without promises: queued bytes leave with flush_now() at the latest, in order with what
+  // is written. False: the stream is backed up or broken, and the caller waits for when_writable(),
+  // which fails if it is broken.
+  void queue(std::string_view bytes);
+  bool flush_now();
+  kj::Promise<void> when_writable();
+
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override;
   kj::Promise<void> write(const void* bytes, std::size_t size) override;
   kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override;
@@ -53,7 +73,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
 
  private:
   static constexpr std::size_t kHighWater = 1 << 20;
-  static constexpr std::size_t kReadAhead = 64 * 1024;
+  static constexpr std::size_t kReadAhead = 2 * kMostBuffered;
   // Of a large message, at least so much is read at once.
   static constexpr std::size_t kPart = 16 * 1024;
   // Longer than from one heartbeat to the next, at the defaults.
@@ -72,7 +92,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
                                          std::size_t most);
   void account(std::size_t read);
   bool may_wait(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) const;
-  kj::Promise<void> written();
+  bool writable() const { return !broken_ && queued_.size() < kHighWater; }
   void flush_later();
   void flush_this_turn();
   kj::Promise<void> flush();
@@ -92,7 +112,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
   bool flushing_ = false;
   bool urgent_ = false;  // something in the queue may not wait
   bool broken_ = false;
-  kj::Own<kj::PromiseFulfiller<void>> room_;
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_;  // for room
   bool held_ = false;
   kj::Promise<void> patience_ = nullptr;
   kj::Promise<void> flusher_ = nullptr;  // these last: they refer to all of the above

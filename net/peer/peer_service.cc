@@ -49,20 +49,8 @@ class RemoteResponder final : public Responder {
 }  // namespace
 
 kj::Promise<void> RpcTransport::PeerService::deliver(DeliverContext context) {
-  LinkCounters& counters = transport_.counters_;
-  transport_.note_message(from_);
-  for (const auto bytes : context.getParams().getFrames()) {
-    ++counters.messages_received;
-    counters.bytes_received += bytes.size();
-    Result<PeerMessage> message = decode_frame(as_view(bytes));
-    const bool sound = message.ok() && message.value().from == from_ &&
-                       message.value().to == transport_.identity_.node;
-    if (!sound) {
-      ++counters.frames_malformed;
-    } else if (transport_.handler_ != nullptr) {
-      transport_.handler_->on_message(std::move(message).value());
-    }
-  }
+  for (const auto bytes : context.getParams().getFrames())
+    transport_.receive(from_, as_view(bytes));
   return kj::READY_NOW;
 }
 

@@ -3,14 +3,12 @@
 #include <kj/debug.h>
 
 #include <algorithm>
-#include <deque>
-#include <optional>
 #include <utility>
 
 #include "engine/env/sync.h"
 #include "engine/wire/codec.h"
 #include "net/loop/refusal.h"
-#include "net/peer/coalescing_stream.h"
+#include "net/peer/link.h"
 #include "net/peer/peer_service.h"
 
 namespace synchrodb::net {
@@ -18,137 +16,12 @@ namespace {
 
 constexpr Duration kDeadlineLook = milliseconds(10);
 constexpr Duration kLookAtWaits = milliseconds(500);
-// A follower answers its leader several times in this time.
-constexpr Duration kSilence = seconds(2);
 // What waited for the end of a long command has so long to be answered.
 constexpr Duration kTimeAfterWork = seconds(1);
-// Of one call, unless a single frame is larger. A peer sees nothing of a call before its last byte:
-// over a slow link, all that may be in flight at once would take longer than an election timeout.
-constexpr std::size_t kDeliveredAtOnce = std::size_t{64} << 10;
-// What is copied more than once on its way is copied for one peer a turn.
-constexpr std::size_t kLargeMessage = std::size_t{256} << 10;
-
-// How large a message is that has large parts at all.
-std::size_t weight_of(const Message& message) {
-  std::size_t bytes = 0;
-  if (const auto* append = std::get_if<AppendRequest>(&message)) {
-    for (const EntryRef& entry : append->entries) bytes += entry->size();
-  }
-  return bytes;
-}
 
 }  // namespace
 
-// ---- A connection ------------------------------------------------------------------------------
-
-struct RpcTransport::Link final : kj::TaskSet::ErrorHandler {
-  Link(NodeId to, bool lower, Loop& loop)
-      : node(to),
-        own_is_lower(lower),
-        calls(kj::heap<kj::TaskSet>(*this)),
-        calls_over_back(*this),
-        delayed(*this),
-        closed(loop) {}
-
-  void taskFailed(kj::Exception&&) override {}  // the promises handle their own failures
-
-  bool up() const { return peer != nullptr || back != nullptr; }
-  // Messages take the connection of the lower id and requests that of the higher, while there are
-  // two: a long answer then holds up no heartbeat.
-  bool messages_over_back() const { return back != nullptr && (peer == nullptr || !own_is_lower); }
-  bool requests_over_back() const { return back != nullptr && (peer == nullptr || own_is_lower); }
-  wire::Peer::Client& way(bool through_back) {
-    return KJ_ASSERT_NONNULL(through_back ? back : peer);
-  }
-
-  // While connected.
-  struct Connection {
-    Connection(kj::Own<kj::AsyncIoStream> plain, kj::Timer& timer)
-        : stream(kj::mv(plain)),
-          network(stream, capnp::rpc::twoparty::Side::CLIENT, generous_reader()),
-          system(capnp::makeRpcClient(network)) {
-      stream.hold_acknowledgements(timer);
-    }
-
-    static capnp::ReaderOptions generous_reader() {
-      capnp::ReaderOptions options;
-      options.traversalLimitInWords = std::uint64_t{1} << 26;  // a frame may have 64 MiB
-      return options;
-    }
-
-    CoalescingStream stream;
-    capnp::TwoPartyVatNetwork network;
-    capnp::RpcSystem<capnp::rpc::twoparty::VatId> system;
-  };
-
-  // Messages take another way from now on: what is under way is left to itself.
-  void turn_away() {
-    sending = nullptr;
-    window_full = false;
-  }
-
-  // The other's connection has ended, or is not to be used.
-  void give_up_back() {
-    back = nullptr;
-    back_number = 0;
-    if (over_back) turn_away();
-  }
-
-  // The own connection has ended, and with it what was under way on it.
-  void disconnect() {
-    if (!over_back) turn_away();
-    if (back == nullptr) {
-      queue.clear();
-      queued_bytes = 0;
-    }
-    peer = nullptr;
-    calls = kj::heap<kj::TaskSet>(*this);
-    connection = nullptr;
-  }
-
-  // A frame, or a large message that becomes one when its turn has come.
-  struct Queued {
-    std::string frame;
-    std::optional<PeerMessage> message;
-    std::size_t bytes;
-  };
-
-  // What of the queue the next call carries.
-  struct Delivery {
-    std::size_t frames = 0;
-    std::size_t bytes = 0;
-  };
-  Delivery next_delivery() const {
-    Delivery next;
-    for (const Queued& queued : queue) {
-      if (next.frames > 0 && next.bytes + queued.bytes > kDeliveredAtOnce) break;
-      ++next.frames;
-      next.bytes += queued.bytes;
-    }
-    return next;
-  }
-
-  NodeId node;
-  bool own_is_lower;  // the id of this node is the lower one
-  kj::Own<kj::TaskSet> calls;
-  kj::TaskSet calls_over_back;
-  kj::TaskSet delayed;  // messages, by an injected fault
-  Fiber* fiber = nullptr;
-  std::unique_ptr<Connection> connection;
-  kj::Maybe<wire::Peer::Client> peer = nullptr;
-  kj::Maybe<wire::Peer::Client> back = nullptr;  // through a connection of the other's
-  std::uint64_t back_number = 0;                 // of that connection
-  bool over_back = false;                        // what is being sent
-  kj::Promise<void> sending = nullptr;
-  bool window_full = false;
-  std::deque<Queued> queue;
-  std::size_t queued_bytes = 0;
-  LinkFault fault;
-  Instant heard;  // when a message came last
-  bool forgotten = false;
-  std::string lost;  // why the connection is of no use any more, if that is known
-  Event closed;
-};
+// ---- Connections -------------------------------------------------------------------------------
 
 RpcTransport::RpcTransport(Loop& loop, const PeerDialer& dialer, ClusterIdentity& identity,
                            AddressBook& book, RandomStream& random, TransportOptions options)
@@ -250,6 +123,10 @@ void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
   auto request = node.peerRequest();
   write_hello(request.initHello(), identity_, link.node, book_);
   request.setBack(peer_service(link.node));
+  request.setReadsFrames(options_.one_way_frames);
+  const std::shared_ptr<FrameChannel>& frames = link.connection->frames;
+  // Frames may overtake the answer. They are dropped until its hello has been checked.
+  if (options_.one_way_frames) frames->on_frame([](std::string_view) {});
   const auto patience = options_.connect_timeout.ns * kj::NANOSECONDS;
   auto response = loop_.await(loop_.timer().timeoutAfter(patience, request.send().dropPipeline()));
   const auto hello = response.getHello();
@@ -260,151 +137,10 @@ void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
     identity_.cluster.assign(reinterpret_cast<const char*>(hello.getCluster().begin()), 16);
     news = true;
   }
-  link.peer = response.getPeer();
+  read_frames(link.node, *frames);
+  link.peer = PeerRoute{response.getPeer(), response.getReadsFrames() ? frames : nullptr};
   if (news && on_learned) on_learned();
   if (on_accepted) on_accepted(link.node);
-}
-
-// ---- Messages ----------------------------------------------------------------------------------
-
-bool RpcTransport::send(PeerMessage message) {
-  const auto it = links_.find(message.to);
-  if (it == links_.end() || !it->second->up() || !fits_frame(message)) {
-    ++counters_.messages_refused;
-    return false;
-  }
-  Link& link = *it->second;
-  if (loses(link)) return true;
-  if (link.queued_bytes >= options_.max_queued_bytes) {
-    ++counters_.messages_refused;
-    return false;
-  }
-  const std::size_t weight = weight_of(message.message);
-  if (weight >= kLargeMessage && link.fault.delay == Duration{}) {
-    link.queued_bytes += weight;
-    link.queue.push_back({{}, std::move(message), weight});
-    schedule_flush();
-    return true;
-  }
-  std::string frame = encode_frame(message);
-  if (link.fault.delay > Duration{}) {
-    link.delayed.add(loop_.timer()
-                         .afterDelay(link.fault.delay.ns * kj::NANOSECONDS)
-                         .then([this, &link, late = std::move(frame)]() mutable {
-                           enqueue(link, std::move(late));
-                         }));
-    return true;
-  }
-  enqueue(link, std::move(frame));
-  return true;
-}
-
-bool RpcTransport::loses(const Link& link) {
-  const LinkFault& fault = link.fault;
-  return fault.drop || (fault.loss_ppm > 0 && random_.below(1'000'000) < fault.loss_ppm);
-}
-
-bool RpcTransport::loses_to(NodeId node) {
-  const auto it = links_.find(node);
-  return it != links_.end() && loses(*it->second);
-}
-
-void RpcTransport::enqueue(Link& link, std::string frame) {
-  const std::size_t bytes = frame.size();
-  link.queued_bytes += bytes;
-  link.queue.push_back({std::move(frame), std::nullopt, bytes});
-  schedule_flush();
-}
-
-void RpcTransport::schedule_flush() {
-  if (std::exchange(flush_scheduled_, true)) return;
-  loop_.at_end_of_turn([this] { flush(); });
-}
-
-void RpcTransport::flush() {
-  flush_scheduled_ = false;
-  std::size_t bytes = 0;
-  for (const auto& [node, link] : links_) {
-    if (bytes >= kLargeMessage) return schedule_flush();  // the others have the next turn
-    bytes += flush(*link);
-  }
-}
-
-// How many bytes have left.
-std::size_t RpcTransport::flush(Link& link) {
-  if (link.queue.empty() || link.window_full || !link.up()) return 0;
-  // The frame of something large is made in one turn, and copied in the next.
-  if (Link::Queued& next = link.queue.front(); next.message) {
-    next.frame = encode_frame(*next.message);
-    next.message.reset();
-    schedule_flush();
-    return next.bytes;
-  }
-  link.over_back = link.messages_over_back();
-  const auto [count, bytes] = link.next_delivery();
-  auto request =
-      link.way(link.over_back).deliverRequest(capnp::MessageSize{bytes / 8 + 4 * count + 64, 0});
-  auto frames = request.initFrames(static_cast<unsigned>(count));
-  for (unsigned i = 0; i < count; ++i) {
-    const std::string& frame = link.queue.front().frame;
-    frames.set(i,
-               capnp::Data::Reader(reinterpret_cast<const kj::byte*>(frame.data()), frame.size()));
-    link.queue.pop_front();
-  }
-  link.queued_bytes -= bytes;
-  counters_.messages_sent += count;
-  counters_.bytes_sent += bytes;
-  link.window_full = true;
-  link.sending = request.send()
-                     .then([this, &link] {
-                       link.window_full = false;
-                       if (!link.queue.empty()) schedule_flush();
-                     })
-                     .eagerlyEvaluate([this, &link](kj::Exception&& exception) {
-                       give_up_sending(link, exception);
-                     });
-  return bytes;
-}
-
-void RpcTransport::give_up_sending(Link& link, const kj::Exception& why) {
-  if (link.over_back) {  // the own connection goes on where the other's has ended
-    link.back = nullptr;
-    link.back_number = 0;
-    link.window_full = false;
-    if (!link.queue.empty()) schedule_flush();
-  } else {
-    link.lost = words_of(why);
-    link.closed.set();
-  }
-}
-
-std::uint64_t RpcTransport::answer_over(NodeId node, wire::Peer::Client back) {
-  const auto it = links_.find(node);
-  if (it == links_.end()) return 0;
-  Link& link = *it->second;
-  link.back = kj::mv(back);
-  link.back_number = ++last_back_;
-  if (link.over_back || link.messages_over_back()) link.turn_away();  // from where it was
-  schedule_flush();
-  return link.back_number;
-}
-
-void RpcTransport::end_answers(NodeId node, std::uint64_t connection) {
-  const auto it = links_.find(node);
-  if (it == links_.end() || it->second->back_number != connection) return;
-  it->second->give_up_back();
-  abandon_waits(node);
-  schedule_flush();
-}
-
-void RpcTransport::note_message(NodeId from) {
-  const auto it = links_.find(from);
-  if (it != links_.end()) it->second->heard = loop_.turn_began();
-}
-
-bool RpcTransport::alive(NodeId node) const {
-  const auto it = links_.find(node);
-  return it != links_.end() && it->second->up() && monotonic_now() - it->second->heard < kSilence;
 }
 
 // ---- Requests ----------------------------------------------------------------------------------
@@ -447,7 +183,8 @@ void RpcTransport::call_locally(ClientRequest request, std::uint64_t id) {
 void RpcTransport::call_remotely(Link& link, const ClientRequest& request, std::uint64_t id) {
   const std::string frame = encode_frame(request);
   const bool over_back = link.requests_over_back();
-  auto remote = link.way(over_back).requestRequest(capnp::MessageSize{frame.size() / 8 + 16, 0});
+  auto remote =
+      link.way(over_back).service.requestRequest(capnp::MessageSize{frame.size() / 8 + 16, 0});
   remote.setFrame(
       capnp::Data::Reader(reinterpret_cast<const kj::byte*>(frame.data()), frame.size()));
   kj::TaskSet& calls = over_back ? link.calls_over_back : *link.calls;

@@ -2,9 +2,10 @@
 //
 // Each node dials each known one. Of the two connections between two nodes that of the lower id
 // carries messages both ways, and that of the higher requests; where there is one, it carries both.
-// Messages to a peer queue up during a turn of the loop and leave together, in one streaming call;
-// what does not fit the window waits, what does not fit the queue is refused. A connection that
-// breaks is made anew; whatever was under way is lost, as messages may be.
+// Messages to a peer queue up during a turn of the loop and leave together: as one-way frames
+// (frame_channel.h), or to an older node in one streaming call. What the connection does not take
+// waits, what does not fit the queue is refused. A connection that breaks is made anew; whatever
+// was under way is lost, as messages may be.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -22,6 +23,7 @@
 #include "engine/wire/node.capnp.h"
 #include "net/loop/loop.h"
 #include "net/peer/cluster_identity.h"
+#include "net/peer/frame_channel.h"
 #include "net/peer/peer_dialer.h"
 
 namespace synchrodb::net {
@@ -39,6 +41,14 @@ struct TransportOptions {
   Duration connect_timeout = seconds(5);
   Duration reconnect_min = milliseconds(50);
   Duration reconnect_max = seconds(1);
+  // Off: messages come and go by calls alone, as those of older nodes do.
+  bool one_way_frames = true;
+};
+
+// How a peer is reached over one connection.
+struct PeerRoute {
+  wire::Peer::Client service;
+  std::weak_ptr<FrameChannel> frames;  // empty: the peer does not read them
 };
 
 // What happened, for metrics and logs.
@@ -86,11 +96,13 @@ class RpcTransport final : public Transport {
 
   // The capability for a peer that has said hello, to which `from` is bound.
   wire::Peer::Client peer_service(NodeId from);
+  // Takes the frames of a connection as messages of that peer; false: this node reads none.
+  bool read_frames(NodeId from, FrameChannel& channel);
   // The connection that `back` came through may carry what is for `node`, while it works. Messages
   // both ways go over that of the lower id, and so share system calls with their
   // acknowledgements; requests over that of the higher, where a long answer holds up no message.
   // The result is for end_answers(), once that connection has ended; 0: it is not used.
-  std::uint64_t answer_over(NodeId node, wire::Peer::Client back);
+  std::uint64_t answer_over(NodeId node, PeerRoute back);
   void end_answers(NodeId node, std::uint64_t connection);
 
   bool connected(NodeId node) const;
@@ -121,6 +133,10 @@ class RpcTransport final : public Transport {
   void schedule_flush();
   void flush();
   std::size_t flush(Link& link);
+  void send_one_way(Link& link, FrameChannel& channel, std::size_t count);
+  void send_by_call(Link& link, wire::Peer::Client& peer, std::size_t count, std::size_t bytes);
+  void pause_sending(Link& link, kj::Promise<void> until);
+  void receive(NodeId from, std::string_view frame);
   void give_up_sending(Link& link, const kj::Exception& why);
   void call_locally(ClientRequest request, std::uint64_t id);
   void call_remotely(Link& link, const ClientRequest& request, std::uint64_t id);

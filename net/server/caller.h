@@ -3,8 +3,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 namespace synchrodb::net {
+
+class FrameChannel;
 
 enum class Caller : std::uint8_t { kPeer, kOperator, kClient };
 
@@ -17,6 +20,8 @@ struct Visitor {
   Admit admitted;
   // CoalescingStream::on_long_input of the connection; may be empty.
   std::function<void(std::function<void()>)> on_long_input = {};
+  // Of the connection, with which it expires; may be empty.
+  std::weak_ptr<FrameChannel> frames = {};
 };
 
 }  // namespace synchrodb::net

@@ -63,8 +63,11 @@ kj::Promise<void> NodeService::peer(PeerContext context) {
     visitor_.on_long_input([&transport = transport_, node = peer_] { transport.heard(node); });
   }
   results.setPeer(transport_.peer_service(peer_));
-  if (context.getParams().hasBack()) {
-    answering_ = transport_.answer_over(peer_, context.getParams().getBack());
+  const std::shared_ptr<FrameChannel> frames = visitor_.frames.lock();
+  results.setReadsFrames(frames != nullptr && transport_.read_frames(peer_, *frames));
+  if (const auto params = context.getParams(); params.hasBack()) {
+    answering_ = transport_.answer_over(
+        peer_, {params.getBack(), params.getReadsFrames() ? frames : nullptr});
   }
   return kj::READY_NOW;
 }

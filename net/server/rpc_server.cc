@@ -12,6 +12,7 @@
 #include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/peer/coalescing_stream.h"
+#include "net/peer/frame_channel.h"
 #include "net/peer/peer_socket.h"
 #include "net/resp/socket_names.h"
 #include "net/tls/server_tls.h"
@@ -104,7 +105,8 @@ void RpcServer::serve_calls(kj::Own<kj::AsyncIoStream> stream, bool vouched_for,
   coalescing.limit_input(kStrangersBytes);
   capnp::ReaderOptions limits;
   limits.traversalLimitInWords = kMostWords;
-  capnp::TwoPartyVatNetwork network(coalescing, capnp::rpc::twoparty::Side::SERVER, limits);
+  const auto frames = std::make_shared<FrameChannel>(coalescing);
+  capnp::TwoPartyVatNetwork network(*frames, capnp::rpc::twoparty::Side::SERVER, limits);
   const auto admit = [&](Caller caller) {
     if (caller == Caller::kPeer) {
       set_up_peer_socket(coalescing);
@@ -117,7 +119,8 @@ void RpcServer::serve_calls(kj::Own<kj::AsyncIoStream> stream, bool vouched_for,
   const auto on_long_input = [&coalescing](std::function<void()> heard) {
     coalescing.on_long_input(std::move(heard));
   };
-  auto system = capnp::makeRpcServer(network, make_node_({vouched_for, admit, on_long_input}));
+  auto system =
+      capnp::makeRpcServer(network, make_node_({vouched_for, admit, on_long_input, frames}));
   auto patience = loop_.timer().afterDelay(kStrangersStay).then([&admitted]() -> kj::Promise<void> {
     KJ_REQUIRE(admitted, "it did not say who it is in time");
     return kj::NEVER_DONE;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "engine/env/sync.h"
@@ -31,10 +32,10 @@ class Dice final : public RandomStream {
 
 // A node: its port, its transport, and the terms of the messages that reached it.
 struct TestPeer final : PeerHandler {
-  TestPeer(Loop& the_loop, std::uint64_t id)
+  TestPeer(Loop& the_loop, std::uint64_t id, TransportOptions options)
       : loop(the_loop),
         identity{NodeId{id}, std::string(16, 'c'), "", "test"},
-        transport(loop, dialer, identity, book, dice, TransportOptions{}),
+        transport(loop, dialer, identity, book, dice, options),
         server(loop, nullptr, [this](Visitor visitor) -> wire::Node::Client {
           return kj::heap<NodeService>(
               identity, book, transport, [] {},
@@ -70,7 +71,7 @@ struct TestPeer final : PeerHandler {
   }
 
   void on_message(PeerMessage message) override {
-    terms.push_back(std::get<TimeoutNow>(message.message).term.value);
+    std::visit([this](const auto& any) { terms.push_back(any.term.value); }, message.message);
   }
   void on_request(ClientRequest, std::unique_ptr<Responder> responder) override {
     asked.push_back(std::move(responder));
@@ -110,18 +111,32 @@ struct TestPeer final : PeerHandler {
   bool reached = false;  // the other, by what was asked last
 };
 
+// As a node of the first release.
+constexpr TransportOptions kCallsOnly{.one_way_frames = false};
+
 // Runs `body` with the nodes 1 and 2.
 template <class Body>
-void with_two(Body body) {
+void with_two(Body body, TransportOptions of_low = {}, TransportOptions of_high = {}) {
   Loop loop;
   std::unique_ptr<TestPeer> low;
   std::unique_ptr<TestPeer> high;
   loop.run([&] {
-    low = std::make_unique<TestPeer>(loop, 1);
-    high = std::make_unique<TestPeer>(loop, 2);
+    low = std::make_unique<TestPeer>(loop, 1, of_low);
+    high = std::make_unique<TestPeer>(loop, 2, of_high);
     body(*low, *high);
     loop.stop();
   });
+}
+
+template <class Body>
+void with_each_mix_of_versions(Body body) {
+  for (const TransportOptions& of_low : {TransportOptions{}, kCallsOnly}) {
+    for (const TransportOptions& of_high : {TransportOptions{}, kCallsOnly}) {
+      SCOPED_TRACE(testing::Message()
+                   << "frames: " << of_low.one_way_frames << " and " << of_high.one_way_frames);
+      with_two(body, of_low, of_high);
+    }
+  }
 }
 
 // Each has dialled the other, and both have been heard.
@@ -136,11 +151,16 @@ void acquaint(TestPeer& low, TestPeer& high) {
 }
 
 TEST(RpcTransport, MessagesGoBothWays) {
-  with_two(acquaint);
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
+    acquaint(low, high);
+    EXPECT_TRUE(low.reaches(high));
+    EXPECT_TRUE(high.reaches(low));
+    EXPECT_EQ(low.transport.counters().connects + high.transport.counters().connects, 2U);
+  });
 }
 
 TEST(RpcTransport, TheConnectionOfTheLowerIdCarriesAnswersToo) {
-  with_two([](TestPeer& low, TestPeer& high) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     high.knows(low, kNowhere);  // so that it has no other way
     low.knows(high, high.address);
     EXPECT_TRUE(low.reaches(high));
@@ -152,7 +172,7 @@ TEST(RpcTransport, TheConnectionOfTheLowerIdCarriesAnswersToo) {
 }
 
 TEST(RpcTransport, TheConnectionOfTheHigherIdServesWhereItIsTheOnlyOne) {
-  with_two([](TestPeer& low, TestPeer& high) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     low.knows(high, kNowhere);
     high.knows(low, low.address);
     EXPECT_TRUE(high.reaches(low));
@@ -163,7 +183,7 @@ TEST(RpcTransport, TheConnectionOfTheHigherIdServesWhereItIsTheOnlyOne) {
 }
 
 TEST(RpcTransport, WhenASharedConnectionEndsTheOtherServes) {
-  with_two([](TestPeer& low, TestPeer& high) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     acquaint(low, high);
     low.transport.forget(NodeId{2});
     EXPECT_TRUE(high.reaches(low));
@@ -281,7 +301,7 @@ TEST(RpcTransport, WhatAnEarlierLeaderWasAskedIsGivenUpWhenAnotherLeads) {
 
 // Over a slow link, a call that carries all that waits is heard of too late.
 TEST(RpcTransport, ManyMessagesLeaveInCallsOfBoundedSizeAndInOrder) {
-  with_two([](TestPeer& low, TestPeer& high) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     constexpr std::uint64_t kMany = 10'000;
     acquaint(low, high);
     high.terms.clear();
@@ -300,14 +320,14 @@ TEST(RpcTransport, ManyMessagesLeaveInCallsOfBoundedSizeAndInOrder) {
   });
 }
 
-// In which this process has sent data over its sockets.
-unsigned segments_sent() {
-  unsigned count = 0;
+// Of this process's sockets together.
+template <class Field>
+std::uint64_t tcp_total(Field tcp_info::*field) {
+  std::uint64_t count = 0;
   for (int fd = 0; fd < 1024; ++fd) {
     tcp_info info{};
     socklen_t size = sizeof info;
-    if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0)
-      count += info.tcpi_data_segs_out;
+    if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0) count += info.*field;
   }
   return count;
 }
@@ -320,21 +340,76 @@ void tell_and_wait(TestPeer& from, TestPeer& to) {
 }
 
 TEST(RpcTransport, WhatNobodyWaitsForWakesNobody) {
-  with_two([](TestPeer& low, TestPeer& high) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     constexpr unsigned kExchanges = 20;
     acquaint(low, high);
     low.rest(milliseconds(200));
     const Instant begin = monotonic_now();
-    const unsigned before = segments_sent();
+    const std::uint64_t before = tcp_total(&tcp_info::tcpi_data_segs_out);
     for (unsigned i = 0; i < kExchanges; ++i) {
       tell_and_wait(low, high);
       tell_and_wait(high, low);
     }
-    const unsigned sent = segments_sent() - before;
+    const std::uint64_t sent = tcp_total(&tcp_info::tcpi_data_segs_out) - before;
     EXPECT_GE(sent, 2 * kExchanges);
     // On a machine that is busy otherwise, what is held may have to leave by itself.
     const auto tenths = static_cast<unsigned>((monotonic_now() - begin).ns / 100'000'000);
     EXPECT_LE(sent, 2 * kExchanges + 10 + 2 * tenths);
+  });
+}
+
+TEST(RpcTransport, MessagesBetweenNewNodesCostOnlyTheirFrames) {
+  with_two([](TestPeer& low, TestPeer& high) {
+    acquaint(low, high);
+    low.rest(milliseconds(300));  // for the handshakes' last messages
+    const auto overhead = [&] {
+      return tcp_total(&tcp_info::tcpi_bytes_received) - low.transport.counters().bytes_received -
+             high.transport.counters().bytes_received;
+    };
+    const std::uint64_t before = overhead();
+    tell_and_wait(low, high);
+    tell_and_wait(high, low);
+    EXPECT_EQ(high.terms.size() + low.terms.size(), 2U);
+    EXPECT_EQ(overhead(), before);
+  });
+}
+
+// Far more than the sockets hold, so the sender has to wait and to go on.
+TEST(RpcTransport, LargeAndSmallMessagesArriveInOrder) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
+    acquaint(low, high);
+    for (auto [from, to] : {std::pair(&low, &high), std::pair(&high, &low)}) {
+      from->rest(milliseconds(20));
+      to->terms.clear();
+      std::vector<std::uint64_t> sent;
+      for (const std::size_t bytes : {20'000'000, 1, 30'000, 40'000, 70'000, 8'000'000, 1}) {
+        SnapshotChunk chunk;
+        chunk.term = Term{sent.emplace_back(sent.size() + 1)};
+        chunk.meta.index = Index{1};
+        chunk.meta.term = Term{1};
+        chunk.meta.configuration.voters = {NodeId{1}};
+        chunk.total = bytes;
+        chunk.data = std::make_shared<const std::string>(bytes, 'x');
+        ASSERT_TRUE(
+            from->transport.send({GroupId{1}, from->identity.node, to->identity.node, chunk}));
+      }
+      for (int i = 0; i < 1000 && to->terms.size() < sent.size(); ++i) to->rest(milliseconds(10));
+      EXPECT_EQ(to->terms, sent);
+    }
+  });
+}
+
+TEST(RpcTransport, AMessageInAnotherNodesNameIsDropped) {
+  with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
+    acquaint(low, high);
+    high.rest(milliseconds(20));
+    high.terms.clear();
+    TimeoutNow forged;
+    forged.term = Term{99};
+    low.transport.send({GroupId{1}, NodeId{3}, NodeId{2}, forged});
+    tell_and_wait(low, high);
+    EXPECT_EQ(high.terms, std::vector<std::uint64_t>{1});
+    EXPECT_EQ(high.transport.counters().frames_malformed, 1U);
   });
 }
 
