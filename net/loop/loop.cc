@@ -30,7 +30,7 @@ constexpr Duration kTimeSlice = milliseconds(1);
 // often.
 constexpr Duration kLongestWait = seconds(1);
 // What was put off until KJ has nothing else to do (kj::evalLast) waits no longer than this,
-// however busy the fibers are: messages to other nodes leave that way.
+// however busy the fibers are: RPC messages leave that way.
 constexpr Duration kLongestPutOff = milliseconds(1);
 
 }  // namespace

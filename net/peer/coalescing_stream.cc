@@ -100,7 +100,7 @@ void CoalescingStream::queue(std::string_view bytes) {
 
 bool CoalescingStream::flush_now() {
   urgent_ = true;
-  if (!broken_ && !std::exchange(flushing_, true)) {
+  if (!broken_ && flush_ != Flush::kUnderWay) {  // cancels one that is only scheduled
     flusher_ = kj::evalNow([this] { return flush(); }).eagerlyEvaluate([this](kj::Exception&&) {
       fail();
     });
@@ -133,12 +133,14 @@ void CoalescingStream::flush_later() {
 
 void CoalescingStream::flush_this_turn() {
   urgent_ = true;
-  if (broken_ || std::exchange(flushing_, true)) return;
+  if (broken_ || flush_ != Flush::kNone) return;
+  flush_ = Flush::kScheduled;
   flusher_ =
       kj::evalLast([this] { return flush(); }).eagerlyEvaluate([this](kj::Exception&&) { fail(); });
 }
 
 kj::Promise<void> CoalescingStream::flush() {
+  flush_ = Flush::kUnderWay;
   urgent_ = false;
   unacknowledged_ = 0;
   leaving_.swap(queued_);
@@ -146,19 +148,20 @@ kj::Promise<void> CoalescingStream::flush() {
   for (auto& writer : std::exchange(waiting_, {})) writer->fulfill();
   return inner_->write(leaving_.data(), leaving_.size()).then([this]() -> kj::Promise<void> {
     // A large message must not cost its memory for ever.
-    if (leaving_.capacity() > 2 * kHighWater) leaving_ = {};
+    if (leaving_.capacity() > 2 * kHighWater) leaving_ = std::vector<kj::byte>();
     if (urgent_) return flush();
-    flushing_ = false;
+    flush_ = Flush::kNone;
     return kj::READY_NOW;
   });
 }
 
 void CoalescingStream::fail() {
   broken_ = true;
-  inner_->abortRead();
   for (auto& writer : std::exchange(waiting_, {})) {
     writer->reject(KJ_EXCEPTION(DISCONNECTED, "the write to the peer failed"));
   }
+  // This throws on a socket that was reset, whose reader gets an error anyway.
+  kj::runCatchingExceptions([this] { inner_->abortRead(); });
 }
 
 }  // namespace synchrodb::net

@@ -5,6 +5,7 @@
 #include <kj/timer.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <limits>
 #include <string_view>
@@ -109,7 +110,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
   MessageTest is_held_ = nullptr;
   kj::Timer* timer_ = nullptr;
   std::function<void()> heard_;
-  bool flushing_ = false;
+  enum class Flush : std::uint8_t { kNone, kScheduled, kUnderWay } flush_ = Flush::kNone;
   bool urgent_ = false;  // something in the queue may not wait
   bool broken_ = false;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_;  // for room

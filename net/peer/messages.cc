@@ -10,9 +10,8 @@ namespace {
 
 // A follower answers its leader several times in this time.
 constexpr Duration kSilence = seconds(2);
-// To one peer in one turn, unless a single frame is larger. A peer sees nothing of a call before
-// its last byte: over a slow link, all that may be in flight would take longer than an election
-// timeout.
+// To one peer in one turn, unless a single frame is larger. It also bounds a call, of which a peer
+// sees nothing before its last byte: over a slow link that must not take an election timeout.
 constexpr std::size_t kDeliveredAtOnce = std::size_t{64} << 10;
 // What is copied more than once on its way is copied for one peer a turn.
 constexpr std::size_t kLargeMessage = std::size_t{256} << 10;

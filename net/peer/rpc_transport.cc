@@ -19,6 +19,19 @@ constexpr Duration kLookAtWaits = milliseconds(500);
 // What waited for the end of a long command has so long to be answered.
 constexpr Duration kTimeAfterWork = seconds(1);
 
+// Beyond their limit they are lost, as messages may be.
+struct EarlyFrames {
+  static constexpr std::size_t kMostBytes = std::size_t{1} << 20;
+
+  void add(std::string_view frame) {
+    bytes += frame.size();
+    if (bytes <= kMostBytes) frames.emplace_back(frame);
+  }
+
+  std::vector<std::string> frames;
+  std::size_t bytes = 0;
+};
+
 }  // namespace
 
 // ---- Connections -------------------------------------------------------------------------------
@@ -125,8 +138,9 @@ void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
   request.setBack(peer_service(link.node));
   request.setReadsFrames(options_.one_way_frames);
   const std::shared_ptr<FrameChannel>& frames = link.connection->frames;
-  // Frames may overtake the answer. They are dropped until its hello has been checked.
-  if (options_.one_way_frames) frames->on_frame([](std::string_view) {});
+  // Frames may come before the answer's hello has been checked, and count only afterwards.
+  const auto early = std::make_shared<EarlyFrames>();
+  if (options_.one_way_frames) frames->on_frame([early](std::string_view one) { early->add(one); });
   const auto patience = options_.connect_timeout.ns * kj::NANOSECONDS;
   auto response = loop_.await(loop_.timer().timeoutAfter(patience, request.send().dropPipeline()));
   const auto hello = response.getHello();
@@ -141,6 +155,7 @@ void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
   link.peer = PeerRoute{response.getPeer(), response.getReadsFrames() ? frames : nullptr};
   if (news && on_learned) on_learned();
   if (on_accepted) on_accepted(link.node);
+  for (const std::string& frame : early->frames) receive(link.node, frame);
 }
 
 // ---- Requests ----------------------------------------------------------------------------------

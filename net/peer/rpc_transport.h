@@ -99,8 +99,8 @@ class RpcTransport final : public Transport {
   // Takes the frames of a connection as messages of that peer; false: this node reads none.
   bool read_frames(NodeId from, FrameChannel& channel);
   // The connection that `back` came through may carry what is for `node`, while it works. Messages
-  // both ways go over that of the lower id, and so share system calls with their
-  // acknowledgements; requests over that of the higher, where a long answer holds up no message.
+  // both ways go over that of the lower id; requests over that of the higher, where a long answer
+  // holds up no message.
   // The result is for end_answers(), once that connection has ended; 0: it is not used.
   std::uint64_t answer_over(NodeId node, PeerRoute back);
   void end_answers(NodeId node, std::uint64_t connection);

@@ -4,7 +4,9 @@
 #include <capnp/serialize.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
+#include <sys/socket.h>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -82,13 +84,16 @@ RC_GTEST_PROP(FrameChannel, AnyMixArrivesWholeAndInOrderHoweverItIsCut, ()) {
   RC_ASSERT(got.items == items);
 }
 
-RC_GTEST_PROP(FrameChannel, DamageSparesWhatCameBefore, ()) {
-  const std::string first = frame_of(3);
-  std::string rest = frame_of(2) + message_of("text") + frame_of(5000);
+RC_GTEST_PROP(FrameChannel, DamageMakesNoSoundFrameThatWasNotSent, ()) {
+  const std::vector<std::string> sent{frame_of(3), frame_of(2), frame_of(5000)};
+  std::string rest = sent[1] + message_of("text") + sent[2];
   rest[*rc::gen::inRange<std::size_t>(0, 96)] = *rc::gen::arbitrary<char>();
-  const Reception got = receive(first + rest, 1000);
+  const Reception got = receive(sent[0] + rest, 1000);
   RC_ASSERT(!got.items.empty());
-  RC_ASSERT(got.items.front() == first);
+  RC_ASSERT(got.items.front() == sent[0]);
+  for (const std::string& item : got.items) {
+    RC_ASSERT(!open_frame(item, FrameKind::kPeer).ok() || std::ranges::count(sent, item) == 1);
+  }
 }
 
 TEST(FrameChannel, AFrameThatBreaksOffIsNotHandedOn) {
@@ -163,17 +168,37 @@ TEST(FrameChannel, FramesAndCallsShareAConnection) {
   EXPECT_EQ(received, sent);
 }
 
+TEST(FrameChannel, AFlushDoesNotWaitForTheLoop) {
+  kj::AsyncIoContext io = kj::setupAsyncIo();
+  kj::TwoWayPipe pipe = io.provider->newTwoWayPipe();
+  End near(kj::mv(pipe.ends[0]));
+  const std::string message = message_of("first");
+  const std::string frame = frame_of(1);
+  auto written = near.stream.write(message.data(), message.size());
+  near.channel.send(frame);
+  near.channel.flush();
+  std::string got(message.size() + frame.size(), '\0');
+  ::recv(KJ_ASSERT_NONNULL(pipe.ends[1]->getFd()), got.data(), got.size(), MSG_DONTWAIT);
+  EXPECT_EQ(got, message + frame);
+}
+
+// How many times the frame was sent; 0: the connection never backs up.
+std::size_t back_up(End& end, const std::string& frame, kj::WaitScope& scope) {
+  for (std::size_t sent = 1; sent < 1000; ++sent) {
+    end.channel.send(frame);
+    if (!end.channel.flush()) return sent;
+    scope.poll();
+  }
+  return 0;
+}
+
 TEST(FrameChannel, ASenderWaitsUntilItsPeerReads) {
   kj::AsyncIoContext io = kj::setupAsyncIo();
   kj::TwoWayPipe pipe = io.provider->newTwoWayPipe();
   End near(kj::mv(pipe.ends[0]));
   const std::string frame = frame_of(8000);
-  std::size_t sent = 0;
-  do {
-    near.channel.send(frame);
-    ASSERT_LT(++sent, 1000U);
-    io.waitScope.poll();
-  } while (near.channel.flush());
+  const std::size_t sent = back_up(near, frame, io.waitScope);
+  ASSERT_GT(sent, 0U);
   kj::Promise<void> writable = near.channel.when_writable();
   EXPECT_FALSE(writable.poll(io.waitScope));
 
@@ -194,6 +219,26 @@ TEST(FrameChannel, ASenderLearnsThatTheConnectionIsBroken) {
   io.waitScope.poll();
   EXPECT_FALSE(near.channel.flush());
   EXPECT_THROW(near.channel.when_writable().wait(io.waitScope), kj::Exception);
+}
+
+// The RPC system ends a connection only once its last write has ended.
+TEST(FrameChannel, AResetReleasesEveryWriterThatWaits) {
+  kj::AsyncIoContext io = kj::setupAsyncIo();
+  kj::Network& network = io.provider->getNetwork();
+  auto port = network.parseAddress("127.0.0.1").wait(io.waitScope)->listen();
+  auto address = network.parseAddress("127.0.0.1", port->getPort()).wait(io.waitScope);
+  End near(address->connect().wait(io.waitScope));
+  kj::Own<kj::AsyncIoStream> far = port->accept().wait(io.waitScope);
+  ASSERT_GT(back_up(near, frame_of(8000), io.waitScope), 0U);
+  const std::string message = message_of("behind the frames");
+  kj::Promise<void> writers[] = {near.channel.when_writable(),
+                                 near.stream.write(message.data(), message.size())};
+  far = nullptr;  // with input unread
+  for (kj::Promise<void>& writer : writers) {
+    auto failed = writer.then([] { return false; }, [](kj::Exception&&) { return true; });
+    auto stuck = io.provider->getTimer().afterDelay(5 * kj::SECONDS).then([] { return false; });
+    EXPECT_TRUE(failed.exclusiveJoin(kj::mv(stuck)).wait(io.waitScope));
+  }
 }
 
 }  // namespace

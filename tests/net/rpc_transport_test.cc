@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "engine/env/sync.h"
+#include "engine/wire/codec.h"
 #include "net/server/node_service.h"
 #include "net/server/rpc_server.h"
 
@@ -37,6 +38,10 @@ struct TestPeer final : PeerHandler {
         identity{NodeId{id}, std::string(16, 'c'), "", "test"},
         transport(loop, dialer, identity, book, dice, options),
         server(loop, nullptr, [this](Visitor visitor) -> wire::Node::Client {
+          visitor.admitted = [this, admit = visitor.admitted, frames = visitor.frames](Caller who) {
+            admit(who);
+            frames.lock()->send(before_hello);
+          };
           return kj::heap<NodeService>(
               identity, book, transport, [] {},
               [this]() -> const SecuritySettings& { return security; },
@@ -106,6 +111,7 @@ struct TestPeer final : PeerHandler {
   RpcTransport transport;
   RpcServer server;
   std::string address;
+  std::string before_hello;  // sent to whoever dials, ahead of the answer
   std::vector<std::uint64_t> terms;
   std::vector<std::unique_ptr<Responder>> asked;
   bool reached = false;  // the other, by what was asked last
@@ -410,6 +416,54 @@ TEST(RpcTransport, AMessageInAnotherNodesNameIsDropped) {
     tell_and_wait(low, high);
     EXPECT_EQ(high.terms, std::vector<std::uint64_t>{1});
     EXPECT_EQ(high.transport.counters().frames_malformed, 1U);
+  });
+}
+
+std::string frame_of_term(const TestPeer& from, const TestPeer& to, std::uint64_t term) {
+  TimeoutNow message;
+  message.term = Term{term};
+  return encode_frame(PeerMessage{GroupId{1}, from.identity.node, to.identity.node, message});
+}
+
+TEST(RpcTransport, AFrameThatOvertakesTheHelloCountsOnlyIfThatPasses) {
+  for (const bool passes : {true, false}) {
+    with_two([&](TestPeer& low, TestPeer& high) {
+      low.book.learn_folder(NodeId{2}, std::string(16, 'h'));
+      high.identity.folder = std::string(16, passes ? 'h' : 'x');
+      high.before_hello = frame_of_term(high, low, 7);
+      bool answered = false;
+      low.transport.on_accepted = [&](NodeId) { answered = true; };
+      low.transport.on_refused = [&](NodeId, const std::string&) { answered = true; };
+      high.knows(low, kNowhere);
+      low.knows(high, high.address);
+      for (int i = 0; i < 500 && !answered; ++i) low.rest(milliseconds(10));
+      EXPECT_TRUE(answered);
+      EXPECT_EQ(low.terms, std::vector<std::uint64_t>(passes ? 1 : 0, 7));
+      low.transport.on_accepted = nullptr;
+      low.transport.on_refused = nullptr;
+    });
+  }
+}
+
+TEST(RpcTransport, AFrameAfterARefusedHelloEndsTheConnection) {
+  with_two([](TestPeer& low, TestPeer& high) {
+    CoalescingStream stream(low.dialer.dial(high.address, seconds(5)));
+    capnp::TwoPartyVatNetwork network(stream, capnp::rpc::twoparty::Side::CLIENT);
+    auto system = capnp::makeRpcClient(network);
+    capnp::MallocMessageBuilder message;
+    auto vat = message.initRoot<capnp::rpc::twoparty::VatId>();
+    vat.setSide(capnp::rpc::twoparty::Side::SERVER);
+    auto request = system.bootstrap(vat).castAs<wire::Node>().peerRequest();
+    low.identity.secret = "wrong";
+    write_hello(request.initHello(), low.identity, high.identity.node, low.book);
+    request.setReadsFrames(true);
+    EXPECT_THROW(low.loop.await(request.send().ignoreResult()), kj::Exception);
+
+    stream.queue(frame_of_term(low, high, 7));
+    stream.flush_now();
+    for (int i = 0; i < 300 && high.server.connection_count() > 0; ++i) low.rest(milliseconds(10));
+    EXPECT_EQ(high.server.connection_count(), 0U);
+    EXPECT_TRUE(high.terms.empty());
   });
 }
 
