@@ -17,6 +17,7 @@ import servers
 from processes import PeerError, find_binary
 
 OTHER_COMMANDS = "incr,lpop,sadd,spop,zpopmin,lrange_100,mset"  # names of redis-benchmark's tests
+STEP_SECONDS = 600  # redis-benchmark waits for ever for a server that hangs
 
 
 class Training:
@@ -65,7 +66,11 @@ PARTS: list[Callable[[Training], None]] = [
 
 def _run(*words: object) -> None:
     command = [str(word) for word in words]
-    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=STEP_SECONDS,
+                              check=False)
+    except subprocess.TimeoutExpired as error:
+        raise PeerError(f"{' '.join(command)}: not done within {STEP_SECONDS} s") from error
     if done.returncode != 0:
         raise PeerError(f"{' '.join(command)}: exit code {done.returncode}\n{(done.stdout + done.stderr)[-1000:]}")
 
