@@ -122,6 +122,10 @@ TEST(FrameChannel, AStrangersFrameEndsTheConnection) {
 }
 
 class Echo final : public wire::Peer::Server {
+ public:
+  virtual ~Echo() = default;
+
+ protected:
   kj::Promise<void> request(RequestContext context) override {
     context.getResults().setFrame(context.getParams().getFrame());
     return kj::READY_NOW;
