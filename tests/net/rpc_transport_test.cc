@@ -448,12 +448,8 @@ TEST(RpcTransport, AFrameThatOvertakesTheHelloCountsOnlyIfThatPasses) {
 TEST(RpcTransport, AFrameAfterARefusedHelloEndsTheConnection) {
   with_two([](TestPeer& low, TestPeer& high) {
     CoalescingStream stream(low.dialer.dial(high.address, seconds(5)));
-    capnp::TwoPartyVatNetwork network(stream, capnp::rpc::twoparty::Side::CLIENT);
-    auto system = capnp::makeRpcClient(network);
-    capnp::MallocMessageBuilder message;
-    auto vat = message.initRoot<capnp::rpc::twoparty::VatId>();
-    vat.setSide(capnp::rpc::twoparty::Side::SERVER);
-    auto request = system.bootstrap(vat).castAs<wire::Node>().peerRequest();
+    capnp::TwoPartyClient client(stream);
+    auto request = client.bootstrap().castAs<wire::Node>().peerRequest();
     low.identity.secret = "wrong";
     write_hello(request.initHello(), low.identity, high.identity.node, low.book);
     request.setReadsFrames(true);
