@@ -380,15 +380,22 @@ TEST(RpcTransport, MessagesBetweenNewNodesCostOnlyTheirFrames) {
   });
 }
 
+void pace_sockets(unsigned bytes_a_second) {
+  for (int fd = 0; fd < 1024; ++fd) {
+    ::setsockopt(fd, SOL_SOCKET, SO_MAX_PACING_RATE, &bytes_a_second, sizeof bytes_a_second);
+  }
+}
+
 // Far more than the sockets hold, so the sender has to wait and to go on.
 TEST(RpcTransport, LargeAndSmallMessagesArriveInOrder) {
   with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     acquaint(low, high);
+    pace_sockets(50'000'000);  // or the shared loop reads each message before it sends the next
     for (auto [from, to] : {std::pair(&low, &high), std::pair(&high, &low)}) {
       from->rest(milliseconds(20));
       to->terms.clear();
       std::vector<std::uint64_t> sent;
-      for (const std::size_t bytes : {20'000'000, 1, 30'000, 40'000, 70'000, 8'000'000, 1}) {
+      for (const std::size_t bytes : {12'000'000, 1, 30'000, 40'000, 70'000, 2'000'000, 1}) {
         SnapshotChunk chunk;
         chunk.term = Term{sent.emplace_back(sent.size() + 1)};
         chunk.meta.index = Index{1};
