@@ -84,6 +84,7 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
     buffer(offset, bytes);
   }
   size_ = std::max(size_, end);
+  cache_.note_write(offset, bytes.size());
   return {};
 }
 
@@ -114,7 +115,12 @@ Result<std::string> OpenFile::read(std::uint64_t offset, std::size_t length) {
 
 Result<> OpenFile::sync() {
   if (failed_) return refusal("sync");
-  return run("sync", OnFailure::kRemember, synchronise);
+  const CacheAdvice advice = cache_.after_sync();
+  return run("sync", OnFailure::kRemember, [&](int fd) {
+    const int error = synchronise(fd);
+    if (error == 0) advice.give(fd);
+    return error;
+  });
 }
 
 Result<> OpenFile::truncate(std::uint64_t size) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/env/result.h"
+#include "net/disk/cache_advisor.h"
 #include "net/disk/posix_file.h"
 #include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
@@ -38,7 +39,8 @@ class OpenFile {
         reclaimer_(reclaimer),
         identity_(std::move(identity)),
         fd_(std::move(fd)),
-        size_(size) {}
+        size_(size),
+        cache_(size == 0) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes);
   Result<std::string> read(std::uint64_t offset, std::size_t length);
@@ -80,6 +82,7 @@ class OpenFile {
   Identity identity_;
   Descriptor fd_;
   std::uint64_t size_;
+  CacheAdvisor cache_;
   std::vector<Piece> pieces_;  // in the order of writing
   std::size_t buffered_ = 0;
   // A sync failed, or bytes were lost whose write had been accepted. The page cache may take them

@@ -83,9 +83,8 @@ int write_in_bulk(int fd, std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const std::string_view piece = bytes.substr(0, kBulkPiece);
     if (int error = write_fully(fd, offset, piece)) return error;
-    // Only starts the transfer; whether it succeeded is told by the sync.
-    if (::sync_file_range(fd, static_cast<off_t>(offset), static_cast<off_t>(piece.size()),
-                          SYNC_FILE_RANGE_WRITE) != 0 &&
+    // Only starts the transfer, also of earlier small writes; the sync tells whether it succeeded.
+    if (::sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE) != 0 &&
         (errno == EIO || errno == ENOSPC)) {
       return errno;
     }
