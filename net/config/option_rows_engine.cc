@@ -167,7 +167,9 @@ constexpr std::array kRows{
         .example = "256",
         .help =
             "a snapshot is made, and the log before it dropped, after this much log, or a "
-            "sixteenth of it once writes pause (ten seconds, or a minute for each GiB of data)"},
+            "sixteenth of it once writes pause (ten seconds, or a minute for each GiB of data); "
+            "two nodes in three raise this and snapshot-growth-percent by up to half, so that "
+            "snapshots seldom coincide"},
     OptionSpec{.name = "snapshot-growth-percent",
                .group = kStorage,
                .domain = integer(0, 10'000),

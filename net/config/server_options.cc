@@ -1,6 +1,7 @@
 #include "net/config/server_options.h"
 
 #include <algorithm>
+#include <array>
 
 namespace synchrodb::net {
 namespace {
@@ -16,12 +17,25 @@ std::uint64_t fill_ahead_bytes(NodeId node) {
   return (16 - node.value % 8) * 64 * kKiB;
 }
 
+// A snapshot slows its node's log, and the nodes' logs grow in step. With different intervals a
+// majority is seldom slowed at once. They have no small common multiple.
+std::int64_t staggered(std::int64_t interval, NodeId node) {
+  constexpr std::array<std::int64_t, 3> kPercent{147, 100, 123};
+  return interval * kPercent[node.value % kPercent.size()] / 100;
+}
+
 std::uint16_t above(std::uint16_t port, int offset) {
   return static_cast<std::uint16_t>(port + offset);
 }
 
 std::size_t as_size(std::int64_t value) {
   return static_cast<std::size_t>(value);
+}
+
+SnapshotPolicy snapshot_policy(const StorageSettings& storage, NodeId node) {
+  return {.every_bytes = as_size(staggered(storage.snapshot_every_mb * kMiB, node)),
+          .growth_percent = static_cast<unsigned>(staggered(storage.snapshot_growth_percent, node)),
+          .quiet = seconds(10)};
 }
 
 std::string advertised_host(const ServerOptions& options) {
@@ -125,10 +139,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.storage.segment_bytes = static_cast<std::uint64_t>(storage.wal_segment_mb * kMiB);
   node.storage.fill_ahead_bytes = fill_ahead_bytes(node_id(options));
   node.storage.confirm_after = milliseconds(storage.wal_confirm_after_ms);
-  node.replica.snapshot.policy.every_bytes = as_size(storage.snapshot_every_mb * kMiB);
-  node.replica.snapshot.policy.growth_percent =
-      static_cast<unsigned>(storage.snapshot_growth_percent);
-  node.replica.snapshot.policy.quiet = seconds(10);
+  node.replica.snapshot.policy = snapshot_policy(storage, node_id(options));
   // One entry, and no parts: what clients write to the target waits behind less.
   node.steward.parcel_bytes = as_size(120 * kKiB);
   node.steward.sleep_after = milliseconds(250);

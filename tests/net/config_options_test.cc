@@ -225,6 +225,19 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
   EXPECT_TRUE(node.replica.repeated_writes_wait);
 }
 
+TEST(ServerOptionsDefaults, ThreeNodesTakeSnapshotsAtDifferentIntervals) {
+  std::vector<std::size_t> mebibytes;
+  std::vector<unsigned> percents;
+  ServerOptions options;
+  for (options.node.node_id = 1; options.node.node_id <= 4; ++options.node.node_id) {
+    const SnapshotPolicy policy = node_options(options).replica.snapshot.policy;
+    mebibytes.push_back(policy.every_bytes >> 20);
+    percents.push_back(policy.growth_percent);
+  }
+  EXPECT_EQ(mebibytes, (std::vector<std::size_t>{64, 78, 94, 64}));
+  EXPECT_EQ(percents, (std::vector<unsigned>{25, 30, 36, 25}));
+}
+
 TEST(ServerOptionsDefaults, NodesFillTheirLogsAheadByDifferentAmounts) {
   std::set<std::uint64_t> amounts;
   ServerOptions options;
