@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/kv/prefetch.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/snapshot_format.h"
 
@@ -13,8 +14,15 @@ const Record* find_named(const Databases& keys, std::string_view name) {
   return keys.at(database_in_name(name)).find(KeyRef(key_in_name(name)));
 }
 
+// Keys that are next to each other in a scan are far apart in memory.
+[[gnu::always_inline]] inline void prefetch_text(const Value& value) {
+  constexpr std::size_t kMostPrefetched = 1024;
+  if (value.is_text()) prefetch_bytes(value.text().data(), std::min(value.size(), kMostPrefetched));
+}
+
 // Of large collections in one parcel, which is packed without a pause: about a millisecond's work.
 constexpr std::size_t kMostPackedElements = 2048;
+constexpr std::size_t kMostReserved = std::size_t{128} << 10;
 
 }  // namespace
 
@@ -43,6 +51,7 @@ void SlotExport::begin_round() {
 
 std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
   std::string parcel;
+  parcel.reserve(std::min(limit, kMostReserved));
   elements_out_ = 0;
   while (parcel.size() < limit && !round_over()) {
     if (due_.empty()) {
@@ -59,8 +68,10 @@ void SlotExport::scan_on(const Databases& keys) {
   bool beyond = false;
   scan_->cursor = keys.at(scan_->database).scan(scan_->cursor, [&](const Record& record) {
     beyond = hash_slot(record.key()) > slots_.last;
-    if (!beyond) due_.push_back(name_in(scan_->database, record.key()));
-    return !beyond && due_.size() < kAtOnce;
+    if (beyond) return false;
+    due_.push_back(name_in(scan_->database, record.key()));
+    prefetch_text(record.value);
+    return due_.size() < kAtOnce;
   });
   if (!beyond && scan_->cursor.value != 0) return;
   scan_ = Scan{scan_->database + 1, Keyspace::cursor_at(slots_.first)};
