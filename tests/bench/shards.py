@@ -3,7 +3,7 @@
 transaction and a read over two groups, the throughput of plain and of cluster clients beside one group, and many
 idle groups.
 
-usage: shards.py [--megabytes 300] [--seconds 3] [--only idle]
+usage: shards.py [--megabytes 300] [--value-bytes 16000] [--runs 5] [--seconds 3] [--only idle]
 """
 
 import argparse
@@ -66,16 +66,20 @@ def p99(taken):
 
 
 def measure_moves(options):
-    for value_bytes in (16_000, 1_000):
-        measure_move(options, value_bytes)
+    for value_bytes in options.value_bytes:
+        rates, rises = zip(*(measure_move(options, value_bytes) for _ in range(options.runs)))
+        if options.runs > 1:
+            print(f"median of {options.runs} moves: {statistics.median(rates):.0f} MB/s; "
+                  f"p99 rises by {statistics.median(rises):.1f} ms")
 
 
 def measure_move(options, value_bytes):
+    """Megabytes a second, and the milliseconds by which the p99 of a write rises."""
     with start(options, 2) as cluster:
         settle(cluster, 2)
         node = cluster.nodes[1]
         node.cli("cluster", "move", "0-16383", 1)
-        benchmark(node, "-t", "set", "-d", value_bytes, "-r", 10**9, "-P", 32_000 // value_bytes,
+        benchmark(node, "-t", "set", "-d", value_bytes, "-r", 10**9, "-P", max(32_000 // value_bytes, 1),
                   "-n", options.megabytes * 10**6 // value_bytes)
         time.sleep(options.seconds)
         megabytes = node.call("DBSIZE") * value_bytes / 1e6
@@ -85,10 +89,11 @@ def measure_move(options, value_bytes):
         began = time.monotonic()
         mover.start()
         during = latencies(node, write, mover.is_alive)
-        print(f"a move of {megabytes:.0f} MB in strings of {value_bytes // 1000} kB: "
-              f"{megabytes / (time.monotonic() - began):.0f} MB/s; p99 of a "
+        rate = megabytes / (time.monotonic() - began)
+        print(f"a move of {megabytes:.0f} MB in strings of {value_bytes / 1000:g} kB: {rate:.0f} MB/s; p99 of a "
               f"write {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
         measure_backup(cluster, write)
+    return rate, p99(during) - p99(before)
 
 
 def measure_backup(cluster, write):
@@ -261,6 +266,8 @@ MEASUREMENTS = {"move": measure_moves, "busy-move": measure_busy_move,
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--megabytes", type=int, default=300, help="that are moved")
+    parser.add_argument("--value-bytes", type=int, nargs="+", default=[16_000, 1_000], help="of the moved strings")
+    parser.add_argument("--runs", type=int, default=1, help="of each move, each on a new cluster")
     parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency or idle time")
     parser.add_argument("--groups", type=int, default=1000, help="that are idle")
     parser.add_argument("--only", choices=MEASUREMENTS)
