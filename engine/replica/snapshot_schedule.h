@@ -19,6 +19,9 @@ struct SnapshotPolicy {
   // A sixteenth of that is enough once nothing has been applied for this long: memory, and the next
   // start, do without the log then.
   Duration quiet = seconds(300);
+  // While the group imports slots, a snapshot waits until it is overdue. It would be as large as
+  // the log that it replaces, and take half of the disk from the move.
+  bool waits_for_import = false;
 };
 
 class SnapshotSchedule {
@@ -29,6 +32,7 @@ class SnapshotSchedule {
     bytes_since_ += bytes;
     quiet_since_ = now;
   }
+  void importing(Instant now) { import_ends_ = now + kBetweenMoves; }
   // One is being made.
   void begun() { bytes_since_ = 0; }
   // One of this size became the current one.
@@ -43,12 +47,17 @@ class SnapshotSchedule {
   }
   // It could not be begun: the wait for quiet begins anew.
   void put_off(Instant now) { quiet_since_ = now; }
+  bool waits_for_import(Instant now) const {
+    return policy_.waits_for_import && now < import_ends_;
+  }
   // Nothing justifies waiting any longer: the log since the last one takes disk and memory.
   bool overdue() const { return bytes_since_ >= kMostIntervals * interval(); }
 
  private:
   static constexpr std::uint64_t kMostIntervals = 4;
   static constexpr std::uint64_t kQuietShare = 16;
+  // A plan is carried out as a series of moves.
+  static constexpr Duration kBetweenMoves = seconds(2);
   // A large state waits longer: bursts with short pauses must not keep the disk busy with
   // snapshots.
   static constexpr std::uint64_t kQuietBytesPerSecond = 16 << 20;
@@ -62,6 +71,7 @@ class SnapshotSchedule {
   std::uint64_t bytes_since_ = 0;
   std::uint64_t size_ = 0;
   Instant quiet_since_;
+  Instant import_ends_;
 };
 
 }  // namespace synchrodb

@@ -46,6 +46,7 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   static NodeOptions options() {
     NodeOptions options;
     options.replica.snapshot.policy.every_bytes = kSnapshotEvery;
+    options.replica.snapshot.policy.waits_for_import = true;
     options.steward.parcel_bytes = kSnapshotEvery / 10;
     return options;
   }
@@ -68,10 +69,38 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
     kernel.shutdown();
     EXPECT_TRUE(ended);
   }
-  void carry_out(const ShardPlan& plan) {
+  void carry_out(
+      const ShardPlan& plan, const std::function<void()>& meanwhile = [] {}) {
     const ShardStep step{ShardStep::Kind::kPlan};
     EXPECT_EQ(client_.run_step(kFirstGroup, step.command(plan.encode())).reply, Reply::ok());
-    while (shards(kFirstGroup).directory.slots_left() > 0) wait(milliseconds(10));
+    while (shards(kFirstGroup).directory.slots_left() > 0) {
+      meanwhile();
+      wait(microseconds(100));
+    }
+  }
+
+  struct TargetSnapshot {
+    Index during_import;
+    Index between_moves;
+    Index afterwards;
+  };
+  // Moves so many times kSnapshotEvery to the second group.
+  TargetSnapshot fill_and_move(const std::string& tag, int times) {
+    for (int i = 0; i < 10 * times; ++i) {
+      write({"SET", "{" + tag + "}" + std::to_string(i), std::string(kSnapshotEvery / 10, 'v')});
+    }
+    constexpr GroupId kTarget{2};
+    const std::uint16_t slot = hash_slot(tag);
+    TargetSnapshot seen;
+    carry_out({0, {}, {{{slot, slot}, kTarget}}}, [&] {
+      if (shards(kTarget).phase != ShardState::Phase::kImporting) return;
+      seen.during_import = node_.replica(kTarget)->snapshot_index();
+    });
+    wait(seconds(1));
+    seen.between_moves = node_.replica(kTarget)->snapshot_index();
+    wait(seconds(2));
+    seen.afterwards = node_.replica(kTarget)->snapshot_index();
+    return seen;
   }
   void write(std::vector<std::string> argv) {
     EXPECT_EQ(client_.write(std::move(argv)).reply, Reply::ok());
@@ -127,18 +156,22 @@ TEST_F(NodeWithTwoGroups, LocksEndSoonAlthoughNoRequestFollows) {
 
 TEST_F(NodeWithTwoGroups, ArrivingKeysCountAQuarterTowardsASnapshot) {
   run_client([this] {
-    const auto fill_and_move = [this](const std::string& tag) {
-      for (int i = 0; i < 30; ++i) {
-        write({"SET", "{" + tag + "}" + std::to_string(i), std::string(kSnapshotEvery / 10, 'v')});
-      }
-      const std::uint16_t slot = hash_slot(tag);
-      carry_out({0, {}, {{{slot, slot}, GroupId{2}}}});
-      wait(seconds(1));
-      return node_.replica(GroupId{2})->snapshot_index();
-    };
-    EXPECT_EQ(fill_and_move("b"), Index{});
-    EXPECT_GT(fill_and_move("c"), Index{});
+    EXPECT_EQ(fill_and_move("b", 3).afterwards, Index{});
+    EXPECT_GT(fill_and_move("c", 3).afterwards, Index{});
   });
+}
+
+TEST_F(NodeWithTwoGroups, ASnapshotThatIsDueWaitsForTheImport) {
+  run_client([this] {
+    const TargetSnapshot snapshot = fill_and_move("b", 14);
+    EXPECT_EQ(snapshot.during_import, Index{});
+    EXPECT_EQ(snapshot.between_moves, Index{});
+    EXPECT_GT(snapshot.afterwards, Index{});
+  });
+}
+
+TEST_F(NodeWithTwoGroups, ASnapshotThatIsOverdueDoesNotWaitForTheImport) {
+  run_client([this] { EXPECT_GT(fill_and_move("b", 26).during_import, Index{}); });
 }
 
 }  // namespace
