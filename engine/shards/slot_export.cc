@@ -22,6 +22,7 @@ const Record* find_named(const Databases& keys, std::string_view name) {
 
 // Of large collections in one parcel, which is packed without a pause: about a millisecond's work.
 constexpr std::size_t kMostPackedElements = 2048;
+// For a parcel, before it is known how much is left to pack.
 constexpr std::size_t kMostReserved = std::size_t{128} << 10;
 
 }  // namespace
