@@ -40,7 +40,8 @@ void BatchBuilder::append(const char* bytes, std::size_t length) {
     const std::size_t filled = length_ % kSectorPayload;
     if (filled == 0) add_sector();
     const std::size_t part = std::min(length, kSectorPayload - filled);
-    std::memcpy(&sectors_[sectors_.size() - kSectorPayload + filled], bytes, part);
+    // Not memcpy, which gcc turns into a slow `rep movsq` because it knows a bound of the size.
+    std::memmove(&sectors_[sectors_.size() - kSectorPayload + filled], bytes, part);
     bytes += part;
     length -= part;
     length_ += part;
