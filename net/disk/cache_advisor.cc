@@ -19,7 +19,17 @@ void CacheAdvice::give(int fd) const {
   }
 }
 
+// The filler ahead of a log is large, too, but follows its batch before the sync.
+bool CacheAdvisor::is_large_batch(std::uint64_t bytes) const {
+  return bytes >= kBulkBytes && unsynced_.size() == 0;
+}
+
+bool CacheAdvisor::bypasses_cache(std::uint64_t offset, std::uint64_t bytes) const {
+  return is_large_batch(bytes) && offset < run_ends_;
+}
+
 void CacheAdvisor::note_write(std::uint64_t offset, std::uint64_t bytes) {
+  if (is_large_batch(bytes)) run_ends_ = offset + bytes + kMostBetweenBulk;
   unsynced_.begin = unsynced_.size() == 0 ? offset : std::min(unsynced_.begin, offset);
   unsynced_.end = std::max(unsynced_.end, offset + bytes);
 }
@@ -43,9 +53,10 @@ FileRange CacheAdvisor::drop_behind(FileRange before, FileRange written) {
 }
 
 // To overwrite part of a page that is not cached, the kernel reads it first, and the sync waits.
-// That is little beside a bulk write.
+// Within a run of large batches that is cheaper than reading what the next one overwrites.
 FileRange CacheAdvisor::read_ahead(FileRange written) {
-  if (written.size() >= kBulkBytes || written.end + kStep / 2 <= read_below_) return {};
+  if (written.size() >= kBulkBytes || written.end < run_ends_) return {};
+  if (written.end + kStep / 2 <= read_below_) return {};
   const std::uint64_t from = std::max(read_below_, written.end);
   read_below_ = from + kStep;
   return {from, read_below_};

@@ -29,6 +29,8 @@ class CacheAdvisor {
  public:
   // Written between two syncs.
   static constexpr std::uint64_t kBulkBytes = std::uint64_t{56} << 10;
+  // Of small batches, within a run of large ones.
+  static constexpr std::uint64_t kMostBetweenBulk = std::uint64_t{16} << 10;
   // Advice is given once for so many bytes.
   static constexpr std::uint64_t kStep = std::uint64_t{1} << 20;
 
@@ -36,11 +38,15 @@ class CacheAdvisor {
   // the cache grow, and is overwritten again soon.
   explicit CacheAdvisor(bool new_file) : new_file_(new_file) {}
 
+  // Whether the next write continues a run of large batches. A lone one stays in the cache, where
+  // the small batches after it need the pages that it touches.
+  bool bypasses_cache(std::uint64_t offset, std::uint64_t bytes) const;
   void note_write(std::uint64_t offset, std::uint64_t bytes);
   // The advice to give once the writes since the last call are synced.
   CacheAdvice after_sync();
 
  private:
+  bool is_large_batch(std::uint64_t bytes) const;
   FileRange drop_behind(FileRange before, FileRange written);
   FileRange read_ahead(FileRange written);
 
@@ -49,6 +55,7 @@ class CacheAdvisor {
   FileRange synced_last_;
   FileRange cached_bulk_;  // bulk writes with little between them
   std::uint64_t read_below_ = 0;
+  std::uint64_t run_ends_ = 0;  // unless another large batch begins before it
 };
 
 }  // namespace synchrodb::net

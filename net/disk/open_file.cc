@@ -35,9 +35,10 @@ struct OpenFile::Job {
   int error = 0;
   std::int64_t size = -1;  // after an error
 
-  void perform(int fd, Reclaimer& reclaimer, const std::function<int(int)>& work) {
+  void perform(OpenFile& file, const std::function<int(int)>& work) {
+    const int fd = file.fd_.get();
     for (const Piece& piece : pieces) {
-      flush_error = reclaimer.with_room([&] { return write_fully(fd, piece.offset, piece.bytes); });
+      flush_error = file.reclaimer_.with_room([&] { return file.write_piece(piece); });
       if (flush_error != 0) break;
     }
     if (flush_error == 0) error = work(fd);
@@ -52,7 +53,7 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
   {
     // Also when the fiber is cancelled meanwhile: the work is done all the same.
     const OnExit settled([&] { settle(job); });
-    loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
+    loop_.beside(lane_, [&] { job.perform(*this, work); });
   }
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
@@ -75,25 +76,33 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
   if (offset > kLargest - bytes.size()) return error("write", EFBIG);
   if (bytes.empty()) return {};
   const std::uint64_t end = offset + bytes.size();
+  const bool direct = direct_ && cache_.bypasses_cache(offset, bytes.size());
   if (buffered_ + bytes.size() > kMostBuffered) {
     Result<> written = run("write", OnFailure::kReport, [&](int fd) {
-      return reclaimer_.with_room([&] { return write_in_bulk(fd, offset, bytes); });
+      return reclaimer_.with_room([&] {
+        return direct ? direct_writer_.write(fd, offset, bytes) : write_in_bulk(fd, offset, bytes);
+      });
     });
     if (!written) return written;
   } else {
-    buffer(offset, bytes);
+    buffer(offset, bytes, direct);
   }
   size_ = std::max(size_, end);
   cache_.note_write(offset, bytes.size());
   return {};
 }
 
-void OpenFile::buffer(std::uint64_t offset, std::string_view bytes) {
+int OpenFile::write_piece(const Piece& piece) {
+  return piece.direct ? direct_writer_.write(fd_.get(), piece.offset, piece.bytes)
+                      : write_fully(fd_.get(), piece.offset, piece.bytes);
+}
+
+void OpenFile::buffer(std::uint64_t offset, std::string_view bytes, bool direct) {
   buffered_ += bytes.size();
   if (!pieces_.empty() && pieces_.back().offset + pieces_.back().bytes.size() == offset) {
     pieces_.back().bytes.append(bytes);
   } else {
-    pieces_.push_back({offset, std::string(bytes)});
+    pieces_.push_back({offset, std::string(bytes), direct});
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include "engine/env/result.h"
 #include "net/disk/cache_advisor.h"
+#include "net/disk/direct_writer.h"
 #include "net/disk/posix_file.h"
 #include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
@@ -31,16 +32,18 @@ class OpenFile {
     std::string name;  // the last known one, for messages
   };
 
-  // `lane`: the thread that makes this file's system calls.
+  // `lane`: the thread that makes this file's system calls. `direct`: runs of large batches may
+  // bypass the page cache.
   OpenFile(Loop& loop, WorkerThread& lane, Reclaimer& reclaimer, Identity identity, Descriptor fd,
-           std::uint64_t size)
+           std::uint64_t size, bool direct)
       : loop_(loop),
         lane_(lane),
         reclaimer_(reclaimer),
         identity_(std::move(identity)),
         fd_(std::move(fd)),
         size_(size),
-        cache_(size == 0) {}
+        cache_(size == 0),
+        direct_(direct) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes);
   Result<std::string> read(std::uint64_t offset, std::size_t length);
@@ -64,6 +67,7 @@ class OpenFile {
   struct Piece {
     std::uint64_t offset;
     std::string bytes;
+    bool direct;
   };
   struct Job;
   enum class OnFailure { kReport, kRemember };
@@ -71,7 +75,9 @@ class OpenFile {
   // Runs `work` on the lane, after what waits was written. It returns an errno.
   Result<> run(const char* operation, OnFailure on_failure, const std::function<int(int)>& work);
   void settle(const Job& job);
-  void buffer(std::uint64_t offset, std::string_view bytes);
+  // On the lane's thread.
+  int write_piece(const Piece& piece);
+  void buffer(std::uint64_t offset, std::string_view bytes, bool direct);
   std::uint64_t end_of_buffered() const;
   Error error(const char* operation, int number) const;
   Error refusal(const char* operation) const;
@@ -83,6 +89,8 @@ class OpenFile {
   Descriptor fd_;
   std::uint64_t size_;
   CacheAdvisor cache_;
+  bool direct_;
+  DirectWriter direct_writer_;
   std::vector<Piece> pieces_;  // in the order of writing
   std::size_t buffered_ = 0;
   // A sync failed, or bytes were lost whose write had been accepted. The page cache may take them

@@ -1,12 +1,7 @@
 // Which pages of a file stay in the page cache.
 #include <fcntl.h>
 #include <gtest/gtest.h>
-#include <linux/magic.h>
-#include <sys/mman.h>
-#include <sys/vfs.h>
-#include <unistd.h>
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -88,20 +83,43 @@ TEST(CacheAdvisor, ReadsAReusedFileAheadOfSmallWritesOnly) {
   EXPECT_TRUE(advice_for(false, kBulk, 3 * kStep).empty());
 }
 
-std::size_t cached_bytes(const Descriptor& file, std::size_t size) {
-  const auto page = static_cast<std::size_t>(::getpagesize());
-  std::vector<unsigned char> pages(size / page);
-  void* const mapped = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.get(), 0);
-  EXPECT_EQ(::mincore(mapped, size, pages.data()), 0);
-  ::munmap(mapped, size);
-  return page * static_cast<std::size_t>(std::ranges::count(pages, 1));
+TEST(CacheAdvisor, DoesNotReadAheadBetweenBulkWrites) {
+  CacheAdvisor advisor(false);
+  std::uint64_t end = 0;
+  const auto append = [&](std::uint64_t bytes) {
+    advisor.note_write(std::exchange(end, end + bytes), bytes);
+    return advisor.after_sync();
+  };
+  while (end < 3 * kStep) {
+    ASSERT_EQ(append(kBulk), CacheAdvice{}) << end;
+    ASSERT_EQ(append(kSmall), CacheAdvice{}) << end;
+  }
+  const std::uint64_t resumes = end - kSmall + CacheAdvisor::kMostBetweenBulk;
+  while (end + kSmall < resumes) ASSERT_EQ(append(kSmall), CacheAdvice{}) << end;
+  EXPECT_EQ(append(kSmall), reading_from(resumes));
 }
 
-// A file in memory has no other place for its pages.
-bool can_leave_the_cache(const Descriptor& file) {
-  struct statfs system {};
-  return ::fstatfs(file.get(), &system) == 0 && system.f_type != TMPFS_MAGIC &&
-         system.f_type != OVERLAYFS_SUPER_MAGIC;
+TEST(CacheAdvisor, OnlyARunOfLargeBatchesBypassesTheCache) {
+  constexpr std::uint64_t kRunEnds = kBulk + CacheAdvisor::kMostBetweenBulk;
+  CacheAdvisor advisor(true);
+  EXPECT_FALSE(advisor.bypasses_cache(0, kBulk));
+  advisor.note_write(0, kBulk);
+  advisor.after_sync();
+  EXPECT_TRUE(advisor.bypasses_cache(kBulk, CacheAdvisor::kBulkBytes));
+  EXPECT_FALSE(advisor.bypasses_cache(kBulk, CacheAdvisor::kBulkBytes - 1));
+  EXPECT_TRUE(advisor.bypasses_cache(kRunEnds - 1, kBulk));
+  EXPECT_FALSE(advisor.bypasses_cache(kRunEnds, kBulk));
+}
+
+TEST(CacheAdvisor, TheLogsFillerNeitherBypassesTheCacheNorExtendsARun) {
+  CacheAdvisor advisor(true);
+  advisor.note_write(0, kBulk);
+  advisor.after_sync();
+  advisor.note_write(kBulk, kSmall);
+  EXPECT_FALSE(advisor.bypasses_cache(kBulk + kSmall, kStep));
+  advisor.note_write(kBulk + kSmall, kStep);
+  advisor.after_sync();
+  EXPECT_FALSE(advisor.bypasses_cache(2 * kBulk, kBulk));
 }
 
 TEST(CachedFile, BulkWritesLeaveTheCacheAndReadBackWhole) {
@@ -109,17 +127,18 @@ TEST(CachedFile, BulkWritesLeaveTheCacheAndReadBackWhole) {
   std::string written;
   testing::on_loop([&](Loop& loop) {
     auto disk = DirectoryDisk::open(loop, place.path()).value();
-    auto file = disk->open("wal-1", Disk::Mode::kCreate).value();
+    auto file = disk->open("pieces", Disk::Mode::kCreate).value();
     for (char letter = 'a'; letter <= 'p'; ++letter) {
-      ASSERT_TRUE(file->write(written.size(), std::string(kStep / 2, letter)));
+      const std::string piece(kStep / 2 + 1, letter);  // not whole sectors, so never direct
+      ASSERT_TRUE(file->write(written.size(), piece));
       ASSERT_TRUE(file->sync());
-      written.append(kStep / 2, letter);
+      written += piece;
     }
   });
-  const std::string path = place.path() + "/wal-1";
+  const std::string path = place.path() + "/pieces";
   const Descriptor file(::open(path.c_str(), O_RDONLY));
-  if (can_leave_the_cache(file)) {
-    EXPECT_LE(cached_bytes(file, written.size()), written.size() / 2);
+  if (testing::can_leave_the_cache(file.get())) {
+    EXPECT_LE(testing::cached_bytes(file.get(), written.size()), written.size() / 2);
   }
   EXPECT_TRUE(testing::raw_contents(path) == written);
 }

@@ -1,11 +1,16 @@
 #include "tests/net/support/disk_support.h"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -20,6 +25,7 @@ namespace {
 std::mutex hooks_mutex;
 SystemCallHook fdatasync_hook;
 SystemCallHook fallocate_hook;
+SystemCallHook pwrite_hook;
 
 int ask(SystemCallHook& which, int fd) {
   SystemCallHook hook;
@@ -85,16 +91,34 @@ void put(Disk& disk, std::string_view name, std::string_view bytes) {
   ASSERT_TRUE(file.value()->sync());
 }
 
-Interposed::Interposed(SystemCallHook on_fdatasync, SystemCallHook on_fallocate) {
+bool can_leave_the_cache(int fd) {
+  struct statfs system {};
+  return ::fstatfs(fd, &system) == 0 && system.f_type != TMPFS_MAGIC &&
+         system.f_type != OVERLAYFS_SUPER_MAGIC;
+}
+
+std::size_t cached_bytes(int fd, std::size_t size) {
+  const auto page = static_cast<std::size_t>(::getpagesize());
+  std::vector<unsigned char> pages(size / page);
+  void* const mapped = ::mmap(nullptr, pages.size() * page, PROT_READ, MAP_SHARED, fd, 0);
+  EXPECT_EQ(::mincore(mapped, pages.size() * page, pages.data()), 0);
+  ::munmap(mapped, pages.size() * page);
+  return page * static_cast<std::size_t>(std::ranges::count(pages, 1));
+}
+
+Interposed::Interposed(SystemCallHook on_fdatasync, SystemCallHook on_fallocate,
+                       SystemCallHook on_pwrite) {
   const std::lock_guard lock(hooks_mutex);
   fdatasync_hook = std::move(on_fdatasync);
   fallocate_hook = std::move(on_fallocate);
+  pwrite_hook = std::move(on_pwrite);
 }
 
 Interposed::~Interposed() {
   const std::lock_guard lock(hooks_mutex);
   fdatasync_hook = nullptr;
   fallocate_hook = nullptr;
+  pwrite_hook = nullptr;
 }
 
 }  // namespace synchrodb::net::testing
@@ -116,4 +140,15 @@ extern "C" int fallocate(int fd, int mode, off_t offset, off_t length) {
     return -1;
   }
   return static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, length));
+}
+
+extern "C" ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
+  using namespace synchrodb::net::testing;
+  if (const int error = ask(pwrite_hook, fd)) {
+    errno = error;
+    return -1;
+  }
+  // Not the system call, which would pass by a sanitizer's check of the bytes.
+  static const auto next = reinterpret_cast<decltype(&pwrite)>(::dlsym(RTLD_NEXT, "pwrite"));
+  return next(fd, bytes, size, offset);
 }
