@@ -105,6 +105,8 @@ void GroupClock::copy(const GroupClock& awake, Instant at, WallTime floor) {
   guessed_ = false;
   offset_ = std::max(awake.offset_, Duration{floor.ns - at.ns});
   advanced_ = at;
+  // Or a deposed leader's message would take back a share of the sleep, to before `floor`.
+  if (led_since_) told_ = at;
 }
 
 // The predecessor's time may be unknown, or old: this machine slept. The lowest clock of a majority

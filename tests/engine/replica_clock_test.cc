@@ -100,6 +100,21 @@ TEST(GroupClock, DoesNotFollowAWrongClockAfterASleep) {
   }
 }
 
+TEST(GroupClock, ADeposedLeadersMessageDoesNotTurnBackALeaderThatHasSlept) {
+  Leader awake;
+  awake.run(seconds(10));
+  GroupClock clock;
+  const Instant slept = Instant{} + seconds(9);
+  const WallTime reading = awake.truth() + seconds(-1);
+  clock.advance(Now{slept, {reading, reading, true}}, {}, three_voters(), true);
+
+  const Instant woke = slept + seconds(1);
+  const WallTime told = awake.truth() + milliseconds(100);  // ahead of the group that is awake
+  clock.copy(awake.clock, woke, told);
+  clock.hear(woke, NodeId{2}, told + seconds(-1), true);
+  EXPECT_GE(clock.read(woke), told);
+}
+
 TEST(GroupClock, ASingleNodeDoesNotFollowAMomentsWrongClock) {
   Leader leader;
   leader.voters = {NodeId{1}};
