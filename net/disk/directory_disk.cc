@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "net/disk/direct_writer.h"
+#include "net/disk/direct_io.h"
 #include "net/disk/file_name.h"
 
 namespace synchrodb::net {

@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <limits>
 
+#include "net/disk/direct_io.h"
+
 namespace synchrodb::net {
 
 namespace {
@@ -35,10 +37,10 @@ struct OpenFile::Job {
   int error = 0;
   std::int64_t size = -1;  // after an error
 
-  void perform(OpenFile& file, const std::function<int(int)>& work) {
-    const int fd = file.fd_.get();
+  void perform(int fd, Reclaimer& reclaimer, const std::function<int(int)>& work) {
     for (const Piece& piece : pieces) {
-      flush_error = file.reclaimer_.with_room([&] { return file.write_piece(piece); });
+      const auto put = piece.direct ? write_directly : write_fully;
+      flush_error = reclaimer.with_room([&] { return put(fd, piece.offset, piece.bytes); });
       if (flush_error != 0) break;
     }
     if (flush_error == 0) error = work(fd);
@@ -53,7 +55,7 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
   {
     // Also when the fiber is cancelled meanwhile: the work is done all the same.
     const OnExit settled([&] { settle(job); });
-    loop_.beside(lane_, [&] { job.perform(*this, work); });
+    loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
   }
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
@@ -78,10 +80,9 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
   const std::uint64_t end = offset + bytes.size();
   const bool direct = direct_ && cache_.bypasses_cache(offset, bytes.size());
   if (buffered_ + bytes.size() > kMostBuffered) {
+    const auto put = direct ? write_directly : write_in_bulk;
     Result<> written = run("write", OnFailure::kReport, [&](int fd) {
-      return reclaimer_.with_room([&] {
-        return direct ? direct_writer_.write(fd, offset, bytes) : write_in_bulk(fd, offset, bytes);
-      });
+      return reclaimer_.with_room([&] { return put(fd, offset, bytes); });
     });
     if (!written) return written;
   } else {
@@ -90,11 +91,6 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
   size_ = std::max(size_, end);
   cache_.note_write(offset, bytes.size());
   return {};
-}
-
-int OpenFile::write_piece(const Piece& piece) {
-  return piece.direct ? direct_writer_.write(fd_.get(), piece.offset, piece.bytes)
-                      : write_fully(fd_.get(), piece.offset, piece.bytes);
 }
 
 void OpenFile::buffer(std::uint64_t offset, std::string_view bytes, bool direct) {

@@ -10,7 +10,6 @@
 
 #include "engine/env/result.h"
 #include "net/disk/cache_advisor.h"
-#include "net/disk/direct_writer.h"
 #include "net/disk/posix_file.h"
 #include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
@@ -75,8 +74,6 @@ class OpenFile {
   // Runs `work` on the lane, after what waits was written. It returns an errno.
   Result<> run(const char* operation, OnFailure on_failure, const std::function<int(int)>& work);
   void settle(const Job& job);
-  // On the lane's thread.
-  int write_piece(const Piece& piece);
   void buffer(std::uint64_t offset, std::string_view bytes, bool direct);
   std::uint64_t end_of_buffered() const;
   Error error(const char* operation, int number) const;
@@ -90,7 +87,6 @@ class OpenFile {
   std::uint64_t size_;
   CacheAdvisor cache_;
   bool direct_;
-  DirectWriter direct_writer_;
   std::vector<Piece> pieces_;  // in the order of writing
   std::size_t buffered_ = 0;
   // A sync failed, or bytes were lost whose write had been accepted. The page cache may take them

@@ -12,8 +12,6 @@ namespace synchrodb::net {
 
 namespace {
 
-constexpr std::size_t kBulkPiece = 4 * 1024 * 1024;
-
 ErrorCode code_of(int number) {
   switch (number) {
     case ENOSPC:

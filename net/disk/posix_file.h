@@ -37,6 +37,9 @@ class Descriptor {
 // descriptors or memory kUnavailable, an absent file kNotFound and everything else kIo.
 Error system_error(const std::string& what, int number);
 
+// The most that one system call of a large write takes.
+inline constexpr std::size_t kBulkPiece = 4 * 1024 * 1024;
+
 int write_fully(int fd, std::uint64_t offset, std::string_view bytes);
 // The same for many bytes. The device begins with them at once, piece by piece, instead of finding
 // them all at the sync, where they would be in the way of everybody else's.

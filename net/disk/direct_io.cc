@@ -1,4 +1,4 @@
-#include "net/disk/direct_writer.h"
+#include "net/disk/direct_io.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -7,17 +7,17 @@
 #include <cerrno>
 #include <memory>
 
+#include "engine/storage/format.h"
 #include "net/disk/posix_file.h"
 
 namespace synchrodb::net {
 namespace {
 
-constexpr std::size_t kMostAtOnce = std::size_t{4} << 20;
 // No device asks more of the memory that it reads.
 constexpr std::size_t kMemoryAlignment = 4096;
 
 int write_from_aligned_copy(int fd, std::uint64_t offset, std::string_view bytes) {
-  const std::size_t most = std::min(bytes.size(), kMostAtOnce);
+  const std::size_t most = std::min(bytes.size(), kBulkPiece);
   std::size_t room = most + kMemoryAlignment;
   const auto memory = std::make_unique_for_overwrite<char[]>(room);
   void* begin = memory.get();
@@ -30,7 +30,7 @@ int write_from_aligned_copy(int fd, std::uint64_t offset, std::string_view bytes
 }
 
 // EINVAL: the kernel refuses direct I/O, or this alignment.
-int write_directly(int fd, std::uint64_t offset, std::string_view bytes) {
+int write_with_o_direct(int fd, std::uint64_t offset, std::string_view bytes) {
   const int flags = ::fcntl(fd, F_GETFL);
   if (flags < 0 || ::fcntl(fd, F_SETFL, flags | O_DIRECT) != 0) return errno;
   const int error = write_from_aligned_copy(fd, offset, bytes);
@@ -43,14 +43,13 @@ bool takes_direct_sectors(int fd) {
   struct statx status {};
   return ::statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &status) == 0 &&
          (status.stx_mask & STATX_DIOALIGN) != 0 && status.stx_dio_offset_align != 0 &&
-         status.stx_dio_offset_align <= DirectWriter::kSector;
+         status.stx_dio_offset_align <= storage::kSector;
 }
 
-int DirectWriter::write(int fd, std::uint64_t offset, std::string_view bytes) {
-  if (!refused_ && offset % kSector == 0 && bytes.size() % kSector == 0) {
-    const int error = write_directly(fd, offset, bytes);
+int write_directly(int fd, std::uint64_t offset, std::string_view bytes) {
+  if (offset % storage::kSector == 0 && bytes.size() % storage::kSector == 0) {
+    const int error = write_with_o_direct(fd, offset, bytes);
     if (error != EINVAL) return error;
-    refused_ = true;
   }
   return write_in_bulk(fd, offset, bytes);
 }

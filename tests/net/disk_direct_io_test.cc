@@ -9,7 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "net/disk/direct_writer.h"
+#include "engine/storage/format.h"
+#include "net/disk/direct_io.h"
 #include "net/disk/directory_disk.h"
 #include "net/disk/posix_file.h"
 #include "tests/net/support/disk_support.h"
@@ -17,21 +18,21 @@
 namespace synchrodb::net {
 namespace {
 
-constexpr std::size_t kDirectSector = DirectWriter::kSector;
+using storage::kSector;
 
 std::string random_sectors(std::size_t count, std::mt19937& random) {
-  std::string bytes(count * kDirectSector, '\0');
+  std::string bytes(count * kSector, '\0');
   for (char& byte : bytes) byte = static_cast<char>(random());
   return bytes;
 }
 
-class DirectWriterTest : public ::testing::Test {
+class DirectIoTest : public ::testing::Test {
  protected:
   void SetUp() override {
     // Asked here, so that a fault in the code under test cannot skip its tests.
     struct statx status {};
     ASSERT_EQ(::statx(fd(), "", AT_EMPTY_PATH, STATX_DIOALIGN, &status), 0);
-    if (status.stx_dio_offset_align != kDirectSector) {
+    if (status.stx_dio_offset_align != kSector) {
       GTEST_SKIP() << "the temporary folder has no direct I/O of 512-byte sectors";
     }
   }
@@ -49,7 +50,6 @@ class DirectWriterTest : public ::testing::Test {
             }};
   }
 
-  DirectWriter writer;
   std::vector<bool> calls;
 
  private:
@@ -58,38 +58,35 @@ class DirectWriterTest : public ::testing::Test {
   std::mt19937 random_{1};
 };
 
-TEST_F(DirectWriterTest, WritesMoreThanItCopiesAtOnce) {
+TEST_F(DirectIoTest, WritesMoreThanItCopiesAtOnce) {
   const std::string bytes = sectors(20'001);
   const testing::Interposed watching = watch_writes(0);
-  EXPECT_EQ(writer.write(fd(), kDirectSector, bytes), 0);
+  EXPECT_EQ(write_directly(fd(), kSector, bytes), 0);
   EXPECT_EQ(calls, (std::vector{true, true, true}));
   EXPECT_FALSE(is_direct());
-  EXPECT_TRUE(contents() == std::string(kDirectSector, '\0') + bytes);
+  EXPECT_TRUE(contents() == std::string(kSector, '\0') + bytes);
 }
 
-TEST_F(DirectWriterTest, BuffersPartsOfSectorsAndStaysDirect) {
+TEST_F(DirectIoTest, WritesPartsOfSectorsThroughTheCache) {
   const std::string bytes = sectors(8);
   const testing::Interposed watching = watch_writes(0);
-  EXPECT_EQ(writer.write(fd(), 0, "x"), 0);
-  EXPECT_EQ(writer.write(fd(), 1, bytes), 0);
+  EXPECT_EQ(write_directly(fd(), 0, "x"), 0);
+  EXPECT_EQ(write_directly(fd(), 1, bytes), 0);
   EXPECT_EQ(calls, (std::vector{false, false}));
   EXPECT_TRUE(contents() == "x" + bytes);
-  EXPECT_EQ(writer.write(fd(), 0, bytes), 0);
-  EXPECT_TRUE(calls.at(2));
 }
 
-TEST_F(DirectWriterTest, FallsBackForGoodOnceRefused) {
+TEST_F(DirectIoTest, FallsBackWhenRefused) {
   const std::string bytes = sectors(3);
   const testing::Interposed watching = watch_writes(EINVAL);
-  EXPECT_EQ(writer.write(fd(), 0, bytes), 0);
-  EXPECT_EQ(writer.write(fd(), bytes.size(), bytes), 0);
-  EXPECT_EQ(calls, (std::vector{true, false, false}));
-  EXPECT_TRUE(contents() == bytes + bytes);
+  EXPECT_EQ(write_directly(fd(), 0, bytes), 0);
+  EXPECT_EQ(calls, (std::vector{true, false}));
+  EXPECT_TRUE(contents() == bytes);
 }
 
-TEST_F(DirectWriterTest, ReportsOtherErrors) {
+TEST_F(DirectIoTest, ReportsOtherErrors) {
   const testing::Interposed watching = watch_writes(ENOSPC);
-  EXPECT_EQ(writer.write(fd(), 0, sectors(3)), ENOSPC);
+  EXPECT_EQ(write_directly(fd(), 0, sectors(3)), ENOSPC);
   EXPECT_EQ(calls, std::vector{true});
   EXPECT_FALSE(is_direct());
 }
@@ -114,7 +111,7 @@ std::size_t cached_of_a_run(const std::string& name) {
   return cached;
 }
 
-TEST_F(DirectWriterTest, TakesARunOfBatchesOfTheLogButNotOfASnapshot) {
+TEST_F(DirectIoTest, TakesARunOfBatchesOfTheLogButNotOfASnapshot) {
   EXPECT_TRUE(takes_direct_sectors(fd()));
   if (!testing::can_leave_the_cache(fd())) GTEST_SKIP() << "cannot tell what is cached";
   EXPECT_EQ(cached_of_a_run("wal-1"), 0U);
