@@ -6,6 +6,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -259,6 +260,42 @@ process.start()
 os._exit(process.wait(30))
 """
     assert subprocess.run([sys.executable, "-c", program], timeout=60, check=False).returncode == 0
+
+
+def test_python_exits_after_ctrl_c_during_its_first_start(tmp_path):
+    program = f"""
+import sys, threading
+from synchrodb.processes import Process
+start = threading.Thread.start
+def interrupted(thread):
+    start(thread)
+    raise KeyboardInterrupt
+threading.Thread.start = interrupted
+try:
+    Process(["true"], {str(tmp_path)!r}).start()
+except KeyboardInterrupt:
+    sys.exit(130)
+"""
+    assert subprocess.run([sys.executable, "-c", program], timeout=30, check=False).returncode == 130
+
+
+def test_ctrl_c_during_a_start_leaves_no_process(tmp_path, monkeypatch):
+    popen, children = subprocess.Popen, []
+
+    def interrupted(*arguments, **options):
+        children.append(popen(*arguments, **options))
+        signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+        time.sleep(0.2)
+        return children[0]
+
+    monkeypatch.setattr(subprocess, "Popen", interrupted)
+    before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            Process(["sleep", "60"], tmp_path).start()
+    finally:
+        signal.signal(signal.SIGUSR1, before)
+    assert children[0].poll() == -signal.SIGKILL
 
 
 def test_a_process_is_its_program_once_started_and_ignores_no_signal(tmp_path):

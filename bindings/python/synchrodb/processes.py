@@ -6,14 +6,16 @@ import errno
 import fcntl
 import functools
 import os
+import queue
 import random
 import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future
 from pathlib import Path
 from typing import Any
 
@@ -38,7 +40,7 @@ except OSError as error:
 """
 _given: set[int] = set()
 # The kernel ends a process with the thread that started it: this one lives as long as the program.
-_starter: tuple[int, ThreadPoolExecutor] | None = None
+_starter: tuple[int, queue.SimpleQueue] | None = None
 
 
 @functools.cache
@@ -146,11 +148,33 @@ def wait_until(condition: Callable[[], Any], seconds: float, what: str) -> Any:
         time.sleep(0.02)
 
 
-def _start(start: Callable[[], Any]) -> Any:
+def _run_starter(requests: queue.SimpleQueue) -> None:
+    while True:
+        start, started = requests.get()
+        if started.set_running_or_notify_cancel():
+            try:
+                started.set_result(start())
+            except Exception as error:  # raised again in the thread that asked
+                started.set_exception(error)
+
+
+def _start(start: Callable[[], subprocess.Popen]) -> subprocess.Popen:
+    """Calls `start` in the starter thread. If the wait is interrupted, no process is left running."""
     global _starter
     if _starter is None or _starter[0] != os.getpid():
-        _starter = (os.getpid(), ThreadPoolExecutor(1, thread_name_prefix="starts servers"))
-    return _starter[1].submit(start).result()
+        # Not a ThreadPoolExecutor: interrupted while it starts its thread, it makes Python hang at exit.
+        requests: queue.SimpleQueue = queue.SimpleQueue()
+        threading.Thread(target=_run_starter, args=[requests], name="starts servers", daemon=True).start()
+        _starter = (os.getpid(), requests)
+    started: Future[subprocess.Popen] = Future()
+    try:
+        _starter[1].put((start, started))
+        return started.result()
+    except BaseException:
+        if not started.cancel() and started.exception() is None:
+            started.result().kill()
+            started.result().wait()
+        raise
 
 
 class Process:
