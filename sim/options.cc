@@ -66,8 +66,6 @@ constexpr std::array kOptions{
                "no snapshot before the log has grown to this share of the last one"},
     OptionSpec{"snapshot-quiet-ms", "ms", 300'000, 10, 3'600'000,
                "a sixteenth of that is enough once nothing has been applied for so long"},
-    OptionSpec{"snapshot-waits-for-import", "", 0, 0, 1,
-               "a group that imports slots puts its snapshot off for up to four intervals"},
     OptionSpec{"segment-bytes", "bytes", 256 * kKiB, 4 * kKiB, 256 * kMiB, "size of a log segment"},
     OptionSpec{"fill-ahead-bytes", "bytes", 0, 0, 16 * kMiB,
                "a new log segment is written so far ahead of the log"},
@@ -270,7 +268,6 @@ NodeOptions node_options(const Plan& plan) {
   snapshots.every_bytes = size_option(plan, "snapshot-every-bytes");
   snapshots.growth_percent = static_cast<unsigned>(option_value(plan, "snapshot-growth-percent"));
   snapshots.quiet = ms_option(plan, "snapshot-quiet-ms");
-  snapshots.waits_for_import = option_value(plan, "snapshot-waits-for-import") != 0;
   node.replica.snapshot.piece_bytes = size_option(plan, "snapshot-piece-bytes");
   node.replica.state.max_sessions = size_option(plan, "max-sessions");
   node.replica.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;

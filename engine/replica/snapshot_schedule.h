@@ -19,9 +19,6 @@ struct SnapshotPolicy {
   // A sixteenth of that is enough once nothing has been applied for this long: memory, and the next
   // start, do without the log then.
   Duration quiet = seconds(300);
-  // While the group imports slots, a snapshot waits until it is overdue. It would be as large as
-  // the log that it replaces, and take half of the disk from the move.
-  bool waits_for_import = false;
 };
 
 class SnapshotSchedule {
@@ -47,9 +44,9 @@ class SnapshotSchedule {
   }
   // It could not be begun: the wait for quiet begins anew.
   void put_off(Instant now) { quiet_since_ = now; }
-  bool waits_for_import(Instant now) const {
-    return policy_.waits_for_import && now < import_ends_;
-  }
+  // While the group imports slots, a snapshot waits until it is overdue. It would be as large as
+  // the log that it replaces, and take half of the disk from the move.
+  bool waits_for_import(Instant now) const { return now < import_ends_; }
   // Nothing justifies waiting any longer: the log since the last one takes disk and memory.
   bool overdue() const { return bytes_since_ >= kMostIntervals * interval(); }
 

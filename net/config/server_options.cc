@@ -35,8 +35,7 @@ std::size_t as_size(std::int64_t value) {
 SnapshotPolicy snapshot_policy(const StorageSettings& storage, NodeId node) {
   return {.every_bytes = as_size(staggered(storage.snapshot_every_mb * kMiB, node)),
           .growth_percent = static_cast<unsigned>(staggered(storage.snapshot_growth_percent, node)),
-          .quiet = seconds(10),
-          .waits_for_import = true};
+          .quiet = seconds(10)};
 }
 
 std::string advertised_host(const ServerOptions& options) {

@@ -221,7 +221,6 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.storage.confirm_after, milliseconds(12));
   EXPECT_EQ(node.replica.snapshot.policy.every_bytes, 3U << 20);
   EXPECT_EQ(node.replica.snapshot.policy.growth_percent, 15U);
-  EXPECT_TRUE(node.replica.snapshot.policy.waits_for_import);
   EXPECT_EQ(node.replica.max_pending_requests, 13U);
   EXPECT_TRUE(node.replica.repeated_writes_wait);
 }

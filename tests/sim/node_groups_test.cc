@@ -46,7 +46,6 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   static NodeOptions options() {
     NodeOptions options;
     options.replica.snapshot.policy.every_bytes = kSnapshotEvery;
-    options.replica.snapshot.policy.waits_for_import = true;
     options.steward.parcel_bytes = kSnapshotEvery / 10;
     return options;
   }

@@ -68,7 +68,6 @@ TEST(OptionTable, EveryKnobReachesTheEngine) {
                   {"snapshot-every-bytes", 1'000},
                   {"snapshot-growth-percent", 15},
                   {"snapshot-quiet-ms", 20},
-                  {"snapshot-waits-for-import", 1},
                   {"segment-bytes", 8'192},
                   {"fill-ahead-bytes", 4'096},
                   {"confirm-after-ms", 12},
@@ -99,7 +98,6 @@ TEST(OptionTable, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.replica.snapshot.policy.every_bytes, 1'000U);
   EXPECT_EQ(node.replica.snapshot.policy.growth_percent, 15U);
   EXPECT_EQ(node.replica.snapshot.policy.quiet, milliseconds(20));
-  EXPECT_TRUE(node.replica.snapshot.policy.waits_for_import);
   EXPECT_EQ(node.replica.max_pending_requests, 13U);
   EXPECT_TRUE(node.replica.repeated_writes_wait);
   EXPECT_EQ(node.replica.part_bytes, 19U);
