@@ -28,6 +28,11 @@ Replica* Node::replica(GroupId group) {
   return const_cast<Replica*>(std::as_const(*this).replica(group));
 }
 
+GroupSummary Node::summary(std::size_t position) const {
+  return steward_ != nullptr ? steward_->sleepers().summary(position)
+                             : summarize(*replicas_[position]);
+}
+
 void Node::run() {
   Result<> ready = recover();
   if (!ready) {

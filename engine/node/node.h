@@ -57,6 +57,7 @@ class Node final : public PeerHandler, private ShardHost {
   Replica* replica(GroupId group) override;
   // In the order of their ids.
   const std::vector<Replica*>& replicas() const override { return replicas_; }
+  GroupSummary summary(std::size_t position) const override;
   // Where slots are, by the newest that any replica of this node has applied.
   Routes& routes() { return routes_; }
   const Routes& routes() const { return routes_; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include "engine/kv/shards/shard_state.h"
@@ -70,21 +71,20 @@ Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
 void Balancer::look() {
   if (env_.clock.now() < next_look_) return;
   next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
-  for (const Replica* replica : std::vector(host_.replicas())) {
-    if (replica->group() != kFirstGroup && leads(*replica)) follow_first_group(*replica);
+  for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
+    if (host_.summary(i).leads) follow_first_group(*host_.replicas()[i]);
   }
   share_leadership();
-  for (const Replica* replica : host_.replicas()) {
-    committed_[replica->group()] = replica->protocol().status().commit;
-  }
+  committed_.resize(host_.replicas().size());
+  for (std::size_t i = 0; i < committed_.size(); ++i) committed_[i] = host_.summary(i).commit;
 }
 
 std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
   std::vector<NodeId> nodes{env_.self};
-  const auto committed = committed_.find(replica.group());
-  if (committed == committed_.end()) return nodes;
+  if (replica.group().value > committed_.size()) return nodes;
+  const Index committed = committed_[replica.group().value - 1];
   for (const PeerStatus& peer : replica.protocol().peers()) {
-    if (peer.active && peer.match && peer.match >= committed->second) nodes.push_back(peer.node);
+    if (peer.active && peer.match && peer.match >= committed) nodes.push_back(peer.node);
   }
   return nodes;
 }
@@ -143,11 +143,11 @@ void Balancer::share_leadership() {
   }
   std::map<NodeId, int> led;
   const Replica* last = nullptr;
-  for (const Replica* replica : host_.replicas()) {
-    const NodeId leader = replica->protocol().status().leader;
-    if (!leader) return;
-    ++led[leader];
-    if (leads(*replica)) last = replica;
+  for (std::size_t i = 0; i < host_.replicas().size(); ++i) {
+    const GroupSummary group = host_.summary(i);
+    if (!group.leader) return;
+    ++led[group.leader];
+    if (group.leads) last = host_.replicas()[i];
   }
   if (last == nullptr || last->group() == kFirstGroup) {
     handed_over_ = {};

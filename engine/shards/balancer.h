@@ -2,7 +2,6 @@
 // some of them over where another node leads fewer.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -39,8 +38,8 @@ class Balancer {
   ShardHost& host_;
   MembershipMode membership_;
   Client client_;
-  std::map<GroupId, Index> committed_;  // at the last look
-  GroupId handed_over_;                 // last
+  std::vector<Index> committed_;  // at the last look; as the host's replicas, numbered from 1
+  GroupId handed_over_;           // last
   Duration pause_;
   Instant next_handover_;
   Instant next_look_;

@@ -24,12 +24,13 @@ Resolver::Resolver(Env& env, ShardHost& host, Duration patience)
     : env_(env), host_(host), patience_(patience), client_(make_host_client(env, host)) {}
 
 void Resolver::look() {
-  for (const Replica* replica : std::vector(host_.replicas())) {
-    const TransactionTable& table = replica->state_machine().shards().transactions;
-    if ((table.locks().empty() && table.decisions().empty()) || !leads(*replica)) continue;
-    client_.set_nodes(replica->protocol().configuration().members());
-    resolve_old_locks(*replica);
-    spread_decisions(*replica);
+  for (std::size_t i = 0, count = host_.replicas().size(); i < count; ++i) {
+    const GroupSummary group = host_.summary(i);
+    if (!group.has_transactions || !group.leads) continue;
+    const Replica& replica = *host_.replicas()[i];
+    client_.set_nodes(replica.protocol().configuration().members());
+    resolve_old_locks(replica);
+    spread_decisions(replica);
   }
 }
 

@@ -9,6 +9,18 @@
 
 namespace synchrodb {
 
+// What the node's periodic work asks of every group.
+struct GroupSummary {
+  NodeId leader;                  // 0: unknown
+  bool leads = false;             // this node does
+  bool has_transactions = false;  // locks, or decisions that are not forgotten yet
+  Index commit;
+
+  bool operator==(const GroupSummary&) const = default;
+};
+
+GroupSummary summarize(const Replica& replica);
+
 class ShardHost {
  public:
   virtual ~ShardHost() = default;
@@ -17,6 +29,9 @@ class ShardHost {
   virtual Replica* replica(GroupId group) = 0;
   // May grow while the caller is parked.
   virtual const std::vector<Replica*>& replicas() const = 0;
+  // Of `replicas()[position]`, as it is now. A sleeping replica is not touched for it: with a
+  // thousand groups, the cache misses would be a quarter of an idle node's work.
+  virtual GroupSummary summary(std::size_t position) const = 0;
   // Starts the groups that the first one has founded. Parks.
   virtual Result<> host_new_groups() = 0;
 };

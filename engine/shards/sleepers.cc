@@ -118,12 +118,18 @@ void Sleepers::send_heartbeats() {
 
 // ---- groups ------------------------------------------------------------------------------------
 
+GroupSummary Sleepers::summary(std::size_t position) const {
+  const bool kept = position < groups_.size() && groups_[position].undisturbed;
+  return kept ? groups_[position].summary : summarize(*host_.replicas()[position]);
+}
+
 void Sleepers::look_at(Replica& replica, Group& group, Instant now) {
   const ProtocolStatus status = replica.protocol().status();
   const bool leads = status.role == Role::kLeader;
   const bool asleep =
       leads ? leader_sleeps(replica, status, group, now) : follower_sleeps(replica, status);
   if (asleep && !group.undisturbed) {
+    group.summary = summarize(replica);
     replica.before_next_input([this, &replica] { bring_up_to_date(replica); });
   }
   group.undisturbed = asleep;
@@ -174,7 +180,9 @@ bool Sleepers::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
 
 // With what it has missed asleep: the time, and when its leader was last heard.
 void Sleepers::bring_up_to_date(Replica& replica) {
-  groups_[replica.group().value - 1].undisturbed = false;
+  Group& group = groups_[replica.group().value - 1];
+  SYNCHRODB_ASSERT(group.summary == summarize(replica), "a sleeping group changes only by input");
+  group.undisturbed = false;
   replica.keep_time_by(host_.replica(kFirstGroup)->clock());
   const auto leader = peers_.find(replica.protocol().status().leader);
   if (leader != peers_.end()) replica.sleep_as_follower(leader->second.heard);

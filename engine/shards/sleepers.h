@@ -26,6 +26,8 @@ class Sleepers {
   // Neither parks.
   void hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat);
   void on_sign_of_life(NodeId from);
+  // See ShardHost::summary.
+  GroupSummary summary(std::size_t position) const;
 
  private:
   // Another member of the first group.
@@ -37,6 +39,7 @@ class Sleepers {
   };
   struct Group {
     bool undisturbed = false;  // it was asleep at the last look, and has had no input since
+    GroupSummary summary;      // while it is undisturbed
     Index last;                // of its log
     Instant idle_since;
   };

@@ -135,7 +135,9 @@ void CommandContext::sample_rates() {
   input_kib_per_second_ = rate(last_.input, now.input) / 1024;
   output_kib_per_second_ = rate(last_.output, now.output) / 1024;
   last_ = now;
-  for (const Replica* replica : parts_.node.replicas()) master_of(replica->group());
+  for (GroupId id = kFirstGroup; id.value <= parts_.node.replicas().size(); id = id.next()) {
+    master_of(id);
+  }
 }
 
 TrafficFacts CommandContext::traffic() {
@@ -159,9 +161,11 @@ TrafficFacts CommandContext::traffic() {
 }
 
 NodeId CommandContext::master_of(GroupId group) {
-  const Replica* replica = parts_.node.replica(group);
-  const NodeId leader = replica != nullptr ? replica->protocol().status().leader : NodeId{};
-  return leader ? last_leaders_[group] = leader : last_leaders_[group];
+  last_leaders_.resize(parts_.node.replicas().size());
+  if (!group || group.value > last_leaders_.size()) return {};
+  const std::size_t position = group.value - 1;
+  if (const NodeId leader = parts_.node.summary(position).leader) last_leaders_[position] = leader;
+  return last_leaders_[position];
 }
 
 // A node forwards whatever it is asked, so the first group's leader will do for one that is not

@@ -1,7 +1,6 @@
 // What the commands about connections and the server see of the running server.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -70,9 +69,9 @@ class CommandContext final : public ServerContext {
 
   const ServerParts& parts_;
   ServerFacts facts_;
-  std::map<GroupId, NodeId> last_leaders_;
-  Index published_;         // a follower acknowledges what it has not applied yet
-  KeyStatistics reset_at_;  // what CONFIG RESETSTAT found
+  std::vector<NodeId> last_leaders_;  // as the node's replicas, which are numbered from 1
+  Index published_;                   // a follower acknowledges what it has not applied yet
+  KeyStatistics reset_at_;            // what CONFIG RESETSTAT found
   struct Sample {
     Instant at;
     std::uint64_t commands = 0;

@@ -88,12 +88,16 @@ void keep_slots_even(const ServerParts& parts) {
 
 void share_out_memory(const ServerParts& parts) {
   const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
+  if (limit == 0) {
+    for (Replica* replica : parts.node.replicas()) replica->set_max_memory(0);
+    return;
+  }
   std::size_t used = 0;
   for (const Replica* replica : parts.node.replicas())
     used += replica->state_machine().memory_bytes();
   for (Replica* replica : parts.node.replicas()) {
     const std::size_t others = used - replica->state_machine().memory_bytes();
-    replica->set_max_memory(limit == 0 ? 0 : limit - std::min(others, limit - 1));
+    replica->set_max_memory(limit - std::min(others, limit - 1));
   }
 }
 

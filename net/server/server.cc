@@ -496,8 +496,10 @@ void Server::keep_house() {
 // A node that is cut off applies nothing, and would let its clients trust for ever what they keep.
 // A mere election is over by the second look.
 void Server::note_silence() {
-  const auto is_led = [this](const Replica* replica) { return !!parts_->leader(replica->group()); };
-  const bool hears_all = parts_->leader() && std::ranges::all_of(node_->replicas(), is_led);
+  bool hears_all = static_cast<bool>(parts_->leader());
+  for (std::size_t i = 1; hears_all && i < node_->replicas().size(); ++i) {
+    hears_all = static_cast<bool>(node_->summary(i).leader);
+  }
   looks_without_leader_ = hears_all ? 0 : looks_without_leader_ + 1;
   if (looks_without_leader_ == 2) tracking_.on_silence();
 }

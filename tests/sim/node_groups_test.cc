@@ -47,6 +47,7 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
     NodeOptions options;
     options.replica.snapshot.policy.every_bytes = kSnapshotEvery;
     options.steward.parcel_bytes = kSnapshotEvery / 10;
+    options.steward.sleep_after = seconds(10);
     return options;
   }
   static GroupOptions first_group() {
@@ -150,6 +151,23 @@ TEST_F(NodeWithTwoGroups, LocksEndSoonAlthoughNoRequestFollows) {
     EXPECT_EQ(shards(kFirstGroup).transactions.locks().size(), 1U);
     wait(milliseconds(2));
     EXPECT_TRUE(shards(kFirstGroup).transactions.locks().empty());
+  });
+}
+
+TEST_F(NodeWithTwoGroups, ASummaryIsCurrentBeforeAndAfterAGroupWakes) {
+  run_client([this] {
+    const Replica& second = *node_.replica(GroupId{2});
+    wait(seconds(11));
+    EXPECT_TRUE(second.protocol().status().asleep);
+    const Index commit = second.protocol().status().commit;
+    EXPECT_EQ(node_.summary(1), (GroupSummary{kSelf, true, false, commit}));
+
+    write({"MSET", "a", "1", "b", "1"});
+    EXPECT_GT(node_.summary(1).commit, commit);
+    EXPECT_TRUE(node_.summary(0).has_transactions) << "a lock";
+    EXPECT_TRUE(node_.summary(1).has_transactions) << "a decision";
+    wait(seconds(1));
+    EXPECT_FALSE(node_.summary(0).has_transactions || node_.summary(1).has_transactions);
   });
 }
 
