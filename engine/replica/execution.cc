@@ -45,6 +45,26 @@ void Replica::run_state_machine() {
   serve_ready_reads();
   early_replies_.reset();
   report_work();
+  leave_gap();
+}
+
+bool Replica::await_gap(Instant deadline) {
+  if (!mid_command_) return true;
+  struct Awaiting {
+    ~Awaiting() { std::erase(fibers, self); }
+    std::vector<Fiber*>& fibers;
+    Fiber* self;
+  } const awaiting{awaiting_gap_, env_.fibers.current()};
+  awaiting_gap_.push_back(awaiting.self);
+  while (mid_command_ && env_.fibers.park(deadline)) {
+  }
+  return !mid_command_;
+}
+
+void Replica::leave_gap() {
+  if (awaiting_gap_.empty()) return;
+  for (Fiber* fiber : awaiting_gap_) env_.fibers.wake(fiber);
+  sleep_until(env_.fibers, env_.clock.now());
 }
 
 // The next command pauses within its first steps, as otherwise only one of thousands of keys does.
@@ -78,6 +98,7 @@ void Replica::apply_queued() {
   const std::uint64_t announced = state_machine_.announced();
   std::size_t bytes = 0;
   for (std::size_t i = 0, count = to_apply_.size(); i < count; ++i) {
+    leave_gap();
     if (i % StateMachine::kPrefetchedAtOnce == 0) {
       prefetch(count - i, [this](std::size_t ahead) -> std::string_view {
         const Entry* later = to_apply_.entry_at(ahead);
@@ -153,6 +174,7 @@ void Replica::serve_ready_reads() {
   const Index applied = state_machine_.applied();
   // Some may be answered in the pauses of those before them.
   for (std::size_t i = 0, count = reads_.ready(applied); i < count; ++i) {
+    leave_gap();
     if (!reads_.any_ready(applied)) return;
     if (i % StateMachine::kPrefetchedAtOnce == 0) {
       prefetch(reads_.ready(applied), [this](std::size_t ahead) -> std::string_view {

@@ -121,6 +121,10 @@ class Replica final : public WriterClient, private Turns {
   // A command has its next turn to come: whoever reads the keys now sees the half of it. Requests
   // wait by themselves.
   bool mid_command() const { return mid_command_; }
+  // Parks until the replica is between two commands, where it stays until the caller parks again.
+  // Polling mid_command() would not do: long commands can follow each other without a gap. False:
+  // the deadline came first.
+  bool await_gap(Instant deadline);
   // Entries up to here are applied in full, and listeners have heard of them. The state machine's
   // own applied() counts an entry from its first turn on.
   Index completed() const { return protocol_->status().applied; }
@@ -183,6 +187,7 @@ class Replica final : public WriterClient, private Turns {
 
   // The state machine: execution.cc. Most of these may pause.
   void run_state_machine();
+  void leave_gap();
   void buggify_turns();
   void report_work();
   template <class PayloadOf>
@@ -226,6 +231,7 @@ class Replica final : public WriterClient, private Turns {
   Instant due_ = kNever;       // when the replica wanted its next turn, at the latest
   // While a command pauses.
   bool mid_command_ = false;
+  std::vector<Fiber*> awaiting_gap_;
   ApplyQueue to_apply_;
   std::deque<GatedMessage> gated_;
   PendingWrites writes_;

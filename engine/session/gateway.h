@@ -30,8 +30,8 @@ struct GatewayOptions {
   Duration wait_renewal = seconds(2);  // as ClientOptions'
   // A larger reply travels from the leader in pieces: ClientRequest::max_elements.
   std::uint32_t max_forwarded_elements = ClientOptions{}.max_forwarded_elements;
-  // The state that this node has applied; null while it recovers or is within a command
-  // (Replica::mid_command). Empty: it is not used.
+  // The state that this node has applied; null while it recovers. Its keys are not read, so it may
+  // be within a command. Empty: it is not used.
   //
   // What is above its feature level is refused here, for a leader of an earlier release would not
   // know better.

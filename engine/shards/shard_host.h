@@ -58,13 +58,14 @@ inline Client make_host_client(Env& env, ShardHost& host) {
 }
 
 // True once the replica has applied the entry and is between two commands. Parks.
-inline bool await_applied(Env& env, const Replica& replica, Index index, Duration patience) {
+inline bool await_applied(Env& env, Replica& replica, Index index, Duration patience) {
   const Instant deadline = env.clock.now() + patience;
-  while (replica.mid_command() || replica.state_machine().applied() < index) {
-    if (env.clock.now() >= deadline) return false;
+  while (replica.await_gap(deadline)) {
+    if (replica.state_machine().applied() >= index) return true;
+    if (env.clock.now() >= deadline) break;
     sleep_until(env.fibers, env.clock.now() + milliseconds(1));
   }
-  return true;
+  return false;
 }
 
 }  // namespace synchrodb

@@ -288,7 +288,7 @@ void Server::compose(Membership membership) {
   gateway.leader_of = [this](GroupId group) { return parts_->leader(group); };
   gateway.state = [this]() -> const StateMachine* {
     const Replica* replica = parts_->replica();
-    return replica != nullptr && !replica->mid_command() ? &replica->state_machine() : nullptr;
+    return replica != nullptr ? &replica->state_machine() : nullptr;
   };
   gateway_ = std::make_unique<Gateway>(
       clock_, loop_, *transport_, random_, membership_.identity.node,

@@ -216,6 +216,30 @@ def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
     assert client.call("EXISTS", IN_3, "f") == 0 and client.call("STRLEN", "{b}text") == 9 << 20
 
 
+def test_a_move_and_a_backup_end_although_long_commands_leave_no_gap(sharded):
+    node = sharded.nodes[sharded.groups()[0]["leader"]]
+    client = connect(node)
+    client.call("SADD", "{bar}set", *range(50_000))  # in the first group, too
+    client.call("MSET", *(word for i in range(1000) for word in (f"{{b}}{i}", "v" * 1000)))
+    ended = threading.Event()
+
+    def unite():
+        own = connect(node)
+        while not ended.is_set():
+            own.call("SUNIONSTORE", "{bar}copy", "{bar}set", "{bar}set")
+
+    with ThreadPoolExecutor() as pool:
+        loads = [pool.submit(unite) for _ in range(3)]
+        try:
+            sharded.wait(lambda: client.call("EXISTS", "{bar}copy"), "the long commands have begun")
+            move(node, IN_1, 2)
+            node.cli("cluster", "backup", sharded.folder / "backup")
+        finally:
+            ended.set()
+    assert [load.result() for load in loads] == [None] * 3
+    assert sharded.groups()[1]["keys"] == 1000
+
+
 def test_waiting_and_listening_clients_follow_a_slot(sharded):
     node, client = sharded.nodes[1], connect(sharded.nodes[2])
     node.call("CONFIG", "SET", "notify-keyspace-events", "EAn")

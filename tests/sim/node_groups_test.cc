@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "engine/client/client.h"
@@ -35,6 +36,14 @@ class Loopback final : public Transport {
   };
 
   PeerHandler* node_ = nullptr;
+};
+
+// While it is on, every command pauses as a long one does.
+struct LongCommands final : Buggify {
+  bool buggify(const char* site) override {
+    return on && std::string_view(site) == "replica.long-commands";
+  }
+  bool on = false;
 };
 
 // At first "b" is in the first group, and "a" in the second.
@@ -102,6 +111,17 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
     seen.afterwards = node_.replica(kTarget)->snapshot_index();
     return seen;
   }
+  // So many clients that the first group always has the next command, until they are turned off.
+  void begin_long_commands() {
+    long_commands_.on = true;
+    for (int i = 0; i < 8; ++i) {
+      fibers.spawn("load", [this] {
+        Client client{clock, fibers, transport_, random, {}, {kSelf}};
+        while (long_commands_.on) client.write({"INCR", "c"});
+      });
+    }
+    wait(milliseconds(200));
+  }
   void write(std::vector<std::string> argv) {
     EXPECT_EQ(client_.write(std::move(argv)).reply, Reply::ok());
   }
@@ -109,7 +129,8 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   const ShardState& shards(GroupId group) { return node_.replica(group)->state_machine().shards(); }
 
   Loopback transport_;
-  Env env_{kSelf, clock, fibers, transport_, disk, random, buggify, observer};
+  LongCommands long_commands_;
+  Env env_{kSelf, clock, fibers, transport_, disk, random, long_commands_, observer};
   Node node_{env_, options(), {first_group()}};
   Client client_{clock, fibers, transport_, random, {}, {kSelf}};
 };
@@ -168,6 +189,27 @@ TEST_F(NodeWithTwoGroups, ASummaryIsCurrentBeforeAndAfterAGroupWakes) {
     EXPECT_TRUE(node_.summary(1).has_transactions) << "a decision";
     wait(seconds(1));
     EXPECT_FALSE(node_.summary(0).has_transactions || node_.summary(1).has_transactions);
+  });
+}
+
+TEST_F(NodeWithTwoGroups, AMoveEndsAlthoughLongCommandsLeaveNoGap) {
+  run_client([this] {
+    for (int i = 0; i < 100; ++i) write({"SET", "{b}" + std::to_string(i), std::string(999, 'v')});
+    begin_long_commands();
+    const Instant begin = clock.now();
+    carry_out({0, {}, {{{hash_slot("b"), hash_slot("b")}, GroupId{2}}}});
+    EXPECT_LT(clock.now() - begin, seconds(1));
+    long_commands_.on = false;
+    EXPECT_EQ(node_.replica(GroupId{2})->state_machine().key_count(), 100U);
+  });
+}
+
+TEST_F(NodeWithTwoGroups, ABackupEndsAlthoughLongCommandsLeaveNoGap) {
+  run_client([this] {
+    begin_long_commands();
+    const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
+    long_commands_.on = false;
+    EXPECT_TRUE(cut.ok()) << cut.error().message;
   });
 }
 
