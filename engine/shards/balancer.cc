@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/kv/shards/shard_state.h"
+#include "engine/shards/handover.h"
 
 namespace synchrodb {
 namespace {
@@ -158,6 +159,8 @@ void Balancer::share_leadership() {
   const Configuration& members = host_.replica(kFirstGroup)->protocol().configuration();
   const std::vector<NodeId> able = successors(*last, members);
   if (able.empty()) return;
+  std::vector<NodeId> leaders;
+  for (const auto& [node, groups] : led) leaders.push_back(node);
   const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
   if (led[idlest] + 1 >= led[env_.self]) return;
   // If the last one had succeeded, this would be of another group.
@@ -165,7 +168,9 @@ void Balancer::share_leadership() {
   pause_ = again ? std::min(pause_ * 2, kLongestBetweenHandovers) : kBetweenHandovers;
   next_handover_ = env_.clock.now() + env_.random.between(pause_, pause_ * 2);
   next_look_ = {};
-  client_.group(last->group()).transfer(idlest);
+  // Otherwise this would undo the handover of a leader that is cut off from others (handover.h).
+  std::erase(leaders, idlest);
+  if (reaches_all(env_, idlest, leaders)) client_.group(last->group()).transfer(idlest);
 }
 
 }  // namespace synchrodb

@@ -28,15 +28,6 @@ std::optional<std::vector<NodeId>> leaders_known_to(Env& env, NodeId node,
   return leaders;
 }
 
-// A node may follow a leader that does not hear it.
-bool reaches_all(Env& env, NodeId node, const std::vector<NodeId>& leaders) {
-  return std::ranges::all_of(leaders, [&](NodeId leader) {
-    const Result<ClientReply> reply = ask_status(env.fibers, env.transport, node, kFirstGroup,
-                                                 env.clock.now() + kStatusTimeout * 2, leader);
-    return reply && reply.value().status == ClientReply::Status::kOk;
-  });
-}
-
 // From a random one on, so that a node that cannot help is not always next.
 std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
   std::vector<NodeId> nodes;
@@ -50,6 +41,15 @@ std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
 }
 
 }  // namespace
+
+// A node may follow a leader that does not hear it.
+bool reaches_all(Env& env, NodeId node, const std::vector<NodeId>& leaders) {
+  return std::ranges::all_of(leaders, [&](NodeId leader) {
+    const Result<ClientReply> reply = ask_status(env.fibers, env.transport, node, kFirstGroup,
+                                                 env.clock.now() + kStatusTimeout * 2, leader);
+    return reply && reply.value().status == ClientReply::Status::kOk;
+  });
+}
 
 bool hand_over_if_cut_off(Env& env, Client& client, const Replica& led,
                           const std::vector<GroupId>& needed) {

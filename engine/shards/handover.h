@@ -9,6 +9,9 @@
 
 namespace synchrodb {
 
+// Whether each of `leaders` answers `node`. Parks.
+bool reaches_all(Env& env, NodeId node, const std::vector<NodeId>& leaders);
+
 // Transfers the leadership of `led` if a leader of `needed` does not answer this node, and another
 // voter follows the leaders of them all; if possible to one that they answer. So a group that has
 // no leader causes no transfer. Returns whether one has begun. Parks.

@@ -58,8 +58,8 @@ bool reaches(const std::string& name, const std::string& mark) {
 }
 
 TEST(FoundPlans, ACutOffLeaderWithSealedSlotsHandsOver) {
-  EXPECT_TRUE(reaches("leaders-cut-off-amid-a-move.json",
-                      "a cut-off leader with sealed slots handed over"));
+  EXPECT_TRUE(
+      reaches("slow-moves-amid-partitions.json", "a cut-off leader with sealed slots handed over"));
 }
 
 TEST(FoundPlans, ACutOffLeaderWithLockedSlotsHandsOver) {
