@@ -241,7 +241,7 @@ void StateMachine::clear() {
 std::size_t StateMachine::memory_bytes() const {
   return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
          state_->parts.memory_bytes() + state_->scripts.memory_bytes() +
-         state_->functions.memory_bytes();
+         state_->functions.memory_bytes() + state_->shards.transactions.memory_bytes();
 }
 
 std::optional<std::size_t> StateMachine::memory_of(std::string_view key) const {

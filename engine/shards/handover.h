@@ -1,6 +1,7 @@
 // Moves and transactions need a link between the leaders of their groups. In a partial partition
 // each group may keep its quorum without that link, and sealed or locked slots would stay so until
-// the network heals. The leader that holds them hands its group to a node that has the link.
+// the network heals, while decisions piled up. The leader that holds them hands its group to a node
+// that has the link.
 #pragma once
 
 #include <vector>

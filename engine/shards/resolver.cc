@@ -1,5 +1,6 @@
 #include "engine/shards/resolver.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -16,6 +17,35 @@ std::vector<std::string> step_of(ShardStep::Kind kind, const TransactionId& id) 
 
 std::vector<std::string> finish_of(const TransactionId& id, std::string carried) {
   return ShardStep{.kind = ShardStep::Kind::kFinish, .transaction = id}.command(std::move(carried));
+}
+
+// The steps that end some decided transactions.
+struct Finishes {
+  std::map<GroupId, Request> by_group;
+  Request forget;     // for the coordinator, once all of those have succeeded
+  bool full = false;  // there may be more
+};
+
+// Of decisions that concern none of the `silent` groups.
+Finishes next_finishes(const TransactionTable& table, const std::vector<GroupId>& silent) {
+  constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+  constexpr std::size_t kBytesOfAStep = 64;
+  const auto is_silent = [&](const auto& part) {
+    return std::ranges::count(silent, part.first) > 0;
+  };
+  Finishes batch;
+  std::size_t bytes = 0;
+  for (const auto& [id, decision] : table.decisions()) {
+    if (std::ranges::any_of(decision, is_silent)) continue;
+    for (const auto& [group, carried] : decision) {
+      batch.by_group[group].commands.push_back(finish_of(id, carried));
+      bytes += kBytesOfAStep + carried.size();
+    }
+    batch.forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
+    batch.full = bytes >= kBatchBytes;
+    if (batch.full) break;
+  }
+  return batch;
 }
 
 }  // namespace
@@ -70,27 +100,25 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
   return true;
 }
 
-// Most participants have heard from the client already, but the coordinator cannot know.
+// Most participants have heard from the client already, but the coordinator cannot know. So
+// decisions pile up while this node cannot reach a participant that its clients can.
 void Resolver::spread_decisions(const Replica& replica) {
-  constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
-  constexpr std::size_t kBytesOfAStep = 64;
-  for (std::size_t bytes = kBatchBytes; bytes >= kBatchBytes;) {
-    bytes = 0;
-    std::map<GroupId, Request> finishes;
-    Request forget;
-    for (const auto& [id, decision] : replica.state_machine().shards().transactions.decisions()) {
-      if (bytes >= kBatchBytes) break;
-      for (const auto& [group, carried] : decision) {
-        finishes[group].commands.push_back(finish_of(id, carried));
-        bytes += kBytesOfAStep + carried.size();
-      }
-      forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
+  std::vector<GroupId> silent;
+  for (bool more = true; more && leads(replica);) {
+    Finishes batch = next_finishes(replica.state_machine().shards().transactions, silent);
+    if (batch.forget.commands.empty()) break;
+    GroupId failed;
+    for (auto& [group, request] : batch.by_group) {
+      if (!failed && !succeeds(group, std::move(request))) failed = group;
     }
-    if (forget.commands.empty()) return;
-    for (auto& [group, request] : finishes) {
-      if (!succeeds(group, std::move(request))) return;
+    if (failed) {
+      silent.push_back(failed);
+    } else {
+      more = succeeds(replica.group(), std::move(batch.forget)) && batch.full;
     }
-    if (!succeeds(replica.group(), std::move(forget)) || !leads(replica)) return;
+  }
+  if (!silent.empty() && hand_over_if_cut_off(env_, client_, replica, silent)) {
+    env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
   }
 }
 

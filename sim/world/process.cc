@@ -362,6 +362,7 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a move ended with a few edits of a collection");
   SOMETIMES(false, "a cut-off leader with sealed slots handed over");
   SOMETIMES(false, "a cut-off leader with locked slots handed over");
+  SOMETIMES(false, "a cut-off leader with undelivered decisions handed over");
   SOMETIMES(false, "an idle group fell asleep");
   SOMETIMES(false, "a follower woke because its leader fell silent");
   SOMETIMES(false, "a participant presumed an abort");

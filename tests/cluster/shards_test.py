@@ -240,6 +240,22 @@ def test_a_move_and_a_backup_end_although_long_commands_leave_no_gap(sharded):
     assert sharded.groups()[1]["keys"] == 1000
 
 
+def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(sharded):
+    between, participant, coordinator = (group["leader"] for group in sharded.groups())
+    sharded.cut(participant, coordinator)
+    sharded.cut(coordinator, participant)
+    client = connect(sharded.nodes[between])
+
+    def held():
+        return int(re.search(rb"used_memory_dataset:(\d+)", client.call("INFO", "memory"))[1])
+
+    def has_piled_up():
+        client.call("MSET", IN_2, "v" * 100_000, IN_3, 1)
+        return held() > 1_000_000
+    sharded.wait(has_piled_up, "decisions count as memory")
+    sharded.wait(lambda: held() < 500_000, "the decisions are forgotten", 60)
+
+
 def test_waiting_and_listening_clients_follow_a_slot(sharded):
     node, client = sharded.nodes[1], connect(sharded.nodes[2])
     node.call("CONFIG", "SET", "notify-keyspace-events", "EAn")

@@ -150,6 +150,18 @@ TEST_F(TwoGroups, ALockHidesAKeyUntilItsTransactionIsFinished) {
   EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::bulk("later"));
 }
 
+TEST_F(TwoGroups, ADecisionCountsAsMemoryUntilItIsForgotten) {
+  open();
+  switch_over();
+  decide({"MSET", "a", "1", "b", std::string(100'000, 'v')}, Reply::ok());
+  const std::size_t held = second_.state().memory_bytes();
+  EXPECT_EQ(copy_of(second_).shards().transactions.memory_bytes(),
+            second_.state().shards().transactions.memory_bytes());
+  second_.run(step(Kind::kForget).command());
+  EXPECT_GT(held, second_.state().memory_bytes() + 100'000);
+  EXPECT_EQ(second_.state().shards().transactions.memory_bytes(), 0U);
+}
+
 TEST_F(TwoGroups, AKeyThatTheCoordinatorSawExpiredIsGoneAtItsOwnGroupToo) {
   open();
   switch_over();

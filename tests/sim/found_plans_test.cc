@@ -62,6 +62,11 @@ TEST(FoundPlans, ACutOffLeaderWithSealedSlotsHandsOver) {
       reaches("slow-moves-amid-partitions.json", "a cut-off leader with sealed slots handed over"));
 }
 
+TEST(FoundPlans, ACutOffLeaderWithUndeliveredDecisionsHandsOver) {
+  EXPECT_TRUE(reaches("leaders-cut-off-amid-a-move.json",
+                      "a cut-off leader with undelivered decisions handed over"));
+}
+
 TEST(FoundPlans, ACutOffLeaderWithLockedSlotsHandsOver) {
   EXPECT_TRUE(reaches("leaders-cut-off-amid-a-transaction.json",
                       "a cut-off leader with locked slots handed over"));

@@ -8,6 +8,8 @@
 namespace synchrodb {
 namespace {
 
+constexpr std::size_t kDecisionOverhead = 192;  // the nodes of two maps
+
 std::string bytes_of_lock(const TransactionId& id, const TransactionTable::Lock& lock) {
   std::string out;
   put_transaction_id(id, out);
@@ -62,13 +64,18 @@ void TransactionTable::unlock(const TransactionId& id) {
 
 void TransactionTable::decide(const TransactionId& id, Decision decision) {
   forget(id);
-  digest_ += stable_hash(bytes_of_decision(id, decision));
+  const std::string bytes = bytes_of_decision(id, decision);
+  digest_ += stable_hash(bytes);
+  decision_bytes_ += kDecisionOverhead + bytes.size();
   decisions_.emplace(id, std::move(decision));
 }
 
 void TransactionTable::forget(const TransactionId& id) {
   const auto kept = decisions_.extract(id);
-  if (!kept.empty()) digest_ -= stable_hash(bytes_of_decision(id, kept.mapped()));
+  if (kept.empty()) return;
+  const std::string bytes = bytes_of_decision(id, kept.mapped());
+  digest_ -= stable_hash(bytes);
+  decision_bytes_ -= kDecisionOverhead + bytes.size();
 }
 
 void TransactionTable::put(std::string& out) const {

@@ -38,6 +38,8 @@ class TransactionTable {
   void forget(const TransactionId& id);
 
   std::uint64_t digest() const { return digest_; }
+  // Of the decisions, which hold values.
+  std::size_t memory_bytes() const { return decision_bytes_; }
   void put(std::string& out) const;
   static TransactionTable read(ByteReader& in);
 
@@ -47,6 +49,7 @@ class TransactionTable {
   std::set<std::uint16_t> slots_;
   bool locks_all_ = false;
   std::uint64_t digest_ = 0;
+  std::size_t decision_bytes_ = 0;
 };
 
 }  // namespace synchrodb
