@@ -25,7 +25,8 @@ class ParcelFiller {
     for (std::size_t done = 0; !ends && !failed_;) {
       make_room();
       const std::size_t before = done;
-      ends = pack_value(key, value, done, std::min(limit_, parcel_.size() + step), parcel_);
+      const std::size_t limit = limit_with_room_for(key.name, parcel_, limit_);
+      ends = pack_value(key, value, done, std::min(limit, parcel_.size() + step), parcel_);
       turns.worked(done - before);
     }
   }
@@ -36,7 +37,8 @@ class ParcelFiller {
     std::size_t count = 0;
     write_delta(
         *before.large(), *after.large(), turns, [&](std::string_view edit, std::size_t weight) {
-          if (count > 0 && parcel_.size() + edits.size() + extra_weight_ >= limit_) {
+          const std::size_t limit = limit_with_room_for(key.name, parcel_, limit_);
+          if (count > 0 && parcel_.size() + edits.size() + extra_weight_ >= limit) {
             pack_edits(key, std::exchange(count, 0), std::exchange(edits, {}), false, parcel_);
             hand_over();
           }

@@ -57,7 +57,7 @@ std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
   while (parcel.size() < limit && !round_over()) {
     if (due_.empty()) {
       scan_on(keys);
-    } else if (!pack_next(keys, limit, parcel)) {
+    } else if (!pack_next(keys, limit_with_room_for(due_.front(), parcel, limit), parcel)) {
       break;
     }
   }

@@ -319,6 +319,20 @@ TEST_F(TwoGroups, ALongKeyIsNotRepeatedForEachElement) {
   EXPECT_EQ(second_.state().elements_of(key, Type::kSet, 0), 5'000U);
 }
 
+TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForElementsAndEdits) {
+  const std::string key = "{a}" + std::string(2'000, 'k');
+  const auto add = [&](int from) {
+    for (int i = from; i < from + 3'000; ++i) first_.run({"RPUSH", key, std::to_string(i)});
+  };
+  add(10'000);  // 18 kB
+  open();
+  EXPECT_LT(send_round(false), 50'000U);
+  add(20'000);
+  keys_.begin_round();
+  EXPECT_LT(send_round(false), 100'000U);
+  EXPECT_EQ(second_.state().elements_of(key, Type::kList, 0), 6'000U);
+}
+
 TEST_F(TwoGroups, AParcelEndsAfterSomeThousandElements) {
   for (int i = 0; i < 6'000; ++i) {
     first_.run({"HSET", "{a}" + std::to_string(i % 6), std::to_string(i), "v"});

@@ -30,6 +30,17 @@ TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
   EXPECT_EQ(pieces_of_a_round(), 2);
 }
 
+TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
+  const std::string key = "{a}" + std::string(2'000, 'k');
+  first_.run({"SET", key, std::string(10'000, 'v')});
+  open();
+  int parcels = 0;
+  for (; !keys_.round_over(); ++parcels) ASSERT_EQ(send_parcel(), Reply::ok());
+  EXPECT_LE(parcels, 7);
+  switch_over();
+  EXPECT_EQ(ask(second_, {"STRLEN", key}), Reply::integer(10'000));
+}
+
 TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
   std::string parcel;

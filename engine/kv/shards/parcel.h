@@ -12,6 +12,7 @@
 // (types/delta_format.h).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -29,6 +30,13 @@ void pack_gone(std::size_t database, std::string_view key, std::string& out);
 // `done`. True when all of it is out.
 bool pack_record(std::size_t database, const Record& record, std::size_t& done, std::size_t limit,
                  std::string& out);
+
+// Each piece of a value repeats its key. So that a long key leaves room for as much of its value, a
+// move raises the limit of the parcel `out` to this.
+inline std::size_t limit_with_room_for(std::string_view key, const std::string& out,
+                                       std::size_t limit) {
+  return std::max(limit, out.size() + 2 * key.size());
+}
 
 // What travels with a value.
 struct ParceledKey {
