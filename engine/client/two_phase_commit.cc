@@ -7,10 +7,31 @@
 
 #include "engine/client/client.h"
 #include "engine/client/retry.h"
+#include "engine/kv/ascii.h"
+#include "engine/kv/databases.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/numbers.h"
 #include "engine/kv/shards/loan.h"
 
 namespace synchrodb {
+namespace {
+
+// A bit for each database that the request may touch.
+std::uint64_t databases_of(const Request& request) {
+  std::uint64_t databases = std::uint64_t{1} << request.database;
+  for (const std::vector<std::string>& argv : request.commands) {
+    if (argv.empty()) continue;
+    if (!equals_ignoring_case(argv[0], "move") && !equals_ignoring_case(argv[0], "copy")) continue;
+    // Only the command's own parser can tell which of these words names a database.
+    for (std::size_t at = 2; at < argv.size(); ++at) {
+      const std::int64_t number = parse_integer(argv[at]).value_or(-1);
+      if (number >= 0 && std::cmp_less(number, kDatabases)) databases |= std::uint64_t{1} << number;
+    }
+  }
+  return databases;
+}
+
+}  // namespace
 
 class Client::Commit {
  public:
@@ -36,7 +57,9 @@ class Client::Commit {
   // To be called in the ascending order of groups: then nobody waits in a circle. Unless it is
   // answered, the transaction is over, and the outcome is its own.
   Outcome prepare(GroupId group, Kind kind, const std::vector<std::string_view>& keys) {
-    Request request = one_command(step(kind).command());
+    ShardStep locking = step(kind);
+    if (kind == Kind::kPrepare) locking.number = databases_of(decision_);
+    Request request = one_command(locking.command());
     request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
     GroupClient& participant = client_.group(group);
     participants_.emplace_back(group, &participant);

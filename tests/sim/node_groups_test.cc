@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "engine/client/client.h"
+#include "engine/kv/shards/loan.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/node/node.h"
 #include "tests/sim/support/machine.h"
@@ -210,6 +211,23 @@ TEST_F(NodeWithTwoGroups, ABackupEndsAlthoughLongCommandsLeaveNoGap) {
     const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
     long_commands_.on = false;
     EXPECT_TRUE(cut.ok()) << cut.error().message;
+  });
+}
+
+TEST_F(NodeWithTwoGroups, OnlyTheDatabasesOfACommandLendKeys) {
+  run_client([this] {
+    const auto run_in = [this](std::uint8_t database, std::vector<std::string> argv) {
+      Request request = one_command(std::move(argv), database);
+      return client_.execute(request).reply;
+    };
+    ASSERT_FALSE(run_in(5, {"SETRANGE", "b", std::to_string(kMostLoanBytes), "v"}).is_error());
+    EXPECT_EQ(run_in(0, {"MSET", "a", "1", "b", "1"}), Reply::ok());
+    EXPECT_TRUE(run_in(5, {"MSET", "a", "1", "b", "1"}).has_error_code("CROSSSLOT"));
+
+    run_in(3, {"SET", "b", "is taken"});
+    EXPECT_EQ(run_in(0, {"COPY", "a", "b", "DB", "3"}), Reply::integer(0));
+    EXPECT_EQ(client_.transaction({{"move", "b", "3"}, {"GET", "a"}}, {}).reply,
+              Reply::array({Reply::integer(0), Reply::bulk("1")}));
   });
 }
 

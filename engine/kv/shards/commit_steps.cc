@@ -9,11 +9,12 @@
 namespace synchrodb::shard_steps {
 namespace {
 
-// Of every database, since a command may name another. Nothing: they are too large.
-std::optional<std::string> lend(const MachineState& state, Args names) {
+// `databases`: as kPrepare's number. Nothing: they are too large.
+std::optional<std::string> lend(const MachineState& state, Args names, std::uint64_t databases) {
   std::string parcel;
   bool fits = true;
   state.databases.for_each([&](std::size_t database, const Keyspace& keys) {
+    if (databases != 0 && (databases >> database & 1) == 0) return;
     ReadContext context{keys, state.now_ms(), 0};
     context.turns = state.turns;
     for (const std::string_view name : names) {
@@ -78,7 +79,7 @@ Reply prepare(const Call& call) {
   if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
     return Refusal{}.reply();
   }
-  std::optional<std::string> parcel = lend(call.state, call.arguments);
+  std::optional<std::string> parcel = lend(call.state, call.arguments, call.step.number);
   if (!parcel) return Reply::error(std::string(kLoanTooLarge));
   shards.transactions.lock(call.step.transaction, {call.state.applied, std::move(slots)});
   return Reply::bulk(VersionedParcel{call.state.version(), *parcel}.encode());

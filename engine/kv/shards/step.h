@@ -53,7 +53,8 @@ struct ShardStep {
     kActivate = 11,  // target; the same as kImport, `stamp` and `sealed`
     kRelease = 12,   // source; `number`: it purges at most so many keys (0: its own limit)
     // Of two-phase commit, all with `transaction`.
-    kPrepare = 13,     // keys; a bulk: their VersionedParcel
+    kPrepare = 13,     // `number`: a bit for each database that lends (0: all); keys; a bulk: their
+                       // VersionedParcel
     kPrepareAll = 14,  // locks the whole group; a bulk: Layout
     kDecide = 15,      // a Loan of each participant; [the reply of the commands that follow, what
                        // the kFinish of each participant must carry]

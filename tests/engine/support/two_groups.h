@@ -41,7 +41,7 @@ class TwoGroups : public ::testing::Test {
             move_,
             attempt_,
             transaction_,
-            kind == Kind::kOpen ? 0 : first_.state().version(),
+            kind == Kind::kOpen || kind == Kind::kPrepare ? 0 : first_.state().version(),
             first_.state().stamp(),
             first_.state().applied()};
   }
