@@ -193,10 +193,10 @@ bool Mover::deliver(std::string whole, Kind kind) {
   return true;
 }
 
-// Only a group without slots can have missed any.
+// Only a later group without slots can have missed any.
 std::string Mover::functions() const {
-  if (host_.replica(kFirstGroup)->state_machine().shards().map.count_of(move_.target) > 0)
-    return "";
+  const SlotMap& map = host_.replica(kFirstGroup)->state_machine().shards().map;
+  if (move_.target == kFirstGroup || map.count_of(move_.target) > 0) return "";
   const std::string_view dump[] = {"function", "dump"};
   return source_->state_machine().read(dump).text();
 }

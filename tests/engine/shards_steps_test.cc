@@ -41,6 +41,26 @@ TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
   EXPECT_EQ(ask(second_, {"STRLEN", key}), Reply::integer(10'000));
 }
 
+TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
+  const std::string none = first_.read({"FUNCTION", "DUMP"}).text();
+  first_.run(step(Kind::kPrepareAll).command());
+  Request load = one_command(step(Kind::kDecideAll).command());
+  load.commands.push_back(
+      {"FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('f', function() end)"});
+  first_.apply(load);
+  const Reply loaded = first_.read({"FUNCTION", "DUMP"});
+  ASSERT_NE(loaded.text(), none);
+  move_.slots = {0, kHashSlots - 1};
+  open();
+  switch_over();
+  EXPECT_EQ(second_.read({"FUNCTION", "DUMP"}), loaded);
+
+  move_ = {3, kUpperHalf, kSecond, kFirstGroup};
+  attempt_ = 4;
+  ASSERT_EQ(first_.run(step(Kind::kOpen).command(none)), Reply::ok());  // a copy from before
+  EXPECT_EQ(first_.read({"FUNCTION", "DUMP"}), loaded);
+}
+
 TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
   std::string parcel;

@@ -76,8 +76,12 @@ bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
 }
 
 // A group that was founded later has missed them. One that serves slots has had them since.
+//
+// The copy is out of date if they have changed since it was taken. That ends this attempt, so only
+// the first group would show it: it runs calls without keys even while it has no slots.
 void adopt_functions(const Call& call) {
-  if (call.state.shards.map.count_of(call.state.shards.self) > 0) return;
+  const ShardState& shards = call.state.shards;
+  if (shards.self == kFirstGroup || shards.map.count_of(shards.self) > 0) return;
   const std::string_view restore[] = {"function", "restore", call.arguments[0], "flush"};
   WriteContext context = call.state.writing(call.head);
   call.state.execute(context, restore);
