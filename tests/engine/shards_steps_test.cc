@@ -193,6 +193,28 @@ TEST_F(TwoGroups, ADecisionCountsAsMemoryUntilItIsForgotten) {
   EXPECT_EQ(second_.state().shards().transactions.memory_bytes(), 0U);
 }
 
+TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
+  struct Ear final : ChangeListener {
+    void on_changes(const EntryChanges&) override {}
+    void on_replaced(Index) override {}
+    EventMask wanted_events() const override { return ~EventMask{0}; }
+    void on_event(const KeyEvent& event) override {
+      heard.push_back(std::string(event.name) + " " + std::string(event.key));
+    }
+    Argv heard;
+  } ear;
+  open();
+  switch_over();
+  first_.state().listen(&ear);
+  second_.state().listen(&ear);
+  const auto events_of = [&](const Argv& command) {
+    first_.run(step(Kind::kFinish).command(decide(command, Reply::ok())));
+    return std::exchange(ear.heard, {});
+  };
+  EXPECT_EQ(events_of({"MSET", "a", "1", "b", "1"}), (Argv{"new a", "set a", "new b", "set b"}));
+  EXPECT_EQ(events_of({"RENAME", "b", "a"}), (Argv{"new a", "rename_from b", "rename_to a"}));
+}
+
 TEST_F(TwoGroups, AKeyThatTheCoordinatorSawExpiredIsGoneAtItsOwnGroupToo) {
   open();
   switch_over();

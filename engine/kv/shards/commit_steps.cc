@@ -58,7 +58,11 @@ bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::str
   const auto is_locked = [&lock](std::uint16_t slot) {
     return std::ranges::binary_search(lock.slots, slot);
   };
-  return unpack(keys->parcel, {state.databases, state.version(), true, is_locked, state.turns});
+  const std::size_t events = state.databases.events().size();
+  const bool sound =
+      unpack(keys->parcel, {state.databases, state.version(), true, is_locked, state.turns});
+  state.databases.events().shorten(events);  // the coordinator has reported them
+  return sound;
 }
 
 }  // namespace

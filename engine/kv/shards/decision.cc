@@ -69,12 +69,9 @@ class Scratch {
     });
   }
 
-  // Keys that are new tell so themselves, when they are written for real.
   void pass_on_news() {
     const KeyEvents& events = state_.databases.events();
-    for (std::size_t i = 0; i < events.size(); ++i) {
-      if (events[i].name != "new") real_.databases.events().add(events[i]);
-    }
+    for (std::size_t i = 0; i < events.size(); ++i) real_.databases.events().add(events[i]);
     if (!defect(Defect::kDecisionDropsMessages)) real_.published = std::move(state_.published);
     real_.announced += state_.announced;
   }
@@ -161,7 +158,9 @@ Reply decide(const Call& call) {
   if (!decision) return Reply::error(std::string(kLoanTooLarge));
 
   state.raise_version_to(version);
+  const std::size_t events = state.databases.events().size();
   for (const std::string_view key : own.keys) write_back(scratch, key, call);
+  state.databases.events().shorten(events);  // the commands' own say more than their net effect
   scratch.pass_on_news();
   std::vector<Reply> answer = replies_of(std::move(reply));
   for (const Loan& loan : loans) {
