@@ -1,7 +1,6 @@
 #include "engine/kv/footprint.h"
 
-#include <algorithm>
-
+#include "engine/kv/ascii.h"
 #include "engine/kv/command_table.h"
 #include "engine/kv/handlers.h"
 
@@ -9,8 +8,13 @@ namespace synchrodb {
 namespace {
 
 bool sorts_by_pattern(const CommandSpec& command, Args args) {
-  const auto is_pattern = [](std::string_view word) { return word.find('*') != word.npos; };
-  return command.read == &commands::sort_ro && std::ranges::any_of(args, is_pattern);
+  if (command.read != &commands::sort_ro) return false;
+  for (std::size_t at = 3; at < args.size(); ++at) {
+    const std::string_view option = args[at - 1];
+    const bool looks_up = equals_ignoring_case(option, "by") || equals_ignoring_case(option, "get");
+    if (looks_up && args[at].find('*') != std::string_view::npos) return true;
+  }
+  return false;
 }
 
 void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprint) {

@@ -1,4 +1,5 @@
-// Maps of slots, plans to spread them, and how a group follows the first one's members.
+// Maps of slots, plans to spread them, what a command needs of them, and how a group follows the
+// first one's members.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
@@ -6,6 +7,7 @@
 #include <numeric>
 
 #include "engine/kv/shards/directory.h"
+#include "engine/kv/shards/reach.h"
 #include "engine/shards/balancer.h"
 
 namespace synchrodb {
@@ -94,6 +96,17 @@ std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
 
 constexpr MembershipMode kJoint = MembershipMode::kJoint;
 constexpr MembershipMode kSingle = MembershipMode::kSingleServer;
+
+Reach::Scope scope_of(const std::vector<std::string>& argv) {
+  return reach_of(argv).scope;
+}
+
+TEST(Reach, OfSortIsUnknownOnlyIfItLooksUpAPattern) {
+  EXPECT_EQ(scope_of({"SORT", "l*", "STORE", "{l*}*"}), Reach::Scope::kKeys);
+  EXPECT_EQ(scope_of({"SORT_RO", "l*", "BY", "nosort", "GET", "#"}), Reach::Scope::kKeys);
+  EXPECT_EQ(scope_of({"SORT", "l", "by", "w*"}), Reach::Scope::kUnknown);
+  EXPECT_EQ(scope_of({"SORT_RO", "l", "DESC", "GET", "#", "Get", "o*->f"}), Reach::Scope::kUnknown);
+}
 
 TEST(Balancer, KeepsAVoterUntilItsReplacementHasCaughtUp) {
   const Configuration wanted{ids({1, 2, 4}), {}, {}};
