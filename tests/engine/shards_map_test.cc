@@ -108,6 +108,11 @@ TEST(Reach, OfSortIsUnknownOnlyIfItLooksUpAPattern) {
   EXPECT_EQ(scope_of({"SORT_RO", "l", "DESC", "GET", "#", "Get", "o*->f"}), Reach::Scope::kUnknown);
 }
 
+TEST(Reach, OfAnUnknownSubcommandOfFunctionIsOneGroup) {
+  EXPECT_EQ(scope_of({"FUNCTION", "bogus"}), Reach::Scope::kKeys);
+  EXPECT_EQ(scope_of({"FUNCTION", "FLUSH"}), Reach::Scope::kEverywhere);
+}
+
 TEST(Balancer, KeepsAVoterUntilItsReplacementHasCaughtUp) {
   const Configuration wanted{ids({1, 2, 4}), {}, {}};
   for (const MembershipMode mode : {kJoint, kSingle}) {

@@ -84,7 +84,8 @@ std::optional<Reply> functions::mistake_in(std::string_view subcommand, std::siz
 }
 
 bool functions::queries(std::string_view subcommand) {
-  return find_subcommand(subcommand)->read != nullptr;
+  const Subcommand* known = find_subcommand(subcommand);
+  return known == nullptr || known->read != nullptr;
 }
 
 Reply functions::wrong_use(std::string_view subcommand) {

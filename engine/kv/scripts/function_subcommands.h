@@ -29,7 +29,7 @@ Reply help(const ReadContext& context, Args argv);
 // What is wrong with a subcommand of so many arguments, the two names among them, whatever they
 // say.
 std::optional<Reply> mistake_in(std::string_view subcommand, std::size_t arguments);
-// Whether a subcommand that there is only tells.
+// Whether a subcommand changes nothing. That holds for an unknown one, which is an error.
 bool queries(std::string_view subcommand);
 // The answer where a subcommand has too many arguments, but takes different numbers of them.
 Reply wrong_use(std::string_view subcommand);
