@@ -16,6 +16,7 @@ from client import Client, Refused
 from load import Load, pause_between
 from redis import Redis
 from redis.cluster import ClusterNode, RedisCluster
+from synchrodb import InvalidInput
 from wire import ServerError, read_resp_reply, resp_request
 
 # One key of each third of the slots.
@@ -554,6 +555,10 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
     ]:
         done = node.cli("cluster", *words, check=False)
         assert done.returncode != 0 and said in done.stderr, words
+    for first, last, group, said in [(0, 99_999, 2, "slots are 0 to"), (-1, 1, 2, "slots are 0 to"),
+                                     (0, 9, -1, "no group -1")]:
+        with pytest.raises(InvalidInput, match=said):
+            sharded.move_slots(first, last, group)
     assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
     assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
     assert "cannot be removed" in node.cli("cluster", "split", "--help")

@@ -296,6 +296,10 @@ class LocalCluster:
     def move_slots(self, first: int, last: int, group: int, *, wait: bool = True,
                    via: int | None = None) -> None:
         """Moves the slots from `first` to `last`. Refused while others are moving."""
+        if not 0 <= first <= last <= 16383:
+            raise _core.InvalidInput("slots are 0 to 16383, the lower one first: nothing was changed")
+        if group < 1:
+            raise _core.InvalidInput(f"there is no group {group}: nothing was changed")
         self._operator(via).move_slots(first, last, group)
         if wait:
             self.wait_for_slots()
