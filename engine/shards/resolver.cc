@@ -1,7 +1,9 @@
 #include "engine/shards/resolver.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "consensus/defects.h"
@@ -19,6 +21,12 @@ std::vector<std::string> finish_of(const TransactionId& id, std::string carried)
   return ShardStep{.kind = ShardStep::Kind::kFinish, .transaction = id}.command(std::move(carried));
 }
 
+// As far as this node knows; 0: none.
+NodeId leader_of(ShardHost& host, GroupId group) {
+  const Replica* replica = host.replica(group);
+  return replica != nullptr ? replica->protocol().status().leader : NodeId{};
+}
+
 // The steps that end some decided transactions.
 struct Finishes {
   std::map<GroupId, Request> by_group;
@@ -26,17 +34,16 @@ struct Finishes {
   bool full = false;  // there may be more
 };
 
-// Of decisions that concern none of the `silent` groups.
-Finishes next_finishes(const TransactionTable& table, const std::vector<GroupId>& silent) {
+// Of decisions that concern no silent group.
+Finishes next_finishes(const TransactionTable& table,
+                       const std::function<bool(GroupId)>& is_silent) {
   constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
   constexpr std::size_t kBytesOfAStep = 64;
-  const auto is_silent = [&](const auto& part) {
-    return std::ranges::count(silent, part.first) > 0;
-  };
   Finishes batch;
   std::size_t bytes = 0;
   for (const auto& [id, decision] : table.decisions()) {
-    if (std::ranges::any_of(decision, is_silent)) continue;
+    if (std::ranges::any_of(decision, is_silent, &TransactionTable::Decision::value_type::first))
+      continue;
     for (const auto& [group, carried] : decision) {
       batch.by_group[group].commands.push_back(finish_of(id, carried));
       bytes += kBytesOfAStep + carried.size();
@@ -103,22 +110,23 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
 // Most participants have heard from the client already, but the coordinator cannot know. So
 // decisions pile up while this node cannot reach a participant that its clients can.
 void Resolver::spread_decisions(const Replica& replica) {
-  std::vector<GroupId> silent;
+  // Each failure takes a timeout, in which no lock is resolved: one for a node, not for each group.
+  std::set<NodeId> silent;
+  const auto is_silent = [&](GroupId group) { return silent.contains(leader_of(host_, group)); };
   for (bool more = true; more && leads(replica);) {
-    Finishes batch = next_finishes(replica.state_machine().shards().transactions, silent);
-    if (batch.forget.commands.empty()) break;
+    Finishes batch = next_finishes(replica.state_machine().shards().transactions, is_silent);
+    if (batch.forget.commands.empty()) return;
     GroupId failed;
     for (auto& [group, request] : batch.by_group) {
       if (!failed && !succeeds(group, std::move(request))) failed = group;
     }
-    if (failed) {
-      silent.push_back(failed);
-    } else {
+    if (!failed) {
       more = succeeds(replica.group(), std::move(batch.forget)) && batch.full;
+    } else if (hand_over_if_cut_off(env_, client_, replica, {failed})) {
+      return env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
+    } else {
+      more = silent.insert(leader_of(host_, failed)).second;
     }
-  }
-  if (!silent.empty() && hand_over_if_cut_off(env_, client_, replica, silent)) {
-    env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
   }
 }
 

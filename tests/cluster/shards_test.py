@@ -8,6 +8,8 @@ import shutil
 import socket
 import subprocess
 import threading
+import urllib.request
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -16,6 +18,7 @@ from client import Client, Refused
 from load import Load, pause_between
 from redis import Redis
 from redis.cluster import ClusterNode, RedisCluster
+from redis.crc import key_slot
 from synchrodb import InvalidInput
 from wire import ServerError, read_resp_reply, resp_request
 
@@ -241,20 +244,35 @@ def test_a_move_and_a_backup_end_although_long_commands_leave_no_gap(sharded):
     assert sharded.groups()[1]["keys"] == 1000
 
 
-def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(sharded):
-    between, participant, coordinator = (group["leader"] for group in sharded.groups())
-    sharded.cut(participant, coordinator)
-    sharded.cut(coordinator, participant)
-    client = connect(sharded.nodes[between])
+def key_of(group):
+    def is_in_group(key):
+        return any(first <= key_slot(key.encode()) <= last for first, last in group["slots"])
+    return next(filter(is_in_group, map(str, itertools.count())))
 
-    def held():
-        return int(re.search(rb"used_memory_dataset:(\d+)", client.call("INFO", "memory"))[1])
 
-    def has_piled_up():
-        client.call("MSET", IN_2, "v" * 100_000, IN_3, 1)
-        return held() > 1_000_000
-    sharded.wait(has_piled_up, "decisions count as memory")
-    sharded.wait(lambda: held() < 500_000, "the decisions are forgotten", 60)
+def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(cluster_of):
+    with cluster_of(3, groups=18) as cluster:
+        cluster.wait(lambda: Counter(group["leader"] for group in cluster.groups()) == {1: 6, 2: 6, 3: 6},
+                     "each node leads six groups", 60)
+        groups = cluster.groups()
+        coordinator = groups[-1]["leader"]
+        participant, between = set(cluster.nodes) - {coordinator}
+        client = connect(cluster.nodes[between])
+        cluster.cut(participant, coordinator)
+        cluster.cut(coordinator, participant)
+
+        def held():
+            return int(re.search(rb"used_memory_dataset:(\d+)", client.call("INFO", "memory"))[1])
+
+        def has_piled_up():
+            for group in groups:
+                if group["leader"] == participant:
+                    client.call("MSET", key_of(group), "v" * 100_000, key_of(groups[-1]), 1)
+            return held() > before + 2_000_000
+        before = held()
+        cluster.wait(has_piled_up, "decisions count as memory")
+        # It takes one timeout of five seconds, not one for each group.
+        cluster.wait(lambda: held() < before + 1_000_000, "the decisions are forgotten", 25)
 
 
 def test_waiting_and_listening_clients_follow_a_slot(sharded):
