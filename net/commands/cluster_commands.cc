@@ -3,6 +3,8 @@
 // Every node has every group, but clients go wrong over one that is both master and replica. So
 // only nodes that lead nothing are shown as replicas, all of the first master.
 #include <algorithm>
+#include <iterator>
+#include <map>
 
 #include "engine/kv/hash_slot.h"
 #include "net/commands/cluster_names.h"
@@ -176,22 +178,32 @@ Reply cluster_count_failure_reports(Call& call) {
   return errors::failed("Unknown node " + call[2]);
 }
 
+// What follows a range of this master in the reply to CLUSTER SLOTS.
+std::vector<Reply> servers_of(const Call& call, const ClusterFacts& cluster, NodeId master) {
+  std::vector<Reply> servers;
+  for (const MemberFacts* member : shard_of(cluster, master)) {
+    // Clients read from whom they find here: a learner may still lack most of the keys.
+    const bool serves = member->voter && reachable(cluster, *member);
+    if (!serves && member->node != master) continue;
+    servers.push_back(
+        Reply::array({bulk(member->host), Reply::integer(port_for(call.client, *member)),
+                      bulk(node_name(cluster.id, member->node)), Reply::map({})}));
+  }
+  return servers;
+}
+
 Reply cluster_slots(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   if (cluster.ranges.empty() && !cluster.master()) return Reply::array({});
+  // Once for each master: it takes a walk over all ranges, of which there may be thousands.
+  std::map<NodeId, std::vector<Reply>> servers;
+  for (const NodeId node : masters_of(cluster)) servers[node] = servers_of(call, cluster, node);
   std::vector<Reply> all;
   for (const MasterRange& served : ranges_of(cluster)) {
     std::vector<Reply> range = {Reply::integer(served.slots.first),
                                 Reply::integer(served.slots.last)};
-    for (const MemberFacts* member : shard_of(cluster, served.master)) {
-      // Clients read from whom they find here: a learner may still lack most of the keys.
-      const bool serves = member->voter && reachable(cluster, *member);
-      if (!serves && member->node != served.master) continue;
-      range.push_back(
-          Reply::array({bulk(member->host), Reply::integer(port_for(call.client, *member)),
-                        bulk(node_name(cluster.id, member->node)), Reply::map({})}));
-    }
+    std::ranges::copy(servers.at(served.master), std::back_inserter(range));
     all.push_back(Reply::array(std::move(range)));
   }
   return Reply::array(std::move(all));

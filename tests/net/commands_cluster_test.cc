@@ -1,6 +1,7 @@
 // What a node tells about itself and its cluster: CLUSTER, INFO, ROLE, HELLO.
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <string>
 
 #include "engine/kv/hash_slot.h"
@@ -82,6 +83,18 @@ TEST_F(ClusterCommands, SlotsNamesNoLearner) {
   EXPECT_NE(ask({"cluster", "shards"}).find("10.0.0.3"), std::string::npos);
   context.cluster_facts.members[2].voter = true;
   EXPECT_NE(ask({"cluster", "slots"}).find("10.0.0.3"), std::string::npos);
+}
+
+TEST_F(ClusterCommands, SlotsIsQuickWithARangeForEachSlot) {
+  for (std::uint16_t slot = 0; slot < kHashSlots; ++slot) {
+    context.cluster_facts.ranges.push_back({{slot, slot}, NodeId{1U + slot % 2U}});
+  }
+  const std::clock_t begin = std::clock();
+  const Reply slots = reply_to({"cluster", "slots"});
+  EXPECT_LT(std::clock() - begin, CLOCKS_PER_SEC);
+  ASSERT_EQ(slots.elements().size(), kHashSlots);
+  EXPECT_EQ(line_of(slots.elements()[3], 2),
+            std::string("[:3, :3, [\"10.0.0.2\", :7002, \"") + kSecond + "\", []]]");
 }
 
 TEST_F(ClusterCommands, ListsNodesAsRedisDoes) {
