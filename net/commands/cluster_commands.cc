@@ -7,6 +7,7 @@
 #include <map>
 
 #include "engine/kv/hash_slot.h"
+#include "engine/kv/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"
@@ -271,7 +272,7 @@ std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
       const std::int64_t at = hash_slot(key.text());
       if (at > slot || (at == slot && !visit(key.text()))) return std::nullopt;
     }
-  } while (cursor != "0");
+  } while (cursor != "0" && slot_of_cursor(cursor) == slot);
   return std::nullopt;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "engine/kv/hash_slot.h"
+#include "engine/kv/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "tests/net/support/commands_support.h"
 
@@ -168,6 +169,24 @@ TEST_F(ClusterCommands, RoleIsMasterWhereTheLeaderIs) {
   EXPECT_TRUE(info_has("master_host:10.0.0.2", "replication"));
   EXPECT_TRUE(info_has("master_port:7002", "replication"));
   EXPECT_NE(ask({"hello"}).find("\"role\", \"replica\""), std::string::npos);
+}
+
+// With several groups, a page of SCAN ends with each range of slots.
+TEST(ClusterCommandsOverGroups, CountingASlotReadsNoLaterRange) {
+  struct EmptyRanges : FakeContext {
+    Reply read(const std::vector<std::string>& argv, std::uint8_t) override {
+      ++reads;
+      const std::string next = cursor_behind_slot(slot_of_cursor(argv.at(1)).value_or(0));
+      return Reply::array({Reply::bulk(next), Reply::array({})});
+    }
+    int reads = 0;
+  } context;
+  ServerCommands commands{context};
+  ClientState& client = context.connect();
+  commands.greet(client);
+  EXPECT_EQ(serve(commands, context, client, {"cluster", "countkeysinslot", "7"}),
+            Reply::integer(0));
+  EXPECT_EQ(context.reads, 1);
 }
 
 TEST_F(ClusterCommands, FindsTheKeysOfASlot) {
