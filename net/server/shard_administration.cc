@@ -141,6 +141,13 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
     return Error{ErrorCode::kTimeout,
                  "whether it has taken effect, or will, is unknown: look at `cluster groups`"};
   }
+  if (outcome.kind == Outcome::Kind::kOk && outcome.session) {
+    // Resharding by redis-cli asks once for each slot: enough sessions to evict those of clients.
+    Request closing;
+    closing.kind = RequestKind::kCloseSession;
+    closing.session = outcome.session;
+    client.execute_for(closing);
+  }
   if (outcome.reply == Reply::ok()) return {};
   std::string why = outcome.reply.is_error() ? outcome.reply.text() : outcome.why;
   if (why.starts_with("ERR ")) why.erase(0, why.find(' ') + 1);

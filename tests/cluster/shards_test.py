@@ -501,6 +501,17 @@ def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
                  "the node has the key", 10)
 
 
+def test_moves_leave_no_sessions_behind(cluster_of):
+    with cluster_of(1, groups=2) as cluster:
+        def move_back_and_forth(times):
+            for group in [2, 1] * times:
+                cluster.move_slots(0, 0, group)
+            return cluster.groups()[0]["memory_bytes"]
+        cluster.wait_for_slots()
+        before = move_back_and_forth(2)
+        assert move_back_and_forth(15) < before + 1000
+
+
 def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
     node = sharded.nodes[1]
     planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
