@@ -3,6 +3,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -44,14 +45,14 @@ class Families {
  private:
   void add(const char* name, const char* help, prometheus::MetricType type,
            prometheus::ClientMetric metric) {
-    if (families_.empty() || families_.back().name != name) {
-      prometheus::MetricFamily family;
-      family.name = name;
-      family.help = help;
-      family.type = type;
-      families_.push_back(std::move(family));
+    // The format wants all samples of a name together. Its family is among the last few, if any.
+    auto family = std::find_if(families_.rbegin(), families_.rend(),
+                               [name](const auto& one) { return one.name == name; });
+    if (family == families_.rend()) {
+      families_.push_back({.name = name, .help = help, .type = type, .metric = {}});
+      family = families_.rbegin();
     }
-    families_.back().metric.push_back(std::move(metric));
+    family->metric.push_back(std::move(metric));
   }
 
   std::vector<prometheus::MetricFamily> families_;

@@ -512,6 +512,13 @@ def test_moves_leave_no_sessions_behind(cluster_of):
         assert move_back_and_forth(15) < before + 1000
 
 
+def test_metrics_have_one_family_for_all_groups(sharded):
+    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics", timeout=5) as answer:
+        page = answer.read().decode()
+    assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
+    assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
+
+
 def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
     node = sharded.nodes[1]
     planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
