@@ -62,6 +62,7 @@ void ChangeHistory::on_changes(const EntryChanges& changes) {
   if (served == 0 && !changes.cleared && !changes.follows) return;
   auto entry = std::make_shared<RememberedEntry>();
   entry->index = changes.index;
+  if (arrivals_ != nullptr) entry->arrival = ++*arrivals_;
   entry->version = changes.version;
   entry->follows = changes.follows;
   entry->cleared = changes.cleared;

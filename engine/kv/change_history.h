@@ -40,7 +40,8 @@ struct RememberedEntry {
   bool cleared = false;
   std::vector<RememberedChange> changes;
   std::string text;
-  std::size_t bytes = 0;  // what remembering it costs
+  std::size_t bytes = 0;      // what remembering it costs
+  std::uint64_t arrival = 0;  // see ChangeHistory::number_by
 };
 
 class ChangeHistory final : public ChangeListener {
@@ -51,6 +52,12 @@ class ChangeHistory final : public ChangeListener {
 
   // Called after something was remembered or forgotten; must not park.
   void on_news(std::function<void()> callback) { news_ = std::move(callback); }
+
+  // Entries take their arrival numbers from this counter, by which those of several histories
+  // compare. It outlives this.
+  void number_by(std::uint64_t& arrivals) { arrivals_ = &arrivals; }
+  // 0: nothing is remembered.
+  std::uint64_t oldest_arrival() const { return entries_.empty() ? 0 : entries_.front()->arrival; }
 
   // The least index from which on every change that was applied is remembered.
   Index begin() const { return begin_; }
@@ -77,6 +84,7 @@ class ChangeHistory final : public ChangeListener {
   std::size_t max_bytes_;
   std::size_t readers_ = 0;
   std::size_t bytes_ = 0;
+  std::uint64_t* arrivals_ = nullptr;
   Index begin_{1};
   std::deque<std::shared_ptr<const RememberedEntry>> entries_;  // by index
   std::function<void()> news_ = [] {};

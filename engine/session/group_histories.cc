@@ -9,7 +9,8 @@ ChangeHistory& GroupHistories::of(GroupId group) {
   while (histories_.size() < group.value) {
     ChangeHistory& added = histories_.emplace_back(max_bytes_);
     added.set_readers(readers_);
-    sizes_.push_back(0);
+    added.number_by(arrivals_);
+    extents_.emplace_back();
     added.on_news([this, place = histories_.size() - 1] {
       count(place);
       trim();
@@ -25,17 +26,23 @@ void GroupHistories::set_readers(std::size_t count) {
 }
 
 void GroupHistories::count(std::size_t place) {
-  bytes_ -= std::exchange(sizes_[place], histories_[place].bytes());
-  bytes_ += sizes_[place];
+  const ChangeHistory& history = histories_[place];
+  bytes_ = bytes_ - extents_[place].bytes + history.bytes();
+  extents_[place] = {history.bytes(), history.oldest_arrival()};
 }
 
-// The largest gives way, so that a busy group does not push out a quiet one.
+// The oldest entry goes, so that the newest have at least half of the budget whichever group they
+// are of. The other half is shared out evenly, so that a busy group does not push out a quiet one.
 void GroupHistories::trim() {
+  const std::size_t reserved = max_bytes_ / 2 / histories_.size();
+  const auto rank = [reserved](const Extent& one) {
+    return std::pair(one.bytes <= reserved, one.oldest_arrival);
+  };
   while (bytes_ > max_bytes_) {
-    const auto largest =
-        static_cast<std::size_t>(std::ranges::max_element(sizes_) - sizes_.begin());
-    histories_[largest].forget_oldest();
-    count(largest);
+    const auto place =
+        static_cast<std::size_t>(std::ranges::min_element(extents_, {}, rank) - extents_.begin());
+    histories_[place].forget_oldest();
+    count(place);
   }
 }
 

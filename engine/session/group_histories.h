@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <vector>
@@ -24,14 +25,21 @@ class GroupHistories {
   void set_readers(std::size_t count);
 
  private:
+  // Of a history, when it was last counted.
+  struct Extent {
+    std::size_t bytes = 0;
+    std::uint64_t oldest_arrival = 0;
+  };
+
   void count(std::size_t place);
   void trim();
 
   std::size_t max_bytes_;
   std::size_t readers_ = 0;
   std::deque<ChangeHistory> histories_;  // from the first group on
-  std::vector<std::size_t> sizes_;       // of each, when it was last counted
+  std::vector<Extent> extents_;          // of each
   std::size_t bytes_ = 0;                // their sum
+  std::uint64_t arrivals_ = 0;
   std::function<void()> news_ = [] {};
 };
 

@@ -306,6 +306,26 @@ TEST_F(TwoGroups, ABusyGroupDoesNotPushAQuietOneOutOfTheHistory) {
   EXPECT_FALSE(watch({end, start[1]}, end).fell_behind());
 }
 
+TEST(GroupHistories, AnEntryLargerThanItsGroupsShareOutlastsOlderOnes) {
+  constexpr std::size_t kBudget = 100'000;
+  GroupHistories histories(kBudget);
+  Index index;
+  const auto write = [&](std::uint64_t group, std::size_t bytes) {
+    const std::string key(bytes, 'k');
+    const Change change{key, nullptr};
+    index = index.next();
+    histories.of(GroupId{group}).on_changes({index, false, {&change, 1}});
+    return index;
+  };
+  for (std::uint64_t i = 0; i < 320; ++i) write(1 + i % 16, 1'000);
+  const Index large = write(3, 30'000);
+  for (std::uint64_t i = 0; i < 16; ++i) write(1 + i, 1'000);
+  EXPECT_LE(histories.of(GroupId{3}).begin(), large);
+  std::size_t bytes = 0;
+  for (std::uint64_t i = 1; i <= 16; ++i) bytes += histories.of(GroupId{i}).bytes();
+  EXPECT_LE(bytes, kBudget);
+}
+
 TEST_F(TwoGroups, ASealWaitsForLocksAndLetsNoNewOneIn) {
   open();
   first_.run(step(Kind::kPrepare).command("a"));
