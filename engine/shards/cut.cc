@@ -68,7 +68,6 @@ class Cutting {
       begun = begin_snapshots(lock, groups);
     });
     if (!begun) return begun.error();
-    await_snapshots();
     return open_snapshots();
   }
 
@@ -146,9 +145,13 @@ class Cutting {
     return false;
   }
 
+  // Each as soon as it is made: a busy group begins its next one at once, which replaces it.
   Result<Readers> open_snapshots() {
     Readers readers;
     for (const Part& part : parts_) {
+      while (part.replica->snapshot_in_progress() && part.replica->snapshot_index() < part.first) {
+        pause();
+      }
       Result<std::unique_ptr<SnapshotReader>> opened = part.replica->open_snapshot();
       if (!opened) return opened.error();
       const Index index = opened.value()->meta().index;

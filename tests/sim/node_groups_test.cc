@@ -214,6 +214,26 @@ TEST_F(NodeWithTwoGroups, ABackupEndsAlthoughLongCommandsLeaveNoGap) {
   });
 }
 
+TEST_F(NodeWithTwoGroups, ABackupKeepsTheSnapshotOfABusyGroupBehindALargeOne) {
+  run_client([this] {
+    const std::string value(kSnapshotEvery, 'v');
+    for (int i = 0; i < 100; ++i) write({"SET", "{b}" + std::to_string(i), value});
+    wait(seconds(1));
+    disk.options().write = {microseconds(200), microseconds(200)};
+    // Whenever the large snapshot is being written, the other group earns its next one.
+    const auto busy = std::make_shared<bool>(true);
+    fibers.spawn("load", [this, busy, value] {
+      Client client{clock, fibers, transport_, random, {}, {kSelf}};
+      for (; *busy; wait(microseconds(100))) {
+        if (node_.replica(kFirstGroup)->snapshot_in_progress()) client.write({"SET", "a", value});
+      }
+    });
+    const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
+    *busy = false;
+    EXPECT_TRUE(cut.ok()) << cut.error().message;
+  });
+}
+
 TEST_F(NodeWithTwoGroups, OnlyTheDatabasesOfACommandLendKeys) {
   run_client([this] {
     const auto run_in = [this](std::uint8_t database, std::vector<std::string> argv) {
