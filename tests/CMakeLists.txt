@@ -164,7 +164,8 @@ endforeach()
 # Driven by the Python package.
 if(SYNCHRODB_PYTHON)
   foreach(subject kills pauses_and_links clocks disk damage membership stops backup recovery
-                  data_folder empty_folders returning shards shard_backups sleep)
+                  data_folder empty_folders returning shards shard_clients shard_administration
+                  shard_backups sleep)
     add_test(NAME cluster.${subject}
              COMMAND ${Python3_EXECUTABLE} -B -m pytest
                      ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${subject}_test.py -q -rA
@@ -175,7 +176,7 @@ if(SYNCHRODB_PYTHON)
     real_time(cluster.${subject})
   endforeach()
 
-  set_tests_properties(cluster.shards PROPERTIES FIXTURES_REQUIRED "npm;valkey")
+  set_tests_properties(cluster.shard_clients PROPERTIES FIXTURES_REQUIRED "npm;valkey")
 
   # The last release beside this build. Its server is built once, from git's history, which a shallow
   # clone does not have.

@@ -10,6 +10,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).parent))
 
 from local_cluster import Binaries, LocalCluster  # noqa: E402
+from shards_support import settle  # noqa: E402
 
 # Elections as quick as a busy machine permits: most tests want many of them.
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
@@ -48,3 +49,11 @@ def cluster_of(binaries):
         return LocalCluster(nodes, binaries, {**QUICK, **named}, fault_injection)
 
     return make
+
+
+@pytest.fixture
+def sharded(cluster_of):
+    """Three nodes, each the leader of one group."""
+    with cluster_of(3, groups=3) as cluster:
+        settle(cluster)
+        yield cluster

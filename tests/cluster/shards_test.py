@@ -1,53 +1,20 @@
 """Several Raft groups on real servers: slots move under load and faults, and clients do not notice."""
 
 import itertools
-import json
 import random
 import re
-import shutil
 import socket
-import subprocess
 import threading
-import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
-from client import Client, Refused
+from client import Refused
 from load import Load, pause_between
 from redis import Redis
-from redis.cluster import ClusterNode, RedisCluster
 from redis.crc import key_slot
-from synchrodb import InvalidInput
-from wire import ServerError, read_resp_reply, resp_request
-
-# One key of each third of the slots.
-IN_1, IN_2, IN_3 = "b", "c", "a"
-
-
-def layout(node):
-    return json.loads(node.cli("cluster", "groups", "--json"))
-
-
-def settle(cluster, groups=3):
-    """Until no slot is moving, and every node sees each group led by another node."""
-    def settled():
-        seen = [layout(node) for node in cluster.running()]
-        leaders = {tuple(group["leader"] for group in one["groups"]) for one in seen}
-        return (all(one["slots_to_move"] == 0 for one in seen) and len(leaders) == 1
-                and len(set(leaders.pop()) - {0}) == min(groups, len(seen)))
-    cluster.wait(settled, "the groups have settled", 60)
-
-
-def connect(node):
-    client = Client(timeout=30)
-    client.connect(node.port)
-    return client
-
-
-def move(node, key, group):
-    node.cli("cluster", "move", node.call("CLUSTER", "KEYSLOT", key), group)
+from shards_support import IN_1, IN_2, IN_3, answer, connect, layout, move, settle
+from wire import read_resp_reply, resp_request
 
 
 class Listener:
@@ -63,13 +30,6 @@ class Listener:
 
     def next(self):
         return read_resp_reply(self.stream)
-
-
-@pytest.fixture
-def sharded(cluster_of):
-    with cluster_of(3, groups=3) as cluster:
-        settle(cluster)
-        yield cluster
 
 
 def test_a_running_cluster_is_split_and_its_slots_move_under_faults(cluster_of, seed):
@@ -105,13 +65,6 @@ COMMANDS = [
     "ZADD K N M N M", "ZUNIONSTORE K 2 K K", "ZDIFF 2 K K WITHSCORES", "HSET K M N", "PFADD K M",
     "PFMERGE K K", "PERSIST K", "TYPE K", "DUMP K", "DBSIZE", "SWAPDB 0 3", "EVAL return(#KEYS) 1 K",
 ]
-
-
-def answer(client, words):
-    try:
-        return client.call(*words)
-    except ServerError as error:
-        return str(error)
 
 
 def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed):
@@ -330,285 +283,3 @@ def test_scripts_and_functions_are_known_to_every_group(cluster_of):
         with pytest.raises(Refused, match="CROSSSLOT .* not a pattern"):
             client.call("SORT", "{a}list", "BY", "{a}weight*")
         assert client.call("GET", IN_3) == b"1"
-
-
-def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
-    with cluster_of(4, groups=3, follower_mode="moved") as cluster:
-        settle(cluster)
-        node = cluster.nodes[1]
-        client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)])
-        assert (len(client.get_primaries()), len(client.get_replicas())) == (3, 1)
-        assert len({str(one.call("CLUSTER", "SLOTS")) for one in cluster.running()}) == 1
-        client.flushall()
-        keys = [f"key{i}" for i in range(300)]
-        mover = threading.Thread(target=node.cli, args=("cluster", "move", "2000-12000", 3))
-        for turn in range(1, 4):
-            assert [client.incr(key) for key in keys] == [turn] * len(keys)
-            if turn == 1:
-                mover.start()
-        mover.join()
-        node.cli("cluster", "rebalance")
-        settle(cluster)
-        assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
-        assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
-
-        def run(*words):
-            return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=True,
-                                  timeout=60).stdout
-
-        assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
-        assert [run("redis-cli", "-c", "-p", node.port, "get", key) for key in keys[:6]] == ["3\n"] * 6
-        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 500, "-t", "set", "-q")
-
-
-def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
-    cluster = cluster_of(3, groups=3)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        forward_port = free.getsockname()[1]
-    cluster.nodes[1].own_options["forward-port"] = forward_port
-    with cluster:
-        settle(cluster)
-        for node in cluster.running():
-            node.call("CONFIG", "SET", "follower-mode", "moved")
-        routing = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", cluster.nodes[2].port)])
-        plain = Redis(port=forward_port)
-        keys = [f"key{i}" for i in range(100)]
-        plain.flushall()
-        cluster.move_slots(2000, 9000, 3, wait=False)
-        for turn in range(2):
-            assert [(routing.incr(key), plain.incr(key)) for key in keys] == [(2 * turn + 1, 2 * turn + 2)] * 100
-        settle(cluster)
-        assert plain.mget(keys) == [b"4"] * len(keys)
-        assert plain.dbsize() == routing.dbsize(target_nodes="primaries") == len(keys)
-        assert len(list(plain.scan_iter())) == len(list(routing.scan_iter())) == len(keys)
-        answers = [answer(cluster.nodes[1], ["GET", key]) for key in keys]
-        assert any("MOVED" in str(one) for one in answers)
-
-
-def slot_counts(cluster):
-    return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
-
-
-@pytest.fixture(params=["redis-cli", "valkey-cli"])
-def cli(request, binaries):
-    fetched = Path(binaries.server).parents[1] / "clients/valkey/bin"
-    path = shutil.which(request.param) or shutil.which(request.param, path=fetched)
-    if path is None and request.param == "valkey-cli":
-        pytest.skip("valkey-cli is not installed, nor micromamba to fetch it")
-    return path
-
-
-def test_redis_cli_reshards_and_rebalances(cli, sharded):
-    node = sharded.nodes[1]
-    assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]  # valkey-cli asks
-    keys = [f"key{i}" for i in range(5000)]
-    connect(node).call("MSET", *(word for key in keys for word in (key, key)))
-    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode() for group in sharded.groups()]
-
-    def manage(word, *flags):
-        done = subprocess.run([cli, "--cluster", word, f"127.0.0.1:{node.port}", *flags],
-                              capture_output=True, text=True, timeout=120, check=False)
-        assert done.returncode == 0 and "[ERR]" not in done.stdout, done.stdout + done.stderr
-
-    manage("reshard", "--cluster-from", names[0], "--cluster-to", names[2], "--cluster-slots", "12",
-           "--cluster-yes")
-    assert slot_counts(sharded) == [5450, 5461, 5473]
-    manage("rebalance", "--cluster-threshold", "0.01")
-    assert sorted(slot_counts(sharded)) == [5461, 5461, 5462]
-    manage("check")
-    assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
-    for words, said in [([16384, "STABLE"], "out of range slot"), ([1, "NODE", "f" * 40], "Unknown node"),
-                        ([1, "NODE"], "number of arguments"), ([1, "OTHER", names[0]], "action")]:
-        assert said in answer(node, ["CLUSTER", "SETSLOT", *words])
-
-
-def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
-    sharded.move_slots(0, 999, 2)
-    for node in sharded.running():
-        assert node.call("CONFIG", "GET", "auto-rebalance") == [b"auto-rebalance", b"no"]
-        node.call("CONFIG", "SET", "auto-rebalance", "yes")
-    assert slot_counts(sharded) == [4462, 6461, 5461]
-    sharded.wait(lambda: sorted(slot_counts(sharded)) == [5461, 5461, 5462], "the slots are even")
-
-
-def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(sharded, binaries):
-    program = Path(binaries.server).parents[1] / "clients/node/sharded_counters.mjs"
-    for node in sharded.running():
-        node.call("CONFIG", "SET", "follower-mode", "moved")
-    with subprocess.Popen(["timeout", "120", "node", program, *(str(node.port) for node in sharded.running())],
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as counters:
-        turns = itertools.count(1)
-
-        def count(how=""):
-            print(how, file=counters.stdin, flush=True)
-            assert counters.stdout.readline() == f"{400 * next(turns)}\n"
-
-        for words in (["move", "0-9000", 3], ["rebalance"]):
-            count()
-            sharded.nodes[1].cli("cluster", *words, "--no-wait")
-            while layout(sharded.nodes[1])["slots_to_move"] > 0:
-                count()
-        sharded.kill(2)
-        settle(sharded)
-        sharded.launch(2)
-        count("patiently")
-
-
-def test_all_groups_follow_a_change_of_members(sharded, seed):
-    with Load(sharded, seed, clients=1) as load:
-        fourth = sharded.new_node(4, via=1)
-        sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc)
-        sharded.wait_until_serving(4)
-        leaver = next(group["leader"] for group in layout(fourth)["groups"][1:] if group["leader"] != 4)
-        fourth.cli("cluster", "remove", leaver)
-        sharded.forget(leaver)
-        assert [group["voters"] for group in layout(fourth)["groups"]] == [sorted(sharded.nodes)] * 3
-        victim = next(i for i in sharded.nodes if i != 4)
-        sharded.kill(victim)
-        load.run_for(writes=100)
-        sharded.restart(victim)
-    print(load.verify())
-
-
-def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(sharded):
-    node, stop = sharded.nodes[1], threading.Event()
-    client = connect(node)
-
-    def write():
-        while not stop.wait(0.05):
-            client.call("MSET", "k{b}", "x", "k{c}", "x", "k{a}", "x")
-
-    writer = threading.Thread(target=write)
-    writer.start()
-    try:
-        with pytest.raises(subprocess.TimeoutExpired) as ended:
-            node.cli("watch", "k", "--from", 1, timeout=4)
-    finally:
-        stop.set()
-        writer.join()
-    assert b"not remembered" in ended.value.stderr
-    told = re.findall(rb"^(\d):\d+ put \W?(k\{.\})", ended.value.stdout, re.MULTILINE)
-    assert set(told) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
-
-
-def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
-    client = connect(sharded.nodes[1])
-    client.call("SET", "{a}first", 1)
-    client.call("SELECT", 1)
-    client.call("SET", "{a}second", 1)
-    slot = client.call("CLUSTER", "KEYSLOT", "a")
-    sharded.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
-                 "the node has the key", 10)
-
-
-def test_moves_leave_no_sessions_behind(cluster_of):
-    with cluster_of(1, groups=2) as cluster:
-        def move_back_and_forth(times):
-            for group in [2, 1] * times:
-                cluster.move_slots(0, 0, group)
-            return cluster.groups()[0]["memory_bytes"]
-        cluster.wait_for_slots()
-        before = move_back_and_forth(2)
-        assert move_back_and_forth(15) < before + 1000
-
-
-def test_metrics_have_one_family_for_all_groups(sharded):
-    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics", timeout=5) as answer:
-        page = answer.read().decode()
-    assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
-    assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
-
-
-def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
-    node = sharded.nodes[1]
-    planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
-    assert [one["slots"] for one in planned["moves"]] == [[0, 8]]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=300)  # the first move takes seconds
-    node.cli("cluster", "move", "5000-11000,5000-11000", 2, "--no-wait")  # group 2 has 5462-10922
-    assert layout(node)["slots_to_move"] == 540
-    assert "synchrodb_slots_to_move 540" in node.cli("cluster", "metrics")
-
-
-def test_a_move_that_is_cancelled_fails(sharded):
-    node = sharded.nodes[1]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", "0-16383", 3, check=False)
-        sharded.wait(lambda: layout(node)["slots_to_move"] > 0, "slots are moving")
-        sharded.nodes[2].cli("cluster", "cancel-moves")
-    astray = 16384 - slot_counts(sharded)[2]
-    assert moved.result().returncode == 1
-    assert f"{astray} slots are not where they were to go" in moved.result().stderr
-
-
-def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
-    assert not layout(sharded.nodes[1])["may_be_stale"]
-    assert "out of date" not in sharded.nodes[1].cli("cluster", "groups")
-    stranger = sharded.new_node(4, via=1)
-    sharded.wait(lambda: stranger.cli("cluster", "groups", check=False).returncode == 0, "node 4 answers")
-    assert "out of date" in stranger.cli("cluster", "groups")
-    sharded.forget(4)
-
-    cut_off, removed = sharded.followers()
-    sharded.isolate(cut_off)
-    sharded.wait(lambda: layout(sharded.nodes[cut_off])["may_be_stale"], "the node misses its leader", 10)
-    sharded.heal()
-    settle(sharded)
-    sharded.remove(removed, via=cut_off)
-    sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
-
-
-def test_a_command_without_an_answer_says_whether_slots_move(sharded):
-    node = sharded.nodes[1]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, check=False)
-        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3072, "some slots have moved")
-        sharded.kill(1)
-    assert moved.result().returncode == 3 and "the moves go on" in moved.result().stderr
-    sharded.wait_for_slots()
-    assert layout(sharded.nodes[2])["groups"][2]["slots"][0] == [0, 4095]
-
-    sharded.kill(2)
-    for flags, said in ((["--dry-run"], "nothing was changed"), ([], "may have taken effect")):
-        done = sharded.nodes[3].cli("cluster", "rebalance", "--timeout", 0.3, *flags, check=False)
-        assert done.returncode == 3 and said in done.stderr, done.stderr
-
-
-def test_what_cannot_be_done_is_refused_in_words(sharded):
-    node = sharded.nodes[1]
-    before = [group["slots"] for group in layout(node)["groups"]]
-    for words, said in [
-        (["move", "0-9", 4], "there is no group 4"),
-        (["move", "9-0", 2], "are not slots"),
-        (["move", "16384", 2], "are not slots"),
-        (["move", "1,,2", 2], "are not slots"),
-        (["split", 2], "none is ever removed"),
-        (["remove", 1], "ask another node"),
-    ]:
-        done = node.cli("cluster", *words, check=False)
-        assert done.returncode != 0 and said in done.stderr, words
-    for first, last, group, said in [(0, 99_999, 2, "slots are 0 to"), (-1, 1, 2, "slots are 0 to"),
-                                     (0, 9, -1, "no group -1")]:
-        with pytest.raises(InvalidInput, match=said):
-            sharded.move_slots(first, last, group)
-    assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
-    assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
-    assert "cannot be removed" in node.cli("cluster", "split", "--help")
-    client = connect(node)
-    client.call("MULTI")
-    client.call("DBSIZE")
-    with pytest.raises(Refused, match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
-        client.call("EXEC")
-    assert [group["slots"] for group in layout(node)["groups"]] == before
-
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=20)
-    node.cli("cluster", "move", "0-16383", 2, "--no-wait")
-    assert "are being moved" in node.cli("cluster", "move", "0-16383", 1, check=False).stderr
-    node.cli("cluster", "cancel-moves")
-    owned = [sum(last - first + 1 for first, last in group["slots"]) for group in layout(node)["groups"]]
-    assert sum(owned) == 16384 and owned[2] > 0

@@ -1,4 +1,5 @@
-// Counts with the cluster clients of ioredis and node-redis, for tests/cluster/shards_test.py.
+// Counts with the cluster clients of ioredis and node-redis, for
+// tests/cluster/shard_clients_test.py.
 //
 // usage: node sharded_counters.mjs PORT ...
 // For each line of its input it adds one to 200 counters of each client, and prints their sum. After

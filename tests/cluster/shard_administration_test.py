@@ -1,0 +1,174 @@
+"""What an operator does with several groups, sees of them, and is refused."""
+
+import json
+import re
+import subprocess
+import threading
+import urllib.request
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from client import Refused
+from load import Load
+from shards_support import answer, connect, layout, settle, slot_counts
+from synchrodb import InvalidInput
+
+
+def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
+    sharded.move_slots(0, 999, 2)
+    for node in sharded.running():
+        assert node.call("CONFIG", "GET", "auto-rebalance") == [b"auto-rebalance", b"no"]
+        node.call("CONFIG", "SET", "auto-rebalance", "yes")
+    assert slot_counts(sharded) == [4462, 6461, 5461]
+    sharded.wait(lambda: sorted(slot_counts(sharded)) == [5461, 5461, 5462], "the slots are even")
+
+
+def test_all_groups_follow_a_change_of_members(sharded, seed):
+    with Load(sharded, seed, clients=1) as load:
+        fourth = sharded.new_node(4, via=1)
+        sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc)
+        sharded.wait_until_serving(4)
+        leaver = next(group["leader"] for group in layout(fourth)["groups"][1:] if group["leader"] != 4)
+        fourth.cli("cluster", "remove", leaver)
+        sharded.forget(leaver)
+        assert [group["voters"] for group in layout(fourth)["groups"]] == [sorted(sharded.nodes)] * 3
+        victim = next(i for i in sharded.nodes if i != 4)
+        sharded.kill(victim)
+        load.run_for(writes=100)
+        sharded.restart(victim)
+    print(load.verify())
+
+
+def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(sharded):
+    node, stop = sharded.nodes[1], threading.Event()
+    client = connect(node)
+
+    def write():
+        while not stop.wait(0.05):
+            client.call("MSET", "k{b}", "x", "k{c}", "x", "k{a}", "x")
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        with pytest.raises(subprocess.TimeoutExpired) as ended:
+            node.cli("watch", "k", "--from", 1, timeout=4)
+    finally:
+        stop.set()
+        writer.join()
+    assert b"not remembered" in ended.value.stderr
+    told = re.findall(rb"^(\d):\d+ put \W?(k\{.\})", ended.value.stdout, re.MULTILINE)
+    assert set(told) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
+
+
+def test_moves_leave_no_sessions_behind(cluster_of):
+    with cluster_of(1, groups=2) as cluster:
+        def move_back_and_forth(times):
+            for group in [2, 1] * times:
+                cluster.move_slots(0, 0, group)
+            return cluster.groups()[0]["memory_bytes"]
+        cluster.wait_for_slots()
+        before = move_back_and_forth(2)
+        assert move_back_and_forth(15) < before + 1000
+
+
+def test_metrics_have_one_family_for_all_groups(sharded):
+    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics", timeout=5) as answer:
+        page = answer.read().decode()
+    assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
+    assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
+
+
+def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
+    node = sharded.nodes[1]
+    planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
+    assert [one["slots"] for one in planned["moves"]] == [[0, 8]]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=300)  # the first move takes seconds
+    node.cli("cluster", "move", "5000-11000,5000-11000", 2, "--no-wait")  # group 2 has 5462-10922
+    assert layout(node)["slots_to_move"] == 540
+    assert "synchrodb_slots_to_move 540" in node.cli("cluster", "metrics")
+
+
+def test_a_move_that_is_cancelled_fails(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", "0-16383", 3, check=False)
+        sharded.wait(lambda: layout(node)["slots_to_move"] > 0, "slots are moving")
+        sharded.nodes[2].cli("cluster", "cancel-moves")
+    astray = 16384 - slot_counts(sharded)[2]
+    assert moved.result().returncode == 1
+    assert f"{astray} slots are not where they were to go" in moved.result().stderr
+
+
+def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
+    assert not layout(sharded.nodes[1])["may_be_stale"]
+    assert "out of date" not in sharded.nodes[1].cli("cluster", "groups")
+    stranger = sharded.new_node(4, via=1)
+    sharded.wait(lambda: stranger.cli("cluster", "groups", check=False).returncode == 0, "node 4 answers")
+    assert "out of date" in stranger.cli("cluster", "groups")
+    sharded.forget(4)
+
+    cut_off, removed = sharded.followers()
+    sharded.isolate(cut_off)
+    sharded.wait(lambda: layout(sharded.nodes[cut_off])["may_be_stale"], "the node misses its leader", 10)
+    sharded.heal()
+    settle(sharded)
+    sharded.remove(removed, via=cut_off)
+    sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
+
+
+def test_a_command_without_an_answer_says_whether_slots_move(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, check=False)
+        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3072, "some slots have moved")
+        sharded.kill(1)
+    assert moved.result().returncode == 3 and "the moves go on" in moved.result().stderr
+    sharded.wait_for_slots()
+    assert layout(sharded.nodes[2])["groups"][2]["slots"][0] == [0, 4095]
+
+    sharded.kill(2)
+    for flags, said in ((["--dry-run"], "nothing was changed"), ([], "may have taken effect")):
+        done = sharded.nodes[3].cli("cluster", "rebalance", "--timeout", 0.3, *flags, check=False)
+        assert done.returncode == 3 and said in done.stderr, done.stderr
+
+
+def test_what_cannot_be_done_is_refused_in_words(sharded):
+    node = sharded.nodes[1]
+    before = [group["slots"] for group in layout(node)["groups"]]
+    for words, said in [
+        (["move", "0-9", 4], "there is no group 4"),
+        (["move", "9-0", 2], "are not slots"),
+        (["move", "16384", 2], "are not slots"),
+        (["move", "1,,2", 2], "are not slots"),
+        (["split", 2], "none is ever removed"),
+        (["remove", 1], "ask another node"),
+    ]:
+        done = node.cli("cluster", *words, check=False)
+        assert done.returncode != 0 and said in done.stderr, words
+    for first, last, group, said in [(0, 99_999, 2, "slots are 0 to"), (-1, 1, 2, "slots are 0 to"),
+                                     (0, 9, -1, "no group -1")]:
+        with pytest.raises(InvalidInput, match=said):
+            sharded.move_slots(first, last, group)
+    assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
+    assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
+    assert "cannot be removed" in node.cli("cluster", "split", "--help")
+    client = connect(node)
+    client.call("MULTI")
+    client.call("DBSIZE")
+    with pytest.raises(Refused, match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
+        client.call("EXEC")
+    assert [group["slots"] for group in layout(node)["groups"]] == before
+
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=20)
+    node.cli("cluster", "move", "0-16383", 2, "--no-wait")
+    assert "are being moved" in node.cli("cluster", "move", "0-16383", 1, check=False).stderr
+    node.cli("cluster", "cancel-moves")
+    owned = [sum(last - first + 1 for first, last in group["slots"]) for group in layout(node)["groups"]]
+    assert sum(owned) == 16384 and owned[2] > 0

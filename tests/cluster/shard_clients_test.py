@@ -1,0 +1,132 @@
+"""Cluster clients and redis-cli work with several groups, through moves and fail-overs."""
+
+import itertools
+import shutil
+import socket
+import subprocess
+import threading
+from pathlib import Path
+
+import pytest
+from redis import Redis
+from redis.cluster import ClusterNode, RedisCluster
+from shards_support import answer, connect, layout, settle, slot_counts
+
+
+def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
+    with cluster_of(4, groups=3, follower_mode="moved") as cluster:
+        settle(cluster)
+        node = cluster.nodes[1]
+        client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)])
+        assert (len(client.get_primaries()), len(client.get_replicas())) == (3, 1)
+        assert len({str(one.call("CLUSTER", "SLOTS")) for one in cluster.running()}) == 1
+        client.flushall()
+        keys = [f"key{i}" for i in range(300)]
+        mover = threading.Thread(target=node.cli, args=("cluster", "move", "2000-12000", 3))
+        for turn in range(1, 4):
+            assert [client.incr(key) for key in keys] == [turn] * len(keys)
+            if turn == 1:
+                mover.start()
+        mover.join()
+        node.cli("cluster", "rebalance")
+        settle(cluster)
+        assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
+        assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
+
+        def run(*words):
+            return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=True,
+                                  timeout=60).stdout
+
+        assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
+        assert [run("redis-cli", "-c", "-p", node.port, "get", key) for key in keys[:6]] == ["3\n"] * 6
+        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 500, "-t", "set", "-q")
+
+
+def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
+    cluster = cluster_of(3, groups=3)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        forward_port = free.getsockname()[1]
+    cluster.nodes[1].own_options["forward-port"] = forward_port
+    with cluster:
+        settle(cluster)
+        for node in cluster.running():
+            node.call("CONFIG", "SET", "follower-mode", "moved")
+        routing = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", cluster.nodes[2].port)])
+        plain = Redis(port=forward_port)
+        keys = [f"key{i}" for i in range(100)]
+        plain.flushall()
+        cluster.move_slots(2000, 9000, 3, wait=False)
+        for turn in range(2):
+            assert [(routing.incr(key), plain.incr(key)) for key in keys] == [(2 * turn + 1, 2 * turn + 2)] * 100
+        settle(cluster)
+        assert plain.mget(keys) == [b"4"] * len(keys)
+        assert plain.dbsize() == routing.dbsize(target_nodes="primaries") == len(keys)
+        assert len(list(plain.scan_iter())) == len(list(routing.scan_iter())) == len(keys)
+        answers = [answer(cluster.nodes[1], ["GET", key]) for key in keys]
+        assert any("MOVED" in str(one) for one in answers)
+
+
+@pytest.fixture(params=["redis-cli", "valkey-cli"])
+def cli(request, binaries):
+    fetched = Path(binaries.server).parents[1] / "clients/valkey/bin"
+    path = shutil.which(request.param) or shutil.which(request.param, path=fetched)
+    if path is None and request.param == "valkey-cli":
+        pytest.skip("valkey-cli is not installed, nor micromamba to fetch it")
+    return path
+
+
+def test_redis_cli_reshards_and_rebalances(cli, sharded):
+    node = sharded.nodes[1]
+    assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]  # valkey-cli asks
+    keys = [f"key{i}" for i in range(5000)]
+    connect(node).call("MSET", *(word for key in keys for word in (key, key)))
+    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode() for group in sharded.groups()]
+
+    def manage(word, *flags):
+        done = subprocess.run([cli, "--cluster", word, f"127.0.0.1:{node.port}", *flags],
+                              capture_output=True, text=True, timeout=120, check=False)
+        assert done.returncode == 0 and "[ERR]" not in done.stdout, done.stdout + done.stderr
+
+    manage("reshard", "--cluster-from", names[0], "--cluster-to", names[2], "--cluster-slots", "12",
+           "--cluster-yes")
+    assert slot_counts(sharded) == [5450, 5461, 5473]
+    manage("rebalance", "--cluster-threshold", "0.01")
+    assert sorted(slot_counts(sharded)) == [5461, 5461, 5462]
+    manage("check")
+    assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
+    for words, said in [([16384, "STABLE"], "out of range slot"), ([1, "NODE", "f" * 40], "Unknown node"),
+                        ([1, "NODE"], "number of arguments"), ([1, "OTHER", names[0]], "action")]:
+        assert said in answer(node, ["CLUSTER", "SETSLOT", *words])
+
+
+def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(sharded, binaries):
+    program = Path(binaries.server).parents[1] / "clients/node/sharded_counters.mjs"
+    for node in sharded.running():
+        node.call("CONFIG", "SET", "follower-mode", "moved")
+    with subprocess.Popen(["timeout", "120", "node", program, *(str(node.port) for node in sharded.running())],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as counters:
+        turns = itertools.count(1)
+
+        def count(how=""):
+            print(how, file=counters.stdin, flush=True)
+            assert counters.stdout.readline() == f"{400 * next(turns)}\n"
+
+        for words in (["move", "0-9000", 3], ["rebalance"]):
+            count()
+            sharded.nodes[1].cli("cluster", *words, "--no-wait")
+            while layout(sharded.nodes[1])["slots_to_move"] > 0:
+                count()
+        sharded.kill(2)
+        settle(sharded)
+        sharded.launch(2)
+        count("patiently")
+
+
+def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
+    client = connect(sharded.nodes[1])
+    client.call("SET", "{a}first", 1)
+    client.call("SELECT", 1)
+    client.call("SET", "{a}second", 1)
+    slot = client.call("CLUSTER", "KEYSLOT", "a")
+    sharded.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
+                 "the node has the key", 10)

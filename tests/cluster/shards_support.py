@@ -1,0 +1,44 @@
+"""What the tests of several groups share."""
+
+import json
+
+from client import Client
+from wire import ServerError
+
+# One key of each third of the slots.
+IN_1, IN_2, IN_3 = "b", "c", "a"
+
+
+def layout(node):
+    return json.loads(node.cli("cluster", "groups", "--json"))
+
+
+def settle(cluster, groups=3):
+    """Until no slot is moving, and every node sees each group led by another node."""
+    def settled():
+        seen = [layout(node) for node in cluster.running()]
+        leaders = {tuple(group["leader"] for group in one["groups"]) for one in seen}
+        return (all(one["slots_to_move"] == 0 for one in seen) and len(leaders) == 1
+                and len(set(leaders.pop()) - {0}) == min(groups, len(seen)))
+    cluster.wait(settled, "the groups have settled", 60)
+
+
+def connect(node):
+    client = Client(timeout=30)
+    client.connect(node.port)
+    return client
+
+
+def move(node, key, group):
+    node.cli("cluster", "move", node.call("CLUSTER", "KEYSLOT", key), group)
+
+
+def answer(client, words):
+    try:
+        return client.call(*words)
+    except ServerError as error:
+        return str(error)
+
+
+def slot_counts(cluster):
+    return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
