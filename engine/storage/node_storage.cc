@@ -4,14 +4,14 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
+#include "engine/storage/pinning.h"
 
 namespace synchrodb::storage {
 
 namespace {
 // Copied forward at one rotation, at most: a write must not wait long for others' entries.
 constexpr std::uint64_t kMostCopied = 1024 * 1024;
-// But a quiet group would keep all that the others write on the disk, so more is copied once it
-// pins eight times as much.
+// But more where that frees much more.
 constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
 constexpr std::uint64_t kTrimmedPerStep = 1024;
 
@@ -33,22 +33,6 @@ std::uint64_t length_of_entries(const std::vector<GroupBatch>& batches) {
     }
   }
   return length;
-}
-
-std::uint64_t copy_budget(const std::map<GroupId, GroupLog>& groups, std::uint64_t new_segment,
-                          std::uint64_t segment_bytes) {
-  const std::uint64_t usual = std::min(segment_bytes / 8, kMostCopied);
-  if (groups.size() < 2) return usual;
-  std::uint64_t oldest = new_segment;
-  for (const auto& [group, log] : groups) {
-    oldest = std::min(oldest, log.oldest_segment().value_or(new_segment));
-  }
-  std::uint64_t cost = 0;
-  for (const auto& [group, log] : groups) {
-    if (log.oldest_segment() == oldest) cost += log.bytes();
-  }
-  const std::uint64_t pinned = (new_segment - oldest) * segment_bytes;
-  return cost <= std::min(pinned / 8, kMostCopiedToFreeSpace) ? std::max(usual, cost) : usual;
 }
 }  // namespace
 
@@ -140,8 +124,10 @@ Result<> NodeStorage::commit() {
   for (const Touched& t : touched_) groups_[t.group].note_run(t.first, segment);
   std::uint64_t head = 0;
   if (rotate) {
-    const std::uint64_t budget = copy_budget(groups_, segment, options_.segment_bytes);
-    head = encode_epilogue(segment, choose_copies({}, budget));
+    std::vector<GroupId> due =
+        groups_that_pin_too_much(groups_, segment, options_.segment_bytes, kMostCopiedToFreeSpace);
+    const std::uint64_t budget = std::min(options_.segment_bytes / 8, kMostCopied);
+    head = encode_epilogue(segment, choose_copies(std::move(due), budget));
     if (defect(Defect::kSegmentFreedTooEarly)) {
       if (Result<> r = wal_.release_below(head, true); !r) return r;
     }

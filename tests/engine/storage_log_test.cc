@@ -8,6 +8,7 @@
 #include "engine/storage/crc32c.h"
 #include "engine/storage/filler.h"
 #include "engine/storage/group_log.h"
+#include "engine/storage/pinning.h"
 #include "engine/storage/segment_scan.h"
 #include "tests/engine/support/storage_model.h"
 
@@ -300,6 +301,25 @@ TEST(GroupLog, ALogThatWasEmptiedPinsNoOldSegment) {
   log.append(test_entry(kGroup, Term{1}, Index{2}, 10));
   log.note_run(Index{2}, 7);
   EXPECT_EQ(log.oldest_segment(), 7U);
+}
+
+TEST(GroupLog, QuietGroupsThatAreTooLargeTogetherAreCopiedInTurns) {
+  std::map<GroupId, storage::GroupLog> groups;
+  for (GroupId id{1}; id.value <= 5; id = id.next()) {
+    groups[id].append(test_entry(id, Term{1}, Index{1}, 10'000));
+    groups[id].note_run(Index{1}, 1);
+  }
+  const std::uint64_t each = groups[GroupId{1}].bytes();
+  const auto copy_into = [&](std::uint64_t segment) {
+    const std::vector<GroupId> due = groups_that_pin_too_much(groups, segment, each, 2 * each);
+    for (const GroupId id : due) groups[id].note_run(Index{1}, segment);
+    return due.size();
+  };
+  EXPECT_EQ(copy_into(40), 0U);
+  EXPECT_EQ(copy_into(41), 2U);
+  EXPECT_EQ(copy_into(42), 2U);
+  EXPECT_EQ(copy_into(43), 1U);
+  EXPECT_EQ(copy_into(44), 0U);
 }
 
 TEST_F(StorageLog, ASlowGroupDoesNotPinTheLog) {
