@@ -81,8 +81,11 @@ void Resolver::resolve_old_locks(const Replica& replica) {
   for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {
     if (lock.since <= old) overdue.push_back(id);
   }
+  // Each failure takes a timeout, in which no other lock is resolved.
+  std::set<GroupId> silent;
   for (const TransactionId& id : overdue) {
-    if (resolve(replica.group(), id)) continue;
+    if (silent.contains(id.coordinator) || resolve(replica.group(), id)) continue;
+    silent.insert(id.coordinator);
     if (hand_over_if_cut_off(env_, client_, replica, {id.coordinator})) {
       env_.observer.on_mark("a cut-off leader with locked slots handed over");
     }

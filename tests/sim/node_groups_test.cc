@@ -176,6 +176,22 @@ TEST_F(NodeWithTwoGroups, LocksEndSoonAlthoughNoRequestFollows) {
   });
 }
 
+TEST_F(NodeWithTwoGroups, ASilentCoordinatorDelaysOtherLocksByOneTimeout) {
+  run_client([this] {
+    const auto abandon = [this](GroupId at, GroupId coordinator, const std::string& key) {
+      const TransactionId id{coordinator, {SessionId{1'000U + hash_slot(key)}, 1}};
+      const ShardStep step{.kind = ShardStep::Kind::kPrepare, .transaction = id};
+      EXPECT_FALSE(client_.run_step(at, step.command(key)).reply.is_error());
+    };
+    for (const char* key : {"b", "c", "f", "g", "j"}) abandon(kFirstGroup, GroupId{9}, key);
+    wait(seconds(3));
+    abandon(GroupId{2}, kFirstGroup, "a");
+    wait(seconds(15));
+    EXPECT_EQ(shards(kFirstGroup).transactions.locks().size(), 5U);
+    EXPECT_TRUE(shards(GroupId{2}).transactions.locks().empty());
+  });
+}
+
 TEST_F(NodeWithTwoGroups, ASummaryIsCurrentBeforeAndAfterAGroupWakes) {
   run_client([this] {
     const Replica& second = *node_.replica(GroupId{2});
