@@ -25,6 +25,8 @@ class SnapshotIntake {
   void add(std::string_view bytes);
   // All bytes are there: whether they were what their seal says, and a state.
   Result<> finish();
+  // After finish() was ok.
+  std::uint32_t feature_level() const { return state_.feature_level(); }
   // After finish() was ok; or to be dismantled.
   StateMachine take_state() { return std::move(state_); }
 

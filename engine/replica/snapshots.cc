@@ -184,6 +184,7 @@ void Snapshots::report(const Now& now) {
 void Snapshots::install() {
   if (installing_) retire(installing_->take_state());
   installing_ = std::exchange(incoming_, std::nullopt);
+  if (installing_) writer_.expect_feature_level(installing_->feature_level());
 }
 
 std::optional<SnapshotMeta> Snapshots::restore(const SnapshotMeta& meta) {

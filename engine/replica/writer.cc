@@ -39,24 +39,23 @@ Result<> Writer::write_batches() {
   writing_.clear();
   writing_.swap(queue_);
   staged_.clear();
-  if (prepare_) {
-    for (const GroupBatch& next : writing_) {
-      if (Result<> ready = prepare_for(next.batch.entries); !ready) return ready;
-    }
-  }
+  if (Result<> ready = prepare_for_batches(); !ready) return ready;
   if (Result<> written = storage_.write(writing_, staged_); !written) return written;
   for (const GroupBatch& done : writing_) client(done.group).on_written(done.batch.id);
   for (const StagedSnapshot& s : staged_) client(s.group).on_staged(s.meta, s.intact);
   return {};
 }
 
-Result<> Writer::prepare_for(const std::vector<EntryRef>& entries) const {
-  for (const EntryRef& entry : entries) {
-    if (entry->kind() != EntryKind::kFeatureLevel) continue;
-    const std::optional<std::uint32_t> level = decode_feature_level(entry->payload());
-    if (Result<> ready = prepare_(level.value_or(UINT32_MAX)); !ready) return ready;
+Result<> Writer::prepare_for_batches() {
+  if (!prepare_) return {};
+  std::uint32_t level = std::exchange(expected_, 0);
+  for (const GroupBatch& next : writing_) {
+    for (const EntryRef& entry : next.batch.entries) {
+      if (entry->kind() != EntryKind::kFeatureLevel) continue;
+      level = std::max(level, decode_feature_level(entry->payload()).value_or(UINT32_MAX));
+    }
   }
-  return {};
+  return level > 0 ? prepare_(level) : Result<>();
 }
 
 // One piece of the first snapshot in the queue.

@@ -1,6 +1,8 @@
 // The writer fiber: the only one that writes a node's storage, for all its groups.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -43,10 +45,14 @@ class Writer {
 
   // `client` outlives the writer's fiber. Any number of groups.
   void attach(GroupId group, WriterClient* client);
-  // To be called before an entry that raises the feature level is written: whatever must keep an
-  // older release away from this disk. An error is final, as one of the storage. May park.
+  std::size_t groups() const { return clients_.size(); }
+  // To be called before an entry or a snapshot that raises the feature level is written: whatever
+  // must keep an older release away from this disk. An error is final, as one of the storage. May
+  // park.
   using BeforeFeatureLevel = std::function<Result<>(std::uint32_t level)>;
   void before_feature_level(BeforeFeatureLevel prepare) { prepare_ = std::move(prepare); }
+  // The next batch installs a snapshot of this level.
+  void expect_feature_level(std::uint32_t level) { expected_ = std::max(expected_, level); }
   // Ids must rise over all groups, as IoSequence makes them.
   void submit(GroupId group, AppendBatch batch);
   // At most one a group at a time.
@@ -58,7 +64,7 @@ class Writer {
 
  private:
   Result<> write_batches();
-  Result<> prepare_for(const std::vector<EntryRef>& entries) const;
+  Result<> prepare_for_batches();
   Result<> advance_snapshot();
   WriterClient& client(GroupId group);
 
@@ -66,6 +72,7 @@ class Writer {
   Storage& storage_;
   Duration confirm_after_;
   BeforeFeatureLevel prepare_;
+  std::uint32_t expected_ = 0;  // a feature level that is not prepared for yet
   Event work_;
   std::vector<GroupBatch> queue_;
   std::vector<GroupBatch> writing_;

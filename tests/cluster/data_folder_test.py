@@ -126,6 +126,18 @@ def test_a_file_system_of_its_own_is_an_empty_folder(cluster_of):
         assert node.call("GET", "k") == b"v"
 
 
+def test_a_node_that_joins_by_snapshot_has_the_storage_format_of_the_others(cluster_of):
+    with cluster_of(1, compaction_tail=0) as cluster:
+        founder = cluster.nodes[1]
+        cluster.wait(lambda: identity(founder)["storage-format"] != "1", "the feature level has risen")
+        founder.call("SET", "k", "v")
+        founder.cli("cluster", "snapshot")
+        newcomer = cluster.new_node(2, via=1)
+        cluster.add(2, via=1)
+        cluster.wait_until_level()
+        assert identity(newcomer)["storage-format"] == identity(founder)["storage-format"]
+
+
 def knows_folder_of(node, other):
     """Whether it will at its next start."""
     lines = (node.data / "addresses").read_text().splitlines()
