@@ -106,6 +106,10 @@ Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
   const std::optional<SnapshotMeta> snapshot = durable.snapshot;
   RaftOptions raft = options_.raft;
   raft.feature_level = options_.replica.feature_level;
+  if (const Replica* first = replica(kFirstGroup)) {
+    raft.compaction_tail_bytes = share_of_one_group(
+        raft.compaction_tail_bytes, first->state_machine().shards().directory.groups());
+  }
   const Now now = env_.clock.both();
   auto core = std::make_unique<Raft>(env_.self, raft, group.founders, std::move(durable),
                                      env_.random, io_, now);

@@ -98,6 +98,9 @@ class Replica final : public WriterClient, private Turns {
   void keep_time_by(const GroupClock& awake) { stamps_.keep_time_by(awake); }
   // Makes a snapshot of what is visible(), soon.
   void request_snapshot();
+  // See Snapshots::hold.
+  void hold_snapshots() { snapshots_.hold(); }
+  void release_snapshots() { snapshots_.release(); }
   // See ReplicaOptions::max_memory_bytes; at once.
   void set_max_memory(std::size_t bytes) { options_.max_memory_bytes = bytes; }
 

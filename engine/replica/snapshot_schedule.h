@@ -21,6 +21,13 @@ struct SnapshotPolicy {
   Duration quiet = seconds(300);
 };
 
+// Each group holds its log in memory. So up to four groups of a node each get `bytes` of it, and
+// more groups share four times that.
+constexpr std::uint64_t share_of_one_group(std::uint64_t bytes, std::uint64_t groups) {
+  constexpr std::uint64_t kUnshared = 4;
+  return groups <= kUnshared ? bytes : std::max<std::uint64_t>(bytes * kUnshared / groups, 1);
+}
+
 class SnapshotSchedule {
  public:
   explicit SnapshotSchedule(const SnapshotPolicy& policy) : policy_(policy) {}
@@ -29,16 +36,18 @@ class SnapshotSchedule {
     bytes_since_ += bytes;
     quiet_since_ = now;
   }
+  // The node hosts so many groups.
+  void share_among(std::size_t groups) { groups_ = groups; }
   void importing(Instant now) { import_ends_ = now + kBetweenMoves; }
   // One is being made.
   void begun() { bytes_since_ = 0; }
   // One of this size became the current one.
   void became_current(std::uint64_t bytes) { size_ = bytes; }
 
-  bool due(Instant now) const { return bytes_since_ >= interval() || now >= quiet_until(); }
+  bool due(Instant now) const { return bytes_since_ >= interval(groups_) || now >= quiet_until(); }
   // When it will be due if nothing else is applied.
   Instant quiet_until() const {
-    if (bytes_since_ <= interval() / kQuietShare) return kNever;
+    if (bytes_since_ <= interval(groups_) / kQuietShare) return kNever;
     const auto writing = static_cast<std::int64_t>(size_ / kQuietBytesPerSecond);
     return quiet_since_ + std::max(policy_.quiet, seconds(writing));
   }
@@ -47,8 +56,9 @@ class SnapshotSchedule {
   // While the group imports slots, a snapshot waits until it is overdue. It would be as large as
   // the log that it replaces, and take half of the disk from the move.
   bool waits_for_import(Instant now) const { return now < import_ends_; }
-  // Nothing justifies waiting any longer: the log since the last one takes disk and memory.
-  bool overdue() const { return bytes_since_ >= kMostIntervals * interval(); }
+  // Nothing justifies waiting any longer: the log since the last one takes disk and memory. Few
+  // groups wait at once, so this limit is not shared.
+  bool overdue() const { return bytes_since_ >= kMostIntervals * interval(1); }
 
  private:
   static constexpr std::uint64_t kMostIntervals = 4;
@@ -59,12 +69,13 @@ class SnapshotSchedule {
   // snapshots.
   static constexpr std::uint64_t kQuietBytesPerSecond = 16 << 20;
 
-  std::uint64_t interval() const {
+  std::uint64_t interval(std::uint64_t groups) const {
     const std::uint64_t share = size_ / 100 * policy_.growth_percent;
-    return std::max<std::uint64_t>(policy_.every_bytes, share);
+    return std::max(share_of_one_group(policy_.every_bytes, groups), share);
   }
 
   SnapshotPolicy policy_;
+  std::uint64_t groups_ = 1;
   std::uint64_t bytes_since_ = 0;
   std::uint64_t size_ = 0;
   Instant quiet_since_;

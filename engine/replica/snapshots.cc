@@ -43,12 +43,13 @@ void Snapshots::request() {
 }
 
 void Snapshots::begin_if_due(Instant now) {
+  schedule_.share_among(writer_.groups());
   if (state_machine_.shards().phase == ShardState::Phase::kImporting) schedule_.importing(now);
   const bool due = requested_ || unreadable_ || schedule_.due(now);
   if (!due || making_) return;
   schedule_.put_off(now);
   // Whoever receives the current one would begin again with a newer one: on a slow link for ever.
-  const bool untimely = being_received() || schedule_.waits_for_import(now);
+  const bool untimely = holds_ > 0 || being_received() || schedule_.waits_for_import(now);
   if (!requested_ && !unreadable_ && untimely && !schedule_.overdue()) return;
   // What is to be restored soon has taken the place of the log: consensus no longer knows the term
   // and the members of the state that is still there.

@@ -48,6 +48,9 @@ class Snapshots {
 
   // Makes a snapshot of what is applied, soon.
   void request();
+  // Until each hold is released, a snapshot is begun only on request, or if it is overdue.
+  void hold() { ++holds_; }
+  void release() { --holds_; }
   // What the writer tells (WriterClient).
   void on_staged(const SnapshotMeta& meta, bool intact);
   void on_ended(const SnapshotMeta& meta, bool saved);
@@ -119,6 +122,7 @@ class Snapshots {
 
   SnapshotMeta current_;  // as far as consensus has been told
   SnapshotSchedule schedule_;
+  int holds_ = 0;
   bool requested_ = false;
   bool unreadable_ = false;  // the current one
 

@@ -53,6 +53,23 @@ class CutReader final : public SnapshotReader {
 };
 
 // One attempt. Its errors say what it waited for in vain.
+// A busy group would otherwise make one snapshot after the other, and replace that of the cut
+// before it is opened. Writes that the lock refuses count towards the next one, too.
+class SnapshotHold {
+ public:
+  explicit SnapshotHold(const ShardHost& host) : replicas_(host.replicas()) {
+    for (Replica* replica : replicas_) replica->hold_snapshots();
+  }
+  ~SnapshotHold() {
+    for (Replica* replica : replicas_) replica->release_snapshots();
+  }
+  SnapshotHold(const SnapshotHold&) = delete;
+  SnapshotHold& operator=(const SnapshotHold&) = delete;
+
+ private:
+  std::vector<Replica*> replicas_;
+};
+
 class Cutting {
  public:
   Cutting(Env& env, ShardHost& host, Client& client) : env_(env), host_(host), client_(client) {}
@@ -145,7 +162,7 @@ class Cutting {
     return false;
   }
 
-  // Each as soon as it is made: a busy group begins its next one at once, which replaces it.
+  // Each as soon as it is made: a group whose next one is overdue begins it in spite of the hold.
   Result<Readers> open_snapshots() {
     Readers readers;
     for (const Part& part : parts_) {
@@ -174,6 +191,7 @@ class Cutting {
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host) {
   const Replica* first = host.replica(kFirstGroup);
   if (first == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  const SnapshotHold hold(host);
   Client client = make_host_client(env, host);
   const Instant deadline = env.clock.now() + kCatchUpPatience;
   for (int attempt = 1;; ++attempt) {

@@ -169,7 +169,8 @@ constexpr std::array kRows{
             "a snapshot is made, and the log before it dropped, after this much log, or a "
             "sixteenth of it once writes pause (ten seconds, or a minute for each GiB of data); "
             "two nodes in three raise this and snapshot-growth-percent by up to half, so that "
-            "snapshots seldom coincide"},
+            "snapshots seldom coincide; each of up to four groups has this much, and more groups "
+            "share four times this"},
     OptionSpec{.name = "snapshot-growth-percent",
                .group = kStorage,
                .domain = integer(0, 10'000),
@@ -186,14 +187,15 @@ constexpr std::array kRows{
                .unit = "KiB",
                .example = "256",
                .help = "piece of a snapshot in one message to a follower"},
-    OptionSpec{
-        .name = "compaction-tail",
-        .group = kStorage,
-        .domain = integer(0, 10'000'000),
-        .field = at<&S::storage, &StorageSettings::compaction_tail>,
-        .unit = "entries",
-        .example = "10000",
-        .help = "log entries kept in memory behind a snapshot, for followers that lag a little"},
+    OptionSpec{.name = "compaction-tail",
+               .group = kStorage,
+               .domain = integer(0, 10'000'000),
+               .field = at<&S::storage, &StorageSettings::compaction_tail>,
+               .unit = "entries",
+               .example = "10000",
+               .help =
+                   "log entries kept in memory behind a snapshot, for followers that lag a little: "
+                   "at most 16 MiB of them, and less where there are many groups"},
 
     OptionSpec{.name = "enable-fault-injection",
                .group = kTesting,

@@ -20,6 +20,19 @@ TEST(SnapshotSchedule, ASmallStateIsSavedWheneverEnoughLogHasCome) {
   EXPECT_TRUE(schedule.due(kStart));
 }
 
+TEST(SnapshotSchedule, MoreThanFourGroupsShareFourIntervals) {
+  for (const auto& [groups, bytes] : {std::pair(1U, 1'000U), {4U, 1'000U}, {40U, 100U}}) {
+    SnapshotSchedule schedule({.every_bytes = 1'000});
+    schedule.share_among(groups);
+    schedule.applied(bytes - 1, Instant{});
+    EXPECT_FALSE(schedule.due(Instant{})) << groups;
+    schedule.applied(1, Instant{});
+    EXPECT_TRUE(schedule.due(Instant{})) << groups;
+    schedule.applied(3'999 - bytes, Instant{});
+    EXPECT_FALSE(schedule.overdue()) << "a distant follower has as long as with one group";
+  }
+}
+
 TEST(SnapshotSchedule, ALargeStateWaitsForItsShareOfLog) {
   SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25});
   schedule.begun();

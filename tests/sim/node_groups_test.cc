@@ -192,6 +192,23 @@ TEST_F(NodeWithTwoGroups, ASilentCoordinatorDelaysOtherLocksByOneTimeout) {
   });
 }
 
+TEST_F(NodeWithTwoGroups, EachOfManyGroupsKeepsLessOfItsLog) {
+  run_client([this] {
+    constexpr GroupId kLast{64};
+    carry_out({kLast.value, {kSelf}, {{{hash_slot("a"), hash_slot("a")}, kLast}}});
+    wait(seconds(3));
+    const Replica& last = *node_.replica(kLast);
+    write({"SET", "a", std::string(kSnapshotEvery / 10, 'v')});
+    wait(seconds(1));
+    const Index early = last.snapshot_index();
+    EXPECT_GT(early, Index{});
+
+    for (int i = 0; i < 30; ++i) write({"SET", "a", std::string(kSnapshotEvery, 'v')});
+    wait(seconds(1));
+    EXPECT_EQ(last.protocol().term_at(early), std::nullopt) << "the tail has one MiB";
+  });
+}
+
 TEST_F(NodeWithTwoGroups, ASummaryIsCurrentBeforeAndAfterAGroupWakes) {
   run_client([this] {
     const Replica& second = *node_.replica(GroupId{2});
@@ -247,6 +264,30 @@ TEST_F(NodeWithTwoGroups, ABackupKeepsTheSnapshotOfABusyGroupBehindALargeOne) {
     const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
     *busy = false;
     EXPECT_TRUE(cut.ok()) << cut.error().message;
+  });
+}
+
+TEST_F(NodeWithTwoGroups, ABackupOfManyGroupsEndsWhileOneMakesSnapshotAfterSnapshot) {
+  run_client([this] {
+    carry_out({64, {kSelf}, {}});
+    wait(seconds(3));
+    const auto busy = std::make_shared<bool>(true);
+    fibers.spawn("load", [this, busy] {
+      Client client{clock, fibers, transport_, random, {}, {kSelf}};
+      for (const Instant end = clock.now() + seconds(10); *busy && clock.now() < end;) {
+        client.write({"SET", "a", std::string(kSnapshotEvery / 10, 'v')});
+      }
+    });
+    wait(milliseconds(50));
+    const Instant begin = clock.now();
+    const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
+    EXPECT_TRUE(cut.ok()) << cut.error().message;
+    EXPECT_LT(clock.now() - begin, seconds(5));
+
+    const Index of_backup = node_.replica(GroupId{2})->snapshot_index();
+    wait(milliseconds(100));
+    *busy = false;
+    EXPECT_GT(node_.replica(GroupId{2})->snapshot_index(), of_backup);
   });
 }
 
