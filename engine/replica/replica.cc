@@ -214,6 +214,20 @@ void Replica::raise_feature_level_if_due(const Now& now) {
 
 // ---- effects ---------------------------------------------------------------------------------
 
+namespace {
+
+// A reply asks for the next piece: held back until `batch` is written, it slows the sender to the
+// pace of the disk.
+void gate_snapshot_replies(Effects& effects, IoId batch) {
+  std::erase_if(effects.send, [&](const OutgoingMessage& out) {
+    if (!std::holds_alternative<SnapshotReply>(out.message)) return false;
+    effects.gated.push_back({batch, out.to, out.message});
+    return true;
+  });
+}
+
+}  // namespace
+
 bool Replica::hands_on(const Effects& effects) {
   return effects.append || !effects.send.empty() || !effects.gated.empty();
 }
@@ -221,13 +235,17 @@ bool Replica::hands_on(const Effects& effects) {
 void Replica::hand_on(Effects& effects) {
   for (const TraceEvent& event : effects.trace) env_.observer.on_trace(group_, event);
   if (effects.append) {
-    if (effects.append->piece) snapshots_.receive(*effects.append->piece);
+    if (effects.append->piece) {
+      snapshots_.receive(*effects.append->piece);
+      if (writer_.pieces_pile_up()) piled_up_ = effects.append->id;
+    }
     if (!effects.append->entries.empty()) {
       env_.observer.on_appended(group_, effects.append->entries);
     }
     if (effects.append->install) snapshots_.install();
     writer_.submit(group_, std::move(*effects.append));
   }
+  if (piled_up_ > written_) gate_snapshot_replies(effects, piled_up_);
   for (OutgoingMessage& out : effects.send) {
     send(out.to, std::move(out.message));
   }

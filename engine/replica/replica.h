@@ -228,6 +228,7 @@ class Replica final : public WriterClient, private Turns {
   WriteQueue queue_;
   IoId written_;
   IoId reported_;
+  IoId piled_up_;  // the last batch with a piece of a snapshot that found many others waiting
 
   Effects effects_;
   Instant deadline_ = kNever;  // of the last drain

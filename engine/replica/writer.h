@@ -55,6 +55,8 @@ class Writer {
   void expect_feature_level(std::uint32_t level) { expected_ = std::max(expected_, level); }
   // Ids must rise over all groups, as IoSequence makes them.
   void submit(GroupId group, AppendBatch batch);
+  // So many pieces of received snapshots wait for the disk that no more should be asked for.
+  bool pieces_pile_up() const { return pieces_ > kMostPieces; }
   // At most one a group at a time.
   void submit(SnapshotJob job);
 
@@ -63,6 +65,8 @@ class Writer {
   Error run();
 
  private:
+  static constexpr std::size_t kMostPieces = 64;
+
   Result<> write_batches();
   Result<> prepare_for_batches();
   Result<> advance_snapshot();
@@ -76,6 +80,7 @@ class Writer {
   Event work_;
   std::vector<GroupBatch> queue_;
   std::vector<GroupBatch> writing_;
+  std::size_t pieces_ = 0;  // of received snapshots, in `queue_`
   std::deque<SnapshotJob> jobs_;
   bool begun_ = false;  // the first of them
   std::string piece_;
