@@ -70,6 +70,8 @@ Result<std::map<GroupId, DurableState>> NodeStorage::recover_all() {
     }
   }
   wal_.resume(log);
+  // They may have filled the disk, and the fresh segment needs room.
+  if (Result<> r = snapshots_.remove_unfinished(names.value()); !r) return r.error();
   if (Result<> r = start_fresh_segment(log, std::move(rewrite)); !r) return r.error();
   if (Result<> r = snapshots_.remove_others(names.value()); !r) return r.error();
   if (log.tail_cut()) observer_.on_mark("a torn log tail was cut");

@@ -73,14 +73,20 @@ void SnapshotStore::adopt(GroupId group, const SnapshotCandidate& candidate) {
   current_[group] = {*candidate.meta, candidate.name};
 }
 
+Result<> SnapshotStore::remove_unfinished(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (!is_temporary(name)) continue;
+    if (Result<> r = disk_.remove(name); !r) return r;
+  }
+  return {};
+}
+
 Result<> SnapshotStore::remove_others(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
-    bool remove = is_temporary(name);
-    if (std::optional<GroupId> group = group_of(name)) {
-      auto it = current_.find(*group);
-      remove = it == current_.end() || it->second.name != name;
-    }
-    if (!remove) continue;
+    const std::optional<GroupId> group = group_of(name);
+    if (!group) continue;
+    const auto current = current_.find(*group);
+    if (current != current_.end() && current->second.name == name) continue;
     if (Result<> r = disk_.remove(name); !r) return r;
   }
   return {};

@@ -31,8 +31,9 @@ class SnapshotStore {
   Result<std::map<GroupId, std::vector<SnapshotCandidate>>> examine(
       const std::vector<std::string>& names);
   void adopt(GroupId group, const SnapshotCandidate& candidate);
-  // Removes temporary files and all snapshots but the adopted ones. Not synced: what a crash brings
-  // back is removed the next time.
+  // These remove the snapshots that were being made or received, and all whole ones but the
+  // adopted. Not synced: what a crash brings back is removed the next time.
+  Result<> remove_unfinished(const std::vector<std::string>& names);
   Result<> remove_others(const std::vector<std::string>& names);
 
   const SnapshotMeta* current(GroupId group) const;
