@@ -19,20 +19,36 @@ Result<> ask_for_plan(const ServerParts& parts, const ShardPlan& plan) {
   return ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
 }
 
+// Every member has been heard from, and runs a version with groups.
+bool can_be_split(const ServerParts& parts) {
+  const Replica* first = parts.replica();
+  return first != nullptr && first->state_machine().feature_level() >= kShardsLevel;
+}
+
 // Whichever founder leads asks, but not for long: if the first leader's option was another, a
-// fail-over must not split a cluster that is in use.
+// fail-over must not split a cluster that is in use. Only that leader waits for late members.
 void found_groups(const ServerParts& parts, std::uint64_t groups) {
   for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
     sleep_until(parts.loop, monotonic_now() + milliseconds(20));
-    const Replica* first = parts.replica();
-    if (first == nullptr || first->state_machine().feature_level() < kShardsLevel) continue;
-    deadline = std::min(deadline, monotonic_now() + seconds(5));
-    if (parts.leader() != parts.identity.node) continue;
-    const ShardPlan plan{groups, first->protocol().configuration().voters,
+    const bool leading = parts.leader() == parts.identity.node;
+    if (can_be_split(parts) || (parts.leader() && !leading)) {
+      deadline = std::min(deadline, monotonic_now() + seconds(5));
+    }
+    if (!leading || !can_be_split(parts)) continue;
+    const ShardPlan plan{groups, parts.replica()->protocol().configuration().voters,
                          spread_evenly({}, groups)};
     const Result<> asked = ask_for_plan(parts, plan);
     if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
   }
+}
+
+void warn_of_late_members(const ServerParts& parts) {
+  while (!parts.leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
+  sleep_until(parts.loop, monotonic_now() + seconds(2));
+  if (can_be_split(parts)) return;
+  log_event(LogLevel::kWarning, "shards",
+            "the cluster has one group until every member has started with this version. See "
+            "`synchrodb-cli cluster status`");
 }
 
 // False: this node does not lead the group, or nobody could succeed it.
@@ -53,8 +69,11 @@ bool begin_handover(const ServerParts& parts, const Replica& replica) {
 void follow_groups_option(const ServerParts& parts, bool is_founder) {
   const auto wanted = static_cast<std::uint64_t>(parts.options().cluster.groups);
   if (wanted == 1) return;
+  parts.loop.spawn("late members", [&parts] { warn_of_late_members(parts); });
   if (is_founder) found_groups(parts, wanted);
-  while (!parts.leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
+  while (!parts.leader() || !can_be_split(parts)) {
+    sleep_until(parts.loop, monotonic_now() + seconds(1));
+  }
   sleep_until(parts.loop, monotonic_now() + seconds(2));  // in which the log is applied
   const std::uint64_t groups = parts.node.replicas().size();
   if (groups == wanted) return;
