@@ -29,11 +29,12 @@ kj::Promise<grpc::Status> WatchStream::run() {
     return grpc::Status(grpc::StatusCode::RESOURCE_EXHAUSTED, "there are too many watches");
   }
   ++watches_.count;
-  watch_ = watches_.database.watch_after(std::move(keys).value(),
-                                         read_position(request().after(), request().has_after()),
-                                         Quiet::kSignsOfLife);
+  news_.position = read_position(request().after(), request().has_after());
+  watch_ =
+      watches_.database.watch_after(std::move(keys).value(), news_.position, Quiet::kSignsOfLife);
   auto told = watch_->begun().then([this](std::uint64_t) {
-    news_.position = watch_->begun_after();
+    // A resumed watch may have begun behind a gap, which only its second message reports.
+    if (!request().has_after()) news_.position = watch_->begun_after();
     return tell_from(0).then([this] { return follow(); });
   });
   return told.exclusiveJoin(watches_.closing.addBranch().then([] {

@@ -267,6 +267,7 @@ class Watches(GrpcCase):
             v1.WatchRequest(after=v1.Position(index=1)), timeout=60)
         while not (message := next(watch)).missed:
             self.assertFalse(message.changes)
+            self.assertEqual(message.position.index, 1)  # to resume from it must not skip the gap
         watch.cancel()
 
     def test_one_entry_with_much_in_it_comes_in_messages_of_the_usual_size(self) -> None:
