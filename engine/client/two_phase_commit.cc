@@ -3,6 +3,7 @@
 // The client holds nothing that must survive it: a participant that hears no more asks the
 // coordinator (engine/shards/resolver.h).
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "engine/client/client.h"
@@ -104,6 +105,9 @@ class Client::Commit {
     std::vector<Reply> answer = std::move(outcome.reply).elements();
     for (std::size_t i = 0; i < participants_.size(); ++i) {
       finish(*participants_[i].second, answer[std::min(i + 1, answer.size() - 1)].text());
+    }
+    for (const Reply& keys : std::span(answer).subspan(1)) {
+      outcome.handed_back += static_cast<std::uint32_t>(keys.text().size());
     }
     outcome.reply = std::move(answer[0]);
     return outcome;

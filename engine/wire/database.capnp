@@ -116,6 +116,9 @@ struct Outcome {
   leader @3 :Text;
   # Of an `ok` to get, read or a write, where there are several groups. Otherwise null.
   route @4 :Route;
+  # Of an `ok` to a transaction over groups: besides the answer, its session keeps so many bytes on
+  # every node, until its next write or until it is closed.
+  keptBytes @5 :UInt32;
 }
 
 # The group that has the call's first key, and some hash slots around that key's. A hint: a write is

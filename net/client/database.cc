@@ -65,7 +65,8 @@ kj::Promise<Attempted<A>> send(Request&& request, Read read) {
   return request.send().then([read](auto&& response) {
     Attempted<A> attempted{read_outcome(response.getOutcome()), A()};
     if (attempted.attempt.answer.ok()) attempted.answer = read(response);
-    attempted.large = response.totalSize().wordCount * sizeof(capnp::word) > kKeptAnswerBytes;
+    const std::size_t answer_bytes = response.totalSize().wordCount * sizeof(capnp::word);
+    attempted.large = answer_bytes + response.getOutcome().getKeptBytes() > kKeptAnswerBytes;
     static_cast<Answer&>(attempted.answer) = attempted.attempt.answer;
     return attempted;
   });

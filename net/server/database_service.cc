@@ -133,6 +133,7 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
         return false;
       }
       out.setOk();
+      out.setKeptBytes(outcome.handed_back);
       if (!leads()) out.setLeader(parts().leader_address());
       return true;
     case Outcome::Kind::kFailed:

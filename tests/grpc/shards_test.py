@@ -6,6 +6,8 @@ usage: shards_test.py SYNCHRODB_GRPC SERVER CLI
 
 import binascii
 import itertools
+import json
+import signal
 import threading
 
 import grpc
@@ -69,6 +71,15 @@ class Shards(Case):
         """In the logs of all groups."""
         since = next(self.database.Scan(v1.ScanRequest(limit=1), timeout=DEADLINE)).since
         return since.index + sum(since.others)
+
+    def fill_hash(self, key, mebibytes):
+        with self.nodes[0].client() as client:
+            for field in range(mebibytes * 16):
+                client.call("HSET", key, b"%d" % field, bytes(64 << 10))
+
+    def memory_bytes(self):
+        groups = json.loads(self.nodes[0].cli("cluster", "groups", "--json"))["groups"]
+        return sum(group["memory_bytes"] for group in groups)
 
     def counts(self, database, request):
         answer = database.Transact(request, timeout=DEADLINE)
