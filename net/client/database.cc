@@ -270,6 +270,9 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
   several_groups |= attempted.attempt.route.group != 0;
   idle.learn(call->slot, attempted.attempt.route);
   if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
+  // This refusal depends on the data, and the session does not record it: an earlier attempt that
+  // is still on its way may succeed.
+  if (call->maybe_executed && answer.why.starts_with("CROSSSLOT")) return give_up(*call);
   if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
   call->why = answer.why;
   call->reason = answer.reason;

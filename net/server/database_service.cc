@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/kv/errors.h"
+#include "engine/kv/shards/loan.h"
 #include "net/loop/in_fiber.h"
 #include "net/server/database_requests.h"
 #include "net/server/database_watch.h"
@@ -163,7 +164,13 @@ Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency c
   if (!outcome.reply.has_error_code(errors::kAskApart)) return outcome;
   Request together = request;
   together.transaction = true;
-  return parts().gateway.write(together);
+  outcome = parts().gateway.write(together);
+  if (outcome.reply != Reply::error(std::string(kLoanTooLarge))) return outcome;
+  // Another attempt may find the keys at rest, and then needs no two-phase commit.
+  outcome = {};
+  outcome.kind = Outcome::Kind::kFailed;
+  outcome.why = "the keys keep changing, and are too large to be locked: give them one hash tag";
+  return outcome;
 }
 
 // The position is taken first, so that the scan has seen all that comes before it.

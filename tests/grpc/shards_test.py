@@ -203,6 +203,48 @@ class Shards(Case):
             self.assertEqual([result.record.version for result in read.results], versions)
         self.assertLess(self.entries() - before, 20)  # locks would take 100
 
+    def test_no_idle_session_keeps_the_keys_of_a_large_transaction(self):
+        self.split()
+        self.fill_hash(b"b", 4)
+        request = v1.TransactRequest(operations=map(increment, KEYS))
+        self.assertEqual(self.counts(self.database, request), [1, 1, 1])
+        self.databases[1].Delete(v1.DeleteRequest(key=b"b"), timeout=DEADLINE)
+        self.eventually(lambda: self.memory_bytes() < 1 << 20, lambda: f"{self.memory_bytes()} bytes")
+
+    def test_a_write_that_is_too_large_is_unknown_while_an_earlier_attempt_is_on_its_way(self):
+        self.split()
+        self.fill_hash(b"b", 9)
+        request = v1.TransactRequest(operations=map(increment, KEYS))
+        self.assertEqual(self.failure(self.database.Transact, request)[1], "not-executed")
+        stalled = self.leader_of(self.nodes)  # a server stays with the leader
+        others = [node.rpc for node in self.nodes if node is not stalled]
+        database = GrpcServer(self, [stalled.rpc, *others]).started().database()
+        database.Put(v1.PutRequest(key=b"b{b}", value=b"opens a session"), timeout=DEADLINE)
+        stalled.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(stalled.process.send_signal, signal.SIGCONT)
+        self.assertEqual(self.failure(database.Transact, request)[1], "unknown")
+
+    def test_a_read_of_a_large_key_that_keeps_changing_is_not_invalid(self):
+        self.split()
+        self.fill_hash(b"b", 9)
+        stop = threading.Event()
+
+        def write(client):
+            while not stop.is_set():
+                client.call("HINCRBY", "b", "n", "1")
+
+        for node in self.nodes:
+            writer = threading.Thread(target=write, args=(node.client(),))
+            writer.start()
+            self.addCleanup(writer.join)
+        self.addCleanup(stop.set)
+        read = v1.ReadRequest(operations=[v1.Operation(key=key, hash_get={}) for key in KEYS])
+        for _ in range(5):
+            try:
+                self.database.Read(read, timeout=1)
+            except grpc.RpcError as error:
+                self.assertNotEqual(error.code(), CODES.INVALID_ARGUMENT, error.details())
+
     def test_a_flush_is_told_as_missed(self):
         self.split()
         self.put(b"a", b"1")
