@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "consensus/types.h"
 
@@ -21,33 +22,46 @@ struct SnapshotPolicy {
   Duration quiet = seconds(300);
 };
 
-// Each group holds its log in memory. So up to four groups of a node each get `bytes` of it, and
-// more groups share four times that.
+// Each group holds its log in memory. All groups of a node share what this many would get alone.
+inline constexpr std::uint64_t kGroupsInBudget = 4;
+
 constexpr std::uint64_t share_of_one_group(std::uint64_t bytes, std::uint64_t groups) {
-  constexpr std::uint64_t kUnshared = 4;
-  return groups <= kUnshared ? bytes : std::max<std::uint64_t>(bytes * kUnshared / groups, 1);
+  if (groups <= kGroupsInBudget) return bytes;
+  return std::max<std::uint64_t>(bytes * kGroupsInBudget / groups, 1);
 }
+
+// Of all groups of a node.
+struct LogTotals {
+  std::uint64_t groups = 0;
+  std::uint64_t bytes = 0;  // applied since each one's last snapshot
+};
 
 class SnapshotSchedule {
  public:
-  explicit SnapshotSchedule(const SnapshotPolicy& policy) : policy_(policy) {}
+  // `node` outlives this.
+  SnapshotSchedule(const SnapshotPolicy& policy, LogTotals& node) : policy_(policy), node_(node) {
+    ++node_.groups;
+  }
 
   void applied(std::size_t bytes, Instant now) {
     bytes_since_ += bytes;
+    node_.bytes += bytes;
     quiet_since_ = now;
   }
-  // The node hosts so many groups.
-  void share_among(std::size_t groups) { groups_ = groups; }
   void importing(Instant now) { import_ends_ = now + kBetweenMoves; }
   // One is being made.
-  void begun() { bytes_since_ = 0; }
+  void begun() { node_.bytes -= std::exchange(bytes_since_, 0); }
   // One of this size became the current one.
   void became_current(std::uint64_t bytes) { size_ = bytes; }
 
-  bool due(Instant now) const { return bytes_since_ >= interval(groups_) || now >= quiet_until(); }
+  // A busy group among idle ones keeps the whole interval: snapshots cost throughput.
+  bool due(Instant now) const {
+    const bool crowded = node_.bytes >= kGroupsInBudget * policy_.every_bytes;
+    return bytes_since_ >= interval(crowded ? node_.groups : 1) || now >= quiet_until();
+  }
   // When it will be due if nothing else is applied.
   Instant quiet_until() const {
-    if (bytes_since_ <= interval(groups_) / kQuietShare) return kNever;
+    if (bytes_since_ <= interval(node_.groups) / kQuietShare) return kNever;
     const auto writing = static_cast<std::int64_t>(size_ / kQuietBytesPerSecond);
     return quiet_since_ + std::max(policy_.quiet, seconds(writing));
   }
@@ -75,7 +89,7 @@ class SnapshotSchedule {
   }
 
   SnapshotPolicy policy_;
-  std::uint64_t groups_ = 1;
+  LogTotals& node_;
   std::uint64_t bytes_since_ = 0;
   std::uint64_t size_ = 0;
   Instant quiet_since_;

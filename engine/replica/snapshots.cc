@@ -25,7 +25,7 @@ Snapshots::Snapshots(Env& env, GroupId group, const SnapshotOptions& options, St
       protocol_(protocol),
       state_machine_(state_machine),
       wake_(wake),
-      schedule_(options.policy) {}
+      schedule_(options.policy, writer.log_totals()) {}
 
 void Snapshots::became_current(const SnapshotMeta& meta) {
   if (meta.index < current_.index) return;
@@ -43,7 +43,6 @@ void Snapshots::request() {
 }
 
 void Snapshots::begin_if_due(Instant now) {
-  schedule_.share_among(writer_.groups());
   if (state_machine_.shards().phase == ShardState::Phase::kImporting) schedule_.importing(now);
   const bool due = requested_ || unreadable_ || schedule_.due(now);
   if (!due || making_) return;

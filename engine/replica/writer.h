@@ -12,6 +12,7 @@
 
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
+#include "engine/replica/snapshot_schedule.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -45,7 +46,8 @@ class Writer {
 
   // `client` outlives the writer's fiber. Any number of groups.
   void attach(GroupId group, WriterClient* client);
-  std::size_t groups() const { return clients_.size(); }
+  // Kept by the groups' snapshot schedules.
+  LogTotals& log_totals() { return log_totals_; }
   // To be called before an entry or a snapshot that raises the feature level is written: whatever
   // must keep an older release away from this disk. An error is final, as one of the storage. May
   // park.
@@ -86,6 +88,7 @@ class Writer {
   std::string piece_;
   std::vector<StagedSnapshot> staged_;
   std::map<GroupId, WriterClient*> clients_;
+  LogTotals log_totals_;
 };
 
 }  // namespace synchrodb

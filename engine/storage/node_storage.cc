@@ -11,7 +11,7 @@ namespace synchrodb::storage {
 namespace {
 // Copied forward at one rotation, at most: a write must not wait long for others' entries.
 constexpr std::uint64_t kMostCopied = 1024 * 1024;
-// But more where that frees much more.
+// The same for the logs of groups that pin too much.
 constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
 constexpr std::uint64_t kTrimmedPerStep = 1024;
 

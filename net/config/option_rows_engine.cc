@@ -169,8 +169,8 @@ constexpr std::array kRows{
             "a snapshot is made, and the log before it dropped, after this much log, or a "
             "sixteenth of it once writes pause (ten seconds, or a minute for each GiB of data); "
             "two nodes in three raise this and snapshot-growth-percent by up to half, so that "
-            "snapshots seldom coincide; each of up to four groups has this much, and more groups "
-            "share four times this"},
+            "snapshots seldom coincide; this is for each group, but once the logs of all add up to "
+            "four times this, each gets an equal part of that"},
     OptionSpec{.name = "snapshot-growth-percent",
                .group = kStorage,
                .domain = integer(0, 10'000),

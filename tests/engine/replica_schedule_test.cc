@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <vector>
+
 #include "engine/replica/snapshot_schedule.h"
 
 namespace synchrodb {
@@ -8,7 +10,8 @@ namespace {
 constexpr Instant kStart{1'000};
 
 TEST(SnapshotSchedule, ASmallStateIsSavedWheneverEnoughLogHasCome) {
-  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25}, node);
   schedule.applied(999, kStart);
   EXPECT_FALSE(schedule.due(kStart));
   schedule.applied(1, kStart);
@@ -20,21 +23,30 @@ TEST(SnapshotSchedule, ASmallStateIsSavedWheneverEnoughLogHasCome) {
   EXPECT_TRUE(schedule.due(kStart));
 }
 
-TEST(SnapshotSchedule, MoreThanFourGroupsShareFourIntervals) {
-  for (const auto& [groups, bytes] : {std::pair(1U, 1'000U), {4U, 1'000U}, {40U, 100U}}) {
-    SnapshotSchedule schedule({.every_bytes = 1'000});
-    schedule.share_among(groups);
-    schedule.applied(bytes - 1, Instant{});
-    EXPECT_FALSE(schedule.due(Instant{})) << groups;
-    schedule.applied(1, Instant{});
-    EXPECT_TRUE(schedule.due(Instant{})) << groups;
-    schedule.applied(3'999 - bytes, Instant{});
-    EXPECT_FALSE(schedule.overdue()) << "a distant follower has as long as with one group";
-  }
+TEST(SnapshotSchedule, GroupsGetEqualPartsOnceTheirLogsAddUpToFourIntervals) {
+  LogTotals node;
+  std::vector<SnapshotSchedule> groups;
+  groups.reserve(40);
+  for (int i = 0; i < 40; ++i) groups.emplace_back(SnapshotPolicy{.every_bytes = 1'000}, node);
+  for (std::size_t i = 0; i < 4; ++i) groups[i].applied(950, Instant{});
+  groups[4].applied(99, Instant{});
+  groups[5].applied(100, Instant{});
+  EXPECT_FALSE(groups[0].due(Instant{}));
+
+  groups[0].applied(1, Instant{});
+  EXPECT_TRUE(groups[0].due(Instant{}));
+  EXPECT_FALSE(groups[0].overdue()) << "a distant follower has as long as with one group";
+  EXPECT_FALSE(groups[4].due(Instant{}));
+  EXPECT_TRUE(groups[5].due(Instant{}));
+  EXPECT_NE(groups[4].quiet_until(), kNever);
+
+  groups[0].begun();
+  EXPECT_FALSE(groups[5].due(Instant{}));
 }
 
 TEST(SnapshotSchedule, ALargeStateWaitsForItsShareOfLog) {
-  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25}, node);
   schedule.begun();
   schedule.became_current(100'000);
   schedule.applied(24'999, kStart);
@@ -44,7 +56,8 @@ TEST(SnapshotSchedule, ALargeStateWaitsForItsShareOfLog) {
 }
 
 TEST(SnapshotSchedule, WaitsForWhoeverReceivesTheLastOneButNotForEver) {
-  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25}, node);
   schedule.became_current(100'000);
   schedule.applied(99'999, kStart);
   EXPECT_TRUE(schedule.due(kStart));
@@ -54,21 +67,26 @@ TEST(SnapshotSchedule, WaitsForWhoeverReceivesTheLastOneButNotForEver) {
 }
 
 TEST(SnapshotSchedule, WithoutAShareTheSizeIsNoMatter) {
-  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 0});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 0}, node);
   schedule.became_current(1ULL << 40);
   schedule.applied(1'000, kStart);
   EXPECT_TRUE(schedule.due(kStart));
 }
 
 TEST(SnapshotSchedule, ALargeStateWaitsLongerForQuiet) {
-  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25, .quiet = seconds(10)});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'000, .growth_percent = 25, .quiet = seconds(10)},
+                            node);
   schedule.became_current(1 << 30);
   schedule.applied(100 << 20, kStart);
   EXPECT_EQ(schedule.quiet_until(), kStart + seconds(64));
 }
 
 TEST(SnapshotSchedule, ASixteenthIsEnoughOnceItIsQuiet) {
-  SnapshotSchedule schedule({.every_bytes = 1'600, .growth_percent = 25, .quiet = seconds(300)});
+  LogTotals node;
+  SnapshotSchedule schedule({.every_bytes = 1'600, .growth_percent = 25, .quiet = seconds(300)},
+                            node);
   schedule.applied(100, kStart);
   EXPECT_EQ(schedule.quiet_until(), kNever);
   schedule.applied(1, kStart + seconds(10));

@@ -112,6 +112,20 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
     seen.afterwards = node_.replica(kTarget)->snapshot_index();
     return seen;
   }
+  // Founds 64 groups, of which four hold almost all the log that the node allows.
+  void crowd() {
+    ShardPlan plan{64, {kSelf}, {}};
+    GroupId group{2};
+    for (const char* key : {"c", "d", "e", "f"}) {
+      plan.assignments.push_back({{hash_slot(key), hash_slot(key)}, group = group.next()});
+    }
+    plan.assignments.push_back({{hash_slot("g"), hash_slot("g")}, GroupId{64}});
+    carry_out(plan);
+    wait(seconds(3));
+    for (const char* key : {"c", "d", "e", "f"}) {
+      write({"SET", key, std::string(kSnapshotEvery / 100 * 95, 'v')});
+    }
+  }
   // So many clients that the first group always has the next command, until they are turned off.
   void begin_long_commands() {
     long_commands_.on = true;
@@ -194,16 +208,14 @@ TEST_F(NodeWithTwoGroups, ASilentCoordinatorDelaysOtherLocksByOneTimeout) {
 
 TEST_F(NodeWithTwoGroups, EachOfManyGroupsKeepsLessOfItsLog) {
   run_client([this] {
-    constexpr GroupId kLast{64};
-    carry_out({kLast.value, {kSelf}, {{{hash_slot("a"), hash_slot("a")}, kLast}}});
-    wait(seconds(3));
-    const Replica& last = *node_.replica(kLast);
-    write({"SET", "a", std::string(kSnapshotEvery / 10, 'v')});
+    crowd();
+    const Replica& last = *node_.replica(GroupId{64});
+    write({"SET", "g", std::string(kSnapshotEvery / 4, 'v')});
     wait(seconds(1));
     const Index early = last.snapshot_index();
     EXPECT_GT(early, Index{});
 
-    for (int i = 0; i < 30; ++i) write({"SET", "a", std::string(kSnapshotEvery, 'v')});
+    for (int i = 0; i < 30; ++i) write({"SET", "g", std::string(kSnapshotEvery, 'v')});
     wait(seconds(1));
     EXPECT_EQ(last.protocol().term_at(early), std::nullopt) << "the tail has one MiB";
   });
@@ -269,13 +281,12 @@ TEST_F(NodeWithTwoGroups, ABackupKeepsTheSnapshotOfABusyGroupBehindALargeOne) {
 
 TEST_F(NodeWithTwoGroups, ABackupOfManyGroupsEndsWhileOneMakesSnapshotAfterSnapshot) {
   run_client([this] {
-    carry_out({64, {kSelf}, {}});
-    wait(seconds(3));
+    crowd();
     const auto busy = std::make_shared<bool>(true);
     fibers.spawn("load", [this, busy] {
       Client client{clock, fibers, transport_, random, {}, {kSelf}};
       for (const Instant end = clock.now() + seconds(10); *busy && clock.now() < end;) {
-        client.write({"SET", "a", std::string(kSnapshotEvery / 10, 'v')});
+        client.write({"SET", "a", std::string(kSnapshotEvery / 4, 'v')});
       }
     });
     wait(milliseconds(50));
