@@ -281,12 +281,13 @@ TEST_F(NodeWithTwoGroups, ABackupKeepsTheSnapshotOfABusyGroupBehindALargeOne) {
 
 TEST_F(NodeWithTwoGroups, ABackupOfManyGroupsEndsWhileOneMakesSnapshotAfterSnapshot) {
   run_client([this] {
-    crowd();
+    carry_out({64, {kSelf}, {}});
+    wait(seconds(3));
     const auto busy = std::make_shared<bool>(true);
     fibers.spawn("load", [this, busy] {
       Client client{clock, fibers, transport_, random, {}, {kSelf}};
       for (const Instant end = clock.now() + seconds(10); *busy && clock.now() < end;) {
-        client.write({"SET", "a", std::string(kSnapshotEvery / 4, 'v')});
+        client.write({"SET", "a", std::string(kSnapshotEvery, 'v')});
       }
     });
     wait(milliseconds(50));
