@@ -1,6 +1,5 @@
 """Several Raft groups on real servers: slots move under load and faults, and clients do not notice."""
 
-import itertools
 import random
 import re
 import socket
@@ -200,11 +199,12 @@ def test_a_move_and_a_backup_end_although_long_commands_leave_no_gap(sharded):
 def key_of(group):
     def is_in_group(key):
         return any(first <= key_slot(key.encode()) <= last for first, last in group["slots"])
-    return next(filter(is_in_group, map(str, itertools.count())))
+    return next(filter(is_in_group, map(str, range(100_000))))
 
 
 def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(cluster_of):
     with cluster_of(3, groups=18) as cluster:
+        cluster.wait_for_slots()
         cluster.wait(lambda: Counter(group["leader"] for group in cluster.groups()) == {1: 6, 2: 6, 3: 6},
                      "each node leads six groups", 60)
         groups = cluster.groups()
