@@ -88,6 +88,13 @@ RC_GTEST_PROP(Directory, SpreadsSlotsEvenlyAndMovesNoMoreThanItMust, ()) {
   RC_ASSERT(moved == gained);
 }
 
+TEST(Directory, SlotsThatAreSpreadEvenlyStayWhicheverGroupHasTheOddOne) {
+  SlotMap map;
+  map.learn({{5461, 10'921}, GroupId{2}, 1});
+  map.learn({{10'922, kHashSlots - 1}, GroupId{3}, 2});
+  EXPECT_TRUE(spread_evenly(map, 3).empty());
+}
+
 std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
   std::vector<NodeId> nodes;
   for (const std::uint64_t number : numbers) nodes.push_back(NodeId{number});

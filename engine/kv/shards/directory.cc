@@ -64,13 +64,21 @@ std::optional<ShardPlan> ShardPlan::decode(std::string_view bytes) {
   return sound ? std::optional(std::move(plan)) : std::nullopt;
 }
 
-// Each group keeps its lowest slots.
+// Each group keeps its lowest slots. Those that do not divide evenly stay where they are, if they
+// can.
 std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups) {
   std::vector<std::uint32_t> share(kMostGroups + 1);
   std::vector<std::uint32_t> room(kMostGroups + 1);
-  for (std::uint64_t group = 1; group <= groups; ++group) {
-    share[group] = static_cast<std::uint32_t>((kHashSlots + groups - group) / groups);
-    room[group] = share[group] - std::min(share[group], map.count_of(GroupId{group}));
+  const auto least = static_cast<std::uint32_t>(kHashSlots / groups);
+  std::uint64_t rest = kHashSlots % groups;
+  for (const bool of_full_groups : {true, false}) {
+    for (std::uint64_t group = 1; group <= groups; ++group) {
+      const std::uint32_t has = map.count_of(GroupId{group});
+      if ((has > least) != of_full_groups) continue;
+      share[group] = least + (rest > 0 ? 1 : 0);
+      rest -= share[group] - least;
+      room[group] = share[group] - std::min(share[group], has);
+    }
   }
   std::vector<Assignment> assignments;
   GroupId target = kFirstGroup;
