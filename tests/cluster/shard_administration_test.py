@@ -138,6 +138,12 @@ def test_a_command_without_an_answer_says_whether_slots_move(sharded):
         assert done.returncode == 3 and said in done.stderr, done.stderr
 
 
+def test_numbers_with_leading_zeros_are_decimal(sharded):
+    for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "10")):
+        assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr
+    assert "10" in sharded.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]

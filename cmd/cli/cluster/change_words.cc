@@ -70,7 +70,9 @@ CLI::Option* take_node(CLI::App& word, Arguments& arguments) {
     const bool zero = text.find_first_not_of('0') == std::string::npos;
     return digits && !zero ? "" : "\"" + text + "\" is not a node id (1 or more)";
   };
-  return word.add_option("node", arguments.node, "id of a node")->check(check, "ID");
+  return word.add_option("node", arguments.node, "id of a node")
+      ->transform(without_leading_zeros)
+      ->check(check, "ID");
 }
 
 }  // namespace

@@ -8,6 +8,13 @@
 
 namespace synchrodb::cli {
 
+std::string without_leading_zeros(std::string number) {
+  while (number.size() > 1 && number[0] == '0' && number[1] >= '0' && number[1] <= '9') {
+    number.erase(0, 1);
+  }
+  return number;
+}
+
 CLI::App* add_word(CLI::App& parent, Operator& op, const std::string& name) {
   std::string summary;
   for (const ClusterWord& word : cluster_words()) {

@@ -22,5 +22,7 @@ void add_fault_words(CLI::App& cluster, Operator& op, int& exit_code);
 
 // A word of the table in words.h, with its summary and the flags that all have. `name` as there.
 CLI::App* add_word(CLI::App& parent, Operator& op, const std::string& name);
+// For an option's transform(): CLI11 by itself takes 010 for 8.
+std::string without_leading_zeros(std::string number);
 
 }  // namespace synchrodb::cli

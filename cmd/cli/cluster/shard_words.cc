@@ -259,6 +259,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   CLI::App* split = add_planning("split");
   split->add_option("groups", arguments->wish.groups, "how many the cluster is to have")
       ->required()
+      ->transform(without_leading_zeros)
       ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
   split->footer("Groups cannot be removed: the way back to one is to restore a backup.");
   split->callback(rebalance);
@@ -268,6 +269,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   move->add_option("slots", arguments->slots, "such as 7 or 0-999,2000-2999")->required();
   move->add_option("group", arguments->target)
       ->required()
+      ->transform(without_leading_zeros)
       ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
   move->callback([=, &op, &exit_code] { exit_code = move_command(op, *arguments); });
 
