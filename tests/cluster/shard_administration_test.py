@@ -138,6 +138,17 @@ def test_a_command_without_an_answer_says_whether_slots_move(sharded):
         assert done.returncode == 3 and said in done.stderr, done.stderr
 
 
+def test_a_node_that_is_cut_off_does_not_claim_that_the_moves_have_stalled(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, "--timeout", 6, check=False)
+        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3584, "some slots have moved")
+        sharded.isolate(1)
+    assert moved.result().returncode == 3 and "cannot tell whether slots move" in moved.result().stderr
+
+
 def test_numbers_with_leading_zeros_are_decimal(sharded):
     for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "10")):
         assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr

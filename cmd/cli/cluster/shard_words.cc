@@ -182,6 +182,18 @@ int conclude_moves(const Operator& op, const std::vector<SlotMove>& planned, con
                       "moves have followed. See `cluster groups`"});
 }
 
+int fail_as_stalled(const Operator& op, const Shards& shards) {
+  if (may_be_stale(shards)) {
+    return op.fail({ErrorCode::kTimeout,
+                    "this node knows no leader of group 1, and cannot tell whether slots move. "
+                    "See `cluster groups` at another node"});
+  }
+  return op.fail(
+      {ErrorCode::kTimeout, "no slot has moved for " + format_span(op.timeout_seconds()) +
+                                ", and " + std::to_string(shards.slots_to_move) +
+                                " are left. The cluster goes on trying: see `cluster groups`"});
+}
+
 // The time-out is for each sign of progress, not for all of it.
 int follow_moves(Operator& op, const std::vector<SlotMove>& planned) {
   using Clock = std::chrono::steady_clock;
@@ -199,12 +211,7 @@ int follow_moves(Operator& op, const std::vector<SlotMove>& planned) {
     if (std::exchange(left, shards.value().slots_to_move) != shards.value().slots_to_move) {
       progressed = Clock::now();
     }
-    if (since(progressed) > op.timeout_seconds()) {
-      return op.fail(
-          {ErrorCode::kTimeout, "no slot has moved for " + format_span(op.timeout_seconds()) +
-                                    ", and " + std::to_string(left) +
-                                    " are left. The cluster goes on trying: see `cluster groups`"});
-    }
+    if (since(progressed) > op.timeout_seconds()) return fail_as_stalled(op, shards.value());
     all = std::max(all, left);
     if (shows) show_progress(all, left, since(start));
     op.context().dialer.timer().afterDelay(50 * kj::MILLISECONDS).wait(op.context().io.waitScope);
