@@ -74,7 +74,11 @@ void follow_groups_option(const ServerParts& parts, bool is_founder) {
   while (!parts.leader() || !can_be_split(parts)) {
     sleep_until(parts.loop, monotonic_now() + seconds(1));
   }
-  sleep_until(parts.loop, monotonic_now() + seconds(2));  // in which the log is applied
+  // The founding may be under way, or not yet applied here.
+  const Instant deadline = monotonic_now() + seconds(5);
+  while (parts.node.replicas().size() != wanted && monotonic_now() < deadline) {
+    sleep_until(parts.loop, monotonic_now() + milliseconds(100));
+  }
   const std::uint64_t groups = parts.node.replicas().size();
   if (groups == wanted) return;
   log_event(LogLevel::kWarning, "shards",

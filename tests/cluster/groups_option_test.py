@@ -32,6 +32,7 @@ def test_the_first_leader_founds_its_groups_once_the_last_founder_has_started(cl
     start_two_of_three(cluster, groups=3)
     cluster.restart(3)
     cluster.wait(lambda: len(cluster.groups()) == 3, "there are three groups")
+    time.sleep(7)  # a warning would have come by then
     assert IGNORED not in cluster.nodes[2].log()
 
 
