@@ -70,8 +70,8 @@ class SnapshotSchedule {
   // While the group imports slots, a snapshot waits until it is overdue. It would be as large as
   // the log that it replaces, and take half of the disk from the move.
   bool waits_for_import(Instant now) const { return now < import_ends_; }
-  // Nothing justifies waiting any longer: the log since the last one takes disk and memory. Few
-  // groups wait at once, so this limit is not shared.
+  // Nothing justifies waiting any longer: the log since the last one takes disk and memory. The
+  // limit is not shared: few groups wait at once, except for the seconds of a backup.
   bool overdue() const { return bytes_since_ >= kMostIntervals * interval(1); }
 
  private:

@@ -52,7 +52,6 @@ class CutReader final : public SnapshotReader {
   std::string head_;
 };
 
-// One attempt. Its errors say what it waited for in vain.
 // A busy group would otherwise make one snapshot after the other, and replace that of the cut
 // before it is opened. Writes that the lock refuses count towards the next one, too.
 class SnapshotHold {
@@ -70,6 +69,7 @@ class SnapshotHold {
   std::vector<Replica*> replicas_;
 };
 
+// One attempt. Its errors say what it waited for in vain.
 class Cutting {
  public:
   Cutting(Env& env, ShardHost& host, Client& client) : env_(env), host_(host), client_(client) {}
