@@ -7,12 +7,25 @@ import threading
 import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import pytest
 from client import Refused
 from load import Load
 from shards_support import answer, connect, layout, settle, slot_counts
 from synchrodb import InvalidInput
+
+
+@contextmanager
+def slow_move(cluster, *words, until_left=16384):
+    """The future of `cluster move` at node 1, once it is under way and at most so many slots are left."""
+    node = cluster.nodes[1]
+    for one in cluster.nodes:
+        cluster.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", *words, check=False)
+        cluster.wait(lambda: 0 < layout(node)["slots_to_move"] <= until_left, "slots are moving")
+        yield moved
 
 
 def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
@@ -91,12 +104,7 @@ def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
 
 
 def test_a_move_that_is_cancelled_fails(sharded):
-    node = sharded.nodes[1]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", "0-16383", 3, check=False)
-        sharded.wait(lambda: layout(node)["slots_to_move"] > 0, "slots are moving")
+    with slow_move(sharded, "0-16383", 3) as moved:
         sharded.nodes[2].cli("cluster", "cancel-moves")
     astray = 16384 - slot_counts(sharded)[2]
     assert moved.result().returncode == 1
@@ -121,12 +129,7 @@ def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
 
 
 def test_a_command_without_an_answer_says_whether_slots_move(sharded):
-    node = sharded.nodes[1]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, check=False)
-        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3072, "some slots have moved")
+    with slow_move(sharded, "0-4095", 3, until_left=3072) as moved:
         sharded.kill(1)
     assert moved.result().returncode == 3 and "the moves go on" in moved.result().stderr
     sharded.wait_for_slots()
@@ -139,12 +142,7 @@ def test_a_command_without_an_answer_says_whether_slots_move(sharded):
 
 
 def test_a_node_that_is_cut_off_does_not_claim_that_the_moves_have_stalled(sharded):
-    node = sharded.nodes[1]
-    for one in sharded.nodes:
-        sharded.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", "0-4095", 3, "--timeout", 6, check=False)
-        sharded.wait(lambda: 0 < layout(node)["slots_to_move"] <= 3584, "some slots have moved")
+    with slow_move(sharded, "0-4095", 3, "--timeout", 6, until_left=3584) as moved:
         sharded.isolate(1)
     assert moved.result().returncode == 3 and "cannot tell whether slots move" in moved.result().stderr
 
