@@ -148,7 +148,7 @@ def test_a_node_that_is_cut_off_does_not_claim_that_the_moves_have_stalled(shard
 
 
 def test_numbers_with_leading_zeros_are_decimal(sharded):
-    for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "10")):
+    for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "node 10 ")):
         assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr
     assert "10" in sharded.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
 
