@@ -25,11 +25,15 @@ bool CacheAdvisor::is_large_batch(std::uint64_t bytes) const {
 }
 
 bool CacheAdvisor::bypasses_cache(std::uint64_t offset, std::uint64_t bytes) const {
-  return is_large_batch(bytes) && offset < run_ends_;
+  if (is_large_batch(bytes)) return offset < run_ends_;
+  return in_run_ && unsynced_.size() == 0 && offset + bytes <= run_ends_;
 }
 
 void CacheAdvisor::note_write(std::uint64_t offset, std::uint64_t bytes) {
-  if (is_large_batch(bytes)) run_ends_ = offset + bytes + kMostBetweenBulk;
+  if (is_large_batch(bytes)) {
+    in_run_ = offset < run_ends_;
+    run_ends_ = offset + bytes + kMostBetweenBulk;
+  }
   unsynced_.begin = unsynced_.size() == 0 ? offset : std::min(unsynced_.begin, offset);
   unsynced_.end = std::max(unsynced_.end, offset + bytes);
 }

@@ -39,7 +39,8 @@ class CacheAdvisor {
   explicit CacheAdvisor(bool new_file) : new_file_(new_file) {}
 
   // Whether the next write continues a run of large batches. A lone one stays in the cache, where
-  // the small batches after it need the pages that it touches.
+  // the small batches after it need the pages that it touches. Small batches within a run bypass
+  // it, too: their first page would have to be read back from the device.
   bool bypasses_cache(std::uint64_t offset, std::uint64_t bytes) const;
   void note_write(std::uint64_t offset, std::uint64_t bytes);
   // The advice to give once the writes since the last call are synced.
@@ -56,6 +57,7 @@ class CacheAdvisor {
   FileRange cached_bulk_;  // bulk writes with little between them
   std::uint64_t read_below_ = 0;
   std::uint64_t run_ends_ = 0;  // unless another large batch begins before it
+  bool in_run_ = false;         // the last large batch was not the first of its run
 };
 
 }  // namespace synchrodb::net

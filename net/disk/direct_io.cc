@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <boost/align/is_aligned.hpp>
 #include <cerrno>
 #include <memory>
 
@@ -13,10 +14,10 @@
 namespace synchrodb::net {
 namespace {
 
-// No device asks more of the memory that it reads.
-constexpr std::size_t kMemoryAlignment = 4096;
-
-int write_from_aligned_copy(int fd, std::uint64_t offset, std::string_view bytes) {
+int write_from_aligned_memory(int fd, std::uint64_t offset, std::string_view bytes) {
+  if (bytes.size() <= kBulkPiece && boost::alignment::is_aligned(bytes.data(), kMemoryAlignment)) {
+    return write_fully(fd, offset, bytes);
+  }
   const std::size_t most = std::min(bytes.size(), kBulkPiece);
   std::size_t room = most + kMemoryAlignment;
   const auto memory = std::make_unique_for_overwrite<char[]>(room);
@@ -33,7 +34,7 @@ int write_from_aligned_copy(int fd, std::uint64_t offset, std::string_view bytes
 int write_with_o_direct(int fd, std::uint64_t offset, std::string_view bytes) {
   const int flags = ::fcntl(fd, F_GETFL);
   if (flags < 0 || ::fcntl(fd, F_SETFL, flags | O_DIRECT) != 0) return errno;
-  const int error = write_from_aligned_copy(fd, offset, bytes);
+  const int error = write_from_aligned_memory(fd, offset, bytes);
   return ::fcntl(fd, F_SETFL, flags) == 0 ? error : errno;
 }
 

@@ -6,8 +6,6 @@
 #include <cerrno>
 #include <limits>
 
-#include "net/disk/direct_io.h"
-
 namespace synchrodb::net {
 
 namespace {
@@ -98,7 +96,7 @@ void OpenFile::buffer(std::uint64_t offset, std::string_view bytes, bool direct)
   if (!pieces_.empty() && pieces_.back().offset + pieces_.back().bytes.size() == offset) {
     pieces_.back().bytes.append(bytes);
   } else {
-    pieces_.push_back({offset, std::string(bytes), direct});
+    pieces_.push_back({offset, AlignedBytes(bytes), direct});
   }
 }
 

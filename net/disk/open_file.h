@@ -10,6 +10,7 @@
 
 #include "engine/env/result.h"
 #include "net/disk/cache_advisor.h"
+#include "net/disk/direct_io.h"
 #include "net/disk/posix_file.h"
 #include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
@@ -65,7 +66,7 @@ class OpenFile {
  private:
   struct Piece {
     std::uint64_t offset;
-    std::string bytes;
+    AlignedBytes bytes;
     bool direct;
   };
   struct Job;

@@ -111,6 +111,21 @@ TEST(CacheAdvisor, OnlyARunOfLargeBatchesBypassesTheCache) {
   EXPECT_FALSE(advisor.bypasses_cache(kRunEnds, kBulk));
 }
 
+TEST(CacheAdvisor, SmallBatchesBypassTheCacheOnlyWithinARun) {
+  CacheAdvisor advisor(true);
+  const auto write_large = [&](std::uint64_t offset) {
+    advisor.note_write(offset, kBulk);
+    advisor.after_sync();
+  };
+  write_large(0);
+  EXPECT_FALSE(advisor.bypasses_cache(kBulk, kSmall));
+  write_large(kBulk);
+  EXPECT_TRUE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMostBetweenBulk));
+  EXPECT_FALSE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMostBetweenBulk + 1));
+  write_large(4 * kBulk);
+  EXPECT_FALSE(advisor.bypasses_cache(5 * kBulk, kSmall));
+}
+
 TEST(CacheAdvisor, TheLogsFillerNeitherBypassesTheCacheNorExtendsARun) {
   CacheAdvisor advisor(true);
   advisor.note_write(0, kBulk);
