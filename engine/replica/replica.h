@@ -82,7 +82,8 @@ class Replica final : public WriterClient, private Turns {
 
   // Input, from between fibers or any fiber of the node; never parks.
   void receive(NodeId from, Message message);
-  // Part of a large message has arrived from this node; see Protocol::on_sign_of_life.
+  // This node lives, as part of a large message or its node heartbeat shows; see
+  // Protocol::on_sign_of_life.
   void hear(NodeId from);
   void request(ClientRequest&& request, std::unique_ptr<Responder> responder);
   // What the message says of the time; before receive().

@@ -175,7 +175,11 @@ bool Sleepers::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
   }
   const bool named =
       names(leader->second.said->leads, replica.group()) || defect(Defect::kSleeperTrustsNode);
-  return named && replica.sleep_as_follower(leader->second.heard);
+  if (!named) return false;
+  if (replica.sleep_as_follower(leader->second.heard)) return true;
+  // It is still applying what its leader has finished, and would time out for want of heartbeats.
+  if (status.applied < status.commit) replica.hear(status.leader);
+  return false;
 }
 
 // With what it has missed asleep: the time, and when its leader was last heard.

@@ -1,0 +1,136 @@
+// Three nodes with two groups, of which the second may sleep.
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "engine/client/client.h"
+#include "engine/kv/shards/shard_state.h"
+#include "engine/node/node.h"
+#include "tests/sim/support/machine.h"
+
+namespace synchrodb::sim {
+namespace {
+
+class ThreeNodes : public ::testing::Test, protected Machine {
+ protected:
+  static constexpr GroupId kSecond{2};
+
+  // A node with its own disk. It is its own transport, which takes a moment and loses nothing.
+  class Member final : public Transport, public Buggify {
+   public:
+    Member(ThreeNodes& world, NodeId id)
+        : world_(world),
+          disk_(world.kernel, world.streams, static_cast<std::uint32_t>(id.value), world.counters),
+          env_{id, world.clock, world.fibers, *this, disk_, world.random, *this, world.observer},
+          node_(env_, options(), {{kFirstGroup, founders()}}) {}
+
+    bool send(PeerMessage message) override {
+      world_.fibers.spawn("message", [this, message = std::move(message)] {
+        world_.wait(delay);
+        if (PeerHandler* to = world_.member(message.to).handler_) to->on_message(message);
+      });
+      return true;
+    }
+    void call(NodeId to, ClientRequest request, Instant, Done done) override {
+      PeerHandler* handler = world_.member(to).handler_;
+      if (handler == nullptr) return done(Error{ErrorCode::kUnavailable, "it is starting"});
+      handler->on_request(std::move(request), std::make_unique<Answer>(std::move(done)));
+    }
+    void serve(PeerHandler* handler) override { handler_ = handler; }
+    bool buggify(const char* site) override {
+      return applies_slowly && std::string_view(site) == "replica.long-commands";
+    }
+
+    Node& node() { return node_; }
+    ProtocolStatus status() { return node_.replica(kSecond)->protocol().status(); }
+
+    Duration delay = microseconds(50);
+    bool applies_slowly = false;
+
+   private:
+    struct Answer final : Responder {
+      explicit Answer(Done to) : done(std::move(to)) {}
+      void reply(ClientReply&& reply) override { done(std::move(reply)); }
+      Done done;
+    };
+
+    static NodeOptions options() {
+      NodeOptions options;
+      options.steward.sleep_after = milliseconds(250);
+      return options;
+    }
+
+    ThreeNodes& world_;
+    SimDisk disk_;
+    Env env_;
+    PeerHandler* handler_ = nullptr;
+    Node node_;
+  };
+
+  static Configuration founders() {
+    Configuration all;
+    all.voters = {NodeId{1}, NodeId{2}, NodeId{3}};
+    return all;
+  }
+  Member& member(NodeId id) { return members_.at(id.value - 1); }
+  void wait(Duration time) { sleep_until(fibers, clock.now() + time); }
+
+  // Founds the second group, which gets the key "a".
+  template <class Body>
+  void run_client(Body body) {
+    for (const NodeId id : founders().voters) {
+      Member* added = &members_.emplace_back(*this, id);
+      fibers.spawn("node", [added] { added->node().run(); });
+    }
+    bool ended = false;
+    fibers.spawn("client", [&] {
+      wait(seconds(5));
+      Client client{clock, fibers, members_.front(), random, {}, founders().voters};
+      const ShardPlan plan{2, founders().voters, spread_evenly({}, 2)};
+      client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+      wait(seconds(20));
+      body();
+      ended = true;
+    });
+    kernel.run(TrueTime{} + seconds(90));
+    kernel.shutdown();
+    EXPECT_TRUE(ended);
+  }
+
+  template <class Condition>
+  void write_until(Condition done) {
+    for (int i = 0; i < 50; ++i) {
+      fibers.spawn("writer", [this] {
+        Client client{clock, fibers, members_.front(), random, {}, founders().voters};
+        while (writing_) EXPECT_EQ(client.write({"SET", "a", "1"}).reply, Reply::ok());
+      });
+    }
+    while (!done()) wait(milliseconds(10));
+    writing_ = false;
+    wait(milliseconds(100));
+  }
+
+  std::deque<Member> members_;
+  bool writing_ = true;
+};
+
+TEST_F(ThreeNodes, FollowersThatAreStillApplyingKeepTheirIdleLeader) {
+  run_client([&] {
+    const ProtocolStatus before = member(NodeId{1}).status();
+    Member& leader = member(before.leader);
+    Member& follower = member(NodeId{before.leader.value % 3 + 1});
+    for (Member& each : members_) each.applies_slowly = &each != &leader;
+    write_until(
+        [&] { return follower.status().commit.value > follower.status().applied.value + 2000; });
+    leader.delay = milliseconds(20);  // a pre-vote would be won before its heartbeat arrives
+    wait(seconds(15));
+    EXPECT_EQ(leader.status().term, before.term);
+    EXPECT_TRUE(leader.status().asleep && follower.status().asleep);
+  });
+}
+
+}  // namespace
+}  // namespace synchrodb::sim
