@@ -2,9 +2,33 @@
 
 #include <algorithm>
 
+#include "engine/kv/shards/shard_state.h"
 #include "sim/world/cluster.h"
 
 namespace synchrodb::sim {
+namespace {
+
+// The node's newest whole copy of the key's slot; null if it has none. Its groups apply a move
+// independently, so for a while both may serve the slot, or neither.
+const StateMachine* holder_of(const Process& process, const std::string& key) {
+  const std::uint16_t slot = hash_slot(key);
+  const StateMachine* newest = nullptr;
+  std::pair<std::uint64_t, bool> highest;
+  for (const Replica* replica : process.replicas()) {
+    const ShardState& shards = replica->state_machine().shards();
+    const bool sealed = shards.phase == ShardState::Phase::kSealed && shards.moving.contains(slot);
+    if (!shards.serves(slot) && !sealed) continue;
+    // A seal has the epoch of the activation that follows it.
+    const std::pair rank{shards.map.at(slot).epoch, !sealed};
+    if (newest == nullptr || rank > highest) {
+      newest = &replica->state_machine();
+      highest = rank;
+    }
+  }
+  return newest;
+}
+
+}  // namespace
 
 TrueTime WorldView::now() const {
   return kernel_.now();
@@ -45,7 +69,9 @@ NodeView WorldView::node(std::uint32_t index) const {
   view.applied = status.applied;
   view.last = status.last;
   view.configuration = protocol->configuration();
-  view.keys = process.replica()->state_machine().key_count();
+  for (const Replica* replica : process.replicas()) {
+    view.keys += replica->state_machine().key_count();
+  }
   return view;
 }
 
@@ -55,10 +81,10 @@ std::optional<std::string> WorldView::get(std::uint32_t index, const std::string
     const auto found = contents->find(key);
     return found == contents->end() ? std::nullopt : std::optional(found->second);
   }
-  const Replica* replica = cluster_[index].replica();
-  if (replica == nullptr) return std::nullopt;
+  const StateMachine* holder = holder_of(cluster_[index], key);
+  if (holder == nullptr) return std::nullopt;
   const std::vector<std::string> argv{"GET", key};
-  const Reply reply = replica->state_machine().read(argv);
+  const Reply reply = holder->read(argv);
   if (reply.kind() != Reply::Kind::kBulk) return std::nullopt;
   return reply.text();
 }
@@ -70,11 +96,14 @@ std::vector<std::string> WorldView::keys(std::uint32_t index) const {
     for (const auto& [key, value] : *contents) keys.push_back(key);
     return keys;
   }
-  const Replica* replica = cluster_[index].replica();
-  if (replica == nullptr) return keys;
   const std::vector<std::string> argv{"KEYS", "*"};
-  const Reply reply = replica->state_machine().read(argv);
-  for (const Reply& key : reply.elements()) keys.push_back(key.text());
+  for (const Replica* replica : cluster_[index].replicas()) {
+    const StateMachine& state = replica->state_machine();
+    const Reply reply = state.read(argv);
+    for (const Reply& key : reply.elements()) {
+      if (holder_of(cluster_[index], key.text()) == &state) keys.push_back(key.text());
+    }
+  }
   std::sort(keys.begin(), keys.end());
   return keys;
 }
