@@ -13,5 +13,6 @@ foreach(file ${files})
     ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1;SYNCHRODB_SIM=$<TARGET_FILE:synchrodb-sim>")
 endforeach()
 
-real_time(python.two_worlds python.cluster python.client python.real_bad_input python.command_line)
+real_time(python.two_worlds python.cluster python.client python.real_bad_input python.real_shards
+          python.command_line)
 background(python.experiments)

@@ -71,6 +71,9 @@ class Administration {
   py::dict status() {
     const auto told = ask<admin::NodeStatus>([](admin::Client& node) { return node.status(); });
     py::dict said = told.groups.empty() ? py::dict() : dict_of(told.groups.front());
+    py::list groups;
+    for (const admin::GroupStatus& group : told.groups) groups.append(dict_of(group));
+    said["groups"] = groups;
     said["node"] = told.node;
     said["version"] = told.version;
     said["uptime_seconds"] = told.uptime_seconds;

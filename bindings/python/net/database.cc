@@ -104,7 +104,7 @@ class Watch {
       changes.append(py::make_tuple(kinds[static_cast<std::size_t>(change.kind)],
                                     tuple_of(change.record), change.value_omitted, change.index));
     }
-    return py::make_tuple(told.missed, changes, told.up_to);
+    return py::make_tuple(told.missed, changes, told.up_to, told.group);
   }
 
  private:

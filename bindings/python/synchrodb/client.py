@@ -418,11 +418,13 @@ def _result(step: Step, found: bool, record: tuple) -> Any:
 
 class Watch:
     """Changes as they come, without gap or repetition, from whichever node has them: an endless
-    iterator. `begun`: the log entry from which on every change is told."""
+    iterator. `begun`: the log entry from which on every change is told. `group`: the Raft group of
+    the change that was returned last; indexes compare only within a group."""
 
     def __init__(self, raw: Any, begun: int):
         self._raw = raw
         self.begun = begun
+        self.group = 1
         self._ready: list[Change] = []
 
     def __iter__(self) -> Watch:
@@ -438,7 +440,7 @@ class Watch:
             told = self._raw.next(patience)
             if told is None:
                 return None
-            missed, changes, up_to = told
+            missed, changes, up_to, self.group = told
             if missed:
                 first = changes[0][3] if changes else up_to + 1
                 self._ready.append(Change("missed", b"", None, first))

@@ -16,6 +16,7 @@ with data and logs, when something did not.
 from __future__ import annotations
 
 import atexit
+import numbers
 import os
 import shutil
 import signal
@@ -27,6 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
+from .client import Client
 from .processes import Process, is_taken, wait_until
 from .server import PROBE, Node, find_server
 
@@ -114,8 +116,7 @@ class LocalCluster:
         #: Whether `nodes` was left open: a test that starts the cluster says how many.
         self.adaptable = nodes is None
         nodes = 3 if nodes is None else nodes
-        if isinstance(nodes, bool) or not isinstance(nodes, int):
-            raise TypeError(f"nodes: must be an integer, not {type(nodes).__name__}")
+        _check_integers(nodes=nodes)
         if not 1 <= nodes <= 15:
             raise _core.InvalidInput(f"nodes: {nodes} is outside 1 to 15")
         if options is not None and not isinstance(options, Mapping):
@@ -169,15 +170,18 @@ class LocalCluster:
         self.close(keep=kind is not None)
 
     def start(self) -> None:
-        """Starts all nodes and waits until each serves."""
+        """Starts all nodes and waits until each serves, and the option `groups` is carried out."""
         if self.started:
             raise ClusterError("the cluster was started already")
         _open.add(self)
         self.started = True
+        founds_groups = self._groups_option() > 1 and not any(self.folder.iterdir())
         try:
             for node_id in self.nodes:
                 self.launch(node_id)
             self.wait_until_serving(*self.nodes)
+            if founds_groups:
+                self.wait_for_slots()
         except BaseException:
             self.close(keep=True)
             raise
@@ -289,6 +293,9 @@ class LocalCluster:
 
     def rebalance(self, groups: int = 0, *, wait: bool = True, via: int | None = None) -> None:
         """Founds groups until there are `groups`, and gives all the same number of slots."""
+        _check_integers(groups=groups)
+        if not 0 <= groups <= 1024:
+            raise _core.InvalidInput(f"groups: {groups} is outside 1 to 1024: nothing was changed")
         self._operator(via).rebalance(groups)
         if wait:
             self.wait_for_slots()
@@ -296,6 +303,7 @@ class LocalCluster:
     def move_slots(self, first: int, last: int, group: int, *, wait: bool = True,
                    via: int | None = None) -> None:
         """Moves the slots from `first` to `last`. Refused while others are moving."""
+        _check_integers(first=first, last=last, group=group)
         if not 0 <= first <= last <= 16383:
             raise _core.InvalidInput("slots are 0 to 16383, the lower one first: nothing was changed")
         if group < 1:
@@ -305,13 +313,23 @@ class LocalCluster:
             self.wait_for_slots()
 
     def wait_for_slots(self, seconds: float = 60) -> None:
-        """Until no running node sees a slot moving, and each knows the groups of the options."""
-        def at_rest(node: Node) -> bool:
-            told = node.administration().shards()
-            founded = len(told["groups"]) >= int(self.options.get("groups", 1))
-            return founded and told["slots_to_move"] == 0
+        """Until no running node sees a slot moving, and each knows the groups of the options.
+        ClusterError after `seconds` without progress."""
+        left = self._founding_and_moves_left()
+        while left > 0:
+            self.wait(lambda: self._founding_and_moves_left() != left,  # noqa: B023
+                      "groups are founded or slots move", seconds)
+            left = self._founding_and_moves_left()
 
-        self.wait(lambda: all(map(at_rest, self.running())), "no slot is moving", seconds)
+    def _founding_and_moves_left(self) -> int:
+        said = [node.administration().shards() for node in self.running()]
+        return sum(max(self._groups_option() - len(told["groups"]), 0) + told["slots_to_move"]
+                   for told in said)
+
+    def _groups_option(self) -> int:
+        # Whatever is not a number is the server's to refuse.
+        text = str(self.options.get("groups", 1))
+        return int(text) if text.isdecimal() else 1
 
     def _operator(self, via: int | None) -> Any:
         return self._node(self.leader() if via is None else via).administration(30)
@@ -322,12 +340,12 @@ class LocalCluster:
         """The nodes that are started, not ended, not stopped."""
         return [node for node in list(self.nodes.values()) if node.running]
 
-    def leader_or_none(self) -> int | None:
-        """Whom a majority takes for the leader, if that node runs."""
+    def leader_or_none(self, *, group: int = 1) -> int | None:
+        """Whom a majority takes for the group's leader, if that node runs."""
         votes: dict[int, int] = {}
         for node in self.running():
             try:
-                named = node.status(timeout=1).get("leader", 0)
+                named = _in_group(node.status(timeout=1), group).get("leader", 0)
             except _core.Error:
                 continue
             votes[named] = votes.get(named, 0) + 1
@@ -338,9 +356,9 @@ class LocalCluster:
         believed = 2 * votes[best] > len(self.nodes)
         return best if believed and best in self.nodes and self.nodes[best].running else None
 
-    def leader(self, seconds: float = START_SECONDS) -> int:
-        """The leader's id, once there is one."""
-        return self.wait(self.leader_or_none, "there is a leader", seconds)
+    def leader(self, seconds: float = START_SECONDS, *, group: int = 1) -> int:
+        """The id of the group's leader, once there is one."""
+        return self.wait(lambda: self.leader_or_none(group=group), "there is a leader", seconds)
 
     def followers(self) -> list[int]:
         """The ids of the other nodes that run."""
@@ -377,11 +395,15 @@ class LocalCluster:
                       f"a write through node {node_id} is acknowledged", seconds)
 
     def wait_until_level(self, seconds: float = START_SECONDS) -> None:
-        """Until all running nodes have applied as much as the leader has committed now."""
-        goal = self._node(self.leader()).status()["commit"]
+        """Until all running nodes have applied as much as each group's leader has committed now."""
+        for group in range(1, len(self._node(self.leader()).status()["groups"]) + 1):
+            self._wait_until_level_in(group, seconds)
+
+    def _wait_until_level_in(self, group: int, seconds: float) -> None:
+        goal = _in_group(self._node(self.leader(group=group)).status(), group).get("commit", 0)
         for node in self.running():
-            self.wait(lambda: node.status()["applied"] >= goal,  # noqa: B023
-                      f"node {node.id} has applied entry {goal}", seconds)
+            self.wait(lambda: _in_group(node.status(), group).get("applied", -1) >= goal,  # noqa: B023
+                      f"node {node.id} has applied entry {goal} of group {group}", seconds)
 
     def wait(self, condition: Callable[[], Any], what: str,
              seconds: float = START_SECONDS) -> Any:
@@ -453,17 +475,16 @@ class LocalCluster:
         ...     print(before, cluster.holds_data())
         False True
         """
-        def counted() -> int | None:
-            for node in self.running():
-                try:
-                    keys, ours = node.call("DBSIZE"), node.call("EXISTS", PROBE)
-                except _core.Error:
-                    continue
-                if isinstance(keys, int) and isinstance(ours, int):
-                    return keys - ours + 1
-            return None
+        # Not DBSIZE: with `follower-mode moved` it covers only the asked node's slots.
+        def answer() -> list[bool]:
+            try:
+                with Client(addresses(self.running())) as client:
+                    return [any(record.key != PROBE.encode()
+                                for record in client.scan(keys_only=True))]
+            except _core.Error:
+                return []
 
-        return self.wait(counted, "a node says how many keys there are") > 1
+        return self.wait(answer, "a node lists the keys")[0]
 
     def run(self, test: Any, seed: int = 0, **how: Any) -> Any:
         """Runs a `Test` here, in real time: what `test.on(cluster)` does; see `synchrodb.real`."""
@@ -480,6 +501,17 @@ class LocalCluster:
     def __repr__(self) -> str:
         how = "started" if self.started else "not started"
         return f"<LocalCluster of {len(self.nodes)} nodes, {how}, in {self.folder}>"
+
+
+def _in_group(status: dict[str, Any], group: int) -> dict[str, Any]:
+    """Empty if the node does not run that group yet."""
+    return next((each for each in status["groups"] if each["group"] == group), {})
+
+
+def _check_integers(**arguments: object) -> None:
+    for name, value in arguments.items():
+        if isinstance(value, bool) or not isinstance(value, numbers.Integral):
+            raise TypeError(f"{name}: must be an integer, not {type(value).__name__}")
 
 
 def _folder(directory: str | os.PathLike | None) -> Path:

@@ -29,10 +29,10 @@ from .interpreter import WAIT, Interpreter
 from .keyspace import Keyspace
 from .real_faults import check_supported, unsupported
 from .real_nemesis import RealNemesis
+from .real_recording import Recorder, Sampler
 from .resp import Session
 from .run import Run, made
 from .server import named
-from .table import Table
 from .workloads.base import Call
 
 _FINAL_PATIENCE = 60.0
@@ -50,6 +50,7 @@ _OPTIONS = {
     "read-linger-us": "read-linger-us", "read-round-interval-us": "read-round-interval-us",
     "max-uncommitted-bytes": "max-uncommitted-bytes", "compaction-tail": "compaction-tail",
     "confirm-after-ms": "wal-confirm-after-ms", "max-pending-requests": "max-pending-requests",
+    "groups": "groups",
 }
 _SWITCHES = {"pre-vote", "check-quorum", "thrifty-reads"}
 _LEASES = ("none", "log", "classical")
@@ -69,48 +70,6 @@ def server_options(options: dict[str, int]) -> dict[str, Any]:
         made[_OPTIONS[name]] = (bool(value) if name in _SWITCHES
                                 else _LEASES[value] if name == "lease" else value)
     return made
-
-
-class _Recorder:
-    """The run's event log and samples, in the columns of a simulated run."""
-
-    def __init__(self):
-        self.start = time.monotonic()
-        self._lock = threading.Lock()
-        self.events: list[tuple] = []
-        self.samples: list[tuple] = []
-
-    def now(self) -> int:
-        return round((time.monotonic() - self.start) * 1e9)
-
-    def note(self, event: str, subject: str = "", node: int = -1, term: int = 0) -> None:
-        with self._lock:
-            self.events.append((self.now(), node, event, subject, term, 0, 0, 0))
-
-    def trace(self) -> Table:
-        rows = sorted(self.events, key=lambda row: row[0])
-        return _table(rows, ("time", "node", "event", "subject", "term", "index", "peer", "extra"),
-                      words=("event", "subject"))
-
-    def sampled(self) -> Table:
-        return _table(self.samples, (
-            "time", "node", "running", "role", "term", "leader", "commit", "applied", "last",
-            "clock_error", "keys"), words=("role",))
-
-
-def _table(rows: list[tuple], names: tuple[str, ...], words: tuple[str, ...]) -> Table:
-    import numpy as np
-
-    columns: dict[str, Any] = {}
-    for place, name in enumerate(names):
-        items = [row[place] for row in rows]
-        if name in words:
-            known = tuple(dict.fromkeys(items))
-            codes = {word: code for code, word in enumerate(known)}
-            columns[name] = (np.array([codes[item] for item in items], np.int16), known)
-        else:
-            columns[name] = np.array(items, dtype=bool if name == "running" else np.int64)
-    return Table(columns)
 
 
 class _Client(threading.Thread):
@@ -133,39 +92,6 @@ class _Client(threading.Thread):
         self._session.close()
 
 
-class _Sampler(threading.Thread):
-    """Asks every node now and then how it is."""
-
-    def __init__(self, cluster: LocalCluster, nemesis: RealNemesis, recorder: _Recorder,
-                 every: float):
-        super().__init__(name="sampler", daemon=True)
-        self._cluster, self._nemesis, self._recorder = cluster, nemesis, recorder
-        self._every = every
-        self.stopping = threading.Event()
-        self._roles: dict[int, str] = {}
-
-    def run(self):
-        while not self.stopping.wait(self._every):
-            for node in list(self._cluster.nodes.values()):
-                self._sample(node)
-
-    def _sample(self, node):
-        said: dict[str, Any] = {}
-        if node.running:
-            try:
-                said = node.status(timeout=0.5)
-            except _core.Error:
-                said = {}
-        role, term = said.get("role", ""), said.get("term", 0)
-        if role and role != self._roles.get(node.id):
-            self._recorder.note(f"became-{role}", "", node.index, term)
-            self._roles[node.id] = role
-        self._recorder.samples.append((
-            self._recorder.now(), node.index, node.running, role, term, said.get("leader", 0),
-            said.get("commit", 0), said.get("applied", 0), said.get("last_index", 0),
-            self._nemesis.clock_error(node.id), said.get("keys", 0)))
-
-
 class _Driver:
     """One run: the interpreter here, its clients in threads, and who strikes and watches."""
 
@@ -175,9 +101,9 @@ class _Driver:
         self._stays = stays  # whether the cluster goes on after the run
         self._keyspace = keyspace
         self.cluster, self.test, self.plan = cluster, test, plan
-        self.recorder = _Recorder()
+        self.recorder = Recorder()
         self.nemesis = RealNemesis(cluster, plan, self.recorder.note)
-        self.sampler = _Sampler(cluster, self.nemesis, self.recorder, sample_every)
+        self.sampler = Sampler(cluster, self.nemesis, self.recorder, sample_every)
         draw = _random.Random(f"{plan.seed}/workload")
         workload = test.workload
         self.interpreter = Interpreter(workload, workload.clients, draw, test.generator)

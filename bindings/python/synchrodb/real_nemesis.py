@@ -217,7 +217,7 @@ class RealNemesis:
         ids = ids or sorted(self._cluster.nodes)
         leader = None
         if action.target in ("leader", "follower", "followers"):
-            leader = self._cluster.leader_or_none()
+            leader = self._cluster.leader_or_none(group=self._draw_group())
         if action.target == "leader" and leader:
             return [leader]
         others = [node_id for node_id in ids if node_id != leader]
@@ -226,6 +226,10 @@ class RealNemesis:
         count = {"minority": (len(ids) - 1) // 2, "majority": len(ids) // 2 + 1, "": len(ids),
                  "all": len(ids)}.get(action.target, 1)
         return sorted(self._draw.sample(ids, count))
+
+    def _draw_group(self) -> int:
+        groups = max((len(row.get("groups", ())) for row in self._cluster.status()), default=1)
+        return self._draw.randint(1, groups) if groups > 1 else 1
 
     def _strike(self, stroke: Stroke) -> bool:
         """Does what a fault does when it begins; False: it could not."""

@@ -1,0 +1,99 @@
+"""LocalCluster, and tests on it, with several groups."""
+
+import threading
+import time
+
+import pytest
+import synchrodb as sdb
+from synchrodb.placement import leaderships, tenures
+from synchrodb.real_nemesis import RealNemesis
+
+OPTIONS = {"election_timeout_ms": 400, "wal_segment_mb": 1, "groups": 3}
+KEY_OF_GROUP = {1: "b", 2: "c", 3: "a"}
+
+
+def wait_until_leaders_are_spread(cluster):
+    cluster.wait(lambda: len({cluster.leader(group=group) for group in KEY_OF_GROUP}) == 3,
+                 "each node leads a group")
+
+
+def client_of(cluster):
+    return sdb.Client([node.rpc for node in cluster.running()])
+
+
+@pytest.fixture
+def cluster():
+    with sdb.LocalCluster(3, options=OPTIONS) as made:
+        yield made
+
+
+def test_the_groups_have_their_slots_once_it_has_started(cluster):
+    sizes = [sum(last - first + 1 for first, last in each["slots"]) for each in cluster.groups()]
+    assert sorted(sizes) == [5461, 5461, 5462]
+
+
+def test_a_key_of_any_master_counts_as_data():
+    with sdb.LocalCluster(3, options={**OPTIONS, "follower-mode": "moved"}) as cluster:
+        wait_until_leaders_are_spread(cluster)
+        for key in KEY_OF_GROUP.values():
+            assert not cluster.holds_data()
+            cluster.wait(lambda key=key: any(node.call("HSET", key, "field", "value") in (0, 1)
+                                             for node in cluster.running()), "its master takes it")
+            assert cluster.holds_data()
+            with client_of(cluster) as client:
+                client.delete(key)
+
+
+def test_a_node_is_level_only_once_it_is_in_every_group(cluster):
+    wait_until_leaders_are_spread(cluster)
+    first, second, slow = (cluster.leader(group=group) for group in (1, 2, 3))
+    cluster.link(second, slow, delay_ms=200)
+    assert cluster.nodes[first].call("SET", KEY_OF_GROUP[2], "1") == "OK"
+    goal = cluster.nodes[second].status()["groups"][1]["commit"]
+    cluster.wait_until_level()
+    assert cluster.nodes[slow].status()["groups"][1]["applied"] >= goal
+
+
+def test_a_watch_tells_the_group_of_each_change(cluster):
+    with client_of(cluster) as client:
+        watch = client.watch("")
+        for group, key in KEY_OF_GROUP.items():
+            client.put(key, "1")
+            assert (watch.next(10).key, watch.group) == (key.encode(), group)
+
+
+def test_a_fault_may_strike_the_leader_of_any_group(cluster):
+    wait_until_leaders_are_spread(cluster)
+    plan = sdb.Test(nodes=3, nemesis=sdb.nemesis.crash(at=1, targets="leader")).plan(1)
+    nemesis = RealNemesis(cluster, plan, lambda *_: None)
+    try:
+        assert {nemesis._victims(plan.faults[0])[0] for _ in range(20)} == {1, 2, 3}
+    finally:
+        nemesis.close()
+
+
+def test_a_run_records_slots_and_leaders(cluster):
+    def move():
+        time.sleep(1.5)
+        cluster.move_slots(0, 99, group=3)
+
+    mover = threading.Thread(target=move)
+    mover.start()
+    run = sdb.Test(nodes=3, time_limit=5, options={"groups": 3}).on(cluster)
+    mover.join()
+    assert run.verdict == "ok", run.detail
+    served = sorted(tenures(run), key=lambda each: each.begin)
+    assert {each.group for each in served if each.begin == 0} == {1, 2, 3}
+    assert [each.group for each in served if each.first == 0] == [1, 3]
+    assert {led.group for led in leaderships(run)} == {1, 2, 3}
+
+
+@pytest.mark.parametrize(("call", "error", "words"), [
+    (lambda cluster: cluster.rebalance(-1), sdb.InvalidInput, "groups: -1 is outside"),
+    (lambda cluster: cluster.rebalance("3"), TypeError, "groups: must be an integer"),
+    (lambda cluster: cluster.move_slots(0, 9.5, 2), TypeError, "last: must be an integer")])
+def test_bad_arguments_are_named(call, error, words):
+    cluster = sdb.LocalCluster(1)
+    with pytest.raises(error, match=words):
+        call(cluster)
+    cluster.close()
