@@ -12,7 +12,8 @@ class NeverBuggify final : public Buggify {
   bool buggify(const char*) override { return false; }
 };
 
-Result<> load_snapshot(Storage& storage, GroupId group, const StateMachineOptions& options) {
+Result<> load_snapshot(Storage& storage, GroupId group, StateMachineOptions options) {
+  options.group = group;
   Result<std::unique_ptr<SnapshotReader>> opened = storage.open_snapshot(group);
   if (!opened) return opened.error();
   SnapshotReader& reader = *opened.value();
@@ -27,8 +28,9 @@ Result<> load_snapshot(Storage& storage, GroupId group, const StateMachineOption
 
 }  // namespace
 
-RecoveryAudit::RecoveryAudit(const NodeOptions& options, const DurabilityRules& promised,
-                             const BrokenRule& broken, Stream random, std::int64_t bytes_per_second)
+RecoveryAudit::RecoveryAudit(const NodeOptions& options,
+                             const std::deque<DurabilityRules>& promised, const BrokenRule& broken,
+                             Stream random, std::int64_t bytes_per_second)
     : options_(options),
       promised_(promised),
       broken_(broken),
@@ -45,8 +47,7 @@ void RecoveryAudit::on_event(std::string_view event) {
   if (rare) rare_syncs_ = kSyncsOfAnEvent;
 }
 
-void RecoveryAudit::before_sync(const SimDisk& disk, bool struck, GroupId group, NodeId node,
-                                TrueTime now) {
+void RecoveryAudit::before_sync(const SimDisk& disk, bool struck, NodeId node, TrueTime now) {
   constexpr std::int64_t kAdvanceMs = 15'000;  // that rare syncs may spend ahead
   constexpr std::int64_t kBytesBesideFiles = 50'000;
   const bool rare = rare_syncs_ > 0;
@@ -59,30 +60,40 @@ void RecoveryAudit::before_sync(const SimDisk& disk, bool struck, GroupId group,
   DiskImage image = disk.image_after_crash(random_);
   spent_ += kBytesBesideFiles + static_cast<std::int64_t>(image.bytes());
   // Until the first term is durable, the hard state may have only one copy.
-  const bool damages = !struck && promised_.hard_state().term && random_.chance(1, 3);
+  const bool damages = !struck && promised_.front().hard_state().term && random_.chance(1, 3);
   const std::string damage = damages ? image.damage(random_) : "";
   for (const char* restarts : {"a restart", "two restarts"}) {
-    const std::optional<std::string> wrong = recover(image, group, node);
+    const std::optional<std::string> wrong = recover(image, node);
     if (!wrong) continue;
     return broken_("would fail after a loss of power" + (damage.empty() ? "" : ", " + damage) +
                    " and " + restarts + ": it " + *wrong);
   }
 }
 
-std::optional<std::string> RecoveryAudit::recover(DiskImage& image, GroupId group, NodeId node) {
+std::optional<std::string> RecoveryAudit::recover(DiskImage& image, NodeId node) {
   NeverBuggify buggify;
   Observer nobody;
   const std::unique_ptr<Storage> storage = make_storage(image, buggify, nobody, options_.storage);
   Result<std::map<GroupId, DurableState>> recovered = storage->recover();
   if (!recovered) return "cannot start: " + recovered.error().message;
-  DurableState& state = recovered.value()[group];
-  if (auto wrong = promised_.judge_hard_state(state.hard_state)) return wrong;
+  for (GroupId group = kFirstGroup; group.value <= promised_.size(); group = group.next()) {
+    const auto wrong = judge(*storage, group, std::move(recovered.value()[group]), node);
+    if (!wrong) continue;
+    return group == kFirstGroup ? *wrong : *wrong + " (group " + std::to_string(group.value) + ")";
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> RecoveryAudit::judge(Storage& storage, GroupId group, DurableState state,
+                                                NodeId node) {
+  const DurabilityRules& promised = promised_[group.value - 1];
+  if (auto wrong = promised.judge_hard_state(state.hard_state)) return wrong;
   if (state.snapshot) {
-    const Result<> loaded = load_snapshot(*storage, group, options_.replica.state);
+    const Result<> loaded = load_snapshot(storage, group, options_.replica.state);
     if (!loaded) return "cannot load its snapshot: " + loaded.error().message;
   }
   IoSequence io;
-  return promised_.judge_log(Raft(node, options_.raft, {}, std::move(state), random_, io, {}));
+  return promised.judge_log(Raft(node, options_.raft, {}, std::move(state), random_, io, {}));
 }
 
 }  // namespace synchrodb::sim

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,22 +17,24 @@ namespace synchrodb::sim {
 
 class RecoveryAudit {
  public:
-  // References outlive this. `bytes_per_second`: of disk images, in virtual time; it bounds the
-  // cost.
-  RecoveryAudit(const NodeOptions& options, const DurabilityRules& promised,
+  // References outlive this. `promised`: by group, from the first. `bytes_per_second`: of disk
+  // images, in virtual time; it bounds the cost.
+  RecoveryAudit(const NodeOptions& options, const std::deque<DurabilityRules>& promised,
                 const BrokenRule& broken, Stream random, std::int64_t bytes_per_second);
 
   // Of the node's trace. The syncs after a rare event are audited first.
   void on_event(std::string_view event);
   // `struck`: a fault has struck the disk, so that one more damaged sector may be one too many.
-  void before_sync(const SimDisk& disk, bool struck, GroupId group, NodeId node, TrueTime now);
+  void before_sync(const SimDisk& disk, bool struck, NodeId node, TrueTime now);
 
  private:
   // What is wrong with a recovery from `image`.
-  std::optional<std::string> recover(DiskImage& image, GroupId group, NodeId node);
+  std::optional<std::string> recover(DiskImage& image, NodeId node);
+  std::optional<std::string> judge(Storage& storage, GroupId group, DurableState state,
+                                   NodeId node);
 
   const NodeOptions& options_;
-  const DurabilityRules& promised_;
+  const std::deque<DurabilityRules>& promised_;
   const BrokenRule& broken_;
   Stream random_;
   std::int64_t bytes_per_second_;

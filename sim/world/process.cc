@@ -32,13 +32,13 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
     return make_checked_raft(std::move(raft), now, durability_.at(group.value - 1), broken_);
   };
   if (world.audited_bytes_per_second > 0 && world.behaviour == nullptr) {
-    audit_.emplace(options_, durability_.front(), broken_, world.streams.stream("audit", index),
+    audit_.emplace(options_, durability_, broken_, world.streams.stream("audit", index),
                    world.audited_bytes_per_second);
   }
   disk_.before_sync = [this] {
     if (node_ != nullptr && disk_.write_failed()) broken_("goes on after a write has failed");
     if (!audit_) return;
-    audit_->before_sync(disk_, world_.oracles.first().disk_struck(index_), kFirstGroup, id_,
+    audit_->before_sync(disk_, world_.oracles.first().disk_struck(index_), id_,
                         world_.kernel.now());
   };
   disk_.on_sync_started = [this] {
@@ -217,6 +217,7 @@ void Process::record_in(GroupId group, const char* event, Term term, Index index
                         std::uint64_t extra) {
   if (group == kFirstGroup) return record(event, "", term, index, peer, extra);
   record("in-group", event, term, index, peer, group.value);
+  if (audit_) audit_->on_event(event);
   if (on_event) on_event(*this, event);
 }
 

@@ -92,7 +92,8 @@ World::World(const Plan& plan, const RunOptions& options)
           Workload::Values{static_cast<std::size_t>(option_value(plan, "value-bytes")),
                            static_cast<std::uint64_t>(option_value(plan, "distinct-values"))},
           [this] { return kernel_.now().ns; }, witnesses()),
-      standstill_(liveness_budget() / 2 + excused_by_long_commands(plan)),
+      standstill_(oracles_.groups(),
+                  StandstillWatch(liveness_budget() / 2 + excused_by_long_commands(plan))),
       random_(streams_.stream("world")) {
   for (const std::string& property : plan_.tolerated) tolerated_[property] = 0;
   kernel_.digest().checkpoint_every(options.checkpoint_every);
@@ -253,7 +254,7 @@ void World::watch_leadership() {
   }
   conditions_->look(kernel_.now());
   watch_service();
-  watch_followers();
+  for (GroupId id = kFirstGroup; id.value <= oracles_.groups(); id = id.next()) watch_followers(id);
   watch_states();
   if (!finished_) kernel_.after(kLook, [this] { watch_leadership(); });
 }
@@ -269,23 +270,24 @@ void World::watch_states() {
   }
 }
 
-void World::watch_followers() {
-  const Process* leader = cluster_->leader();
+void World::watch_followers(GroupId group) {
+  const Process* leader = cluster_->leader(group);
   if (leader == nullptr) return;
-  const ProtocolStatus status = leader->protocol()->status();
+  const ProtocolStatus status = leader->protocol(group)->status();
   std::vector<StandstillWatch::Follower> followers;
-  for (const NodeId id : leader->protocol()->configuration().members()) {
+  for (const NodeId id : leader->protocol(group)->configuration().members()) {
     const Process* process = cluster_->find(id);
-    if (process == nullptr || process == leader || process->protocol() == nullptr) continue;
+    if (process == nullptr || process == leader || process->protocol(group) == nullptr) continue;
     const std::uint32_t i = process->index();
     followers.push_back(
-        {i, id, process->protocol()->status().applied,
+        {i, id, process->protocol(group)->status().applied,
          std::max({conditions_->well_since(i), conditions_->well_since(leader->index()),
                    conditions_->linked_since(i, leader->index())}),
-         process->replica()->snapshot_received()});
+         process->replica(group)->snapshot_received()});
   }
-  if (std::optional<std::string> still =
-          standstill_.look(kernel_.now(), {leader->id(), status.term, status.commit}, followers)) {
+  if (std::optional<std::string> still = standstill_[group.value - 1].look(
+          kernel_.now(), {leader->id(), status.term, status.commit}, followers)) {
+    if (group != kFirstGroup) *still += " of group " + std::to_string(group.value);
     contradicted({"follower-stands-still", std::move(*still)});
   }
 }

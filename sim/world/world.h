@@ -54,7 +54,7 @@ class World {
   const char* type_for_onlookers(const PacketView& packet);
   void watch_leadership();
   void watch_service();
-  void watch_followers();
+  void watch_followers(GroupId group);
   void watch_states();
   void contradicted(const Violation& violation);
   void note_broken_rule(std::string what);
@@ -116,8 +116,8 @@ class World {
   std::unique_ptr<ShardOperator> shard_operator_;  // null with one group
   std::unique_ptr<Nemesis> nemesis_;
   std::unique_ptr<Conditions> conditions_;
-  std::unique_ptr<ServiceWatch> service_;  // of the plan's own workload
-  StandstillWatch standstill_;
+  std::unique_ptr<ServiceWatch> service_;    // of the plan's own workload
+  std::vector<StandstillWatch> standstill_;  // by group, from the first
   std::vector<std::unique_ptr<ClientFiber>> clients_;
   std::unique_ptr<ScriptRunner> script_;  // instead of clients_
   Stream random_;

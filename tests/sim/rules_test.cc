@@ -1,8 +1,10 @@
 // That the rules of Raft convict defects is tested in tests/defects/rules_test.py.
 #include <gtest/gtest.h>
 
+#include "sim/rules/recovery_audit.h"
 #include "sim/rules/request_rules.h"
 #include "sim/run.h"
+#include "tests/sim/support/machine.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {
@@ -63,6 +65,29 @@ TEST(RecoveryAudit, PassesASoundEngineAndDoesNotChangeTheRun) {
   const RunResult audited = run(plan);
   EXPECT_EQ(audited.verdict, Verdict::kOk) << audited.detail;
   EXPECT_EQ(audited.digest, plain.digest);
+}
+
+TEST(RecoveryAudit, ConvictsADiskThatLacksThePromiseOfAFurtherGroup) {
+  Machine machine;
+  std::string breach;
+  const BrokenRule broken = [&](const std::string& what) { breach = what; };
+  std::deque<DurabilityRules> promised;
+  promised.emplace_back(broken);
+  promised.emplace_back(broken);
+  const NodeOptions options;
+  RecoveryAudit audit(options, promised, broken, machine.streams.stream("audit"), 10'000'000);
+  const auto sync_often = [&] {
+    for (int i = 0; i < 100; ++i) {
+      audit.before_sync(machine.disk, false, NodeId{1}, TrueTime{} + seconds(100));
+    }
+  };
+  sync_often();
+  EXPECT_EQ(breach, "");
+  HardState voted;
+  voted.term = Term{3};
+  promised.back().check_recovered(voted);
+  sync_often();
+  EXPECT_TRUE(breach.ends_with("(group 2)")) << breach;
 }
 
 }  // namespace
