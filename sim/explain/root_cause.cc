@@ -65,6 +65,8 @@ std::size_t convicted_repetition(const Happenings& run, std::string_view propert
   for (std::size_t i = run.all.size(); i-- > 0;) {
     const Happening& each = run.all[i];
     if (convicted && is(each, "repetition")) return i;
+    // Only the first group's entries can be traced.
+    if (convicted && is(each, "in-group") && std::string_view(each.note) == "repetition") break;
     convicted = convicted || (is(each, "violation") && property == "executed-again") ||
                 (is(each, "tolerated") && std::string_view(each.note) == "executed-again");
   }

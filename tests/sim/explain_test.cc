@@ -199,6 +199,26 @@ TEST(Explain, NamesTwoEntriesOfOneRequest) {
                                       "n2 appends up to index 12, in term 2"}));
 }
 
+TEST(Explain, DoesNotBlameTheFirstGroupForAnothersRepetition) {
+  TraceLine appended = event(0, 0, "appended", 1);
+  appended.index = appended.extra = 11;
+  TraceLine committed = event(1, 0, "committed", 1);
+  committed.index = 11;
+  TraceLine harmless = event(2, 0, "repetition", 1);
+  harmless.index = 11;
+  harmless.extra = 8;
+  TraceLine guilty = event(3, 0, "in-group", 1);
+  guilty.subject = "repetition";
+  const auto root_cause = [](std::vector<LogEntry> lines) {
+    lines.emplace_back(event(3, -1, "violation"));
+    Evidence evidence = evidence_of(lines, {}, "n1 executed a request again");
+    evidence.result.violated = "executed-again";
+    return explain(std::move(evidence)).root_cause;
+  };
+  EXPECT_NE(root_cause({appended, committed, harmless}), "");
+  EXPECT_EQ(root_cause({appended, committed, harmless, guilty}), "");
+}
+
 TEST(Explain, AnEmptyRunHasNoChain) {
   const Explanation story = explain(evidence_of({}));
   EXPECT_TRUE(story.chain.empty());
