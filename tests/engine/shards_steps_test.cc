@@ -61,6 +61,18 @@ TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
   EXPECT_EQ(first_.read({"FUNCTION", "DUMP"}), loaded);
 }
 
+TEST_F(TwoGroups, NoFunctionIsLoadedAboveMaxmemory) {
+  const Reply none = first_.read({"FUNCTION", "DUMP"});
+  first_.run(step(Kind::kPrepareAll).command());
+  Request load = one_command(step(Kind::kDecideAll).command());
+  load.commands.push_back(
+      {"FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('f', function() end)"});
+  load.may_grow = false;
+  EXPECT_TRUE(first_.apply(load).elements().front().has_error_code("OOM"));
+  EXPECT_EQ(first_.read({"FUNCTION", "DUMP"}), none);
+  EXPECT_TRUE(first_.state().shards().transactions.decisions().empty());
+}
+
 TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
   std::string parcel;

@@ -31,9 +31,10 @@ std::optional<std::string> lend(const MachineState& state, Args names, std::uint
 }
 
 // A copy that has begun knows nothing of such a command, so it begins again.
-Reply run_for_all(MachineState& state, std::uint8_t database, Args args) {
+Reply run_for_all(MachineState& state, const RequestHead& asked, Args args) {
   RequestHead head;
-  head.database = database;
+  head.database = asked.database;
+  head.may_grow = asked.may_grow;  // a decision never forbids it: participants must not refuse
   WriteContext context = state.writing(head);
   Reply reply = state.execute(context, args);
   ++state.changes_of_all;
@@ -47,7 +48,7 @@ bool commit_for_all(MachineState& state, std::string_view payload) {
   RequestViews request;
   if (!read_request(payload, head, request)) return false;
   if (reach_of(request, false).scope != Reach::Scope::kEverywhere) return false;
-  run_for_all(state, head.database, request.arguments);
+  run_for_all(state, head, request.arguments);
   return true;
 }
 
@@ -109,7 +110,7 @@ Reply decide_all(const Call& call) {
   if (lock == nullptr || !lock->whole()) return Refusal{}.reply();
   const RequestViews next = commands_behind(state.views);
   if (reach_of(next, false).scope != Reach::Scope::kEverywhere) return malformed();
-  Reply reply = run_for_all(state, call.head.database, next.arguments);
+  Reply reply = run_for_all(state, call.head, next.arguments);
   table.unlock(call.step.transaction);
   std::string carried;
   if (!reply.is_error()) {
