@@ -203,6 +203,12 @@ void RpcTransport::note_message(NodeId from) {
   if (it != links_.end()) it->second->heard = loop_.turn_began();
 }
 
+std::optional<Duration> RpcTransport::silence_of(NodeId node) const {
+  const auto it = links_.find(node);
+  if (it == links_.end() || it->second->heard == Instant{}) return std::nullopt;
+  return monotonic_now() - it->second->heard;
+}
+
 bool RpcTransport::alive(NodeId node) const {
   const auto it = links_.find(node);
   return it != links_.end() && it->second->up() && monotonic_now() - it->second->heard < kSilence;

@@ -95,6 +95,8 @@ class RpcTransport final : public Transport {
   void note_message(NodeId from);
   // Whether this node is there: connected, and heard of lately, as a leader hears of all.
   bool alive(NodeId node) const;
+  // How long ago its last message came; nothing if none has.
+  std::optional<Duration> silence_of(NodeId node) const;
 
   // The capability for a peer that has said hello, to which `from` is bound.
   wire::Peer::Client peer_service(NodeId from);

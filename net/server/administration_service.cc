@@ -143,7 +143,11 @@ kj::Promise<void> AdministrationService::members(MembersContext context) {
     }
     const auto peer = std::find_if(peers.begin(), peers.end(),
                                    [node](const PeerStatus& p) { return p.node == node; });
-    if (peer != peers.end()) out[i].setMatchIndex(peer->match.value);
+    if (peer != peers.end()) {
+      out[i].setMatchIndex(peer->match.value);
+      const Duration silence = parts_.transport.silence_of(node).value_or(Duration{});
+      out[i].setLastHeardMs(static_cast<std::uint64_t>(silence.ns / 1'000'000));
+    }
     if (self && node == leader) out[i].setMatchIndex(protocol.status().durable.value);
   }
   return kj::READY_NOW;

@@ -118,6 +118,16 @@ def test_members_come_and_go():
         assert sorted(row["node"] for row in rows) == sorted(cluster.nodes)
 
 
+def test_the_leader_tells_how_long_a_member_has_been_silent():
+    with sdb.LocalCluster(3, options=QUICK) as cluster:
+        leader, (dead, living) = cluster.leader(), cluster.followers()
+        cluster.kill(dead)
+        time.sleep(1.5)
+        rows = cluster.nodes[leader].administration().members()
+        silence = {row["node"]: row["last_heard_ms"] for row in rows}
+        assert silence[dead] >= 1000 > silence[living]
+
+
 def test_an_exception_keeps_the_files_and_ends_the_servers(capsys):
     with pytest.raises(ZeroDivisionError), sdb.LocalCluster(1, options=QUICK) as cluster:
         1 / 0  # noqa: B018
