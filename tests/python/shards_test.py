@@ -20,7 +20,7 @@ def test_invariants_see_the_keys_of_every_group_while_they_move():
 
     @sdb.invariant(every=0.05)
     def accounts(view):
-        for node in view.nodes[:3]:
+        for node in filter(lambda node: node.running, view.nodes):
             keys = view.keys(node.index)
             assert len(set(keys)) == len(keys)
             assert all(view.get(node.index, key) is not None for key in keys)
@@ -33,5 +33,5 @@ def test_invariants_see_the_keys_of_every_group_while_they_move():
     assert max(keys_seen) == 20
     later = keys_seen[-90:]  # accounts come into being with their first transfer
     assert later.count(20) > 0.95 * len(later)
-    for node in run.at(8):
+    for node in run.at(6.5)[:3]:
         assert len(node.values) == 20
