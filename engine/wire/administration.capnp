@@ -15,13 +15,14 @@ interface Administration {
   # address. May be repeated, as `remove`, when its outcome is unknown: a learner goes on to become a
   # voter. `patienceMs`: how long the caller waits for the answer; 0: a minute.
   add @2 (node :UInt64, rpc :Text, learner :Bool, patienceMs :UInt32) -> (already :Bool);
-  # Refused if it is not a member.
+  # Refused if it is not a member or, with several groups, is the asked node.
   remove @3 (node :UInt64) -> ();
-  # 0: to whichever voter is the most up to date, as the leader sees it. A leader that `target` lags
-  # too far behind leads on, and the refusal says so.
+  # Of group 1. 0: to whichever voter is the most up to date, as the leader sees it. A leader that
+  # `target` lags too far behind leads on, and the refusal says so.
   transferLeader @4 (target :UInt64) -> (leader :UInt64);
   # Makes a snapshot of what this node has applied and drops the log before it. It holds all that was
-  # acknowledged before the call, unless there is no leader.
+  # acknowledged before the call, unless there is no leader. With several groups each gets a
+  # snapshot; that promise and the index are group 1's.
   takeSnapshot @5 () -> (index :UInt64);
   # The newest snapshot, piece by piece: what `synchrodb-cli cluster backup` saves. A piece is empty
   # at the end. `index` 0 in the first call chooses the newest, and makes one if there is none; later
@@ -125,7 +126,7 @@ struct Member {
   rpc @3 :Text;
   resp @4 :Text;
   connected @5 :Bool;  # from the asked node
-  # Only where the asked node leads; 0 elsewhere.
+  # Only where the asked node leads group 1; 0 elsewhere.
   matchIndex @6 :UInt64;
   lastHeardMs @7 :UInt64;
 }

@@ -71,7 +71,7 @@ constexpr std::array kRows{
                .domain = integer(0, 1'000'000),
                .field = at<&S::consensus, &ConsensusSettings::election_priority>,
                .example = "10",
-               .help = "nodes with a higher one are preferred as leaders"},
+               .help = "nodes with a higher one are preferred in elections"},
     OptionSpec{.name = "max-entries-per-message",
                .group = kConsensus,
                .domain = integer(1, 100'000),
@@ -136,12 +136,13 @@ constexpr std::array kRows{
                    "reads that are asked while a round is on its way wait for its answer, but no "
                    "longer than so long after it began: another one begins; more is cheaper where "
                    "the way is long"},
-    OptionSpec{.name = "max-uncommitted-bytes",
-               .group = kConsensus,
-               .domain = memory(1024, kGiB),
-               .field = at<&S::consensus, &ConsensusSettings::max_uncommitted_bytes>,
-               .example = "64mb",
-               .help = "writes that a leader has accepted and not committed; more are refused"},
+    OptionSpec{
+        .name = "max-uncommitted-bytes",
+        .group = kConsensus,
+        .domain = memory(1024, kGiB),
+        .field = at<&S::consensus, &ConsensusSettings::max_uncommitted_bytes>,
+        .example = "64mb",
+        .help = "writes that a group's leader has accepted and not committed; more are refused"},
 
     OptionSpec{.name = "wal-segment-mb",
                .group = kStorage,

@@ -110,14 +110,16 @@ constexpr std::array kRows{
         .example = "100mb",
         .help =
             "memory beyond which writes are refused with -OOM; nothing is evicted; 0: no limit"},
-    OptionSpec{.name = "max-pending-requests",
-               .group = kLimits,
-               .domain = integer(1, 10'000'000),
-               .field = at<&S::limits, &LimitSettings::max_pending_requests>,
-               .unit = "requests",
-               .example = "10000",
-               .help = "commands that wait for consensus; more are refused, so that queues do not "
-                       "grow without bound"},
+    OptionSpec{
+        .name = "max-pending-requests",
+        .group = kLimits,
+        .domain = integer(1, 10'000'000),
+        .field = at<&S::limits, &LimitSettings::max_pending_requests>,
+        .unit = "requests",
+        .example = "10000",
+        .help =
+            "commands that wait for consensus in a group; more are refused, so that queues do not "
+            "grow without bound"},
     OptionSpec{.name = "tracking-table-max-keys",
                .group = kLimits,
                .domain = integer(0, kAny),

@@ -30,7 +30,7 @@ constexpr const char* kRecoverHelp =
     "data\n"
     "folder (--dir) is left the only voter of a new cluster with its data. Choose the survivor "
     "with\n"
-    "the longest log (`last` of: synchrodb-cli cluster status). Its server must not run; neither "
+    "the longest log (`LOG` of: synchrodb-cli cluster status). Its server must not run; neither "
     "must\n"
     "any other of the old cluster's, now or later: remove their folders and let them join anew.\n"
     "\n"

@@ -14,7 +14,7 @@ constexpr std::array<ClusterWord, 20> kWords = {{
     {"members", "", "who belongs to the cluster, as the asked node knows it"},
     {"add", "ID HOST:RPCPORT [--learner]", "adds a node: learner first, then voter"},
     {"remove", "ID", "removes a node; its id is never to be given to another"},
-    {"transfer-leader", "[ID]", "hands leadership to a voter (the most up to date)"},
+    {"transfer-leader", "[ID]", "hands group 1 to a voter (the most up to date)"},
     {"groups", "", "every Raft group: leader, voters, slots, keys, memory"},
     {"split", "GROUPS [--dry-run] [--no-wait]", "founds groups up to this number, and rebalances"},
     {"rebalance", "[--dry-run] [--no-wait]", "moves slots until all groups have as many"},
