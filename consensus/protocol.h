@@ -112,8 +112,8 @@ class Protocol {
   virtual void step(const Now& now, NodeId from, Message message) = 0;
   // The clock reached the deadline of the last drain; early or late calls are harmless.
   virtual void timeout(const Now& now) = 0;
-  // Part of a message from this node has arrived and more is on its way: it lives, however long the
-  // message takes.
+  // This node lives, although no whole message of the protocol has come: part of a large one has,
+  // or its node heartbeat.
   virtual void on_sign_of_life(const Now&, NodeId /*from*/) {}
   // This node has been busy, or stopped, past its deadline and until now: what others sent
   // meanwhile may be unread, so that their silence proves nothing yet. To be told before any other

@@ -128,7 +128,7 @@ struct Member {
   connected @5 :Bool;  # from the asked node
   # Only where the asked node leads group 1; 0 elsewhere.
   matchIndex @6 :UInt64;
-  lastHeardMs @7 :UInt64;
+  lastHeardMs @7 :UInt64;  # if never: since the asked node has started
 }
 
 struct LinkFault {

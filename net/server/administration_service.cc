@@ -145,7 +145,8 @@ kj::Promise<void> AdministrationService::members(MembersContext context) {
                                    [node](const PeerStatus& p) { return p.node == node; });
     if (peer != peers.end()) {
       out[i].setMatchIndex(peer->match.value);
-      const Duration silence = parts_.transport.silence_of(node).value_or(Duration{});
+      const Duration silence =
+          parts_.transport.silence_of(node).value_or(monotonic_now() - parts_.started);
       out[i].setLastHeardMs(static_cast<std::uint64_t>(silence.ns / 1'000'000));
     }
     if (self && node == leader) out[i].setMatchIndex(protocol.status().durable.value);

@@ -1,8 +1,5 @@
 """LocalCluster, and tests on it, with several groups."""
 
-import threading
-import time
-
 import pytest
 import synchrodb as sdb
 from synchrodb.placement import leaderships, tenures
@@ -13,12 +10,23 @@ KEY_OF_GROUP = {1: "b", 2: "c", 3: "a"}
 
 
 def wait_until_leaders_are_spread(cluster):
-    cluster.wait(lambda: len({cluster.leader(group=group) for group in KEY_OF_GROUP}) == 3,
+    cluster.wait(lambda: len(set(map(cluster.leader_of, KEY_OF_GROUP)) - {None}) == 3,
                  "each node leads a group")
 
 
 def client_of(cluster):
     return sdb.Client([node.rpc for node in cluster.running()])
+
+
+def once_under_way(action):
+    """A run's `progress`."""
+    due = [action]
+
+    def progress(share, _words):
+        if share > 0.3 and due:
+            due.pop()()
+
+    return progress
 
 
 @pytest.fixture
@@ -46,7 +54,7 @@ def test_a_key_of_any_master_counts_as_data():
 
 def test_a_node_is_level_only_once_it_is_in_every_group(cluster):
     wait_until_leaders_are_spread(cluster)
-    first, second, slow = (cluster.leader(group=group) for group in (1, 2, 3))
+    first, second, slow = map(cluster.leader_of, (1, 2, 3))
     cluster.link(second, slow, delay_ms=200)
     assert cluster.nodes[first].call("SET", KEY_OF_GROUP[2], "1") == "OK"
     goal = cluster.nodes[second].status()["groups"][1]["commit"]
@@ -73,19 +81,21 @@ def test_a_fault_may_strike_the_leader_of_any_group(cluster):
 
 
 def test_a_run_records_slots_and_leaders(cluster):
-    def move():
-        time.sleep(1.5)
-        cluster.move_slots(0, 99, group=3)
-
-    mover = threading.Thread(target=move)
-    mover.start()
-    run = sdb.Test(nodes=3, time_limit=5, options={"groups": 3}).on(cluster)
-    mover.join()
+    move = once_under_way(lambda: cluster.move_slots(0, 99, group=3))
+    run = sdb.Test(nodes=3, time_limit=5, options={"groups": 3}).on(cluster, progress=move)
     assert run.verdict == "ok", run.detail
     served = sorted(tenures(run), key=lambda each: each.begin)
     assert {each.group for each in served if each.begin == 0} == {1, 2, 3}
     assert [each.group for each in served if each.first == 0] == [1, 3]
+    assert [(each.first, each.last) for each in served if each.begin > 0] == [(0, 99)]
     assert {led.group for led in leaderships(run)} == {1, 2, 3}
+
+
+def test_a_split_is_recorded_when_it_happens():
+    with sdb.LocalCluster(1) as cluster:
+        split = once_under_way(lambda: cluster.rebalance(2))
+        run = sdb.Test(nodes=1, time_limit=5).on(cluster, progress=split)
+    assert min(each.begin for each in tenures(run) if each.group == 2) > 0
 
 
 @pytest.mark.parametrize(("call", "error", "words"), [

@@ -340,8 +340,12 @@ class LocalCluster:
         """The nodes that are started, not ended, not stopped."""
         return [node for node in list(self.nodes.values()) if node.running]
 
-    def leader_or_none(self, *, group: int = 1) -> int | None:
-        """Whom a majority takes for the group's leader, if that node runs."""
+    def leader_or_none(self) -> int | None:
+        """Whom a majority takes for the leader (of group 1), if that node runs."""
+        return self.leader_of(1)
+
+    def leader_of(self, group: int) -> int | None:
+        """Whom a majority takes for that group's leader, if that node runs."""
         votes: dict[int, int] = {}
         for node in self.running():
             try:
@@ -356,9 +360,9 @@ class LocalCluster:
         believed = 2 * votes[best] > len(self.nodes)
         return best if believed and best in self.nodes and self.nodes[best].running else None
 
-    def leader(self, seconds: float = START_SECONDS, *, group: int = 1) -> int:
-        """The id of the group's leader, once there is one."""
-        return self.wait(lambda: self.leader_or_none(group=group), "there is a leader", seconds)
+    def leader(self, seconds: float = START_SECONDS) -> int:
+        """The leader's id, once there is one."""
+        return self.wait(self.leader_or_none, "there is a leader", seconds)
 
     def followers(self) -> list[int]:
         """The ids of the other nodes that run."""
@@ -400,7 +404,8 @@ class LocalCluster:
             self._wait_until_level_in(group, seconds)
 
     def _wait_until_level_in(self, group: int, seconds: float) -> None:
-        goal = _in_group(self._node(self.leader(group=group)).status(), group).get("commit", 0)
+        leader = self.wait(lambda: self.leader_of(group), f"group {group} has a leader", seconds)
+        goal = _in_group(self._node(leader).status(), group).get("commit", 0)
         for node in self.running():
             self.wait(lambda: _in_group(node.status(), group).get("applied", -1) >= goal,  # noqa: B023
                       f"node {node.id} has applied entry {goal} of group {group}", seconds)

@@ -217,7 +217,7 @@ class RealNemesis:
         ids = ids or sorted(self._cluster.nodes)
         leader = None
         if action.target in ("leader", "follower", "followers"):
-            leader = self._cluster.leader_or_none(group=self._draw_group())
+            leader = self._leader_of_some_group()
         if action.target == "leader" and leader:
             return [leader]
         others = [node_id for node_id in ids if node_id != leader]
@@ -227,9 +227,11 @@ class RealNemesis:
                  "all": len(ids)}.get(action.target, 1)
         return sorted(self._draw.sample(ids, count))
 
-    def _draw_group(self) -> int:
+    def _leader_of_some_group(self) -> int | None:
         groups = max((len(row.get("groups", ())) for row in self._cluster.status()), default=1)
-        return self._draw.randint(1, groups) if groups > 1 else 1
+        if groups > 1:
+            return self._cluster.leader_of(self._draw.randint(1, groups))
+        return self._cluster.leader_or_none()
 
     def _strike(self, stroke: Stroke) -> bool:
         """Does what a fault does when it begins; False: it could not."""

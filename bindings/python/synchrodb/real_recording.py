@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import threading
 import time
 from typing import Any
@@ -12,6 +13,8 @@ from .cluster import LocalCluster
 from .real_nemesis import RealNemesis
 from .server import Node
 from .table import Table
+
+_SLOTS = 16384
 
 
 class Recorder:
@@ -68,7 +71,7 @@ class Sampler(threading.Thread):
         self._every = every
         self.stopping = threading.Event()
         self._roles: dict[tuple[int, int], str] = {}  # by node and group
-        self._ranges: set[tuple[int, int, int]] = set()  # group, first slot, last slot
+        self._owners: list[int] | None = None  # the group of each slot, once that has been seen
         self._term = 0  # the highest seen in group 1
 
     def run(self) -> None:
@@ -89,7 +92,11 @@ class Sampler(threading.Thread):
             said.get("term", 0), said.get("leader", 0), said.get("commit", 0),
             said.get("applied", 0), said.get("last_index", 0), self._nemesis.clock_error(node.id),
             sum(status["keys"] for status in groups)))
-        if len(groups) > 1 and self._leads_directory(said):
+        if not groups or not self._leads_directory(said):
+            return
+        if len(groups) == 1:
+            self._owners = self._owners or [1] * _SLOTS
+        else:
             with contextlib.suppress(_core.Error):
                 self._note_slots(node.administration(0.5).shards()["groups"])
 
@@ -109,8 +116,16 @@ class Sampler(threading.Thread):
         return bool(said["role"] == "leader" and said["term"] == self._term)
 
     def _note_slots(self, groups: list[dict[str, Any]]) -> None:
-        ranges = {(each["group"], first, last) for each in groups for first, last in each["slots"]}
-        at = None if self._ranges else 0  # the first layout is that of the run's beginning
-        for group, first, last in sorted(ranges - self._ranges):
-            self._recorder.note("slots-activated", term=first, index=last, extra=group, at=at)
-        self._ranges = ranges
+        at = 0 if self._owners is None else None  # the first layout is that of the run's beginning
+        owners = self._owners = self._owners or [1] * _SLOTS
+        for each in groups:
+            for first, last in each["slots"]:
+                self._note_arrivals(owners, each["group"], range(first, last + 1), at)
+
+    def _note_arrivals(self, owners: list[int], group: int, slots: range, at: int | None) -> None:
+        for owned, some in itertools.groupby(slots, key=lambda slot: owners[slot] == group):
+            if not owned:
+                new = list(some)
+                self._recorder.note("slots-activated", term=new[0], index=new[-1], extra=group,
+                                    at=at)
+        owners[slots.start:slots.stop] = [group] * len(slots)

@@ -170,7 +170,7 @@ class Node:
 
     def status(self, timeout: float = 5) -> dict[str, Any]:
         """What it says of itself in group 1: role, term, leader, commit, applied, last_index, keys, …
-        `groups` has the same of each group that it runs."""
+        `groups` lists these fields for each group that it runs."""
         return self.administration(timeout).status()
 
     def __repr__(self) -> str:
