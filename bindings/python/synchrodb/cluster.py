@@ -345,7 +345,12 @@ class LocalCluster:
         return self.leader_of(1)
 
     def leader_of(self, group: int) -> int | None:
-        """Whom a majority takes for that group's leader, if that node runs."""
+        """Whom a majority takes for that group's leader, if that node runs.
+
+        >>> with LocalCluster(1, options={"groups": 2}) as cluster:
+        ...     print(cluster.leader_of(2), cluster.leader_of(3))
+        1 None
+        """
         votes: dict[int, int] = {}
         for node in self.running():
             try:
