@@ -8,17 +8,18 @@ import threading
 import time
 from typing import Any
 
+import numpy as np
+
 from . import _core
 from .cluster import LocalCluster
+from .placement import SLOTS
 from .real_nemesis import RealNemesis
 from .server import Node
 from .table import Table
 
-_SLOTS = 16384
-
 
 class Recorder:
-    """Any thread may note events."""
+    """A run's event log and samples. Any thread may note events."""
 
     def __init__(self) -> None:
         self.start = time.monotonic()
@@ -47,8 +48,6 @@ class Recorder:
 
 
 def _table(rows: list[tuple], names: tuple[str, ...], words: tuple[str, ...]) -> Table:
-    import numpy as np
-
     columns: dict[str, Any] = {}
     for place, name in enumerate(names):
         items = [row[place] for row in rows]
@@ -92,11 +91,7 @@ class Sampler(threading.Thread):
             said.get("term", 0), said.get("leader", 0), said.get("commit", 0),
             said.get("applied", 0), said.get("last_index", 0), self._nemesis.clock_error(node.id),
             sum(status["keys"] for status in groups)))
-        if not groups or not self._leads_directory(said):
-            return
-        if len(groups) == 1:
-            self._owners = self._owners or [1] * _SLOTS
-        else:
+        if groups and self._leads_directory(said):
             with contextlib.suppress(_core.Error):
                 self._note_slots(node.administration(0.5).shards()["groups"])
 
@@ -117,7 +112,7 @@ class Sampler(threading.Thread):
 
     def _note_slots(self, groups: list[dict[str, Any]]) -> None:
         at = 0 if self._owners is None else None  # the first layout is that of the run's beginning
-        owners = self._owners = self._owners or [1] * _SLOTS
+        owners = self._owners = self._owners or [1] * SLOTS
         for each in groups:
             for first, last in each["slots"]:
                 self._note_arrivals(owners, each["group"], range(first, last + 1), at)
