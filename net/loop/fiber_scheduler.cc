@@ -1,12 +1,30 @@
 #include "net/loop/fiber_scheduler.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
 #include <utility>
 
+#include "engine/kv/prefetch.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {
+namespace {
+
+// A client's fiber keeps its connection on its stack, and has not run for a round trip: it would
+// miss the cache line by line. Boost keeps the context at the top of the stack.
+[[gnu::always_inline]] inline void prefetch_stack(const FiberScheduler::Context* worker,
+                                                  const void* frame) {
+  constexpr std::ptrdiff_t kFramesOfSwitch = 256;
+  constexpr std::ptrdiff_t kMostBytes = 8192;
+  if (frame == nullptr) return;
+  const char* const begin = static_cast<const char*>(frame) - kFramesOfSwitch;
+  const std::ptrdiff_t used = reinterpret_cast<const char*>(worker + 1) - begin;
+  prefetch_bytes(begin, static_cast<std::size_t>(std::clamp<std::ptrdiff_t>(used, 0, kMostBytes)));
+}
+
+}  // namespace
 
 void FiberScheduler::awakened(Context* context) noexcept {
   using boost::fibers::type;
@@ -25,8 +43,9 @@ void FiberScheduler::awakened(Context* context) noexcept {
 FiberScheduler::Context* FiberScheduler::pick_next() noexcept {
   if (budget_ > 0 && !ready_.empty() && (until_ == kNever || monotonic_now() < until_)) {
     --budget_;
-    Context* worker = ready_.front();
+    Context* worker = ready_.front().worker;
     ready_.pop_front();
+    if (!ready_.empty()) prefetch_stack(ready_.front().worker, ready_.front().frame);
     return worker;
   }
   if (dispatch_first_ && dispatcher_ != nullptr) {

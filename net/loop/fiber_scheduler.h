@@ -22,7 +22,10 @@ class FiberScheduler final : public boost::fibers::algo::algorithm {
   void suspend_until(std::chrono::steady_clock::time_point const&) noexcept override;
   void notify() noexcept override {}
 
-  void make_ready(Context* worker) { ready_.push_back(worker); }
+  // `frame`: the innermost one on the worker's stack, if it is parked.
+  void make_ready(Context* worker, const void* frame = nullptr) {
+    ready_.push_back({worker, frame});
+  }
   bool any_ready() const { return !ready_.empty(); }
   // At most so many from now on, and none after `until`.
   void set_budget(std::size_t picks, Instant until = kNever) {
@@ -37,7 +40,12 @@ class FiberScheduler final : public boost::fibers::algo::algorithm {
   void let_dispatch() { dispatch_first_ = true; }
 
  private:
-  std::deque<Context*> ready_;
+  struct Ready {
+    Context* worker;
+    const void* frame;
+  };
+
+  std::deque<Ready> ready_;
   std::size_t budget_ = 0;
   Instant until_ = kNever;
   Context* main_ = nullptr;

@@ -57,8 +57,9 @@ struct Record {
   bool timed_out = false;
   std::uint64_t ticket = 0;  // counts parks: tells a timer which one it belongs to
   const char* name = "";
-  std::function<void()> body;
   Worker* worker = nullptr;
+  const void* frame = nullptr;  // where it has parked last
+  std::function<void()> body;
 };
 
 // A Boost fiber that runs one body after another: starting a fiber costs a switch, not a stack.
@@ -191,9 +192,10 @@ void Loop::Impl::make_ready(Record& record) {
   if (record.worker == nullptr) {
     record.worker = &take_worker();
     record.worker->record = &record;
+    record.frame = nullptr;
   }
   record.state = Record::State::kReady;
-  scheduler->make_ready(record.worker->context);
+  scheduler->make_ready(record.worker->context, record.frame);
   notify();
 }
 
@@ -206,6 +208,7 @@ void Loop::Impl::suspend(Instant deadline) {
   ++record.ticket;
   record.timed_out = false;
   record.state = Record::State::kParked;
+  record.frame = __builtin_frame_address(0);
   if (deadline != kNever) timers.push({deadline, record.index, record.ticket});
   running = nullptr;
   record.worker->context->suspend();
