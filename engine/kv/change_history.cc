@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
+#include "engine/kv/prefetch.h"
 
 namespace synchrodb {
 namespace {
@@ -40,6 +41,19 @@ RememberedChange remember(const Change& change, std::string& text) {
   kept.expiry_ms = change.record->expiry_ms;
   kept.version = change.record->version;
   return kept;
+}
+
+// The oldest entries left the cache long ago. Each is read when it is forgotten, and its blocks of
+// memory then hold the next new one.
+[[gnu::always_inline]] inline void prefetch_next_forgotten(
+    const std::deque<std::shared_ptr<const RememberedEntry>>& entries) {
+  constexpr std::size_t kAhead = 4;
+  constexpr std::size_t kMostText = 256;
+  if (entries.size() <= 2 * kAhead) return;
+  prefetch_bytes(entries[2 * kAhead].get(), sizeof(RememberedEntry));
+  const RememberedEntry& sooner = *entries[kAhead];
+  if (!sooner.changes.empty()) prefetch_bytes(sooner.changes.data(), sizeof(RememberedChange));
+  prefetch_bytes(sooner.text.data(), std::min(sooner.text.size(), kMostText));
 }
 
 }  // namespace
@@ -80,6 +94,7 @@ void ChangeHistory::on_changes(const EntryChanges& changes) {
 }
 
 std::size_t ChangeHistory::forget_oldest() {
+  prefetch_next_forgotten(entries_);
   const std::size_t freed = entries_.front()->bytes;
   begin_ = entries_.front()->index.next();
   bytes_ -= freed;
