@@ -192,6 +192,16 @@ constexpr std::array kRows{
                .example = "no",
                .help = "read from and write to many Redis clients in one system call, if the "
                        "kernel allows it (INFO: io_uring_active)"},
+    OptionSpec{.name = "busy-poll-us",
+               .group = kNetwork,
+               .domain = integer(0, 1'000),
+               .field = at<&S::network, &NetworkSettings::busy_poll_us>,
+               .unit = "us",
+               .runtime = true,
+               .example = "0",
+               .help = "while many linearizable reads wait for a nearby follower, the leader polls "
+                       "for so long before it sleeps, but never for longer than it has worked, and "
+                       "not on a single core; 0: it sleeps at once"},
 
     OptionSpec{.name = "requirepass",
                .group = kSecurity,

@@ -92,8 +92,9 @@ struct Loop::Impl {
   void resume(Record& record);
   bool is_stale(const TimerQueue::Item& item) const;
   void fire_timers();
-  void set_alarm(Instant now, Duration after_now);
+  void set_alarm(Instant due);
   void gather_events();
+  bool poll_for(kj::Promise<void>& event, Instant now, Instant due);
   void wait_for_events();
   void turn();
   void end_turn();
@@ -266,11 +267,12 @@ void Loop::Impl::gather_events() {
 
 // An alarm that will go off too early is left as it is. That costs one empty turn, where setting it
 // would cost a system call at every wait.
-void Loop::Impl::set_alarm(Instant now, Duration after_now) {
-  if (now < alarm_at && alarm_at <= now + after_now) return;
+void Loop::Impl::set_alarm(Instant due) {
+  const Instant now = monotonic_now();
+  if (now < alarm_at && alarm_at <= due) return;
   alarm = nullptr;
-  alarm_at = now + after_now;
-  alarm = fine_timer.after(after_now)
+  alarm_at = due;
+  alarm = fine_timer.after(std::max(due - now, Duration{1}))
               .then([this] {
                 alarm_at = kNever;
                 notify();
@@ -278,16 +280,32 @@ void Loop::Impl::set_alarm(Instant now, Duration after_now) {
               .eagerlyEvaluate(nullptr);
 }
 
+// Whether the wait is over: the event has happened, or a timer is due.
+bool Loop::Impl::poll_for(kj::Promise<void>& event, Instant now, Instant due) {
+  const Instant begin = now;
+  const Instant end = std::min(due, begin + loop.busy_poll_.allowance(begin));
+  if (end <= begin) return false;
+  bool happened = false;
+  while (!happened && now < end) {
+    happened = event.poll(loop.io_->waitScope);
+    now = monotonic_now();
+  }
+  loop.busy_poll_.note_polled(now - begin);
+  return happened || now >= due;
+}
+
 void Loop::Impl::wait_for_events() {
   while (!timers.empty() && is_stale(timers.earliest())) timers.pop();
   const Instant now = monotonic_now();
-  Duration longest = kLongestWait;
-  if (!timers.empty()) longest = std::min(longest, timers.earliest().deadline - now);
-  if (longest <= Duration{}) return;
-  set_alarm(now, longest);
+  Instant due = now + kLongestWait;
+  if (!timers.empty()) due = std::min(due, timers.earliest().deadline);
+  if (due <= now) return;
   auto paf = kj::newPromiseAndFulfiller<void>();
   waiting = paf.fulfiller.get();
-  paf.promise.wait(loop.io_->waitScope);
+  if (!poll_for(paf.promise, now, due)) {
+    set_alarm(due);
+    paf.promise.wait(loop.io_->waitScope);
+  }
   waiting = nullptr;
   nothing_left = monotonic_now();
   has_waited = true;
@@ -299,7 +317,9 @@ void Loop::Impl::turn() {
   fire_timers();
   run_ready_fibers();
   end_turn();
-  if (turn_observer) turn_observer(monotonic_now() - turn_began);
+  const Duration took = monotonic_now() - turn_began;
+  loop.busy_poll_.note_work(took);
+  if (turn_observer) turn_observer(took);
 }
 
 void Loop::Impl::end_turn() {

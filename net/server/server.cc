@@ -346,6 +346,12 @@ void Server::watch_options() {
   };
   limit_commands(options());
   config_.on_change("command-timeout-ms", limit_commands);
+  const auto limit_polling = [this](const ServerOptions& now) {
+    loop_.busy_poll().set_limit(
+        microseconds(may_run_on_several_cores() ? now.network.busy_poll_us : 0));
+  };
+  limit_polling(options());
+  config_.on_change("busy-poll-us", limit_polling);
   config_.on_change("maxclients", [this](const ServerOptions&) { fit_maxclients(); });
   config_.on_change("maxmemory", [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();
