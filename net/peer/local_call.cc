@@ -52,7 +52,7 @@ class LocalCall {
 };
 
 // A read waits for a follower's answer, and unlike a write for no disk. Under a lease, or without
-// followers, it is answered in the turn in which it was asked.
+// followers, it is usually answered in the turn in which it was asked.
 class ReadRound {
  public:
   explicit ReadRound(Loop& loop) : loop_(loop), began_(loop.turn_began()) {
