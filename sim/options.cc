@@ -121,6 +121,9 @@ constexpr std::array kOptions{
                "so many founding members begin as the first release and are upgraded one after "
                "another, by a restart, before the faults end"},
     OptionSpec{"groups", "groups", 1, 1, 64, "the slots are spread over so many Raft groups"},
+    OptionSpec{"faulted-group", "", 1, 1, 64,
+               "the group at which partition-isolate-leader, leadership-transfer, snapshot-now and "
+               "memory-limit aim; the last one, if there are fewer"},
     OptionSpec{"split-after-ms", "ms", 0, 0, 600'000'000,
                "the cluster runs with one group for about so long before the others are founded"},
     OptionSpec{

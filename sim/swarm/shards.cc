@@ -65,6 +65,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
   set("pipeline-order", draw.pick<std::int64_t>({0, 1}));
   if (draw.chance(1, 10) && shape.faults.empty()) delay_applying(plan);
+  set("faulted-group", Draw(seed, "faulted-group").between(1, option_value(plan, "groups")));
   // As servers forward. At a fixed interval, hundreds of clients can keep a leader that also serves
   // the operator's drills too busy to answer any of them.
   set("client-attempt-growth", 2);

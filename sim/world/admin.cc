@@ -83,9 +83,9 @@ void Admin::ask(NodeId node, const ConfigurationChange& change, std::function<vo
   });
 }
 
-void Admin::transfer(NodeId target) {
-  machine_.fibers.spawn("transfer", [this, target] {
-    const Outcome outcome = make_client().transfer(target);
+void Admin::transfer(GroupId group, NodeId target) {
+  machine_.fibers.spawn("transfer", [this, group, target] {
+    const Outcome outcome = make_client().group(group).transfer(target);
     if (outcome.kind == Outcome::Kind::kOk) {
       world_.counters.strike(FaultKind::kLeadershipTransfer);
     }

@@ -22,7 +22,7 @@ class Admin {
   // comes, is let be.
   void change(std::vector<ConfigurationChange> steps, std::size_t fewest,
               std::function<void()> done = {});
-  void transfer(NodeId target);
+  void transfer(GroupId group, NodeId target);
   // One change asked of one node, once.
   void ask(NodeId node, const ConfigurationChange& change, std::function<void()> done);
   void stop() { stopped_ = true; }

@@ -47,9 +47,12 @@ void Cluster::start_all() {
 }
 
 std::vector<std::int64_t> Cluster::take_clock_errors() {
-  const Process* leading = leader();
   seen_.resize(size());
-  const bool started = leading != nullptr && seen_[leading->index()].life != leading->life();
+  bool started = false;
+  for (GroupId id = kFirstGroup; id.value <= world_.oracles.groups(); id = id.next()) {
+    const Process* leading = leader(id);
+    started = started || (leading != nullptr && seen_[leading->index()].life != leading->life());
+  }
   bool right = true;
   std::int64_t slept = 0;
   for (const auto& process : processes_) slept += process->slept_leading().ns;

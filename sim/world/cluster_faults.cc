@@ -16,22 +16,22 @@ void Nemesis::begin_cluster(Active& active) {
   switch (active.kind) {
     case FaultKind::kLeadershipTransfer: {
       world_.counters.offer(active.kind);
-      const Process* leader = cluster_.leader();
+      const Process* leader = cluster_.leader(faulted_group());
       if (leader == nullptr) return;
-      std::vector<NodeId> targets = cluster_.configuration().voters;
+      std::vector<NodeId> targets = cluster_.configuration(faulted_group()).voters;
       if (!active.action->nodes.empty()) {
         std::erase_if(targets, [&](NodeId id) { return !strikes(active, id); });
       }
       std::erase(targets, leader->id());
       if (targets.empty()) return;
       world_.counters.apply(active.kind);
-      admin_.transfer(targets[random_.uniform(targets.size())]);
+      admin_.transfer(faulted_group(), targets[random_.uniform(targets.size())]);
       return;
     }
     case FaultKind::kSnapshotNow:
       for (const std::uint32_t victim : active.victims) {
         world_.counters.offer(active.kind);
-        Replica* replica = cluster_[victim].replica();
+        Replica* replica = cluster_[victim].replica(faulted_group());
         if (replica == nullptr) continue;
         world_.counters.apply(active.kind);
         if (replica->state_machine().applied() > Index{}) world_.counters.strike(active.kind);

@@ -113,7 +113,10 @@ DiskOptions Nemesis::nature_of_disks(const Plan& plan) {
 
 void Nemesis::start() {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
-    cluster_[i].on_leader = [this](Process& leader) { on_leader(leader); };
+    cluster_[i].on_leader = [this](Process& leader, GroupId group) {
+      if (group != kFirstGroup && group != faulted_group()) return;
+      world_.kernel.after(Duration{}, [this, &leader, group] { on_leader(leader, group); });
+    };
   }
   for (const FaultAction& action : plan_.faults) {
     if (is_nature(action)) continue;
@@ -244,6 +247,11 @@ const Nemesis::Active* Nemesis::latest(FaultKind kind, std::uint32_t victim) con
 
 std::int64_t Nemesis::parameter(const Active& active, std::string_view name) const {
   return value_of(*active.action, active.kind, name);
+}
+
+GroupId Nemesis::faulted_group() const {
+  const auto asked = static_cast<std::uint64_t>(option_value(plan_, "faulted-group"));
+  return GroupId{std::min(asked, cluster_.groups())};
 }
 
 std::vector<std::uint32_t> Nemesis::random_group(std::size_t size) {

@@ -85,6 +85,7 @@ class Nemesis {
   std::vector<std::uint32_t> victims_of(const FaultAction& action,
                                         std::optional<std::uint32_t> there);
   std::vector<std::uint32_t> random_group(std::size_t size);
+  GroupId faulted_group() const;
   std::vector<NodeId> node_ids() const;
   void trace(const Active& active, const char* what);
 
@@ -105,7 +106,7 @@ class Nemesis {
   std::optional<NodeId> chosen_victim(const Active& active) const;
   bool strikes(const Active& active, NodeId node) const;
   void cut(Active& active, const LinkSet& links);
-  void on_leader(Process& leader);
+  void on_leader(Process& leader, GroupId group);
   void clog(Active& active);
   // What many faults of one moment make of the links is worked out once, when all have begun.
   void refresh_links_soon();

@@ -50,7 +50,7 @@ void Nemesis::begin_network(Active& active) {
       return cut(active, partition_minority(ids, random_));
     case FaultKind::kPartitionIsolateOne:
     case FaultKind::kPartitionIsolateLeader: {
-      const Process* leader = cluster_.leader();
+      const Process* leader = cluster_.leader(faulted_group());
       const bool wants_leader = active.kind == FaultKind::kPartitionIsolateLeader;
       if (wants_leader && leader == nullptr) return world_.counters.offer(active.kind);
       const NodeId one = wants_leader ? leader->id() : cluster_[active.victims.front()].id();
@@ -87,10 +87,13 @@ void Nemesis::cut(Active& active, const LinkSet& links) {
 
 // A partition that follows the leader moves on to the new one; an operator who changes the
 // membership for a while asks each new leader at once.
-void Nemesis::on_leader(Process& leader) {
+void Nemesis::on_leader(Process& leader, GroupId group) {
   for (const auto& [serial, each] : active_) {
-    if (each->kind == FaultKind::kMembershipChange) change_membership_at(leader, *each);
+    if (each->kind == FaultKind::kMembershipChange && group == kFirstGroup) {
+      change_membership_at(leader, *each);
+    }
   }
+  if (group != faulted_group()) return;
   for (const auto& [serial, each] : active_) {
     if (each->kind != FaultKind::kPartitionIsolateLeader) continue;
     const std::int64_t follow = parameter(*each, "follow-ms");

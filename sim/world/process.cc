@@ -135,7 +135,7 @@ void Process::crash(bool power) {
   guest_.reset();
   env_.reset();
   paused_ = false;
-  transferring_ = false;
+  transferring_.clear();
   if (clock_.stopped()) clock_.start();
   for (Oracle& oracle : world_.oracles.all()) oracle.on_stop(index_);
 }
@@ -166,7 +166,7 @@ void Process::resume() {
   if (!paused_) return;
   paused_ = false;
   if (clock_.stopped()) {
-    if (leads()) slept_leading_ = slept_leading_ + (world_.kernel.now() - paused_since_);
+    if (leads_any()) slept_leading_ = slept_leading_ + (world_.kernel.now() - paused_since_);
     clock_.start();
   }
   record("resumed");
@@ -205,6 +205,13 @@ bool Process::leads(GroupId group) const {
   return p != nullptr && p->status().role == Role::kLeader;
 }
 
+bool Process::leads_any() const {
+  for (GroupId id = kFirstGroup; id.value <= world_.oracles.groups(); id = id.next()) {
+    if (leads(id)) return true;
+  }
+  return false;
+}
+
 void Process::record(const char* event, const char* subject, Term term, Index index, NodeId peer,
                      std::uint64_t extra) {
   world_.trace.record(TraceLine{world_.kernel.now().ns, static_cast<std::int32_t>(index_), event,
@@ -227,18 +234,17 @@ void Process::on_trace(GroupId group, const TraceEvent& event) {
   if (world_.oracles.groups() > 1) {
     world_.oracles.shards().on_committed(group, world_.oracles.of(group).commit_index());
   }
-  if (group != kFirstGroup) return;
-  mark_event(event);
-  note_transfer(event.kind);
-  if (event.kind == TraceKind::kBecameLeader && on_leader) {
-    world_.kernel.after(Duration{}, [this] { on_leader(*this); });
-  }
+  if (group == kFirstGroup) mark_event(event);
+  note_transfer(group, event.kind);
+  if (event.kind == TraceKind::kBecameLeader && on_leader) on_leader(*this, group);
 }
 
-void Process::note_transfer(TraceKind kind) {
-  if (kind == TraceKind::kTransferStarted) transferring_ = true;
-  if (kind == TraceKind::kTransferAborted || kind == TraceKind::kSteppedDown) transferring_ = false;
-  if (kind == TraceKind::kBecameFollower && std::exchange(transferring_, false)) {
+void Process::note_transfer(GroupId group, TraceKind kind) {
+  if (kind == TraceKind::kTransferStarted) transferring_.insert(group);
+  if (kind == TraceKind::kTransferAborted || kind == TraceKind::kSteppedDown) {
+    transferring_.erase(group);
+  }
+  if (kind == TraceKind::kBecameFollower && transferring_.erase(group) > 0) {
     handed_over_ = world_.kernel.now();
   }
 }

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,9 +75,9 @@ class Process final : public Observer {
   bool running() const { return env_ != nullptr; }
   bool paused() const { return paused_; }
   bool amid_long_command() const { return work_.amid_long_command(); }
-  // For how long its monotonic clock has stood still while its node led, in all.
+  // For how long its monotonic clock has stood still while its node led some group, in all.
   Duration slept_leading() const { return slept_leading_; }
-  // When a leadership transfer last ended its node's term.
+  // When a leadership transfer last ended its node's term in some group.
   TrueTime handed_over() const { return handed_over_; }
   // How often the process was started.
   std::uint64_t life() const { return life_; }
@@ -105,6 +106,7 @@ class Process final : public Observer {
   // Of the process's latest life; null if nobody watches.
   GroupHistories* histories() { return histories_.get(); }
   bool leads(GroupId group = kFirstGroup) const;
+  bool leads_any() const;
 
   // A fiber of the running node, which ends with the process.
   void spawn_in_node(const char* name, std::function<void(Node&)> work);
@@ -115,15 +117,16 @@ class Process final : public Observer {
     tear_ = tear;
   }
 
-  // Called on the event loop when the node has become leader, and when it has ended itself.
-  std::function<void(Process&)> on_leader;
+  // Called by whatever made the node a group's leader.
+  std::function<void(Process&, GroupId)> on_leader;
+  // Called on the event loop.
   std::function<void(Process&)> on_ended_itself;
   // Called with each event, as the trace names it, by whatever caused it. Empty costs nothing.
   std::function<void(const Process&, const char* event)> on_event;
 
  private:
   void on_trace(GroupId, const TraceEvent& event) override;
-  void note_transfer(TraceKind kind);
+  void note_transfer(GroupId group, TraceKind kind);
   void on_appended(GroupId, const std::vector<EntryRef>& entries) override;
   void on_applied(GroupId, const Entry& entry, std::uint64_t state) override;
   void on_worked(GroupId, std::size_t units) override;
@@ -184,7 +187,7 @@ class Process final : public Observer {
   bool paused_ = false;
   TrueTime paused_since_;
   Duration slept_leading_;
-  bool transferring_ = false;
+  std::set<GroupId> transferring_;
   TrueTime handed_over_;
   bool fatal_ = false;
   bool retired_ = false;

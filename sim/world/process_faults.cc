@@ -118,9 +118,10 @@ void Nemesis::watch_memory(std::uint64_t serial) {
   const auto limit = static_cast<std::size_t>(parameter(*active, "bytes"));
   for (const std::uint32_t victim : std::vector<std::uint32_t>(active->victims)) {
     Process& process = cluster_[victim];
-    if (process.protocol() == nullptr) continue;
+    const Protocol* protocol = process.protocol(faulted_group());
+    if (protocol == nullptr) continue;
     world_.counters.offer(FaultKind::kMemoryLimit);
-    if (process.protocol()->status().log_bytes <= limit) continue;
+    if (protocol->status().log_bytes <= limit) continue;
     SOMETIMES(true, "a process outgrew its memory");
     crash_and_restart(process, false, seconds(1), FaultKind::kMemoryLimit);
   }

@@ -18,19 +18,75 @@ std::string names_of(const std::vector<NodeId>& nodes) {
   return names;
 }
 
+std::string despite(Duration outage, const std::vector<NodeId>& majority) {
+  return " for " + std::to_string(outage.ns / 1'000'000) + " ms, although " + names_of(majority) +
+         ", a majority, run undisturbed and reach each other";
+}
+
 }  // namespace
 
 ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
-                           Duration patience, bool log_leases)
+                           Duration patience, bool log_leases, std::uint64_t groups)
     : cluster_(cluster),
       conditions_(conditions),
       workload_(workload),
       patience_(patience),
       log_leases_(log_leases),
       connected_(workload.services().size()),
-      misses_(workload.services().size()) {}
+      misses_(workload.services().size()),
+      groups_(groups > 1 ? groups : 0) {}
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
+  std::optional<std::string> client = unserved_client(now);
+  std::optional<std::string> group = leaderless_group(now);
+  return client ? client : group;
+}
+
+std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
+  const TrueTime before{now.ns - patience_.ns};
+  GroupId group;
+  for (Leadership& leadership : groups_) {
+    group = group.next();
+    if (is_led(group, now)) {
+      leadership.led = now;
+      continue;
+    }
+    note_unsettled(group, leadership, now);
+    if (leadership.led > before) continue;
+    const std::vector<NodeId> majority = majority_since(before);
+    const auto is_unsettled = [&](NodeId node) { return leadership.unsettled[node] > before; };
+    if (majority.empty() || std::ranges::any_of(majority, is_unsettled)) continue;
+    return "group " + std::to_string(group.value) + " had no leader" +
+           despite(now - std::exchange(leadership.led, now), majority);
+  }
+  return std::nullopt;
+}
+
+bool ServiceWatch::is_led(GroupId group, TrueTime now) const {
+  const Process* leader = cluster_.leader(group);
+  if (leader == nullptr || leader->paused()) return false;
+  const Term term = leader->protocol(group)->status().term;
+  const auto follows = [&](NodeId voter) {
+    const Process* process = cluster_.find(voter);
+    if (process == nullptr || process->protocol(group) == nullptr) return false;
+    const ProtocolStatus status = process->protocol(group)->status();
+    return status.leader == leader->id() && status.term == term &&
+           conditions_.linked_since(process->index(), leader->index()) < now;
+  };
+  const std::vector<NodeId>& voters = leader->protocol(group)->configuration().voters;
+  return static_cast<std::size_t>(std::ranges::count_if(voters, follows)) * 2 > voters.size();
+}
+
+void ServiceWatch::note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    const Protocol* protocol = cluster_[i].protocol(group);
+    if (protocol == nullptr || protocol->configuration() != conditions_.configuration(i)) {
+      leadership.unsettled[cluster_[i].id()] = now;
+    }
+  }
+}
+
+std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
   const TrueTime lately = std::exchange(looked_, now);
   for (std::size_t i = 0; i < connected_.size(); ++i) {
     const Service& service = workload_.services()[i];
@@ -44,9 +100,7 @@ std::optional<std::string> ServiceWatch::look(TrueTime now) {
     const std::int64_t since = overdue ? *asked : misses_[i].first.ns;
     told_ = now;
     for (Misses& misses : misses_) misses.count = 0;
-    return "no " + service.name + " was served for " +
-           std::to_string((now.ns - since) / 1'000'000) + " ms, although " + names_of(majority) +
-           ", a majority, run undisturbed and reach each other";
+    return "no " + service.name + " was served" + despite(Duration{now.ns - since}, majority);
   }
   return std::nullopt;
 }
@@ -91,7 +145,7 @@ bool ServiceWatch::could_serve(NodeId node, TrueTime now) const {
   if (process == nullptr) return false;
   const std::uint32_t machine = process->index();
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
-    if (cluster_[i].leads() && conditions_.linked_since(machine, i) > before) return false;
+    if (cluster_[i].leads_any() && conditions_.linked_since(machine, i) > before) return false;
   }
   std::vector<std::uint32_t> chosen{machine};
   return may_begin_majority(machine, before) && extend(chosen, 0, before);

@@ -11,11 +11,15 @@
 // does not matter. A client that is connected to one node counts as asking while that node is of
 // the majority and reaches the leader; so does one whose blocking command has a timeout.
 //
+// With several groups, an answer of one says nothing of the others. So such a majority is also owed
+// a leader in each group, if it has known that group for so long, with the members of the first.
+//
 // Whoever lets nothing resign that has lost its quorum (option check-quorum 0) or lets the others
 // depose leaders at will (pre-vote 0) cannot promise this; the swarm tolerates it in such runs.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,7 +36,7 @@ class ServiceWatch {
   // `log_leases`: a new leader waits out its predecessor's lease, so that time begins anew with
   // each completed leadership transfer.
   ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
-               Duration patience, bool log_leases);
+               Duration patience, bool log_leases, std::uint64_t groups);
 
   // After each Conditions::look(). What was owed and not served, once for each outage; nothing: all
   // is well.
@@ -56,6 +60,17 @@ class ServiceWatch {
     TrueTime last;
   };
 
+  // Of one group: when these were seen last.
+  struct Leadership {
+    TrueTime led;
+    std::map<NodeId, TrueTime> unsettled;  // a node without the group, or with other members in it
+  };
+
+  std::optional<std::string> unserved_client(TrueTime now);
+  std::optional<std::string> leaderless_group(TrueTime now);
+  // Whether a majority of its voters follows one leader, which runs and reaches them.
+  bool is_led(GroupId group, TrueTime now) const;
+  void note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const;
   void count_misses(const Service& service, Misses& misses, bool asked, TrueTime now) const;
   // One that has had its time to begin serving; empty: there is none.
   std::vector<NodeId> owing_majority(TrueTime now) const;
@@ -74,8 +89,9 @@ class ServiceWatch {
   const Workload& workload_;
   Duration patience_;
   bool log_leases_;
-  std::vector<Asking> connected_;  // for each service
-  std::vector<Misses> misses_;     // likewise
+  std::vector<Asking> connected_;   // for each service
+  std::vector<Misses> misses_;      // likewise
+  std::vector<Leadership> groups_;  // none with one group
   TrueTime looked_;
   TrueTime told_;  // the last outage's end, as far as it is known
 };

@@ -144,7 +144,7 @@ World::World(const Plan& plan, const RunOptions& options)
     const bool log_leases = node_options(plan_).raft.lease == LeaseKind::kLog;
     service_ = std::make_unique<ServiceWatch>(*cluster_, *conditions_, workload_,
                                               liveness_budget() + excused_by_long_commands(plan_),
-                                              log_leases);
+                                              log_leases, oracles_.groups());
     nemesis_->on_last = [this](std::uint32_t machine) { end_early(machine); };
   }
   cluster_->on_ids_changed = [this] {

@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
+
 #include "consensus/defects.h"
 #include "sim/run.h"
 
@@ -46,6 +49,25 @@ TEST(ServiceWatch, ALeaderWithoutAQuorumMakesWayInTime) {
     const RunResult other = run(bridged(key));
     EXPECT_EQ(other.verdict, Verdict::kOk) << key << ": " << other.violated << other.detail;
   }
+}
+
+TEST(ServiceWatch, AnswersOfOneGroupDoNotExcuseAnother) {
+  std::set<std::string> convicted;
+  for (std::uint64_t key = 0; key < 30; ++key) {
+    Plan plan = bridged(key);
+    plan.options["groups"] = 4;
+    plan.workload.keys = 30;
+    const RunResult correct = run(plan);
+    EXPECT_EQ(correct.verdict, Verdict::kOk) << key << ": " << correct.violated << correct.detail;
+    plan.options["check-quorum"] = 0;
+    const RunResult result = run(plan);
+    if (!result.detail.starts_with("group ")) continue;
+    EXPECT_EQ(result.violated, "majority-not-served");
+    EXPECT_THAT(result.detail,
+                testing::ContainsRegex("^group [1-4] had no leader for 1[0-9]{4} ms"));
+    convicted.insert(result.detail.substr(0, 7));
+  }
+  EXPECT_THAT(convicted, testing::IsSupersetOf({"group 1", "group 2"}));
 }
 
 TEST(ServiceWatch, ALeaderThatNeverResignsIsConvicted) {

@@ -38,6 +38,36 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
   }
 }
 
+// Of three groups on three nodes, the first in which `event` follows the fault; 0: none.
+std::uint64_t group_struck(const char* fault, std::int64_t faulted_group, std::string_view event) {
+  Plan plan;
+  plan.nodes = 3;
+  plan.time = seconds(14);
+  plan.faulty_time = seconds(12);
+  plan.workload = {"register", 4, 20'000, 30, {{"read", 1}, {"write", 1}}};
+  plan.options = {{"groups", 3}, {"faulted-group", faulted_group}};
+  plan.faults = {{fault, seconds(8), seconds(2), {}, "all", {}}};
+  std::uint64_t group = 0;
+  RunOptions options;
+  options.trace_lines = [&](const TraceLine& line) {
+    if (line.time_ns < seconds(8).ns || group != 0) return;
+    if (line.event == event) group = 1;
+    if (line.event == std::string_view("in-group") && line.subject == event) {
+      group = line.extra;
+    }
+  };
+  EXPECT_EQ(run(plan, options).verdict, Verdict::kOk);
+  return group;
+}
+
+TEST(Shards, FaultsAimAtTheFaultedGroup) {
+  for (const auto& [asked, group] : {std::pair(1, 1U), std::pair(2, 2U), std::pair(9, 3U)}) {
+    EXPECT_EQ(group_struck("partition-isolate-leader", asked, "became-leader"), group);
+    EXPECT_EQ(group_struck("leadership-transfer", asked, "transfer-started"), group);
+    EXPECT_EQ(group_struck("snapshot-now", asked, "snapshot-taken"), group);
+  }
+}
+
 TEST(Shards, WithoutFaultsNoClientNoticesAMove) {
   PlanShape shape = sharded(4);
   shape.faults = {"none"};
