@@ -29,19 +29,24 @@ void BatchBuilder::reserve(std::uint64_t length) {
   sectors_ = std::move(larger);
 }
 
-void BatchBuilder::add_sector() {
-  if (!sectors_.empty() && sectors_.size() % kBytesBetweenPauses == 0) pause_();
-  sectors_.resize(sectors_.size() + kSector, '\0');
+// As many as `length` bytes need, up to the next pause: to clear them one by one takes far longer.
+void BatchBuilder::add_sectors(std::size_t length) {
+  const std::size_t since_pause = sectors_.size() % kBytesBetweenPauses;
+  if (!sectors_.empty() && since_pause == 0) pause_();
+  const std::size_t added =
+      std::min<std::size_t>(sectors_for(length) * kSector, kBytesBetweenPauses - since_pause);
+  sectors_.resize(sectors_.size() + added, '\0');
 }
 
 void BatchBuilder::append(const char* bytes, std::size_t length) {
   reserve(length_ + length);
   while (length > 0) {
     const std::size_t filled = length_ % kSectorPayload;
-    if (filled == 0) add_sector();
+    const std::size_t sector = length_ / kSectorPayload * kSector;
+    if (sector == sectors_.size()) add_sectors(length);
     const std::size_t part = std::min(length, kSectorPayload - filled);
     // Not memcpy, which gcc turns into a slow `rep movsq` because it knows a bound of the size.
-    std::memmove(&sectors_[sectors_.size() - kSectorPayload + filled], bytes, part);
+    std::memmove(&sectors_[sector + kSector - kSectorPayload + filled], bytes, part);
     bytes += part;
     length -= part;
     length_ += part;
@@ -91,7 +96,7 @@ void BatchBuilder::pad_to_leave(std::size_t free) {
 
 std::string_view BatchBuilder::seal(std::uint64_t segment, std::uint32_t first_sector,
                                     std::uint64_t sequence, std::uint64_t watermark) {
-  if (sectors_.empty()) add_sector();
+  if (sectors_.empty()) add_sectors(1);
   const auto count = static_cast<std::uint32_t>(sectors_.size() / kSector);
   for (std::uint32_t i = 0; i < count; ++i) {
     if (i > 0 && i * kSector % kBytesBetweenPauses == 0) pause_();

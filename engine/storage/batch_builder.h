@@ -38,7 +38,7 @@ class BatchBuilder {
  private:
   void append(const char* bytes, std::size_t length);
   void record(RecordType type, GroupId group, std::string_view fixed, std::string_view payload);
-  void add_sector();
+  void add_sectors(std::size_t length);
 
   std::function<void()> pause_;
   std::string sectors_;

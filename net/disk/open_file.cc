@@ -55,6 +55,8 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
     const OnExit settled([&] { settle(job); });
     loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
   }
+  if (!job.pieces.empty() && job.pieces.front().direct)
+    spare_ = std::move(job.pieces.front().bytes);
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
   return {};
@@ -96,7 +98,9 @@ void OpenFile::buffer(std::uint64_t offset, std::string_view bytes, bool direct)
   if (!pieces_.empty() && pieces_.back().offset + pieces_.back().bytes.size() == offset) {
     pieces_.back().bytes.append(bytes);
   } else {
-    pieces_.push_back({offset, AlignedBytes(bytes), direct});
+    AlignedBytes copy = std::exchange(spare_, {});
+    copy.assign(bytes);
+    pieces_.push_back({offset, std::move(copy), direct});
   }
 }
 

@@ -90,6 +90,7 @@ class OpenFile {
   bool direct_;
   std::vector<Piece> pieces_;  // in the order of writing
   std::size_t buffered_ = 0;
+  AlignedBytes spare_;  // within a run of large batches: the last one's memory, for the next
   // A sync failed, or bytes were lost whose write had been accepted. The page cache may take them
   // for clean now, so that a second sync would succeed and lie: there is none.
   std::optional<Error> failed_;

@@ -95,12 +95,19 @@ kj::Promise<void> CoalescingStream::write(kj::ArrayPtr<const kj::ArrayPtr<const 
 }
 
 void CoalescingStream::queue(std::string_view bytes) {
+  // A system call of its own costs less than a copy of so many bytes.
+  if (bytes.size() > kMostBuffered && queued_.empty()) bytes.remove_prefix(send_directly(bytes));
   const auto* first = reinterpret_cast<const kj::byte*>(bytes.data());
   queued_.insert(queued_.end(), first, first + bytes.size());
 }
 
 bool CoalescingStream::flush_now() {
-  if (flush_ == Flush::kNone && writable() && send_directly()) return true;
+  if (flush_ == Flush::kNone && writable()) {
+    const std::size_t sent =
+        send_directly({reinterpret_cast<const char*>(queued_.data()), queued_.size()});
+    queued_.erase(queued_.begin(), queued_.begin() + static_cast<std::ptrdiff_t>(sent));
+    if (queued_.empty()) return true;
+  }
   urgent_ = true;
   if (!broken_ && flush_ != Flush::kUnderWay) {  // cancels one that is only scheduled
     flusher_ = kj::evalNow([this] { return flush(); }).eagerlyEvaluate([this](kj::Exception&&) {
@@ -110,16 +117,15 @@ bool CoalescingStream::flush_now() {
   return writable();
 }
 
-// Whether the socket has taken all that is queued. This saves the six promises of a write, twice in
-// every read round. An error is left to the write that follows.
-bool CoalescingStream::send_directly() {
+// How many bytes the socket has taken. This saves the six promises of a write, twice in every read
+// round. An error is left to the write that follows.
+std::size_t CoalescingStream::send_directly(std::string_view bytes) {
   const int socket = inner_->getFd().orDefault(-1);
-  if (socket < 0) return false;
-  const ssize_t sent = ::send(socket, queued_.data(), queued_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (sent <= 0) return false;
-  queued_.erase(queued_.begin(), queued_.begin() + sent);
+  if (socket < 0 || bytes.empty() || broken_ || flush_ == Flush::kUnderWay) return 0;
+  const ssize_t sent = ::send(socket, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (sent <= 0) return 0;
   unacknowledged_ = 0;
-  return queued_.empty();
+  return static_cast<std::size_t>(sent);
 }
 
 bool CoalescingStream::may_wait(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> message) const {

@@ -98,7 +98,7 @@ class CoalescingStream final : public kj::AsyncIoStream {
   void flush_later();
   void flush_this_turn();
   kj::Promise<void> flush();
-  bool send_directly();
+  std::size_t send_directly(std::string_view bytes);
   void fail();
 
   kj::Own<kj::AsyncIoStream> inner_;

@@ -186,6 +186,31 @@ TEST(FrameChannel, AFlushDoesNotWaitForTheLoop) {
   EXPECT_EQ(got, message + frame);
 }
 
+// Large frames bypass the queue where they can. The largest does not fit the socket's buffer.
+RC_GTEST_PROP(FrameChannel, LargeFramesOvertakeNothing, ()) {
+  kj::AsyncIoContext io = kj::setupAsyncIo();
+  kj::TwoWayPipe pipe = io.provider->newTwoWayPipe();
+  End near(kj::mv(pipe.ends[0]));
+  std::string sent;
+  std::string got;
+  for (char filling = 'a'; filling < 'i'; ++filling) {
+    const std::string frame = frame_of(*rc::gen::element<std::size_t>(1, 5000, 40'000), filling);
+    near.channel.send(frame);
+    sent += frame;
+    if (*rc::gen::arbitrary<bool>()) near.channel.flush();
+    if (*rc::gen::arbitrary<bool>()) continue;
+    // This makes room in the socket, while a write of the loop's is still under way.
+    std::string part(sent.size(), '\0');
+    const ssize_t read =
+        ::recv(KJ_ASSERT_NONNULL(pipe.ends[1]->getFd()), part.data(), part.size(), MSG_DONTWAIT);
+    got.append(part, 0, static_cast<std::size_t>(std::max<ssize_t>(read, 0)));
+  }
+  near.channel.flush();
+  std::string rest(sent.size() - got.size(), '\0');
+  if (!rest.empty()) pipe.ends[1]->read(rest.data(), rest.size()).wait(io.waitScope);
+  RC_ASSERT((got + rest == sent));
+}
+
 // How many times the frame was sent; 0: the connection never backs up.
 std::size_t back_up(End& end, const std::string& frame, kj::WaitScope& scope) {
   for (std::size_t sent = 1; sent < 1000; ++sent) {
