@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
+#include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
 #include "engine/kv/large_replies.h"
 #include "engine/session/connection.h"
@@ -40,6 +41,20 @@ std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) 
   return slot;
 }
 
+// Where the command puts keys; empty: into the connection's database. Commands that differ in this
+// never share an entry. It would give keys of one name in two databases the same version, and WATCH
+// could not tell them apart after a SWAPDB.
+std::string_view destination_of(const std::vector<std::string>& argv) {
+  if (equals_ignoring_case(argv[0], "swapdb")) return "nowhere";
+  if (equals_ignoring_case(argv[0], "move")) return argv.back();
+  if (!equals_ignoring_case(argv[0], "copy")) return {};
+  std::string_view database;
+  for (std::size_t i = 3; i + 1 < argv.size(); ++i) {
+    if (equals_ignoring_case(argv[i], "db")) database = argv[++i];
+  }
+  return database;
+}
+
 // Nobody has answered in time. The rest of a batch that is run command by command then fails too,
 // as the whole batch would have: otherwise each of a thousand would wait for a timeout of its own.
 bool is_unserved(const Outcome& outcome) {
@@ -54,8 +69,10 @@ void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, b
   const std::optional<std::uint16_t> slot = per_slot ? only_slot_of(argv) : std::nullopt;
   const GroupId group = slot ? gateway_.routes().map.owner(*slot) : gateway_.group_for(argv);
   const bool spreads = slot && in_slots_.size() == places_.size();
+  const bool alike =
+      pending_.commands.empty() || destination_of(argv) == destination_of(pending_.commands.back());
   const bool fits =
-      ((group && group == pending_group_) || spreads) && pending_.database == database;
+      ((group && group == pending_group_) || spreads) && pending_.database == database && alike;
   if (pending_.commands.size() >= kMostBatchedCommands ||
       (!writes && pending_reads_ >= most_reads_) ||
       (!pending_.commands.empty() && (pending_bytes_ + bytes > kMostBatchedBytes || !fits))) {

@@ -33,6 +33,51 @@ TEST_F(PipelineTest, AConnectionAnswersNothingAfterAWriteOfUnknownOutcome) {
   EXPECT_EQ(connection.take_replies(), std::vector<Reply>{Reply::status("PONG")});
 }
 
+// The keys that one entry writes have one version, which is all that WATCH compares.
+TEST_F(PipelineTest, DoesNotHideASwapOfDatabasesFromAWatch) {
+  using testing::Argv;
+  machine_.upgrade();
+  nodes_.then_reply(Reply::integer(7), Index{7});  // opens the session
+  nodes_.then_reply(Reply::error("ERR the entries are applied below"), Index{8});
+  Gateway gateway = make_gateway();
+  Session session;
+  Connection connection(gateway, session, time_, [](const auto&, Duration, Reply&) {});
+  for (const Argv& between : {Argv{"MOVE", "k", "1"}, Argv{"copy", "k", "k", "db", "1", "REPLACE"},
+                              Argv{"SWAPDB", "0", "1"}}) {
+    SCOPED_TRACE(between[0]);
+    machine_.run({"FLUSHALL"});
+    nodes_.payloads.clear();
+    connection.add({"SET", "k", "other"});
+    connection.add(between);
+    connection.add({"SET", "k", "watched"});
+    connection.finish();
+    for (const std::string& payload : nodes_.payloads) {
+      Request request = decode(payload).value();
+      request.session = {};
+      request.sequence = 0;
+      machine_.apply(request);
+    }
+    Request exec;
+    exec.transaction = true;
+    exec.watched.push_back({"k", machine_.state().version_of("k")});
+    ASSERT_EQ(machine_.read({"GET", "k"}), Reply::bulk("watched"));
+    machine_.run({"SWAPDB", "0", "1"});
+    ASSERT_EQ(machine_.read({"GET", "k"}), Reply::bulk("other"));
+    EXPECT_EQ(machine_.apply(exec), Reply::nil_array());
+  }
+}
+
+TEST_F(PipelineTest, MovesManyKeysToOneDatabaseInOneEntry) {
+  machine_.upgrade();
+  nodes_.then(Status::kOk);
+  Gateway gateway = make_gateway();
+  Session session;
+  Connection connection(gateway, session, time_, [](const auto&, Duration, Reply&) {});
+  for (const char* key : {"a", "b", "c"}) connection.add({"MOVE", key, "1"});
+  connection.finish();
+  EXPECT_EQ(decode(nodes_.payloads.back()).value().commands.size(), 3U);
+}
+
 // "b" and "c" are in the first group, "a" and "d" in the second.
 class PipelineOverGroups : public PipelineTest {
  protected:
