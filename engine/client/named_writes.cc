@@ -3,6 +3,7 @@
 //
 // Any number of clients may work on one write at once, and any of them may die at any point.
 #include <utility>
+#include <vector>
 
 #include "engine/client/client.h"
 #include "engine/client/retry.h"
@@ -11,10 +12,12 @@
 namespace synchrodb {
 namespace {
 
-Request closing(SessionId session) {
+// A place whose forwarding address counts more than `moves` stays, and answers with that address.
+Request closing(SessionId session, std::uint64_t moves) {
   Request request;
   request.kind = RequestKind::kCloseSession;
   request.session = session;
+  request.sequence = moves;
   return request;
 }
 
@@ -117,7 +120,9 @@ class Client::NamedWrite {
   }
 
   // If this is lost, the place is evicted in time.
-  void close(const SessionPlace& place) { client_.group(place.group).post(closing(place.session)); }
+  void close(const SessionPlace& place) {
+    client_.group(place.group).post(closing(place.session, place.moves + 1));
+  }
 
   void go_to(const SessionPlace& place) {
     place_ = place;
@@ -144,13 +149,25 @@ Outcome Client::execute_for(const Request& request) {
   return NamedWrite(*this, request).run();
 }
 
+// From the last place back to the first: any request may be sent again, here or by the caller, and
+// must still find the way to the place that executes writes.
 Outcome Client::close_for(SessionId session) {
   routes().sessions.forget(session);
-  Outcome outcome = group(options_.group).execute_for(closing(session));
-  while (const std::optional<SessionPlace> address = address_in(outcome)) {
-    outcome = group(address->group).execute_for(closing(address->session));
+  std::vector<SessionPlace> way{SessionPlace{.group = options_.group, .session = session}};
+  std::uint64_t gone = 0;  // the moves of the place that was closed last
+  while (true) {
+    const SessionPlace place = way.back();
+    Outcome outcome = group(place.group).execute_for(closing(place.session, gone));
+    if (const std::optional<SessionPlace> address = address_in(outcome)) {
+      way.push_back(*address);
+      continue;
+    }
+    // "Not executed" would promise that the session still takes writes.
+    if (gone > 0 && outcome.kind == Outcome::Kind::kFailed) outcome.kind = Outcome::Kind::kUnknown;
+    way.pop_back();
+    if (way.empty() || !outcomes::answered(outcome)) return outcome;
+    gone = place.moves;
   }
-  return outcome;
 }
 
 }  // namespace synchrodb

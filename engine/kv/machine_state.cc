@@ -163,7 +163,7 @@ Reply MachineState::apply_request(std::string_view payload) {
     case RequestKind::kOpenSession:
       return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
     case RequestKind::kCloseSession:
-      return shard_steps::close_session(sessions, head.session);
+      return shard_steps::close_session(sessions, head.session, head.sequence);
     case RequestKind::kStamp:
       return Reply::nil();
     case RequestKind::kExecute:

@@ -281,7 +281,11 @@ TEST_F(TwoGroups, ASessionThatHasMovedOnlyTellsItsLatestAddress) {
   Request close;
   close.kind = RequestKind::kCloseSession;
   close.session = session;
+  close.sequence = there.moves;
   EXPECT_EQ(first_.apply(close), later.refusal());
+  EXPECT_EQ(first_.state().session_count(), 1U);
+  close.sequence = later.moves;
+  EXPECT_EQ(first_.apply(close), Reply::ok());
   EXPECT_EQ(first_.state().session_count(), 0U);
 }
 

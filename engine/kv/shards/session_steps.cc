@@ -41,10 +41,12 @@ bool has_moved(const ClientSessions& sessions, SessionId id) {
   return address_of(sessions, id).has_value();
 }
 
-Reply close_session(ClientSessions& sessions, SessionId id) {
+Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves) {
   const std::optional<SessionPlace> address = address_of(sessions, id);
+  // This reply may be lost, and nobody else may know the address.
+  if (address && address->moves > moves) return address->refusal();
   sessions.close(id);
-  return address ? address->refusal() : Reply::ok();
+  return Reply::ok();
 }
 
 }  // namespace synchrodb::shard_steps

@@ -36,8 +36,9 @@ Reply read_part(MachineState& state, const ReadContext& context, const ShardStep
 std::optional<Reply> forward_session(MachineState& state, const RequestHead& head,
                                      ClientSessions::Session& session);
 bool has_moved(const ClientSessions& sessions, SessionId id);
-// OK, or such a refusal: the session's next place is to be closed, too.
-Reply close_session(ClientSessions& sessions, SessionId id);
+// OK, or such a refusal if the forwarding address counts more than `moves` (the request's
+// sequence). The session then stays: its next place is to be closed first.
+Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves);
 
 // directory_steps.cc
 Reply plan(const Call& call);

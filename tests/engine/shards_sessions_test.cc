@@ -1,0 +1,117 @@
+// Closing a session that has moved, at another node than the one that writes in it. "b" is in the
+// first group, "a" in the second.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <utility>
+
+#include "engine/client/client.h"
+#include "tests/engine/support/one_fiber.h"
+#include "tests/engine/support/two_groups.h"
+
+namespace synchrodb::testing {
+namespace {
+
+class ClosingSessions : public TwoGroups, private Transport {
+ protected:
+  ClosingSessions() {
+    open();
+    switch_over();
+  }
+
+  void open_and_move_session() {
+    session_ = first_.open_session();
+    ASSERT_EQ(write("a"), Reply::ok());
+    ASSERT_EQ(second_.state().session_count(), 1U);
+    closes_ = 0;
+  }
+  Reply write(const char* key) {
+    Request request = one_command({"SET", key, "v"});
+    request.session = session_;
+    request.sequence = ++sequence_;
+    return writer_.execute_for(request).reply;
+  }
+  Outcome::Kind close_session() {
+    Request request;
+    request.kind = RequestKind::kCloseSession;
+    request.session = session_;
+    return closer_.execute_for(request).kind;
+  }
+  void expect_closed(const char* key) {
+    EXPECT_EQ(first_.state().session_count(), 0U);
+    EXPECT_EQ(second_.state().session_count(), 0U);
+    EXPECT_TRUE(write(key).has_error_code("SESSIONEXPIRED"));
+  }
+
+  int closes_ = 0;
+  int lost_close_ = 0;  // it is applied, and its reply never comes
+  GroupId unreachable_;
+  std::function<void()> before_close_ = [] {};
+
+ private:
+  bool send(PeerMessage) override { return true; }
+  void serve(PeerHandler*) override {}
+  void call(NodeId, ClientRequest request, Instant, Done done) override {
+    if (request.group == unreachable_) return done(Error{ErrorCode::kUnavailable, "no link"});
+    const bool closes = decode(request.payload).value().kind == RequestKind::kCloseSession;
+    const bool lost = closes && ++closes_ == lost_close_;
+    if (closes) before_close_();
+    Machine& machine = request.group == kFirstGroup ? first_ : second_;
+    ClientReply answer;
+    answer.status = ClientReply::Status::kOk;
+    answer.reply = machine.apply_payload(std::move(request.payload));
+    if (lost) return done(Error{ErrorCode::kTimeout, "no answer"});
+    done(std::move(answer));
+  }
+
+  OneFiber time_;
+  Counting random_;
+  Client writer_{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
+  Client closer_{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
+  SessionId session_;
+  std::uint64_t sequence_ = 0;
+};
+
+TEST_F(ClosingSessions, ReachesTheLastPlaceWhicheverReplyIsLost) {
+  for (const int lost : {1, 2, 3}) {
+    SCOPED_TRACE(lost);
+    open_and_move_session();
+    lost_close_ = lost;
+    EXPECT_EQ(close_session(), Outcome::Kind::kOk);
+    lost_close_ = 0;
+    expect_closed("a");
+  }
+}
+
+TEST_F(ClosingSessions, SucceedsOnlyOnceTheLastPlaceHasAnswered) {
+  open_and_move_session();
+  unreachable_ = kSecond;
+  EXPECT_EQ(close_session(), Outcome::Kind::kFailed);
+  EXPECT_EQ(close_session(), Outcome::Kind::kFailed);
+  unreachable_ = {};
+  EXPECT_EQ(close_session(), Outcome::Kind::kOk);
+  expect_closed("a");
+}
+
+// The writer closes the place that it leaves: to find a place gone proves nothing yet.
+TEST_F(ClosingSessions, FollowsASessionThatMovesMeanwhile) {
+  open_and_move_session();
+  before_close_ = [this] {
+    if (closes_ != 2) return;
+    EXPECT_EQ(write("b"), Reply::ok());
+  };
+  EXPECT_EQ(close_session(), Outcome::Kind::kOk);
+  expect_closed("b");
+}
+
+TEST_F(ClosingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
+  open_and_move_session();
+  before_close_ = [this] {
+    if (closes_ == 2) unreachable_ = kFirstGroup;
+  };
+  EXPECT_EQ(close_session(), Outcome::Kind::kUnknown);
+  EXPECT_EQ(second_.state().session_count(), 0U);
+}
+
+}  // namespace
+}  // namespace synchrodb::testing
