@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/hash.h"
+#include "sim/options.h"
 #include "sim/shrink/ddmin.h"
 
 namespace synchrodb::sim {
@@ -67,6 +68,7 @@ void Shrinker::run() {
     steps = path_.size();
     pass("faults", &Shrinker::shrink_faults);
     pass("nodes", &Shrinker::shrink_nodes);
+    pass("groups", &Shrinker::shrink_groups);
     pass("clients", &Shrinker::shrink_clients);
     pass("operations", &Shrinker::shrink_kinds);
     pass("keys", &Shrinker::shrink_keys);
@@ -178,6 +180,15 @@ void Shrinker::shrink_keys() {
   for (const std::uint32_t keys : smaller_numbers(1, best_.workload.keys)) {
     Plan candidate = best_;
     candidate.workload.keys = keys;
+    if (attempt_noisy(candidate)) return;
+  }
+}
+
+void Shrinker::shrink_groups() {
+  const auto most = static_cast<std::uint32_t>(option_value(best_, "groups"));
+  for (const std::uint32_t groups : smaller_numbers(1, most)) {
+    Plan candidate = best_;
+    candidate.options["groups"] = groups;
     if (attempt_noisy(candidate)) return;
   }
 }

@@ -34,6 +34,7 @@ class Shrinker {
   void shrink_clients();
   void shrink_kinds();
   void shrink_keys();
+  void shrink_groups();
   void shrink_time();
   void shrink_rate();
   void shrink_options();

@@ -7,6 +7,7 @@
 #include <set>
 #include <stdexcept>
 
+#include "sim/options.h"
 #include "sim/shrink/ddmin.h"
 
 namespace synchrodb::sim {
@@ -97,6 +98,16 @@ TEST(Shrink, LeavesWhatIsNeededAlone) {
   EXPECT_EQ(shrunk.value().path[0].what, "faults");
   EXPECT_EQ(shrunk.value().path.back().size, size_of(plan));
   EXPECT_EQ(describe(size_of(plan)).substr(0, 17), "1 fault, 3 nodes,");
+}
+
+TEST(Shrink, LeavesAsFewGroupsAsItTakes) {
+  Plan plan = large_plan();
+  plan.options["groups"] = 8;
+  const Result<ShrinkResult> shrunk = shrink(plan, {}, [](const Plan& candidate) {
+    return option_value(candidate, "groups") >= 2 ? judge(candidate) : RunResult{};
+  });
+  ASSERT_TRUE(shrunk.ok()) << shrunk.error().message;
+  EXPECT_EQ(option_value(shrunk.value().plan, "groups"), 2);
 }
 
 TEST(Shrink, IsDeterministic) {
