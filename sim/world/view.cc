@@ -38,13 +38,17 @@ std::uint32_t WorldView::size() const {
   return cluster_.size();
 }
 
-std::vector<NodeView> WorldView::nodes() const {
+std::uint64_t WorldView::groups() const {
+  return cluster_.groups();
+}
+
+std::vector<NodeView> WorldView::nodes(GroupId group) const {
   std::vector<NodeView> nodes;
-  for (std::uint32_t i = 0; i < size(); ++i) nodes.push_back(node(i));
+  for (std::uint32_t i = 0; i < size(); ++i) nodes.push_back(node(i, group));
   return nodes;
 }
 
-NodeView WorldView::node(std::uint32_t index) const {
+NodeView WorldView::node(std::uint32_t index, GroupId group) const {
   SYNCHRODB_ASSERT(index < size(), "a world has no such machine");
   const Process& process = cluster_[index];
   NodeView view;
@@ -58,7 +62,7 @@ NodeView WorldView::node(std::uint32_t index) const {
     view.serving = true;
     view.keys = contents->size();
   }
-  const Protocol* protocol = process.protocol();
+  const Protocol* protocol = process.protocol(group);
   if (protocol == nullptr) return view;
   const ProtocolStatus status = protocol->status();
   view.serving = true;

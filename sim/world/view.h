@@ -9,6 +9,7 @@
 
 #include "consensus/configuration.h"
 #include "consensus/protocol.h"
+#include "engine/kv/shards/slot_map.h"
 #include "sim/kernel/true_time.h"
 
 namespace synchrodb::sim {
@@ -43,10 +44,13 @@ class WorldView {
   WorldView(const Kernel& kernel, const Cluster& cluster) : kernel_(kernel), cluster_(cluster) {}
 
   TrueTime now() const;
-  // Founding members first, then the machines that stand by for membership changes.
-  std::vector<NodeView> nodes() const;
+  // Founding members first, then the machines that stand by for membership changes. Roles,
+  // terms, indexes and the configuration are those in `group`.
+  std::vector<NodeView> nodes(GroupId group = kFirstGroup) const;
   std::uint32_t size() const;
-  NodeView node(std::uint32_t index) const;
+  NodeView node(std::uint32_t index, GroupId group = kFirstGroup) const;
+  // As far as any running node knows; at least 1.
+  std::uint64_t groups() const;
   // What a node has applied, or a protocol's node in its storage: a key's value, nothing where
   // there is none or the node does not serve. `index` below size().
   std::optional<std::string> get(std::uint32_t index, const std::string& key) const;

@@ -42,6 +42,18 @@ TEST(Coverage, DoesNotChangeTheRun) {
   EXPECT_GT(watched.states.size(), run_with_coverage(plan_of("register")).states.size());
 }
 
+TEST(Coverage, SeesEveryGroup) {
+  Plan plan = with_troubled_leaders(plan_of("register"), 1);
+  plan.options["groups"] = 3;
+  std::set<std::uint64_t> of_first;
+  RunOptions options;
+  options.sample_every = milliseconds(10);  // includes every moment of the coverage
+  options.sample = [&](const WorldView& world) { of_first.insert(abstract_state(world.nodes())); };
+  run(plan, options);
+  const auto is_new = [&](const auto& state) { return !of_first.contains(state.first); };
+  EXPECT_TRUE(std::ranges::any_of(run_with_coverage(plan).states, is_new));
+}
+
 TEST(Mutation, IsAValidPlanAfterAnyNumberOfGenerations) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     Plan plan = generate_plan(seed, {});
