@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 import synchrodb as sdb
+from synchrodb.report import report
 
 DATA = Path(__file__).resolve().parents[1] / "data/store"
 VERSIONS = sorted(path.name for path in DATA.iterdir() if path.is_dir())
@@ -36,6 +37,30 @@ def test_runs_open_with_all_that_was_recorded(version, store):
         assert run.faults == said["faults"]
     assert len(runs["simulated"].recorded["trace"]) > 0
     assert runs["real"].logs
+
+
+def test_every_entry_has_a_report(store):
+    for entry in store:
+        assert "<html" in report(entry.path), entry.name
+
+
+def test_a_run_that_goes_differently_today_says_so(store):
+    run = next(entry for entry in store if entry.name == "simulated").load()
+    assert sdb.simulate(run.plan).digest != run.digest
+    with pytest.raises(sdb.Error, match="ran its plan differently"):
+        len(run.messages)
+    for derive in (lambda: run.at(2), lambda: run.branch(2, [1]), lambda: run.sampled(1)):
+        with pytest.warns(UserWarning, match="ran its plan differently"):
+            assert len(derive()) > 0
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_run_of_this_version_travels_in_time_after_loading(tmp_path):
+    run = sdb.simulate(sdb.generate_plan(7, sdb.PlanShape(nodes=3, time=3)))
+    sdb.Store(tmp_path).save(run)
+    loaded = next(iter(sdb.Store(tmp_path))).load()
+    assert [node.values for node in loaded.at(2)] == [node.values for node in run.at(2)]
+    assert sdb.likelihood(loaded, futures=1) == sdb.likelihood(run, futures=1)
 
 
 def test_a_campaign_opens_with_its_failures(version, store):

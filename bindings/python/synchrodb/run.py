@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import tempfile
+import warnings
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
@@ -19,8 +20,14 @@ from .table import Table
 #: What runs are sampled at when samples are asked for afterwards.
 SAMPLE_EVERY = 0.1
 
+_OUTDATED = "the run was stored by a version whose simulator ran its plan differently"
+
 #: Told of every run that was made, if it is set: for onlookers such as the pytest plugin.
 on_run: Callable[[Run], None] | None = None
+
+
+class _Outdated(_core.Error, AttributeError):
+    """An AttributeError, too: pictures and reports do without what a run has not recorded."""
 
 
 class Run:
@@ -135,12 +142,21 @@ class Run:
     def _again(self, **wish: Any) -> Run:
         """This run once more, with more recorded."""
         again = self._replay(**wish)
+        if again.digest != self.digest and self.result is None:
+            raise _Outdated(f"{_OUTDATED}, so it has only what was recorded; "
+                            "simulate(run.plan) gives this version's run")
         if again.digest != self.digest:
             raise _core.Error(
                 f"the run is not deterministic: digest {self.digest}, then {again.digest}; "
                 "does a Python workload look at a clock, or draw elsewhere than from its "
                 "context?")
         return again
+
+    def _warn_if_outdated(self, stacklevel: int) -> None:
+        """Before something is derived from the plan of a stored run."""
+        if self.result is None and self._replay().digest != self.digest:
+            warnings.warn(f"{_OUTDATED}: this is about this version's run of that plan",
+                          stacklevel=stacklevel + 1)
 
     @property
     def trace(self) -> Table:
@@ -170,6 +186,7 @@ class Run:
         """
         if self._replay is None:
             raise AttributeError("a run of real servers cannot be sampled again")
+        self._warn_if_outdated(stacklevel=2)
         return self._replay(sample_every=every)._recorded["samples"]
 
     # ---- What it says about itself.

@@ -164,7 +164,7 @@ def load(path: str | os.PathLike) -> Any:
     """The `Run` or `Campaign` of a folder that the store, or `write`, has made.
 
     A stored run has what was recorded; a simulated one without Python code is run again for the
-    rest.
+    rest, if this version's simulator runs its plan the same way.
     """
     entry = Entry(path)
     return _read_run(entry) if entry.kind == "run" else _read_campaign(entry)

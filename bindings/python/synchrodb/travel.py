@@ -17,6 +17,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from . import _core, scripted
+from .lanes import end_of
 from .protocol import Nodes
 from .run import Run
 from .shrinking import again
@@ -36,6 +37,7 @@ def _plan_of(run: Run) -> _core.Plan:
     if not run.repeatable:
         raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
                                  "stored without the Python code that it needs")
+    run._warn_if_outdated(stacklevel=3)
     return run.plan
 
 
@@ -112,10 +114,10 @@ def likelihood(run: Run, times: Iterable[float] | None = None, futures: int = 20
     plan = _plan_of(run)
     if isinstance(futures, bool) or not isinstance(futures, int) or futures < 1:
         raise ValueError(f"futures: must be an integer of at least 1, not {futures!r}")
-    end = min(plan.time, run.result.virtual_seconds)
+    end = min(plan.time, end_of(run) / 1e9)
     moments = [end * i / 10 for i in range(10)] if times is None else list(times)
     return [
-        Likelihood(moment, sum(each.verdict == "violation"
-                               for each in branch(run, moment, range(1, futures + 1))), futures)
+        Likelihood(moment, sum(again(run, plan.branch(moment, seed)).verdict == "violation"
+                               for seed in range(1, futures + 1)), futures)
         for moment in moments
     ]
