@@ -7,6 +7,7 @@
 
 #include "sim/check/check.h"
 #include "sim/check/transactions/check_transactions.h"
+#include "sim/oracle/named_group.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -107,7 +108,7 @@ std::vector<SeenOperation> transactions_of(const TransactionHistory& history,
 }
 
 // "n3 leads …": many details begin with whom they are about.
-std::optional<std::uint32_t> node_named_first(const std::string& detail) {
+std::optional<std::uint32_t> node_named_first(std::string_view detail) {
   if (detail.size() < 2 || detail[0] != 'n') return std::nullopt;
   std::uint32_t number = 0;
   const auto parsed = std::from_chars(detail.data() + 1, detail.data() + detail.size(), number);
@@ -160,7 +161,9 @@ void accuse_answered(const RunLog& log, std::vector<SeenOperation>& operations) 
 
 Anomaly find_anomaly(const RunResult& result, const RunLog& log,
                      const std::vector<SeenOperation>& operations) {
+  const NamedGroup named = group_named_first(result.detail);
   Anomaly found;
+  found.group = named.group.value;
   for (const SeenOperation& each : operations) {
     if (!each.wrong) continue;
     found.begin_ns = std::min(found.begin_ns.value_or(each.begin_ns), each.begin_ns);
@@ -174,7 +177,7 @@ Anomaly find_anomaly(const RunResult& result, const RunLog& log,
     found.time_ns = found.begin_ns = line->time_ns;
     break;
   }
-  found.node = node_named_first(result.detail);
+  found.node = node_named_first(named.rest);
   return found;
 }
 

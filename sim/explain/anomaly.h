@@ -33,6 +33,7 @@ struct Anomaly {
   std::optional<std::int64_t> time_ns;   // from when on it shows
   std::optional<std::int64_t> begin_ns;  // when what contradicts it began
   std::optional<std::uint32_t> node;     // the machine's index, where it is one's affair
+  std::uint64_t group = 0;               // of several, where it is one's affair
 };
 
 // The operations of a plan's own workload. A history that has no linearization has the few of them

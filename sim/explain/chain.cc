@@ -65,9 +65,9 @@ constexpr std::int64_t kHalfAgeMs = 1'000;
 // So much more weighs what happens to the node that the anomaly is about.
 constexpr std::int64_t kAccused = 4;
 
-std::int64_t cost_of(const Happening& delivery) {
+std::int64_t cost_of(const Happenings& run, const Happening& delivery) {
   const std::string_view type = delivery.name;
-  if (type.starts_with("heartbeat")) return kHeartbeatCost;
+  if (type.starts_with("heartbeat") || run.is_aside(delivery)) return kHeartbeatCost;
   return type.find("vote") != std::string_view::npos ? 0 : kMessageCost;
 }
 
@@ -147,7 +147,7 @@ class Heaviest {
       note_waiting(run, each, waiting);
       if (each.kind == Kind::kDelivered) {
         const bool asked = waiting.contains(each.lane) || waiting.contains(each.other);
-        consider(i, each.sending, asked || i == trigger ? -kGain : cost_of(each));
+        consider(i, each.sending, asked || i == trigger ? -kGain : cost_of(run, each));
       }
       consider(i, each.previous, 0);
       consider(i, each.earlier, 0);
@@ -193,7 +193,7 @@ std::int64_t telling(const Happenings& run, const Happening& happening) {
   if (happening.kind == Kind::kInvoked || happening.kind == Kind::kCompleted) {
     return run.operations[happening.operation].wrong ? kWrongOperation : 0;
   }
-  if (happening.kind != Kind::kEvent) return 0;
+  if (happening.kind != Kind::kEvent || run.is_aside(happening)) return 0;
   const auto known = std::find_if(kTelling.begin(), kTelling.end(),
                                   [&](const Weight& each) { return each.event == happening.name; });
   if (known == kTelling.end()) return 0;

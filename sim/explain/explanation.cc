@@ -40,7 +40,10 @@ std::optional<ChainStep> step_at(const Happenings& run, const std::vector<std::s
                                  std::size_t place) {
   const Happening& each = run.all[chain[place]];
   const std::size_t before = place == 0 ? kNone : chain[place - 1];
-  if (before != kNone && each.sending == before) return message_step(run.all[before], each);
+  // A node's message to itself leads nowhere.
+  if (before != kNone && each.sending == before && each.lane != each.other) {
+    return message_step(run.all[before], each);
+  }
   const bool last = place + 1 == chain.size();
   const bool seen_in_real_time = !last && run.all[chain[place + 1]].earlier == chain[place];
   if (telling(run, each) < 2 && !seen_in_real_time && !last) return std::nullopt;
@@ -72,21 +75,25 @@ std::vector<ChainStep> take_steps(const Happenings& run, std::vector<std::size_t
 
 // Who leads, who is down, and which faults last, just before a moment of the run.
 std::vector<std::string> standing_before(const Happenings& run, std::size_t moment) {
-  std::map<Lane, std::string> roles;
+  std::map<Lane, std::map<std::uint64_t, std::string>> roles;  // by node and group
   for (std::size_t i = 0; i < moment; ++i) {
     const Happening& each = run.all[i];
-    const std::string_view name = each.kind == Kind::kEvent ? each.name : "";
+    const std::string_view name = each.kind == Kind::kEvent && !run.is_aside(each) ? each.name : "";
     if (name == "became-leader") {
-      roles[each.lane] = " leads in term " + std::to_string(each.term);
+      roles[each.lane][each.group] =
+          " leads in term " + std::to_string(each.term) + group_suffix(each);
     } else if (name == "killed" || name == "power-lost" || name == "ended-itself") {
-      roles[each.lane] = " is down";
-    } else if (name.starts_with("became-") || name == "started" || name == "stepped-down") {
+      roles[each.lane] = {{0, " is down"}};
+    } else if (name == "started") {
       roles.erase(each.lane);
+    } else if (name.starts_with("became-") || name == "stepped-down") {
+      roles[each.lane].erase(each.group);
     }
   }
   std::vector<std::string> told;
-  told.reserve(roles.size());
-  for (const auto& [lane, words] : roles) told.push_back(name_of_lane(lane) + words);
+  for (const auto& [lane, of_groups] : roles) {
+    for (const auto& [group, words] : of_groups) told.push_back(name_of_lane(lane) + words);
+  }
   for (const Stroke& each : going_on(run, moment)) {
     told.push_back(each.fault + (each.lane == kWorldLane ? "" : " on " + name_of_lane(each.lane)) +
                    " goes on since " + seconds_text(each.begin_ns));
@@ -124,6 +131,7 @@ Explanation explain(Evidence evidence) {
   made.script = std::move(evidence.script);
   made.anomaly = evidence.anomaly;
   made.run = happenings_of(evidence.log, std::move(evidence.operations));
+  made.run.accused_group = made.anomaly.group;
   if (const std::optional<EventPair> cause = root_cause(made.run, made.property)) {
     made.root_cause = cause->words;
     for (const std::size_t at : {cause->first, cause->second}) {

@@ -72,8 +72,8 @@ class Weaver {
   void take(const TraceLine& line) {
     take_ends_until(line.time_ns);
     const Lane lane = line.node < 0 ? kWorldLane : static_cast<Lane>(line.node) + 1;
-    if (std::strcmp(line.event, "committed") == 0 && line.index > committed_) {
-      committed_ = line.index;
+    if (std::strcmp(line.event, "committed") == 0 && line.index > committed_[line.group]) {
+      committed_[line.group] = line.index;
       if (!answered_) earlier_ = made_.all.size();
     }
     // The machine comes back under another id.
@@ -86,7 +86,8 @@ class Weaver {
                   .term = line.term,
                   .index = line.index,
                   .peer = line.peer,
-                  .extra = line.extra});
+                  .extra = line.extra,
+                  .group = line.group});
   }
 
   void take(const MessageEvent& event) {
@@ -98,6 +99,7 @@ class Weaver {
     happening.time_ns = event.time_ns;
     happening.name = event.type;
     happening.note = event.why;
+    happening.group = event.group;
     if (event.kind == MessageEvent::Kind::kSent) {
       sendings_[link] = made_.all.size();
       happening.kind = Happening::Kind::kSent;
@@ -132,8 +134,8 @@ class Weaver {
   std::vector<End> ends_;
   std::size_t next_end_ = 0;
   std::size_t earlier_ = kNone;
-  bool answered_ = false;  // `earlier_` is an answer
-  std::uint64_t committed_ = 0;
+  bool answered_ = false;                             // `earlier_` is an answer
+  std::map<std::uint64_t, std::uint64_t> committed_;  // by group
   std::map<Link, std::size_t> sendings_;
   std::map<Lane, std::size_t> last_on_;
   std::map<std::uint64_t, Lane> lane_of_;

@@ -29,6 +29,7 @@ struct Happening {
   std::uint64_t index = 0;
   std::uint64_t peer = 0;
   std::uint64_t extra = 0;
+  std::uint64_t group = 0;        // of several; 0: it belongs to none
   std::size_t operation = kNone;  // kInvoked, kCompleted: a position in `operations`
 
   // What happened directly before it: positions, all smaller than its own. What is lost happens on
@@ -43,10 +44,16 @@ struct Happenings {
   std::vector<Happening> all;
   std::vector<SeenOperation> operations;
   std::shared_ptr<const RunLog::Words> words;  // what its names point into
+  std::uint64_t accused_group = 0;             // the one that the failure is about; 0: any
+
+  // Whether it belongs to another group than the accused one.
+  bool is_aside(const Happening& happening) const {
+    return accused_group != 0 && happening.group != 0 && happening.group != accused_group;
+  }
 };
 
 // An operation that is wrong follows in real time the last answer to another one that is, before it
-// began; without one, the event that committed the most until then.
+// began; without one, the last event until then that committed more of its group's log.
 // What comes after a violation that ended the run, the end of every process, is not part of it.
 Happenings happenings_of(const RunLog& log, std::vector<SeenOperation> operations);
 

@@ -109,7 +109,7 @@ void add_events(Json& page, const Happenings& run) {
     columns["event"].push_back(names(each.name));
     columns["term"].push_back(each.term);
     columns["index"].push_back(each.index);
-    columns["note"].push_back(each.note);
+    columns["note"].push_back(each.group == 0 ? each.note : "group " + std::to_string(each.group));
   }
   page["eventNames"] = names.words();
   page["events"] = columns;

@@ -152,6 +152,7 @@ void add_events(TraceFile& file, const Happenings& run) {
     Json arguments = {{"words", words_of(run, each)}};
     if (each.term != 0) arguments["term"] = each.term;
     if (each.index != 0) arguments["index"] = each.index;
+    if (each.group != 0) arguments["group"] = each.group;
     file.instant(each.name, of_world ? kFaults : each.lane, kEvents, each.time_ns,
                  std::move(arguments));
   }

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <string_view>
+#include <tuple>
 #include <utility>
+
+#include "sim/explain/words.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -23,19 +26,21 @@ std::optional<std::uint64_t> vote_of(const Happening& each) {
 
 std::optional<EventPair> two_votes(const Happenings& run) {
   std::optional<EventPair> found;
-  std::map<std::pair<Lane, std::uint64_t>, std::size_t> votes;  // by voter and term
+  // By voter, group and term.
+  std::map<std::tuple<Lane, std::uint64_t, std::uint64_t>, std::size_t> votes;
   for (std::size_t i = 0; i < run.all.size(); ++i) {
     const Happening& each = run.all[i];
     // Whoever comes back without a disk is another voter.
-    if (is(each, "wiped"))
-      std::erase_if(votes, [&](const auto& v) { return v.first.first == each.lane; });
+    if (is(each, "wiped")) {
+      std::erase_if(votes, [&](const auto& v) { return std::get<0>(v.first) == each.lane; });
+    }
     const std::optional<std::uint64_t> vote = vote_of(each);
-    if (!vote) continue;
-    const auto [earlier, fresh] = votes.try_emplace({each.lane, each.term}, i);
+    if (!vote || run.is_aside(each)) continue;
+    const auto [earlier, fresh] = votes.try_emplace({each.lane, each.group, each.term}, i);
     if (fresh || vote_of(run.all[earlier->second]) == vote) continue;
-    found = EventPair{
-        "two votes of " + name_of_lane(each.lane) + " in term " + std::to_string(each.term),
-        earlier->second, i};
+    found = EventPair{"two votes of " + name_of_lane(each.lane) + " in term " +
+                          std::to_string(each.term) + group_suffix(each),
+                      earlier->second, i};
   }
   return found;
 }
@@ -45,15 +50,18 @@ bool covers(const Happening& append, std::uint64_t index) {
 }
 
 // When the entry at an index came into the log of the node that was the first to commit it, before
-// the position `until`.
+// the position `until` and in its group.
 std::size_t written(const Happenings& run, std::uint64_t index, std::size_t until) {
+  const auto in_group = [&](std::size_t at, std::string_view event) {
+    return is(run.all[at], event) && run.all[at].group == run.all[until].group;
+  };
   std::size_t commit = 0;
-  while (commit < until && !(is(run.all[commit], "committed") && run.all[commit].index >= index)) {
+  while (commit < until && !(in_group(commit, "committed") && run.all[commit].index >= index)) {
     ++commit;
   }
   if (commit == until) return kNone;
   for (std::size_t i = commit; i != kNone; i = run.all[i].previous) {
-    if (is(run.all[i], "appended") && covers(run.all[i], index)) return i;
+    if (in_group(i, "appended") && covers(run.all[i], index)) return i;
   }
   return commit;
 }
@@ -65,8 +73,6 @@ std::size_t convicted_repetition(const Happenings& run, std::string_view propert
   for (std::size_t i = run.all.size(); i-- > 0;) {
     const Happening& each = run.all[i];
     if (convicted && is(each, "repetition")) return i;
-    // Only the first group's entries can be traced.
-    if (convicted && is(each, "in-group") && std::string_view(each.note) == "repetition") break;
     convicted = convicted || (is(each, "violation") && property == "executed-again") ||
                 (is(each, "tolerated") && std::string_view(each.note) == "executed-again");
   }
@@ -79,18 +85,19 @@ std::optional<EventPair> two_entries(const Happenings& run, std::size_t repetiti
   const std::size_t second = written(run, again.index, repetition);
   if (first == kNone || second == kNone) return std::nullopt;
   return EventPair{"two entries that carry one request, at index " + std::to_string(again.extra) +
-                       " and index " + std::to_string(again.index),
+                       " and index " + std::to_string(again.index) + group_suffix(again),
                    first, second};
 }
 
 std::optional<EventPair> two_leaders(const Happenings& run) {
-  std::map<std::uint64_t, std::size_t> leaders;  // by term
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::size_t> leaders;  // by group and term
   for (std::size_t i = 0; i < run.all.size(); ++i) {
     const Happening& each = run.all[i];
-    if (!is(each, "became-leader")) continue;
-    const auto [earlier, fresh] = leaders.try_emplace(each.term, i);
+    if (!is(each, "became-leader") || run.is_aside(each)) continue;
+    const auto [earlier, fresh] = leaders.try_emplace({each.group, each.term}, i);
     if (fresh || run.all[earlier->second].lane == each.lane) continue;
-    return EventPair{"two leaders of term " + std::to_string(each.term), earlier->second, i};
+    return EventPair{"two leaders of term " + std::to_string(each.term) + group_suffix(each),
+                     earlier->second, i};
   }
   return std::nullopt;
 }

@@ -36,6 +36,7 @@ bool is_of_engine(const Happenings& run) {
 
 std::vector<Span> spans_of(const Happenings& run) {
   const bool of_engine = is_of_engine(run);
+  const std::uint64_t shown = std::max<std::uint64_t>(run.accused_group, 1);
   std::map<Lane, Span> open;
   std::vector<Span> spans;
   const auto close = [&](Lane lane, std::int64_t now) {
@@ -47,6 +48,7 @@ std::vector<Span> spans_of(const Happenings& run) {
   };
   for (const Happening& each : run.all) {
     if (each.kind != Happening::Kind::kEvent || each.lane == kWorldLane) continue;
+    if (each.group != 0 && each.group != shown) continue;
     const std::optional<Turn> turn = turn_of(each.name, of_engine);
     if (!turn) continue;
     const auto before = open.find(each.lane);

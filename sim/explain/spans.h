@@ -20,7 +20,7 @@ struct Span {
   std::int64_t end_ns = 0;
 };
 
-// By node and time; none while a node is down.
+// By node and time; none while a node is down. Of several groups: in the accused one, or the first.
 std::vector<Span> spans_of(const Happenings& run);
 
 }  // namespace synchrodb::sim

@@ -104,6 +104,7 @@ std::string to_json(const Explanation& explanation) {
   json["anomaly"] = {{"time", or_null(explanation.anomaly.time_ns)},
                      {"begin", or_null(explanation.anomaly.begin_ns)},
                      {"node", or_null(explanation.anomaly.node)}};
+  if (explanation.anomaly.group != 0) json["anomaly"]["group"] = explanation.anomaly.group;
   if (!explanation.root_cause.empty()) {
     json["root_cause"] = explanation.root_cause;
     json["pair"] = json_of(explanation.pair);

@@ -111,21 +111,7 @@ std::string operation_words(const Happenings& run, const Happening& happening) {
   return who + " does not know what became of it: " + words_of(operation);
 }
 
-}  // namespace
-
-std::string seconds_text(std::int64_t time_ns) {
-  std::array<char, 48> text{};
-  const std::int64_t us = time_ns / 1'000;
-  std::snprintf(text.data(), text.size(), "%lld.%06lld s", static_cast<long long>(us / 1'000'000),
-                static_cast<long long>(us % 1'000'000));
-  return text.data();
-}
-
-std::string words_of(const SeenOperation& operation) {
-  return operation.question + (operation.answer.empty() ? "" : " → " + operation.answer);
-}
-
-std::string words_of(const Happenings& run, const Happening& happening) {
+std::string words_without_group(const Happenings& run, const Happening& happening) {
   switch (happening.kind) {
     case Happening::Kind::kInvoked:
     case Happening::Kind::kCompleted:
@@ -145,9 +131,32 @@ std::string words_of(const Happenings& run, const Happening& happening) {
   return "";
 }
 
+}  // namespace
+
+std::string seconds_text(std::int64_t time_ns) {
+  std::array<char, 48> text{};
+  const std::int64_t us = time_ns / 1'000;
+  std::snprintf(text.data(), text.size(), "%lld.%06lld s", static_cast<long long>(us / 1'000'000),
+                static_cast<long long>(us % 1'000'000));
+  return text.data();
+}
+
+std::string words_of(const SeenOperation& operation) {
+  return operation.question + (operation.answer.empty() ? "" : " → " + operation.answer);
+}
+
+std::string group_suffix(const Happening& happening) {
+  return happening.group == 0 ? "" : " (group " + std::to_string(happening.group) + ")";
+}
+
+std::string words_of(const Happenings& run, const Happening& happening) {
+  return words_without_group(run, happening) + group_suffix(happening);
+}
+
 std::string words_of_message(const Happening& delivery) {
   const std::string type = *delivery.name == '\0' ? "unreadable" : delivery.name;
-  return name_of_lane(delivery.other) + " → " + name_of_lane(delivery.lane) + ": " + type;
+  return name_of_lane(delivery.other) + " → " + name_of_lane(delivery.lane) + ": " + type +
+         group_suffix(delivery);
 }
 
 std::string words_of(const FaultAction& action) {

@@ -24,4 +24,7 @@ std::string words_of_message(const Happening& delivery);
 // "partition-ring at 2.000000 s for 3.000000 s on n1 n2, ppm 50000".
 std::string words_of(const FaultAction& action);
 
+// " (group 2)", or nothing.
+std::string group_suffix(const Happening& happening);
+
 }  // namespace synchrodb::sim

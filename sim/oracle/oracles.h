@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sim/oracle/command_places.h"
+#include "sim/oracle/named_group.h"
 #include "sim/oracle/oracle.h"
 #include "sim/oracle/shard_oracle.h"
 #include "sim/rules/request_rules.h"
@@ -20,7 +21,7 @@ class Oracles {
       : requests_(groups), places_(groups), shards_(on_violation) {
     for (std::uint64_t id = 1; id <= groups; ++id) {
       logs_.emplace_back([on_violation, groups, id](Violation violation) {
-        if (groups > 1) violation.detail = "group " + std::to_string(id) + ": " + violation.detail;
+        violation.detail.insert(0, about_group(GroupId{id}, groups));
         on_violation(std::move(violation));
       });
     }

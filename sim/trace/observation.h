@@ -17,7 +17,8 @@ struct MessageEvent {
   // name_of(Message), "request", "reply", of a protocol's nodes what Behaviour::name_of() says;
   // empty: unreadable. Good for as long as the run.
   const char* type = "";
-  const char* why = "";  // kLost: "loss", "partition" …
+  const char* why = "";     // kLost: "loss", "partition" …
+  std::uint64_t group = 0;  // in a plan with several; 0 for replies and node heartbeats
 };
 
 }  // namespace synchrodb::sim

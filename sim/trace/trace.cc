@@ -27,6 +27,7 @@ std::string format(const TraceLine& line) {
   if (line.peer != 0) out += " peer n" + std::to_string(line.peer);
   field("extra", line.extra);
   if (*line.subject != '\0') out += std::string(" ") + line.subject;
+  field("in group", line.group);
   return out;
 }
 

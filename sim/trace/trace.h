@@ -16,10 +16,11 @@ struct TraceLine {
   std::int32_t node = -1;    // index; -1: the world
   const char* event = "";    // a literal, kebab case
   const char* subject = "";  // a literal: a fault, a message, a property; may be empty
-  std::uint64_t term = 0;    // 0: not shown, as for the next three
+  std::uint64_t term = 0;    // 0: not shown, as for the next four
   std::uint64_t index = 0;
   std::uint64_t peer = 0;
   std::uint64_t extra = 0;
+  std::uint64_t group = 0;  // whose term and index they are, in a plan with several
 };
 
 // "  12.345678901  n3     became-leader         term 4   index 17 …"

@@ -27,6 +27,12 @@ const char* type_of(const PacketView& packet) {
   return "";
 }
 
+GroupId group_of(const PacketView& packet) {
+  if (packet.request != nullptr) return packet.request->group;
+  if (packet.message == nullptr || packet.message->node_heartbeat != nullptr) return {};
+  return packet.message->group;
+}
+
 }  // namespace
 
 RunEnd World::advance(TrueTime limit, std::uint64_t max_events) {
@@ -63,6 +69,7 @@ void World::observe_messages() {
     told.number = event.link_number;
     told.type = type_for_onlookers(event.packet);
     told.why = event.why;
+    if (oracles_.groups() > 1) told.group = group_of(event.packet).value;
     options_.messages(told);
   });
 }

@@ -27,9 +27,16 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
         world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
       }),
       transport_(world.network.attach(id, owner_, clock_)) {
-  for (std::uint64_t i = 0; i < world.oracles.groups(); ++i) durability_.emplace_back(broken_);
+  for (GroupId group = kFirstGroup; group.value <= world.oracles.groups(); group = group.next()) {
+    broken_in_.emplace_back([this, group](const std::string& what) {
+      world_.broken_rule(about_group(group, world_.oracles.groups()) + "n" +
+                         std::to_string(id_.value) + " " + what);
+    });
+    durability_.emplace_back(broken_in_.back());
+  }
   options_.wrap_raft = [this](GroupId group, std::unique_ptr<Raft> raft, Instant now) {
-    return make_checked_raft(std::move(raft), now, durability_.at(group.value - 1), broken_);
+    const std::size_t at = group.value - 1;
+    return make_checked_raft(std::move(raft), now, durability_.at(at), broken_in_.at(at));
   };
   if (world.audited_bytes_per_second > 0 && world.behaviour == nullptr) {
     audit_.emplace(options_, durability_, broken_, world.streams.stream("audit", index),
@@ -82,7 +89,7 @@ void Process::start() {
   options_.changes_of_others = [this](GroupId group) { return make_listener(group); };
   ChangeListener* listener = make_listener(kFirstGroup);
   watched_ =
-      std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_, index_);
+      std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_in_, index_);
   watched_->on_snapshot_piece = [this] {
     if (on_event) on_event(*this, "snapshot-piece");
   };
@@ -213,19 +220,16 @@ bool Process::leads_any() const {
 }
 
 void Process::record(const char* event, const char* subject, Term term, Index index, NodeId peer,
-                     std::uint64_t extra) {
+                     std::uint64_t extra, GroupId group) {
   world_.trace.record(TraceLine{world_.kernel.now().ns, static_cast<std::int32_t>(index_), event,
-                                subject, term.value, index.value, peer.value, extra});
+                                subject, term.value, index.value, peer.value, extra, group.value});
   if (audit_) audit_->on_event(event);
   if (on_event) on_event(*this, event);
 }
 
 void Process::record_in(GroupId group, const char* event, Term term, Index index, NodeId peer,
                         std::uint64_t extra) {
-  if (group == kFirstGroup) return record(event, "", term, index, peer, extra);
-  record("in-group", event, term, index, peer, group.value);
-  if (audit_) audit_->on_event(event);
-  if (on_event) on_event(*this, event);
+  record(event, "", term, index, peer, extra, world_.oracles.groups() > 1 ? group : GroupId{});
 }
 
 void Process::on_trace(GroupId group, const TraceEvent& event) {

@@ -145,8 +145,8 @@ class Process final : public Observer {
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
   void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
-              NodeId peer = {}, std::uint64_t extra = 0);
-  // Events that name terms and indexes: those of further groups are set apart.
+              NodeId peer = {}, std::uint64_t extra = 0, GroupId group = {});
+  // For events that name terms and indexes.
   void record_in(GroupId group, const char* event, Term term, Index index, NodeId peer = {},
                  std::uint64_t extra = 0);
   void mark_event(const TraceEvent& event);
@@ -164,7 +164,8 @@ class Process final : public Observer {
   Work work_;
   Stream random_;
   BrokenRule broken_;
-  std::deque<DurabilityRules> durability_;  // by group, from the first
+  std::deque<BrokenRule> broken_in_;  // these two by group, from the first
+  std::deque<DurabilityRules> durability_;
   std::optional<RecoveryAudit> audit_;
   unsigned failed_starts_ = 0;  // in a row, that nothing excuses
   std::unique_ptr<NodeTransport> transport_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/oracle/named_group.h"
+
 namespace synchrodb::sim {
 namespace {
 
@@ -22,15 +24,16 @@ class Interview {
  public:
   Interview(Cluster& cluster, Network& network) : cluster_(cluster), network_(network) {}
 
-  std::string ask(const Process& process) const {
+  std::string ask(const Process& process, GroupId group) const {
     const std::string name = node_name(process.id());
     if (!process.running()) {
       return name +
              (process.ended_itself() ? " has ended itself: " + process.reason() : " is down");
     }
     if (process.paused()) return name + " is paused";
-    const Protocol* protocol = process.protocol();
-    if (protocol == nullptr) return name + " still reads its disk";
+    if (process.protocol() == nullptr) return name + " still reads its disk";
+    const Protocol* protocol = process.protocol(group);
+    if (protocol == nullptr) return name + " does not host the group yet";
     const ProtocolStatus status = protocol->status();
     const std::string in_term = " term " + std::to_string(status.term.value);
     if (status.recovering) {
@@ -99,14 +102,18 @@ class Interview {
 
 }  // namespace
 
-std::vector<std::string> who_waits(Cluster& cluster, Network& network) {
+std::vector<std::string> who_waits(Cluster& cluster, Network& network, GroupId stuck) {
   const Interview interview(cluster, network);
-  const Configuration members = cluster.configuration();
+  const std::uint64_t groups = std::max(cluster.groups(), stuck.value);
   std::vector<std::string> lines;
-  for (std::uint32_t i = 0; i < cluster.size(); ++i) {
-    const Process& process = cluster[i];
-    if (process.running() || members.contains(process.id()))
-      lines.push_back(interview.ask(process));
+  for (GroupId group = kFirstGroup; group.value <= groups; group = group.next()) {
+    if (stuck != GroupId{} && group != stuck) continue;
+    const Configuration members = cluster.configuration(group);
+    for (std::uint32_t i = 0; i < cluster.size(); ++i) {
+      const Process& process = cluster[i];
+      if (!process.running() && !members.contains(process.id())) continue;
+      lines.push_back(about_group(group, groups) + interview.ask(process, group));
+    }
   }
   return lines;
 }

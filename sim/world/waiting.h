@@ -9,7 +9,8 @@
 
 namespace synchrodb::sim {
 
-// A line for each member, and for everybody else who runs. Looking changes nothing.
-std::vector<std::string> who_waits(Cluster& cluster, Network& network);
+// A line for each member, and for everybody else who runs: in the `stuck` group, or in each if that
+// is 0. Looking changes nothing.
+std::vector<std::string> who_waits(Cluster& cluster, Network& network, GroupId stuck);
 
 }  // namespace synchrodb::sim

@@ -2,6 +2,7 @@
 // writes, and charges the node for its traffic.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <utility>
 
@@ -13,9 +14,9 @@ namespace synchrodb::sim {
 
 class WatchedTransport final : public Transport, private PeerHandler {
  public:
-  // All must outlive this.
-  WatchedTransport(Transport& transport, Oracles& oracles, Work& work, const BrokenRule& broken,
-                   std::uint32_t node)
+  // All must outlive this. `broken`: by group, from the first.
+  WatchedTransport(Transport& transport, Oracles& oracles, Work& work,
+                   const std::deque<BrokenRule>& broken, std::uint32_t node)
       : transport_(transport), oracles_(oracles), work_(work), broken_(broken), node_(node) {}
 
   bool send(PeerMessage message) override {
@@ -45,14 +46,15 @@ class WatchedTransport final : public Transport, private PeerHandler {
   void on_sign_of_life(NodeId from) override { handler_->on_sign_of_life(from); }
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override {
     work_.charge_request();
-    responder = oracles_.requests(request.group).watch(request, std::move(responder), broken_);
+    const BrokenRule& broken = broken_.at(request.group.value - 1);
+    responder = oracles_.requests(request.group).watch(request, std::move(responder), broken);
     handler_->on_request(std::move(request), std::move(responder));
   }
 
   Transport& transport_;
   Oracles& oracles_;
   Work& work_;
-  const BrokenRule& broken_;
+  const std::deque<BrokenRule>& broken_;
   std::uint32_t node_;
   PeerHandler* handler_ = nullptr;
 };

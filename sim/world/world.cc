@@ -194,7 +194,10 @@ void World::violate(Violation violation) {
                      property == "follower-stands-still";
   // Only of the engine's nodes it is known what they wait for.
   if (stuck && options_.behaviour == nullptr) {
-    for (const std::string& line : who_waits(*cluster_, network_)) violation.detail += "\n" + line;
+    const GroupId group = group_named_first(violation.detail).group;
+    for (const std::string& line : who_waits(*cluster_, network_, group)) {
+      violation.detail += "\n" + line;
+    }
   }
   violation_ = std::move(violation);
   kernel_.stop();

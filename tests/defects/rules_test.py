@@ -41,6 +41,10 @@ class Rules(unittest.TestCase):
                 self.assertEqual(row["violated"], "protocol-rule")
                 self.assertIn(words, row["detail"])
 
+    def test_a_breach_names_its_group(self):
+        row = sim("run", "--defect", "vote-not-persisted", "--option", "groups=2")
+        self.assertRegex(row["detail"], r"^group [12]: n\d ")
+
     def test_a_needless_transfer_of_the_log_is_named(self):
         for defect, words in (("conflict-restarts-log", "asks again for what follows index 0"),
                               ("conflict-hint-ignored", "whose log agrees up to index")):

@@ -20,6 +20,8 @@
 namespace synchrodb::sim {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using Json = nlohmann::json;
@@ -199,24 +201,88 @@ TEST(Explain, NamesTwoEntriesOfOneRequest) {
                                       "n2 appends up to index 12, in term 2"}));
 }
 
-TEST(Explain, DoesNotBlameTheFirstGroupForAnothersRepetition) {
-  TraceLine appended = event(0, 0, "appended", 1);
-  appended.index = appended.extra = 11;
-  TraceLine committed = event(1, 0, "committed", 1);
-  committed.index = 11;
-  TraceLine harmless = event(2, 0, "repetition", 1);
-  harmless.index = 11;
-  harmless.extra = 8;
-  TraceLine guilty = event(3, 0, "in-group", 1);
-  guilty.subject = "repetition";
-  const auto root_cause = [](std::vector<LogEntry> lines) {
-    lines.emplace_back(event(3, -1, "violation"));
-    Evidence evidence = evidence_of(lines, {}, "n1 executed a request again");
-    evidence.result.violated = "executed-again";
-    return explain(std::move(evidence)).root_cause;
-  };
-  EXPECT_NE(root_cause({appended, committed, harmless}), "");
-  EXPECT_EQ(root_cause({appended, committed, harmless, guilty}), "");
+TEST(Explain, LeavesOutANodesMessagesToItself) {
+  std::vector<LogEntry> entries{event(0, 0, "power-lost")};
+  for (std::uint64_t number = 1; number <= 50; ++number) {
+    entries.emplace_back(message(1, kSent, 1, 1, number, "request"));
+    entries.emplace_back(message(1, kDelivered, 1, 1, number, "request"));
+  }
+  entries.insert(entries.end(), {event(2, 0, "truncated"), event(2, -1, "violation")});
+  EXPECT_THAT(words_of(explain(evidence_of(entries, {}, "n1 lost an entry")).chain),
+              ElementsAre(HasSubstr("loses its power"), HasSubstr("drops its log")));
+}
+
+// ---- Several groups.
+
+TraceLine in_group(std::uint64_t group, TraceLine line, std::uint64_t index = 0,
+                   std::uint64_t extra = 0) {
+  line.group = group;
+  line.index = index;
+  line.extra = extra;
+  return line;
+}
+
+Explanation story_of(std::vector<LogEntry> entries, std::string detail,
+                     const char* property = "mine") {
+  entries.emplace_back(event(99, -1, "violation"));
+  Evidence evidence = evidence_of(entries, {}, std::move(detail));
+  evidence.result.violated = property;
+  return explain(std::move(evidence));
+}
+
+TEST(ExplainGroups, TermsOfDifferentGroupsDoNotClash) {
+  for (const char* name : {"became-leader", "vote-granted"}) {
+    SCOPED_TRACE(name);
+    const bool votes = name == std::string_view("vote-granted");
+    TraceLine first = event(1, 0, name, 4);
+    TraceLine second = event(2, votes ? 0 : 1, name, 4);
+    first.peer = 2;
+    second.peer = 3;
+    EXPECT_EQ(story_of({in_group(1, first), in_group(2, second)}, "").root_cause, "");
+    const std::vector<LogEntry> clash{in_group(2, first), in_group(2, second)};
+    EXPECT_THAT(story_of(clash, "").root_cause, EndsWith("term 4 (group 2)"));
+    EXPECT_THAT(story_of(clash, "group 2: harm").root_cause, EndsWith("term 4 (group 2)"));
+    EXPECT_EQ(story_of(clash, "group 1: harm").root_cause, "");
+  }
+}
+
+TEST(ExplainGroups, TracesARepetitionInItsOwnGroup) {
+  const Explanation story = story_of(
+      {in_group(1, event(0, 1, "appended", 7), 20, 20),
+       in_group(1, event(1, 1, "committed", 7), 20), in_group(2, event(2, 0, "appended", 1), 9, 9),
+       in_group(2, event(3, 0, "appended", 2), 12, 3),
+       in_group(1, event(4, 0, "appended", 7), 20, 20),
+       in_group(2, event(5, 0, "committed", 2), 12),
+       in_group(2, event(6, 0, "repetition", 2), 11, 8)},
+      "group 2: n1 executed a request again", "executed-again");
+  EXPECT_THAT(words_of(story.pair), ElementsAre("n1 appends up to index 9, in term 1 (group 2)",
+                                                "n1 appends up to index 12, in term 2 (group 2)"));
+}
+
+TEST(ExplainGroups, TellsTheStoryOfTheAccusedGroup) {
+  const Explanation story = story_of(
+      {in_group(1, event(1, 1, "became-leader", 5)), in_group(2, event(2, 2, "became-leader", 2)),
+       in_group(2, event(3, 1, "became-candidate", 3)), in_group(1, event(4, 1, "stepped-down", 5)),
+       in_group(2, event(5, 1, "truncated"), 7), event(6, 0, "killed")},
+      "group 2: n2 lost an entry");
+  EXPECT_EQ(story.anomaly.node, 1U);
+  EXPECT_EQ(Json::parse(to_json(story))["anomaly"]["group"], 2);
+  EXPECT_THAT(story.standing, ElementsAre("n3 leads in term 2 (group 2)"));
+  EXPECT_THAT(words_of(story.chain), ElementsAre("n2 campaigns in term 3 (group 2)",
+                                                 "n2 drops its log behind index 7 (group 2)"));
+  std::vector<std::string> roles;
+  for (const Span& span : spans_of(story.run))
+    roles.push_back(name_of_lane(span.lane) + " " + span.role);
+  EXPECT_THAT(roles, ElementsAre("n2 candidate", "n3 leader"));
+}
+
+TEST(ExplainGroups, ANodeLeadsOneGroupAndFollowsInAnother) {
+  const Explanation story = story_of(
+      {in_group(1, event(1, 0, "became-leader", 5)), in_group(3, event(1, 0, "became-leader", 1)),
+       in_group(2, event(2, 0, "became-follower", 2)), event(3, 1, "power-lost")},
+      "n2 lost an entry");
+  EXPECT_THAT(story.standing,
+              ElementsAre("n1 leads in term 5 (group 1)", "n1 leads in term 1 (group 3)"));
 }
 
 TEST(Explain, AnEmptyRunHasNoChain) {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -95,6 +96,29 @@ TEST(Onlookers, EveryMessageIsSentOnceBeforeAllElse) {
     delivered += lost ? 0 : 1;
   }
   EXPECT_GT(delivered, 100U);
+}
+
+TEST(Onlookers, LearnTheGroupWhereThereAreSeveral) {
+  for (const std::int64_t groups : {1, 3}) {
+    PlanShape shape;
+    shape.time = seconds(5);
+    shape.options["groups"] = groups;
+    Seen seen;
+    run(generate_plan(3, shape), watching(seen));
+    std::set<std::uint64_t> of_events;
+    std::set<std::uint64_t> of_messages;
+    for (const TraceLine& line : seen.lines) {
+      if (line.event != std::string_view("became-leader")) continue;
+      of_events.insert(line.group);
+      EXPECT_EQ(format(line).ends_with(" in group " + std::to_string(line.group)), groups > 1);
+    }
+    for (const MessageEvent& event : seen.messages) {
+      if (event.type == std::string_view("vote-request")) of_messages.insert(event.group);
+    }
+    const auto all = groups == 1 ? std::set<std::uint64_t>{0} : std::set<std::uint64_t>{1, 2, 3};
+    EXPECT_EQ(of_events, all);
+    EXPECT_EQ(of_messages, all);
+  }
 }
 
 TEST(Onlookers, WhoGivesUpEndsTheRun) {

@@ -65,7 +65,9 @@ TEST(ServiceWatch, AnswersOfOneGroupDoNotExcuseAnother) {
     EXPECT_EQ(result.violated, "majority-not-served");
     EXPECT_THAT(result.detail,
                 testing::ContainsRegex("^group [1-4] had no leader for 1[0-9]{4} ms"));
-    convicted.insert(result.detail.substr(0, 7));
+    const std::string stuck = result.detail.substr(0, 7);
+    EXPECT_THAT(result.detail, testing::MatchesRegex("[^\n]*(\n" + stuck + ": n[^\n]*){5,}"));
+    convicted.insert(stuck);
   }
   EXPECT_THAT(convicted, testing::IsSupersetOf({"group 1", "group 2"}));
 }

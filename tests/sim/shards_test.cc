@@ -51,10 +51,7 @@ std::uint64_t group_struck(const char* fault, std::int64_t faulted_group, std::s
   RunOptions options;
   options.trace_lines = [&](const TraceLine& line) {
     if (line.time_ns < seconds(8).ns || group != 0) return;
-    if (line.event == event) group = 1;
-    if (line.event == std::string_view("in-group") && line.subject == event) {
-      group = line.extra;
-    }
+    if (line.event == event) group = line.group;
   };
   EXPECT_EQ(run(plan, options).verdict, Verdict::kOk);
   return group;

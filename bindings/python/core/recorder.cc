@@ -25,12 +25,14 @@ const char* name_of(sim::MessageEvent::Kind kind) {
 void TraceColumns::add(const sim::TraceLine& line) {
   time_.push_back(line.time_ns);
   node_.push_back(line.node);
-  event_.push_back(events_.code_of(line.event));
-  subject_.push_back(subjects_.code_of(line.subject));
+  // Set apart, so that a program that knows of no groups sees one sequence of terms and indexes.
+  const bool further = line.group > 1;
+  event_.push_back(events_.code_of(further ? "in-group" : line.event));
+  subject_.push_back(subjects_.code_of(further ? line.event : line.subject));
   term_.push_back(line.term);
   index_.push_back(line.index);
   peer_.push_back(line.peer);
-  extra_.push_back(line.extra);
+  extra_.push_back(further ? line.group : line.extra);
 }
 
 py::dict TraceColumns::columns(const std::shared_ptr<TraceColumns>& self) {

@@ -46,7 +46,7 @@ def anomaly(run: Any) -> Anomaly | None:
                            min(int(table["invoke_time"][row]) for row in rows), -1, tuple(rows),
                            run.detail)
     time = _told(run)
-    node = re.match(r"n(\d+)\b", run.detail)
+    node = re.match(r"(?:group \d+: )?n(\d+)\b", run.detail)
     return Anomaly(time, time, int(node[1]) - 1 if node else -1, (), run.detail)
 
 

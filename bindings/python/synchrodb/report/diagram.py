@@ -116,7 +116,8 @@ def _events(run: Any, begin: int, end: int) -> tuple[dict, list]:
     times, words = trace["time"], trace.categories("event")
     noise = [code for code, word in enumerate(words) if word in _NOISE]
     rows = np.flatnonzero((times >= begin) & (times <= end)
-                          & ~np.isin(trace.codes("event"), noise))
+                          & ~np.isin(trace.codes("event"), noise)
+                          & ~np.isin(trace["subject"], _NOISE))  # the same in further groups
     used, codes = np.unique(trace.codes("event")[rows], return_inverse=True)
     return ({"time": times[rows].tolist(), "node": (trace["node"][rows] + 1).tolist(),
              "event": codes.tolist(), "term": trace["term"][rows].tolist(),
