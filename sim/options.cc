@@ -140,6 +140,10 @@ constexpr std::array kOptions{
                "with several groups, the operator writes in a session of its own about so often, "
                "through two gateways, and watches those keys, as users of the typed API do; 0: "
                "never"},
+    OptionSpec{
+        "typed-close-percent", "%", 0, 0, 100,
+        "with typed-ms, so often the second gateway closes that session instead of repeating a "
+        "write; a later write must fail, which holds only while no session is evicted"},
     OptionSpec{"pipeline-order", "", 0, 0, 1,
                "with several groups, which commands of a pipeline keep their order: 0 all, 1 "
                "those of one slot"},

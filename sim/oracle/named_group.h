@@ -20,7 +20,7 @@ struct NamedGroup {
   std::string_view rest;
 };
 
-// Of "group 2: n1 …" and of "group 2 had no leader".
+// Only that prefix counts: "group 2 activated …" may be another group's fault.
 inline NamedGroup group_named_first(std::string_view detail) {
   constexpr std::string_view kWord = "group ";
   if (!detail.starts_with(kWord)) return {{}, detail};
@@ -28,7 +28,7 @@ inline NamedGroup group_named_first(std::string_view detail) {
   const char* const end = detail.data() + detail.size();
   const std::string_view rest(std::from_chars(detail.data() + kWord.size(), end, group.value).ptr,
                               end);
-  return {group, rest.starts_with(": ") ? rest.substr(2) : detail};
+  return rest.starts_with(": ") ? NamedGroup{group, rest.substr(2)} : NamedGroup{{}, detail};
 }
 
 }  // namespace synchrodb::sim

@@ -21,7 +21,8 @@ class Oracles {
       : requests_(groups), places_(groups), shards_(on_violation) {
     for (std::uint64_t id = 1; id <= groups; ++id) {
       logs_.emplace_back([on_violation, groups, id](Violation violation) {
-        violation.detail.insert(0, about_group(GroupId{id}, groups));
+        const bool of_machine = violation.property == "unexplained-end";
+        if (!of_machine) violation.detail.insert(0, about_group(GroupId{id}, groups));
         on_violation(std::move(violation));
       });
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/kv/shards/shard_state.h"
+
 namespace synchrodb::sim {
 
 void SessionLedger::on_committed(const Entry& entry, const StateMachine& applied) {
@@ -21,7 +23,13 @@ void SessionLedger::on_committed(const Entry& entry, const StateMachine& applied
     if (head->kind == RequestKind::kExecute) uses_.back().stranger = head->session;
     return;
   }
-  if (head->kind == RequestKind::kCloseSession) return close(*session, entry.index());
+  if (head->kind == RequestKind::kCloseSession) {
+    // A place with a forwarding address may stay until the later places are closed.
+    const bool sharded =
+        applied.shards().self != kFirstGroup || applied.shards().directory.groups() > 1;
+    if (sharded && applied.latest_request(head->session)) return;
+    return close(*session, entry.index());
+  }
   if (head->kind == RequestKind::kExecute && head->sequence > 0) {
     const bool waits = head->waiting == Waiting::kFirst || head->waiting == Waiting::kAgain;
     const bool found = !waits || applied.latest_request(head->session) >= head->sequence;

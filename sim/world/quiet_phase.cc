@@ -67,8 +67,8 @@ std::string World::unsettled() {
 }
 
 std::string World::unsettled(GroupId group) {
-  std::string apart = "the members did not reach the same state";
-  if (group != kFirstGroup) apart += " in group " + std::to_string(group.value);
+  std::string apart =
+      about_group(group, oracles_.groups()) + "the members did not reach the same state";
   const Process* leader = cluster_->leader(group);
   if (leader == nullptr) return apart;
   const Protocol& leading = *leader->protocol(group);

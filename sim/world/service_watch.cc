@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/oracle/named_group.h"
+
 namespace synchrodb::sim {
 namespace {
 
@@ -56,7 +58,7 @@ std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
     const std::vector<NodeId> majority = majority_since(before);
     const auto is_unsettled = [&](NodeId node) { return leadership.unsettled[node] > before; };
     if (majority.empty() || std::ranges::any_of(majority, is_unsettled)) continue;
-    return "group " + std::to_string(group.value) + " had no leader" +
+    return about_group(group, groups_.size()) + "there was no leader" +
            despite(now - std::exchange(leadership.led, now), majority);
   }
   return std::nullopt;

@@ -17,10 +17,14 @@ std::string text_of(const Request& request) {
 
 void SessionDrill::write(Client& client) {
   if (!request_.session) return open(client);
-  if (!pending_ || random_.chance(1, 3)) draw_next();
+  const bool is_new = !pending_ || random_.chance(1, 3);
+  const bool too_late = is_new && request_.session == closed_;
+  if (is_new) draw_next();
   const Outcome outcome = client.execute_for(request_);
+  SOMETIMES(too_late, "a write began after its session was closed");
   if (outcome.reply.has_error_code("SESSIONEXPIRED")) request_ = {};
   if (!compare(request_, outcome)) return;
+  if (too_late) wrong_(text_of(request_) + " was executed after the session was closed");
   SOMETIMES(outcome.group != kFirstGroup, "a session followed its write to another group");
   pending_ = false;
   judge(outcome.reply);
@@ -30,6 +34,15 @@ void SessionDrill::write(Client& client) {
 void SessionDrill::repeat(Client& client) {
   const Request copy = request_;
   if (copy.sequence > 0) compare(copy, client.execute_for(copy));
+}
+
+void SessionDrill::close(Client& client) {
+  Request request;
+  request.kind = RequestKind::kCloseSession;
+  request.session = request_.session;
+  if (!request.session) return;
+  const Outcome outcome = client.execute_for(request);
+  if (outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok()) closed_ = request.session;
 }
 
 // Writes of an earlier session may still take effect, so each has its own counters.

@@ -2,7 +2,8 @@
 // themselves, through two gateways at once, and sometimes giving up.
 //
 // Each write increments some counters. It must count once, every answer to it must be the same, and
-// one that was given up must not count after the next one is answered.
+// one that was given up must not count after the next one is answered. None may count that begins
+// after its session was closed.
 #pragma once
 
 #include <cstdint>
@@ -30,6 +31,8 @@ class SessionDrill {
   void write(Client& client);
   // As another gateway, which has got a copy of the latest write. Parks.
   void repeat(Client& client);
+  // As another gateway, too. Parks.
+  void close(Client& client);
   // That a write was told for the counter's value; 0: none was.
   std::uint64_t version_of(const std::string& counter, std::int64_t value) const;
 
@@ -51,6 +54,7 @@ class SessionDrill {
   std::function<void(std::string)> wrong_;
   Request request_;  // the latest; without a session: none is open
   bool pending_ = false;
+  SessionId closed_;                        // the last one
   std::map<std::string, Bounds> counters_;  // of the session
   std::map<RequestName, Reply> replies_;
   std::map<std::pair<std::string, std::int64_t>, std::uint64_t> versions_;

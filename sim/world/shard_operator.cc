@@ -127,7 +127,12 @@ void ShardOperator::repeat_writes(Client& client) {
   for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 2; !stopped_;
        pause(mean)) {
     client.set_nodes(cluster_.ids());
-    sessions_.repeat(client);
+    const auto closes = static_cast<std::uint64_t>(option_value(plan_, "typed-close-percent"));
+    if (closes > 0 && machine_.random.chance(closes, 100)) {
+      sessions_.close(client);
+    } else {
+      sessions_.repeat(client);
+    }
   }
 }
 

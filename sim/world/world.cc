@@ -290,8 +290,7 @@ void World::watch_followers(GroupId group) {
   }
   if (std::optional<std::string> still = standstill_[group.value - 1].look(
           kernel_.now(), {leader->id(), status.term, status.commit}, followers)) {
-    if (group != kFirstGroup) *still += " of group " + std::to_string(group.value);
-    contradicted({"follower-stands-still", std::move(*still)});
+    contradicted({"follower-stands-still", about_group(group, oracles_.groups()) + *still});
   }
 }
 

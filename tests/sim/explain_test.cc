@@ -243,6 +243,7 @@ TEST(ExplainGroups, TermsOfDifferentGroupsDoNotClash) {
     EXPECT_THAT(story_of(clash, "").root_cause, EndsWith("term 4 (group 2)"));
     EXPECT_THAT(story_of(clash, "group 2: harm").root_cause, EndsWith("term 4 (group 2)"));
     EXPECT_EQ(story_of(clash, "group 1: harm").root_cause, "");
+    EXPECT_NE(story_of(clash, "group 1 holds a lock").root_cause, "") << "it may wait for group 2";
   }
 }
 

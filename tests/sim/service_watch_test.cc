@@ -64,7 +64,7 @@ TEST(ServiceWatch, AnswersOfOneGroupDoNotExcuseAnother) {
     if (!result.detail.starts_with("group ")) continue;
     EXPECT_EQ(result.violated, "majority-not-served");
     EXPECT_THAT(result.detail,
-                testing::ContainsRegex("^group [1-4] had no leader for 1[0-9]{4} ms"));
+                testing::ContainsRegex("^group [1-4]: there was no leader for 1[0-9]{4} ms"));
     const std::string stuck = result.detail.substr(0, 7);
     EXPECT_THAT(result.detail, testing::MatchesRegex("[^\n]*(\n" + stuck + ": n[^\n]*){5,}"));
     convicted.insert(stuck);

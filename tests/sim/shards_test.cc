@@ -38,6 +38,18 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
   }
 }
 
+TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
+  int tried = 0;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    PlanShape shape = sharded(3);
+    shape.options.insert({{"typed-ms", 30}, {"typed-close-percent", 20}, {"max-sessions", 65'536}});
+    const RunResult result = run(generate_plan(seed, shape));
+    EXPECT_NE(result.verdict, Verdict::kViolation) << seed << ": " << result.detail;
+    tried += std::ranges::count(result.marks, "a write began after its session was closed") > 0;
+  }
+  EXPECT_GT(tried, 20);
+}
+
 // Of three groups on three nodes, the first in which `event` follows the fault; 0: none.
 std::uint64_t group_struck(const char* fault, std::int64_t faulted_group, std::string_view event) {
   Plan plan;
