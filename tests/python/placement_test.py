@@ -4,9 +4,11 @@ import itertools
 
 import pytest
 import synchrodb as sdb
+from synchrodb.anomaly import anomaly
 from synchrodb.lanes import end_of
 from synchrodb.placement import SLOTS, leaderships, tenures
 from synchrodb.plot import style
+from synchrodb.report.diagram import diagram
 
 CRASH = 6_000_000_000
 
@@ -44,3 +46,12 @@ def test_the_figure_has_a_shape_for_each_tenure_and_names_the_leaders(run):
     ax = run.plot.slots(style.blank()[1])
     assert len(ax.collections[0].get_paths()) == len(tenures(run))
     assert {"n1", "n2", "n3"} <= {text.get_text() for text in ax.texts}
+
+
+def test_the_diagram_leaves_out_the_appends_of_every_group(run):
+    notes = set(diagram(run)["events"]["note"])
+    assert "became-leader" in notes and not notes & {"appended", "committed"}
+
+
+def test_the_accused_node_is_found_behind_its_group():
+    assert anomaly(sdb.Run(verdict="violation", violated="mine", detail="group 2: n3 lies")).node == 2

@@ -44,8 +44,10 @@ def test_every_entry_has_a_report(store):
         assert "<html" in report(entry.path), entry.name
 
 
+@pytest.mark.parametrize("version", [DATA / "0.1.0"])
 def test_a_run_that_goes_differently_today_says_so(store):
     run = next(entry for entry in store if entry.name == "simulated").load()
+    assert "runs its plan differently" in report(run)
     assert sdb.simulate(run.plan).digest != run.digest
     with pytest.raises(sdb.Error, match="ran its plan differently"):
         len(run.messages)

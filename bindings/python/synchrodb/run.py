@@ -56,6 +56,8 @@ class Run:
     #: The plan that ran; of a run on real servers, the plan of its faults.
     plan: _core.Plan | None
 
+    _outdated: bool | None = None  # None: not known yet
+
     def __init__(self, *, verdict: str, violated: str = "", detail: str = "",
                  history: History | None = None, plan: _core.Plan | None = None,
                  result: _core.RunResult | None = None, recorded: dict[str, Any] | None = None,
@@ -141,10 +143,10 @@ class Run:
 
     def _again(self, **wish: Any) -> Run:
         """This run once more, with more recorded."""
-        again = self._replay(**wish)
-        if again.digest != self.digest and self.result is None:
+        if self._is_outdated():
             raise _Outdated(f"{_OUTDATED}, so it has only what was recorded; "
                             "simulate(run.plan) gives this version's run")
+        again = self._replay(**wish)
         if again.digest != self.digest:
             raise _core.Error(
                 f"the run is not deterministic: digest {self.digest}, then {again.digest}; "
@@ -152,11 +154,19 @@ class Run:
                 "context?")
         return again
 
-    def _warn_if_outdated(self, stacklevel: int) -> None:
-        """Before something is derived from the plan of a stored run."""
-        if self.result is None and self._replay().digest != self.digest:
-            warnings.warn(f"{_OUTDATED}: this is about this version's run of that plan",
-                          stacklevel=stacklevel + 1)
+    def _is_outdated(self) -> bool:
+        """Whether it was loaded, and its plan gives another run in this version."""
+        if self.result is not None or self._replay is None:
+            return False
+        if self._outdated is None:
+            self._outdated = self._replay().digest != self.digest
+        return self._outdated
+
+    def _warn_if_outdated(self) -> None:
+        """Before something is derived from its plan. Python shows each text once."""
+        if self._is_outdated():
+            warnings.warn(f"{self.digest}: {_OUTDATED}; this result is of this version's run",
+                          stacklevel=3)
 
     @property
     def trace(self) -> Table:
@@ -186,7 +196,7 @@ class Run:
         """
         if self._replay is None:
             raise AttributeError("a run of real servers cannot be sampled again")
-        self._warn_if_outdated(stacklevel=2)
+        self._warn_if_outdated()
         return self._replay(sample_every=every)._recorded["samples"]
 
     # ---- What it says about itself.

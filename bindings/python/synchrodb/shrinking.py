@@ -88,6 +88,7 @@ def shrink(run: Run, *, max_runs: int = 2_000,
     if not run.repeatable:
         raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
                                  "stored without the Python code that it needs")
+    run._warn_if_outdated()
     told = _core.shrink(run.plan, lambda plan: again(run, plan), max_runs, on_progress)
     path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]
     before = _size(told["before"], run)

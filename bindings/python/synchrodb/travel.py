@@ -37,7 +37,7 @@ def _plan_of(run: Run) -> _core.Plan:
     if not run.repeatable:
         raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
                                  "stored without the Python code that it needs")
-    run._warn_if_outdated(stacklevel=3)
+    run._warn_if_outdated()
     return run.plan
 
 

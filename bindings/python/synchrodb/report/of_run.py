@@ -16,6 +16,9 @@ from .document import command, document, figure, log, section
 _AROUND = 6  # operations before and after the anomaly
 _MOST_SHOWN = 60
 
+_OUTDATED = ("Another version stored this run. This version's simulator runs its plan differently, "
+             "so the report shows only what was recorded.")
+
 
 def report_of_run(run: Any, title: str = "") -> str:
     """The page of a run: what was found and how to see it again, what was injected, the anomaly,
@@ -31,7 +34,8 @@ def report_of_run(run: Any, title: str = "") -> str:
     return document(
         f"{name}: {run.verdict}",
         f"<h1>{markup.escaped(name)} {markup.badge(run.verdict, run.violated)}</h1>",
-        command(run.reproduce), markup.block(run.detail), markup.run_facts(run),
+        command(run.reproduce), markup.block(_OUTDATED if run._is_outdated() else ""),
+        markup.block(run.detail), markup.run_facts(run),
         section("Checkers", markup.verdict(checked) if checked is not None else ""),
         section("Anomaly", _anomaly(run)),
         section("Plan", markup.plan_facts(run.plan, run.clients) if run.plan is not None else "",
