@@ -28,6 +28,13 @@ def start(options, groups):
     return LocalCluster(3, Binaries(options.server), options={"groups": groups}, fault_injection=False)
 
 
+def pin_log_threads(cluster, core):
+    for node in cluster.running():
+        tasks = Path(f"/proc/{node.process.pid}/task").iterdir()
+        (log,) = (task for task in tasks if (task / "comm").read_text() == "disk-log\n")
+        os.sched_setaffinity(int(log.name), {core})
+
+
 def settle(cluster, groups):
     def settled():
         seen = json.loads(cluster.nodes[1].cli("cluster", "groups", "--json"))
@@ -77,6 +84,8 @@ def measure_move(options, value_bytes):
     """Megabytes a second, and the milliseconds by which the p99 of a write rises."""
     with start(options, 2) as cluster:
         settle(cluster, 2)
+        if options.log_core is not None:
+            pin_log_threads(cluster, options.log_core)
         node = cluster.nodes[1]
         node.cli("cluster", "move", "0-16383", 1)
         benchmark(node, "-t", "set", "-d", value_bytes, "-r", 10**9, "-P", max(32_000 // value_bytes, 1),
@@ -268,6 +277,7 @@ def main():
     parser.add_argument("--megabytes", type=int, default=300, help="that are moved")
     parser.add_argument("--value-bytes", type=int, nargs="+", default=[16_000, 1_000], help="of the moved strings")
     parser.add_argument("--runs", type=int, default=1, help="of each move, each on a new cluster")
+    parser.add_argument("--log-core", type=int, help="in a move, each node's thread disk-log runs on this core")
     parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency or idle time")
     parser.add_argument("--groups", type=int, default=1000, help="that are idle")
     parser.add_argument("--only", choices=MEASUREMENTS)
