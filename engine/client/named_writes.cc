@@ -107,9 +107,16 @@ class Client::NamedWrite {
       }
       return told;
     }
-    if (place_ != home_ && address_in(leave_address(home_, next))) close(place_);
+    if (place_ != home_ && tell_home(next)) close(place_);
     go_to(next);
     return std::nullopt;
+  }
+
+  // False: the way from the first place may still lead through the old one. A leader answers a
+  // request whose name is already in its log with that entry's reply, which may be an old address.
+  bool tell_home(const SessionPlace& next) {
+    const std::optional<SessionPlace> known = address_in(leave_address(home_, next));
+    return known && known->moves >= next.moves;
   }
 
   Outcome leave_address(const SessionPlace& at, const SessionPlace& address) {
