@@ -55,8 +55,9 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
     const OnExit settled([&] { settle(job); });
     loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
   }
-  if (!job.pieces.empty() && job.pieces.front().direct)
+  if (!job.pieces.empty() && job.pieces.front().direct) {
     spare_ = std::move(job.pieces.front().bytes);
+  }
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
   return {};

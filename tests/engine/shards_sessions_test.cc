@@ -44,7 +44,8 @@ class ClosingSessions : public TwoGroups, private Transport {
   }
 
   int closes_ = 0;
-  int lost_close_ = 0;  // it is applied, and its reply never comes
+  int lost_close_ = 0;              // it is applied, and its reply never comes
+  bool home_shares_reply_ = false;  // the next request to the first place gets the last one's reply
   GroupId unreachable_;
   std::function<void()> before_close_ = [] {};
 
@@ -59,7 +60,11 @@ class ClosingSessions : public TwoGroups, private Transport {
     Machine& machine = request.group == kFirstGroup ? first_ : second_;
     ClientReply answer;
     answer.status = ClientReply::Status::kOk;
-    answer.reply = machine.apply_payload(std::move(request.payload));
+    const bool to_home = !closes && request.group == kFirstGroup &&
+                         decode(request.payload).value().session == session_;
+    const bool shares = to_home && std::exchange(home_shares_reply_, false);
+    answer.reply = shares ? home_reply_ : machine.apply_payload(std::move(request.payload));
+    if (to_home) home_reply_ = answer.reply;
     if (lost) return done(Error{ErrorCode::kTimeout, "no answer"});
     done(std::move(answer));
   }
@@ -69,6 +74,7 @@ class ClosingSessions : public TwoGroups, private Transport {
   Client writer_{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
   Client closer_{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
   SessionId session_;
+  Reply home_reply_;
   std::uint64_t sequence_ = 0;
 };
 
@@ -100,6 +106,16 @@ TEST_F(ClosingSessions, FollowsASessionThatMovesMeanwhile) {
     if (closes_ != 2) return;
     EXPECT_EQ(write("b"), Reply::ok());
   };
+  EXPECT_EQ(close_session(), Outcome::Kind::kOk);
+  expect_closed("b");
+}
+
+// As when another node's request of the same name is in the leader's log.
+TEST_F(ClosingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
+  open_and_move_session();
+  home_shares_reply_ = true;
+  ASSERT_EQ(write("b"), Reply::ok());
+  ASSERT_FALSE(home_shares_reply_);
   EXPECT_EQ(close_session(), Outcome::Kind::kOk);
   expect_closed("b");
 }
