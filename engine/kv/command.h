@@ -21,7 +21,7 @@ namespace synchrodb {
 
 enum class RequestKind : std::uint8_t {
   kOpenSession = 0,   // reply: integer, the new session's id (the index of this entry)
-  kCloseSession = 1,  // of `session`; reply: OK, also when it is gone already
+  kCloseSession = 1,  // of `session`; reply: OK, also if it is gone; with groups: shards/steps.h
   kExecute = 2,
   kStamp = 3,  // nothing but the passing of time: active expiry; reply: nil
   kPart = 4,   // of another request, in a layout of its own: request_parts.h
