@@ -25,9 +25,7 @@ void SessionLedger::on_committed(const Entry& entry, const StateMachine& applied
   }
   if (head->kind == RequestKind::kCloseSession) {
     // A place with a forwarding address may stay until the later places are closed.
-    const bool sharded =
-        applied.shards().self != kFirstGroup || applied.shards().directory.groups() > 1;
-    if (sharded && applied.latest_request(head->session)) return;
+    if (applied.shards().in_use() && applied.latest_request(head->session)) return;
     return close(*session, entry.index());
   }
   if (head->kind == RequestKind::kExecute && head->sequence > 0) {
