@@ -54,6 +54,9 @@ def test_a_run_that_goes_differently_today_says_so(store):
     for derive in (lambda: run.at(2), lambda: run.branch(2, [1]), lambda: run.sampled(1)):
         with pytest.warns(UserWarning, match="ran its plan differently"):
             assert len(derive()) > 0
+    with pytest.warns(UserWarning, match="ran its plan differently"):
+        with pytest.raises(sdb.InvalidInput):  # this run violates nothing
+            sdb.shrink(run)
 
 
 @pytest.mark.filterwarnings("error")
