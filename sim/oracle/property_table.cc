@@ -26,6 +26,9 @@ constexpr std::array kProperties{
     PropertySpec{"session-forgotten",
                  "every node knows each open session and its latest request, also after a "
                  "snapshot, unless as many as it can keep were used since"},
+    PropertySpec{"closed-session-kept",
+                 "a session that is closed is gone, unless its forwarding address leads to a place "
+                 "that is still to be closed"},
     PropertySpec{"executed-again",
                  "a request takes effect once, however often it stands in the log"},
     PropertySpec{"forgotten-session-served",

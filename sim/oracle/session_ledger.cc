@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/kv/shards/session_place.h"
 #include "engine/kv/shards/shard_state.h"
 
 namespace synchrodb::sim {
@@ -24,13 +25,12 @@ void SessionLedger::on_committed(const Entry& entry, const StateMachine& applied
     return;
   }
   if (head->kind == RequestKind::kCloseSession) {
-    // A place with a forwarding address may stay until the later places are closed.
-    if (applied.shards().in_use() && applied.latest_request(head->session)) return;
-    return close(*session, entry.index());
+    return ask_to_close(*session, entry.index(), head->sequence);
   }
   if (head->kind == RequestKind::kExecute && head->sequence > 0) {
     const bool waits = head->waiting == Waiting::kFirst || head->waiting == Waiting::kAgain;
     const bool found = !waits || applied.latest_request(head->session) >= head->sequence;
+    follow_address(*session, entry, head->sequence, applied);
     use(*session, entry.index(), found ? head->sequence : 0, head->waiting);
   }
 }
@@ -61,8 +61,35 @@ void SessionLedger::close(Session& session, Index index) {
   --open_;
 }
 
+// `moves`: of the place that is gone. One that points beyond it stays, which counts as no use.
+void SessionLedger::ask_to_close(Session& session, Index index, std::uint64_t moves) {
+  if (session.moves && *session.moves > moves) {
+    uses_.back().known = latest_of(session);
+    return;
+  }
+  close(session, index);
+  uses_.back().closed = session.id;
+}
+
+// Before use() of the same entry. The rules: engine/shards/README.md, "Sessions that clients name".
+void SessionLedger::follow_address(Session& session, const Entry& entry, std::uint64_t sequence,
+                                   const StateMachine& applied) {
+  const std::uint64_t latest = latest_of(session).sequence;
+  if (sequence < latest) return;
+  const std::optional<ShardStep> step =
+      applied.shards().in_use() ? step_in(requests_.payload(entry)) : std::nullopt;
+  const std::optional<SessionPlace> asked = step ? SessionPlace::asked_by(*step) : std::nullopt;
+  if (!asked) {
+    // There is none to a request that goes on waiting.
+    const EncodedReply* reply = applied.reply_to(session.id, sequence);
+    if (reply != nullptr) session.refused = reply->is_push();
+  } else if (session.moves || sequence > latest || session.refused) {
+    session.moves = std::max(session.moves.value_or(0), asked->moves);
+  }
+}
+
 void SessionLedger::use(Session& session, Index index, std::uint64_t sequence, Waiting waiting) {
-  const std::uint64_t latest = use_at(session.uses.back()).known.sequence;
+  const std::uint64_t latest = latest_of(session).sequence;
   uses_.back().known = {session.id, std::max(latest, sequence)};
   // The end of a wait may give back what an earlier entry took.
   if (sequence > 0 && sequence <= latest && waiting != Waiting::kOver) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -29,11 +30,14 @@ class SessionLedger {
     // A request of a session that is not open: closed, displaced, or never opened. It must not take
     // effect either.
     SessionId stranger = {};
+    SessionId closed = {};  // by this entry: it must be gone
   };
 
   // Each committed entry, in order, and a node that has just applied it. Of the node is believed
   // how many sessions it keeps (beyond that, the one that was used the longest ago has to go), and
-  // whether a request that waits has found something: otherwise it may come again.
+  // whether a request that waits has found something: otherwise it may come again. Also whether
+  // there are several groups, and whether it refused a write for its slots; but not whether a
+  // session has moved.
   void on_committed(const Entry& entry, const StateMachine& applied);
 
   // The request that takes effect at a committed entry; empty if none does.
@@ -48,11 +52,18 @@ class SessionLedger {
     SessionId id;
     std::vector<Index> uses;  // the first one opened it
     Index gone;               // the entry that closed or displaced it; 0: it is open
+    // What its forwarding address counts (SessionPlace::moves); nothing: it has none.
+    std::optional<std::uint64_t> moves = {};
+    bool refused = false;  // its latest request was not executed, so it may move under that name
   };
 
   Session* find_open(SessionId id);
   void open(Index index, std::size_t limit);
   void close(Session& session, Index index);
+  void ask_to_close(Session& session, Index index, std::uint64_t moves);
+  void follow_address(Session& session, const Entry& entry, std::uint64_t sequence,
+                      const StateMachine& applied);
+  const Known& latest_of(const Session& session) const { return use_at(session.uses.back()).known; }
   void use(Session& session, Index index, std::uint64_t sequence, Waiting waiting);
 
   CommittedRequests requests_;

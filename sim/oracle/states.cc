@@ -46,6 +46,11 @@ void Oracle::on_executed(std::uint32_t node, const Entry& entry, const StateMach
   }
   const SessionLedger::Use& use = sessions_.use_at(index);
   if (use.known.session) check_session(node, machine, use.known);
+  if (use.closed && machine.latest_request(use.closed)) {
+    violate("closed-session-kept", name(node) + " still has session " +
+                                       std::to_string(use.closed.value) + ", which " + text(index) +
+                                       " has closed");
+  }
   const bool guilty = (use.before || use.stranger) && had_effect(node, entry, machine);
   if (use.before && (fresh || guilty)) repeats(use.before);
   if (guilty) convict_of_effect(node, entry);

@@ -7,6 +7,7 @@
 
 #include "engine/kv/command.h"
 #include "engine/kv/feature_level.h"
+#include "engine/kv/shards/session_place.h"
 #include "sim/oracle/oracle.h"
 #include "tests/engine/support/puppet_protocol.h"
 
@@ -162,6 +163,13 @@ TEST_F(OracleStatesTest, WhoeverServesAForgottenSessionIsConvicted) {
   EXPECT_EQ(property(), "forgotten-session-served");
 }
 
+TEST_F(OracleStatesTest, ASessionThatOutlivesItsCloseIsConvicted) {
+  execute(0, open(1));
+  execute(0, entry(2, RequestKind::kStamp), close(2, 1));
+  EXPECT_EQ(property(), "closed-session-kept");
+  EXPECT_EQ(detail(), "n1 still has session 1, which index 2 has closed");
+}
+
 TEST_F(OracleStatesTest, TimeThatGoesBackIsConvicted) {
   Request stamp;
   stamp.kind = RequestKind::kStamp;
@@ -209,6 +217,109 @@ TEST_F(OracleStatesTest, ContentsAreComparedWhateverTheirDigests) {
   oracle.compare_contents(1, machines[1]);
   EXPECT_EQ(property(), "state-divergence");
   EXPECT_EQ(detail(), "n2 and n1 hold different keys or sessions at index 1");
+}
+
+// ---- Sessions that move between groups ---------------------------------------------------------
+
+// The first of two groups, which serves all slots. Session 3 is open; the next index is 4.
+class SessionPlacesTest : public OracleStatesTest {
+ protected:
+  static constexpr std::uint64_t kPlace = 3;
+
+  SessionPlacesTest() {
+    execute(0, make_entry(Term{1}, Index{1}, EntryKind::kFeatureLevel, {},
+                          encode_feature_level(kFeatureLevel)));
+    const ShardPlan two{2, {NodeId{1}, NodeId{2}, NodeId{3}}, {}};
+    execute(0, command(2, 0, 0, ShardStep{ShardStep::Kind::kPlan}.command(two.encode())));
+    execute(0, open(kPlace));
+  }
+
+  static EntryRef increment(std::uint64_t index, std::uint64_t sequence) {
+    return command(index, kPlace, sequence, {"INCR", "k"});
+  }
+  static EntryRef forward(std::uint64_t index, std::uint64_t sequence, std::uint64_t moves) {
+    const SessionPlace next{GroupId{2}, SessionId{7}, moves, sequence, false};
+    return command(index, kPlace, sequence, next.command());
+  }
+  // `gone`: the moves of the place that was closed before.
+  static EntryRef close_place(std::uint64_t index, std::uint64_t gone) {
+    Request request;
+    request.kind = RequestKind::kCloseSession;
+    request.session = SessionId{kPlace};
+    request.sequence = gone;
+    return entry(index, request);
+  }
+  bool stays() const { return machines[0].latest_request(SessionId{kPlace}).has_value(); }
+};
+
+TEST_F(SessionPlacesTest, APlaceStaysUntilTheOneThatItPointsToIsGone) {
+  execute(0, forward(4, 1, 2));
+  execute(0, close_place(5, 0));
+  execute(0, increment(6, 2));
+  execute(0, close_place(7, 1));
+  EXPECT_TRUE(stays());
+  execute(0, close_place(8, 2));
+  EXPECT_FALSE(stays());
+  EXPECT_EQ(property(), "") << detail();
+}
+
+TEST_F(SessionPlacesTest, AnAddressGivesWayOnlyToALaterOne) {
+  execute(0, forward(4, 1, 1));
+  execute(0, forward(5, 1, 3));
+  execute(0, forward(6, 2, 2));
+  execute(0, close_place(7, 2));
+  EXPECT_TRUE(stays());
+  execute(0, close_place(8, 3));
+  EXPECT_FALSE(stays());
+  EXPECT_EQ(property(), "") << detail();
+}
+
+TEST_F(SessionPlacesTest, NoAddressIsLeftUnderTheNameOfAnExecutedOrEarlierWrite) {
+  execute(0, increment(4, 2));
+  execute(0, forward(5, 2, 1));
+  execute(0, forward(6, 1, 1));
+  execute(0, close_place(7, 0));
+  EXPECT_FALSE(stays());
+  EXPECT_EQ(property(), "") << detail();
+}
+
+TEST_F(SessionPlacesTest, AnAddressIsLeftUnderTheNameOfARefusedWrite) {
+  execute(0, command(4, kPlace, 1, ShardStep{ShardStep::Kind::kAbort}.command()));
+  execute(0, forward(5, 1, 1));
+  execute(0, close_place(6, 0));
+  EXPECT_TRUE(stays());
+  EXPECT_EQ(property(), "") << detail();
+}
+
+TEST_F(SessionPlacesTest, WhoeverRemovesAPlaceThatPointsFurtherIsConvicted) {
+  execute(0, forward(4, 1, 2));
+  execute(0, close_place(5, 2), close_place(5, 1));
+  EXPECT_EQ(property(), "session-forgotten");
+  EXPECT_EQ(detail(), "n1 has forgotten session 3, which is open, at index 5");
+}
+
+TEST_F(SessionPlacesTest, WhoeverKeepsAPlaceThatPointsToAClosedOneIsConvicted) {
+  execute(0, forward(4, 1, 2));
+  execute(0, close_place(5, 1), close_place(5, 2));
+  EXPECT_EQ(property(), "closed-session-kept");
+  EXPECT_EQ(detail(), "n1 still has session 3, which index 5 has closed");
+}
+
+TEST_F(SessionPlacesTest, WhoeverKeepsAPlaceForAnAddressThatCameTooLateIsConvicted) {
+  execute(0, increment(4, 1));
+  execute(0, forward(5, 2, 1), forward(5, 1, 1));
+  EXPECT_EQ(property(), "") << detail();
+  execute(0, close_place(6, 0));
+  EXPECT_EQ(property(), "closed-session-kept");
+}
+
+TEST_F(OracleStatesTest, AnOnlyGroupKeepsNoAddress) {
+  execute(0, open(1));
+  const SessionPlace next{GroupId{2}, SessionId{7}, 1, 1, false};
+  execute(0, command(2, 1, 1, next.command()));
+  execute(0, close(3, 1));
+  EXPECT_EQ(machines[0].session_count(), 0U);
+  EXPECT_EQ(property(), "") << detail();
 }
 
 // ---- Who is a member ---------------------------------------------------------------------------
