@@ -4,9 +4,11 @@
 
 #include <set>
 #include <string>
+#include <utility>
 
 #include "consensus/defects.h"
 #include "sim/run.h"
+#include "tests/sim/support/group_leaders.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -207,6 +209,78 @@ TEST(ServiceWatch, NothingIsOwedToClientsThatAskForNothing) {
   plan.options["check-quorum"] = 0;
   plan.workload.milli_rate = 1;
   EXPECT_EQ(run(plan).verdict, Verdict::kOk);
+}
+
+// ---- Several groups ----------------------------------------------------------------------------
+
+// Every group has a leader, and each of them refuses what needs memory.
+Plan full_groups(WorkloadPlan workload = {
+                     "append", 4, 20'000, 30, {{"append", 1}, {"delete", 1}}}) {
+  Plan plan = three_groups(std::move(workload));
+  plan.buggify["replica.memory-full"] = 1'000'000;
+  return plan;
+}
+
+TEST(ServiceWatchOverGroups, LeadersThatServeNobodyAreConvicted) {
+  Plan plan = full_groups();
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.violated, "majority-not-served");
+  EXPECT_THAT(result.detail, testing::StartsWith("no operation \"append\" was served"));
+  plan.buggify.clear();
+  EXPECT_EQ(run(plan).verdict, Verdict::kOk);
+}
+
+// A deaf leader keeps its followers, so only the answers can tell. The one key is of group 2.
+TEST(ServiceWatchOverGroups, AnswersOfAnyGroupThatIsAskedWillDo) {
+  const auto violated = [](std::uint32_t keys, std::uint64_t deaf_group) {
+    Plan plan = three_groups({"register", 8, 20'000, keys, {{"write", 1}}});
+    plan.options["check-quorum"] = 0;
+    plan.options["client-timeout-ms"] = 500;
+    FaultAction deaf = lasting("one-way-loss", "", {{"ppm", 1'000'000}, {"inbound", 1}});
+    deaf.lasting = seconds(28);
+    return run_under(plan, {aimed_at(leader_of_group(deaf_group), deaf)}).violated;
+  };
+  EXPECT_EQ(violated(1, 2), "majority-not-served");
+  EXPECT_EQ(violated(1, 3), "") << "nobody asks that group";
+  EXPECT_EQ(violated(30, 2), "") << "the other groups answer";
+}
+
+TEST(ServiceWatchOverGroups, AConnectedClientIsOwedServiceWhileItsNodeReachesEveryLeader) {
+  const auto violated = [](const Aim& isolated, std::int64_t check_quorum) {
+    Plan plan = full_groups({"list-append", 4, 20'000, 2, {{"watch", 1}}});
+    plan.options["lease"] = 0;
+    plan.options["check-quorum"] = check_quorum;
+    FaultAction partition = lasting("partition-isolate-one", "");
+    partition.lasting = seconds(29);
+    return run_under(plan, {aimed_at(isolated, partition)}).violated;
+  };
+  EXPECT_EQ(violated(leader_of_group(2), 0), "") << "it goes on leading, and nobody reaches it";
+  EXPECT_EQ(violated(leader_of_group(2), 1), "majority-not-served") << "it resigns";
+  EXPECT_EQ(violated(leader_of_nothing(), 0), "majority-not-served");
+}
+
+// The patience is 16 s.
+TEST(ServiceWatchOverGroups, ATransferInAnyGroupRestartsTheTimeOnlyWhereTheLogIsTheLease) {
+  const auto convicted_at = [](std::int64_t lease, bool transfers) {
+    Plan plan = full_groups();
+    plan.options["lease"] = lease;
+    plan.options["faulted-group"] = 2;
+    if (transfers) plan.faults = {{"leadership-transfer", seconds(9), {}, {}, "all", {}}};
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.violated, "majority-not-served");
+    return result.virtual_seconds;
+  };
+  EXPECT_NEAR(convicted_at(1, true), 9 + 16, 2);
+  EXPECT_LT(convicted_at(1, false), 22);
+  EXPECT_LT(convicted_at(0, true), 18);
+}
+
+TEST(ServiceWatchOverGroups, AGroupThatIsNotFoundedYetNeedsNoLeader) {
+  Plan plan = full_groups();
+  plan.buggify.clear();
+  plan.options["split-after-ms"] = 40'000;  // at least half of that
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
 }
 
 }  // namespace
