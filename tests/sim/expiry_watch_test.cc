@@ -6,6 +6,8 @@
 #include "sim/plan.h"
 #include "sim/run.h"
 #include "sim/script/script.h"
+#include "tests/sim/support/group_leaders.h"
+#include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -207,6 +209,92 @@ TEST(Expiry, AnIdleClusterWritesNothingAndKnowsTheTimeAfterwards) {
   EXPECT_NEAR(static_cast<double>(day.items[3].outcome.reply.number()), 5'000, 200);
   EXPECT_EQ(day.items[4].outcome.reply, Reply::bulk("v"));
   EXPECT_EQ(day.items[5].outcome.reply, Reply::nil());
+}
+
+// ---- Several groups ----------------------------------------------------------------------------
+
+Plan expiry_over_groups() {
+  Plan plan = three_groups({"expiry", 8, 60'000, 100, {{"time-left", 4}, {"set-expiring", 1}}});
+  plan.time = seconds(30);
+  plan.faulty_time = seconds(24);
+  plan.options["lease"] = 0;
+  plan.beyond_budget = true;
+  return plan;
+}
+
+// One clock gains 8 s, and with it the time of the groups that its node leads. It is the worst
+// clock, which excuses nothing.
+LiveNemesis racing_clock(const Aim& aim) {
+  FaultAction drift = fault("clock-drift", seconds(14), seconds(8));
+  drift.parameters["ppm"] = 1'000'000;
+  return aimed_at(aim, drift);
+}
+
+TEST(ExpiryOverGroups, TimeThatRunsTooFastIsConvictedInEachGroup) {
+  const Plan plan = expiry_over_groups();
+  for (std::uint64_t group = 1; group <= 3; ++group) {
+    EXPECT_EQ(run_under(plan, {racing_clock(leader_of_group(group))}).violated, "expiry") << group;
+  }
+  EXPECT_EQ(run_under(plan, {racing_clock(leader_of_nothing())}).verdict, Verdict::kOk);
+}
+
+TEST(ExpiryOverGroups, ALeaderOfAnyGroupThatSleptExcusesAsMuchAsItSlept) {
+  const auto violated = [](const char* pause, const Aim& paused, Duration lasting) {
+    const LiveNemesis before = aimed_at(paused, fault(pause, seconds(5), lasting));
+    return run_under(expiry_over_groups(), {before, racing_clock(leader_of_group(2))}).violated;
+  };
+  EXPECT_EQ(violated("pause-clock-stopped", leader_of_group(2), seconds(4)), "");
+  EXPECT_EQ(violated("pause-clock-stopped", leader_of_group(3), seconds(4)), "");
+  EXPECT_EQ(violated("pause-clock-stopped", leader_of_group(2), milliseconds(200)), "expiry");
+  EXPECT_EQ(violated("pause-clock-stopped", leader_of_nothing(), seconds(4)), "expiry");
+  EXPECT_EQ(violated("pause-clock-running", leader_of_group(2), seconds(4)), "expiry");
+}
+
+// So many clocks are wrong, one after the other. With `restarts`, all nodes but the leader of
+// group 1 then start again, and elect leaders while clients are silent (7.2 s to 9.6 s).
+Plan after_wrong_clocks(std::uint64_t noise_key, std::uint32_t clocks, bool restarts) {
+  Plan plan = expiry_over_groups();
+  plan.noise_key = noise_key;
+  plan.options["client-silence-ms"] = 2'400;
+  for (std::uint32_t node = 0; node < clocks; ++node) {
+    FaultAction offset = fault("clock-offset", seconds(5 + node), milliseconds(500));
+    offset.nodes.push_back(node);
+    offset.parameters["offset-ms"] = 5'000;
+    plan.faults.push_back(offset);
+  }
+  if (!restarts) return plan;
+  FaultAction crash = fault("crash", milliseconds(7'300));
+  crash.target = "followers";
+  crash.parameters = {{"down-ms", 10}, {"while-writing-percent", 0}};
+  plan.faults.push_back(crash);
+  return plan;
+}
+
+bool first_group_keeps_its_leader(const Plan& plan) {
+  std::vector<Term> terms;
+  Invariant look;
+  look.when.at = {seconds(7), seconds(10)};
+  look.check = [&terms](const WorldView& view) -> std::optional<Violation> {
+    terms.push_back(view.node(0).term);
+    return std::nullopt;
+  };
+  RunOptions options;
+  options.invariants.push_back(look);
+  options.stop_at = TrueTime{seconds(11).ns};
+  run(plan, options);
+  return terms.size() == 2 && terms[0] == terms[1];
+}
+
+TEST(ExpiryOverGroups, ALeaderOfAnyGroupThatHasJustStartedRecallsWhatClocksWereEverOff) {
+  std::uint64_t key = 8;
+  while (!first_group_keeps_its_leader(after_wrong_clocks(key, 2, true))) ASSERT_LT(++key, 30U);
+  const auto violated = [key](std::uint32_t clocks, bool restarts) {
+    const Plan plan = after_wrong_clocks(key, clocks, restarts);
+    return run_under(plan, {racing_clock(leader_of_group(2))}).violated;
+  };
+  EXPECT_EQ(violated(2, true), "");
+  EXPECT_EQ(violated(2, false), "expiry") << "no two were wrong at once";
+  EXPECT_EQ(violated(1, true), "expiry") << "the worst clock is outvoted";
 }
 
 }  // namespace
