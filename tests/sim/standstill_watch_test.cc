@@ -1,7 +1,13 @@
 // A follower that a living leader reaches gets on.
 #include "sim/world/standstill_watch.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/sim/support/group_leaders.h"
+#include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -59,6 +65,35 @@ TEST_F(StandstillWatchTest, TimeCountsFromTheLastDisturbanceAndTheLastElection) 
   EXPECT_FALSE(look(20, 4));
   EXPECT_FALSE(look(24, 4));
   EXPECT_TRUE(look(25, 4));
+}
+
+// A node is cut off until second 15. Meanwhile one of three groups drops its log, so the node needs
+// a snapshot of that group, and entries of the others.
+RunResult run_with_lagging_node(std::int64_t group, bool snapshots_arrive) {
+  Plan plan = three_groups({"register", 4, 20'000, 30, {{"write", 1}}});
+  plan.options["faulted-group"] = group;
+  plan.options["compaction-tail"] = 0;
+  plan.options["snapshot-every-bytes"] = 64 << 20;
+  plan.faults = {fault("snapshot-now", seconds(12))};
+  plan.faults[0].target = "all";
+  if (!snapshots_arrive) plan.buggify["snapshot.arrives-damaged"] = 1'000'000;
+  const FaultAction partition = fault("partition-isolate-one", seconds(5), seconds(10));
+  return run_under(plan, {aimed_at(leader_of_nothing(), partition)});
+}
+
+TEST(StandstillOverGroups, ProgressInOtherGroupsExcusesNothing) {
+  for (std::int64_t group = 1; group <= 3; ++group) {
+    const RunResult result = run_with_lagging_node(group, false);
+    EXPECT_EQ(result.violated, "follower-stands-still") << group;
+    EXPECT_THAT(result.detail, ::testing::ContainsRegex("^group " + std::to_string(group) +
+                                                        ": n[1-5] has stood still"));
+    EXPECT_NEAR(result.virtual_seconds, 15 + 8, 1) << "ten election timeouts after the partition";
+  }
+}
+
+TEST(StandstillOverGroups, ANodeThatCatchesUpInEveryGroupIsNotAccused) {
+  const RunResult result = run_with_lagging_node(3, true);
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
 }
 
 }  // namespace
