@@ -23,15 +23,17 @@ struct Arguments {
 };
 
 Json size_json(const PlanSize& size) {
-  return {{"faults", size.faults},
-          {"nodes", size.nodes},
-          {"clients", size.clients},
-          {"kinds", size.kinds},
-          {"keys", size.keys},
-          {"seconds", static_cast<double>(size.time.ns) / 1e9},
-          {"rate", static_cast<double>(size.milli_rate) / 1e3},
-          {"options", size.options},
-          {"buggify", size.buggify}};
+  Json json = {{"faults", size.faults},
+               {"nodes", size.nodes},
+               {"clients", size.clients},
+               {"kinds", size.kinds},
+               {"keys", size.keys},
+               {"seconds", static_cast<double>(size.time.ns) / 1e9},
+               {"rate", static_cast<double>(size.milli_rate) / 1e3},
+               {"options", size.options},
+               {"buggify", size.buggify}};
+  if (size.groups > 1) json["groups"] = size.groups;
+  return json;
 }
 
 std::string json_of(const ShrinkResult& result, const std::string& reproduce) {

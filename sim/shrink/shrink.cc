@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/duration_text.h"
+#include "sim/options.h"
 #include "sim/shrink/shrinker.h"
 
 namespace synchrodb::sim {
@@ -19,6 +20,7 @@ PlanSize size_of(const Plan& plan) {
   PlanSize size;
   size.faults = plan.faults.size();
   size.nodes = plan.nodes;
+  size.groups = static_cast<std::uint32_t>(option_value(plan, "groups"));
   size.clients = plan.workload.clients;
   size.kinds =
       static_cast<std::size_t>(std::count_if(plan.workload.mix.begin(), plan.workload.mix.end(),
@@ -34,6 +36,7 @@ PlanSize size_of(const Plan& plan) {
 std::string describe(const PlanSize& size) {
   std::string text = counted(size.faults, "fault", "faults");
   text += ", " + counted(size.nodes, "node", "nodes");
+  if (size.groups > 1) text += ", " + counted(size.groups, "group", "groups");
   text += ", " + counted(size.clients, "client", "clients");
   if (size.kinds > 0)
     text += ", " + counted(size.kinds, "kind of operation", "kinds of operations");

@@ -15,6 +15,7 @@ namespace synchrodb::sim {
 struct PlanSize {
   std::size_t faults = 0;
   std::uint32_t nodes = 0;
+  std::uint32_t groups = 1;
   std::uint32_t clients = 0;
   std::size_t kinds = 0;  // of operations
   std::uint32_t keys = 0;
@@ -27,7 +28,8 @@ struct PlanSize {
 };
 PlanSize size_of(const Plan& plan);
 // "3 faults, 3 nodes, 1 client, 2 kinds of operations, 1 key, 12s, 100 op/s". Kinds, keys and rate
-// of 0 are left out: no plan has them, but what clients do may be another's affair.
+// of 0 are left out: no plan has them, but what clients do may be another's affair. Groups
+// follow the nodes where there are several.
 std::string describe(const PlanSize& size);
 
 // One thing that was left out or made smaller.

@@ -108,6 +108,17 @@ TEST(Shrink, LeavesAsFewGroupsAsItTakes) {
   });
   ASSERT_TRUE(shrunk.ok()) << shrunk.error().message;
   EXPECT_EQ(option_value(shrunk.value().plan, "groups"), 2);
+  EXPECT_EQ(shrunk.value().before.groups, 8u);
+  EXPECT_EQ(shrunk.value().path.back().size.groups, 2u);
+}
+
+TEST(Shrink, NamesTheGroupsOnlyWhereThereAreSeveral) {
+  Plan plan;
+  EXPECT_TRUE(describe(size_of(plan)).starts_with("0 faults, 5 nodes, 5 clients,"));
+  plan.options["groups"] = 1;
+  EXPECT_TRUE(describe(size_of(plan)).starts_with("0 faults, 5 nodes, 5 clients,"));
+  plan.options["groups"] = 4;
+  EXPECT_TRUE(describe(size_of(plan)).starts_with("0 faults, 5 nodes, 4 groups, 5 clients,"));
 }
 
 TEST(Shrink, IsDeterministic) {

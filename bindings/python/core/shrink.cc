@@ -18,6 +18,7 @@ py::dict size_of(const PlanSize& size) {
   py::dict told;
   told["faults"] = size.faults;
   told["nodes"] = size.nodes;
+  if (size.groups > 1) told["groups"] = size.groups;
   told["clients"] = size.clients;
   told["kinds"] = size.kinds;
   told["keys"] = size.keys;
