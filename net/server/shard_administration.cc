@@ -6,6 +6,7 @@
 
 #include "engine/env/sync.h"
 #include "engine/kv/databases.h"
+#include "engine/kv/errors.h"
 #include "engine/kv/shards/shard_state.h"
 #include "net/loop/refusal.h"
 
@@ -150,6 +151,8 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
   }
   if (outcome.reply == Reply::ok()) return {};
   std::string why = outcome.reply.is_error() ? outcome.reply.text() : outcome.why;
+  // A leader that runs a version without groups takes the step for a client's command.
+  if (why.starts_with("ERR unknown command")) why = errors::held_back("groups");
   if (why.starts_with("ERR ")) why.erase(0, why.find(' ') + 1);
   return Error{ErrorCode::kUnavailable,
                (why.empty() ? "no leader was found" : why) + ": nothing was changed"};

@@ -6,6 +6,7 @@ import pytest
 
 from load import Load
 from local_cluster import LocalCluster, Node
+from shards_support import slot_counts
 from wire import ServerError
 
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
@@ -85,6 +86,27 @@ def test_node_by_node_and_back(binaries, released, seed):
             load.run_for(WRITES)
         print(load.verify())
         check_no_way_back(cluster, released)
+
+
+def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(binaries, released, seed):
+    cluster = VersionedCluster(3, binaries, QUICK)
+    cluster.begin_with(released)
+    with cluster:
+        with Load(cluster, seed, clients=1) as load:
+            load.run_for(WRITES)
+            for node_id in (1, 2):
+                cluster.change_version(node_id, binaries.server)
+            for leader in (3, 2, 1):
+                if cluster.leader() != leader:
+                    cluster.transfer_leadership(leader)
+                done = cluster.nodes[1].cli("cluster", "split", 3, check=False)
+                assert done.returncode != 0 and "UPGRADING 'groups'" in done.stderr, (leader, done.stderr)
+            cluster.change_version(3, binaries.server)
+            cluster.wait(lambda: takes_delex(cluster.nodes[1]), "every node runs this version")
+            cluster.nodes[1].cli("cluster", "split", 3)
+            load.run_for(WRITES)
+        print(load.verify())
+        assert sorted(slot_counts(cluster)) == [5461, 5461, 5462]
 
 
 def check_no_way_back(cluster, released):
