@@ -1,5 +1,6 @@
 """Cluster clients and redis-cli work with several groups, through moves and fail-overs."""
 
+import contextlib
 import itertools
 import shutil
 import socket
@@ -8,9 +9,13 @@ import threading
 from pathlib import Path
 
 import pytest
-from redis import Redis
+from redis import Redis, RedisError
 from redis.cluster import ClusterNode, RedisCluster
 from shards_support import answer, connect, layout, settle, slot_counts
+
+
+def run(*words, check=True):
+    return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=check, timeout=60).stdout
 
 
 def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
@@ -32,14 +37,71 @@ def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
         settle(cluster)
         assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
         assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
-
-        def run(*words):
-            return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=True,
-                                  timeout=60).stdout
-
         assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
-        assert [run("redis-cli", "-c", "-p", node.port, "get", key) for key in keys[:6]] == ["3\n"] * 6
-        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 500, "-t", "set", "-q")
+
+
+@pytest.fixture
+def redirecting(sharded):
+    sharded.options["follower-mode"] = "moved"  # also after a restart
+    for node in sharded.running():
+        node.call("CONFIG", "SET", "follower-mode", "moved")
+    return sharded
+
+
+def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting):
+    node = redirecting.nodes[1]
+
+    def benchmark():
+        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 2000, "-t", "set", "-q")
+
+    redirecting.move_slots(0, 4999, 3, wait=False)
+    benchmark()
+    while layout(node)["slots_to_move"] > 0:
+        benchmark()
+    redirecting.kill(2)
+    settle(redirecting)
+    benchmark()
+
+
+def counter_of_redis_py(node):
+    # Release 4.3.4 trips over its own lock when it asks a dead node for the map.
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)], dynamic_startup_nodes=False)
+
+    def increment(key):
+        with contextlib.suppress(RedisError):
+            return client.incr(key)
+    return increment
+
+
+def counter_of_redis_cli(node):
+    def increment(key):
+        said = run("redis-cli", "-c", "-p", node.port, "incr", key, check=False).strip()
+        return int(said) if said.isdecimal() else None
+    return increment
+
+
+@pytest.mark.parametrize("counter_of", [counter_of_redis_py, counter_of_redis_cli])
+def test_a_cluster_client_counts_on_through_a_move_and_a_fail_over(redirecting, counter_of):
+    node, turns = redirecting.nodes[1], itertools.count(1)
+    increment = counter_of(node)
+    keys = [f"key{i}" for i in range(30)]
+
+    def patiently(key):
+        return redirecting.wait(lambda: increment(key), f"{key} is served")
+
+    def count(how):
+        assert [how(key) for key in keys] == [next(turns)] * len(keys)
+
+    redirecting.move_slots(0, 4999, 3, wait=False)
+    count(increment)
+    while layout(node)["slots_to_move"] > 0:
+        count(increment)
+    redirecting.kill(2)
+    count(patiently)
+    redirecting.restart(2)
+    settle(redirecting)
+    count(increment)
+    assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
 
 
 def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
@@ -99,27 +161,27 @@ def test_redis_cli_reshards_and_rebalances(cli, sharded):
         assert said in answer(node, ["CLUSTER", "SETSLOT", *words])
 
 
-def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(sharded, binaries):
+def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(redirecting, binaries):
     program = Path(binaries.server).parents[1] / "clients/node/sharded_counters.mjs"
-    for node in sharded.running():
-        node.call("CONFIG", "SET", "follower-mode", "moved")
-    with subprocess.Popen(["timeout", "120", "node", program, *(str(node.port) for node in sharded.running())],
+    ports = [str(node.port) for node in redirecting.running()]
+    with subprocess.Popen(["timeout", "120", "node", program, *ports],
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as counters:
-        turns = itertools.count(1)
+        turns = {"ioredis": itertools.count(1), "nodeRedis": itertools.count(1)}
 
-        def count(how=""):
-            print(how, file=counters.stdin, flush=True)
-            assert counters.stdout.readline() == f"{400 * next(turns)}\n"
+        def count(clients=turns, how=""):
+            for client in clients:
+                print(client, how, file=counters.stdin, flush=True)
+                assert counters.stdout.readline() == f"{200 * next(turns[client])}\n"
 
         for words in (["move", "0-9000", 3], ["rebalance"]):
             count()
-            sharded.nodes[1].cli("cluster", *words, "--no-wait")
-            while layout(sharded.nodes[1])["slots_to_move"] > 0:
+            redirecting.nodes[1].cli("cluster", *words, "--no-wait")
+            while layout(redirecting.nodes[1])["slots_to_move"] > 0:
                 count()
-        sharded.kill(2)
-        settle(sharded)
-        sharded.launch(2)
-        count("patiently")
+        redirecting.kill(2)
+        count(["ioredis"], "patiently")
+        redirecting.launch(2)  # node-redis asks for the map again only after -MOVED
+        count(how="patiently")
 
 
 def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):

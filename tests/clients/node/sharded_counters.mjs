@@ -2,8 +2,8 @@
 // tests/cluster/shard_clients_test.py.
 //
 // usage: node sharded_counters.mjs PORT ...
-// For each line of its input it adds one to 200 counters of each client, and prints their sum. After
-// "patiently" it first waits until every counter can be read.
+// Each line of its input names a client, which adds one to its 200 counters; their sum is printed.
+// If "patiently" follows the name, it first waits until every counter can be read.
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
@@ -17,13 +17,13 @@ const clients = {
 for (const client of Object.values(clients)) client.on('error', () => {});
 await clients.nodeRedis.connect();
 
-function onAllCounters(command) {
-  return Promise.all(Object.entries(clients).flatMap(([name, client]) =>
-    Array.from({ length: 200 }, (_, i) => client[command](`${name}:${i}`))));
+function onAllCounters(name, command) {
+  return Promise.all(Array.from({ length: 200 }, (_, i) => clients[name][command](`${name}:${i}`)));
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
-  while (line === 'patiently' && !(await onAllCounters('get').catch(() => null))) await sleep(100);
-  console.log((await onAllCounters('incr')).reduce((sum, count) => sum + count));
+  const [name, how] = line.split(' ');
+  while (how === 'patiently' && !(await onAllCounters(name, 'get').catch(() => null))) await sleep(100);
+  console.log((await onAllCounters(name, 'incr')).reduce((sum, count) => sum + count));
 }
 process.exit(0);
