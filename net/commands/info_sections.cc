@@ -193,6 +193,24 @@ void info_cluster(Call&, InfoWriter& out) {
   out.put("cluster_enabled", 1);
 }
 
+// Not by default: clients ask INFO when they connect, and there may be a thousand groups.
+void info_groups(Call& call, InfoWriter& out) {
+  const std::vector<GroupFacts> groups = call.context.groups();
+  const NodeId self = call.context.cluster().self;
+  out.section("Groups");
+  out.put("synchrodb_groups", groups.size());
+  out.put("synchrodb_groups_led", std::ranges::count(groups, self, &GroupFacts::leader));
+  for (const GroupFacts& one : groups) {
+    out.put("group" + std::to_string(one.group.value),
+            "leader=" + std::to_string(one.leader.value) +
+                ",term=" + std::to_string(one.term.value) +
+                ",commit_index=" + std::to_string(one.committed.value) +
+                ",applied_index=" + std::to_string(one.applied.value) +
+                ",slots=" + std::to_string(one.slots) + ",keys=" + std::to_string(one.keys) +
+                ",memory_bytes=" + std::to_string(one.memory_bytes));
+  }
+}
+
 void info_keyspace(Call& call, InfoWriter& out) {
   const ReplicaFacts replica = call.context.replica();
   out.section("Keyspace");
@@ -216,6 +234,7 @@ constexpr InfoSection kSections[] = {
     {"errorstats", true, &info_error_stats},
     {"latencystats", false, &info_latency_stats},
     {"cluster", true, &info_cluster},
+    {"groups", false, &info_groups},
     {"keyspace", true, &info_keyspace},
 };
 

@@ -123,6 +123,18 @@ struct ReplicaFacts {
   std::uint64_t entries_since_snapshot = 0;
 };
 
+// This node's copy of one group.
+struct GroupFacts {
+  GroupId group;
+  NodeId leader;  // zero: unknown
+  Term term;
+  Index committed;
+  Index applied;
+  std::size_t slots = 0;
+  std::size_t keys = 0;  // also those that are arriving, or have left and are not purged yet
+  std::size_t memory_bytes = 0;
+};
+
 struct ShutdownRequest {
   bool save = true;    // NOSAVE: without a snapshot
   bool now = false;    // without handing leadership over
@@ -143,6 +155,7 @@ class ServerContext {
   virtual TrafficFacts traffic() = 0;
   virtual ClusterFacts cluster() = 0;
   virtual ReplicaFacts replica() = 0;
+  virtual std::vector<GroupFacts> groups() = 0;  // ascending; none while the node recovers
 
   // ---- Connections, by id. The pointers live until the caller parks.
   virtual std::vector<ClientState*> clients() = 0;

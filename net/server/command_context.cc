@@ -13,6 +13,7 @@
 #include <limits>
 
 #include "engine/env/sync.h"
+#include "engine/kv/shards/shard_state.h"
 #include "net/config/host_port.h"
 #include "net/disk/hex.h"
 #include "net/resp/client_wait.h"
@@ -66,6 +67,19 @@ void add_group(const Replica& replica, ReplicaFacts& facts) {
   facts.key_bytes += state.memory_bytes();
   facts.log_bytes += replica.protocol().status().log_bytes;
   facts.snapshot_in_progress |= replica.snapshot_in_progress();
+}
+
+GroupFacts facts_of(const Replica& replica) {
+  const ProtocolStatus status = replica.protocol().status();
+  const StateMachine& state = replica.state_machine();
+  return {.group = replica.group(),
+          .leader = status.leader,
+          .term = status.term,
+          .committed = status.commit,
+          .applied = status.applied,
+          .slots = state.shards().map.count_of(replica.group()),
+          .keys = state.key_count(),
+          .memory_bytes = state.memory_bytes()};
 }
 
 double seconds_of(const timeval& time) {
@@ -235,6 +249,13 @@ ReplicaFacts CommandContext::replica() {
   facts.last_snapshot_unix = parts_.observer.last_snapshot_unix();
   facts.entries_since_snapshot = status.applied.value - facts.snapshot.value;
   return facts;
+}
+
+std::vector<GroupFacts> CommandContext::groups() {
+  std::vector<GroupFacts> groups;
+  if (parts_.replica() == nullptr) return groups;
+  for (const Replica* replica : parts_.node.replicas()) groups.push_back(facts_of(*replica));
+  return groups;
 }
 
 bool CommandContext::unblock(ClientState& client, bool with_error) {

@@ -24,6 +24,7 @@ class CommandContext final : public ServerContext {
   TrafficFacts traffic() override;
   ClusterFacts cluster() override;
   ReplicaFacts replica() override;
+  std::vector<GroupFacts> groups() override;
 
   std::vector<ClientState*> clients() override { return parts_.resp->clients(); }
   void close(ClientState& client) override { parts_.resp->close(client); }

@@ -214,7 +214,7 @@ TEST_F(ClusterCommands, InfoHasTheSectionsThatAreAskedFor) {
       "Keyspace ";
   const std::string all =
       "Server Clients Memory Persistence Stats Replication CPU Modules Commandstats Errorstats "
-      "Latencystats Cluster Keyspace ";
+      "Latencystats Cluster Groups Keyspace ";
   EXPECT_EQ(titles({"info"}), ordinary);
   EXPECT_EQ(titles({"info", "default"}), ordinary);
   EXPECT_EQ(titles({"info", "ALL"}), all);
@@ -241,6 +241,17 @@ TEST_F(ClusterCommands, InfoTellsTheFacts) {
   EXPECT_TRUE(info_has("db3:keys=1,expires=0,avg_ttl=0", "keyspace"));
   EXPECT_TRUE(info_has("cluster_enabled:1", "cluster"));
   EXPECT_TRUE(info_has("master_repl_offset:42", "replication"));
+}
+
+TEST_F(ClusterCommands, InfoHasALineForEachGroup) {
+  context.group_facts = {{GroupId{1}, NodeId{2}, Term{3}, Index{9}, Index{8}, 16'000, 5, 700},
+                         {GroupId{2}, NodeId{1}, Term{1}, Index{4}, Index{4}, 384, 0, 100},
+                         {GroupId{3}, NodeId{}, Term{}, Index{}, Index{}, 0, 0, 0}};
+  EXPECT_TRUE(info_has("synchrodb_groups:3", "groups"));
+  EXPECT_TRUE(info_has("synchrodb_groups_led:1", "groups"));
+  EXPECT_TRUE(info_has(
+      "group1:leader=2,term=3,commit_index=9,applied_index=8,slots=16000,keys=5,memory_bytes=700",
+      "groups"));
 }
 
 TEST_F(ClusterCommands, TellsWhatMemoryIsUsedFor) {

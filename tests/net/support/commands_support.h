@@ -40,6 +40,7 @@ class FakeContext : public ServerContext {
   TrafficFacts traffic_facts;
   ClusterFacts cluster_facts;
   ReplicaFacts replica_facts;
+  std::vector<GroupFacts> group_facts;
   std::vector<std::unique_ptr<FakeSubscriber>> subscribers;  // of the connections, one each
   Tracking all_tracking;
   std::vector<std::unique_ptr<TrackingClient>> trackers;  // likewise
@@ -63,6 +64,7 @@ class FakeContext : public ServerContext {
   TrafficFacts traffic() override { return traffic_facts; }
   ClusterFacts cluster() override { return cluster_facts; }
   ReplicaFacts replica() override { return replica_facts; }
+  std::vector<GroupFacts> groups() override { return group_facts; }
   std::vector<ClientState*> clients() override;
   void close(ClientState& client) override { note("close " + std::to_string(client.id)); }
   bool unblock(ClientState& client, bool with_error) override;
