@@ -1,4 +1,4 @@
-"""The option `groups` where the founders differ in it, or start at different times."""
+"""The option `groups` where the members differ in it, or the founders start at different times."""
 
 import time
 
@@ -42,3 +42,14 @@ def test_a_later_leader_does_not_split_a_cluster_that_is_in_use(cluster):
     cluster.restart(3)
     cluster.wait(lambda: IGNORED in cluster.nodes[2].log(), "node 2 warns")
     assert len(cluster.groups()) == 1
+
+
+def test_a_member_that_restarts_with_another_number_warns_and_changes_nothing(sharded):
+    before = [group["slots"] for group in sharded.groups()]
+    sharded.terminate(2)
+    sharded.nodes[2].own_options["groups"] = 5
+    sharded.restart(2)
+    if sharded.leader() != 2:
+        sharded.transfer_leadership(2)
+    sharded.wait(lambda: IGNORED in sharded.nodes[2].log(), "node 2 warns")
+    assert [group["slots"] for group in sharded.groups()] == before

@@ -6,26 +6,13 @@ import subprocess
 import threading
 import urllib.request
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 
 import pytest
 from client import Refused
 from load import Load
-from shards_support import answer, connect, layout, settle, slot_counts
+from redis import Redis
+from shards_support import IN_2, IN_3, answer, connect, layout, settle, slot_counts, slow_move
 from synchrodb import InvalidInput
-
-
-@contextmanager
-def slow_move(cluster, *words, until_left=16384):
-    """The future of `cluster move` at node 1, once it is under way and at most so many slots are left."""
-    node = cluster.nodes[1]
-    for one in cluster.nodes:
-        cluster.disk(one, sync_delay_ms=50)
-    with ThreadPoolExecutor() as pool:
-        moved = pool.submit(node.cli, "cluster", "move", *words, check=False)
-        cluster.wait(lambda: 0 < layout(node)["slots_to_move"] <= until_left, "slots are moving")
-        yield moved
 
 
 def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
@@ -92,6 +79,19 @@ def test_metrics_have_one_family_for_all_groups(sharded):
     assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
 
 
+def test_info_and_the_log_name_each_group(sharded):
+    node = sharded.nodes[1]
+    connect(node).call("MSET", IN_2, 1, f"{{{IN_2}}}too", 1, IN_3, 1)
+    sharded.wait_until_level()
+    info = Redis(port=node.port).info("groups")
+    assert (info["synchrodb_groups"], info["synchrodb_groups_led"]) == (3, 1)
+    told = [info[f"group{number}"] for number in (1, 2, 3)]
+    assert [(one["leader"], one["slots"], one["keys"]) for one in told] == [
+        (one["leader"], slots, one["keys"]) for one, slots in zip(layout(node)["groups"], slot_counts(sharded))]
+    assert all(one["term"] > 0 and one["applied_index"] > 0 for one in told)
+    assert all(f"raft/{number}" in node.log() for number in (2, 3))
+
+
 def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
     node = sharded.nodes[1]
     planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
@@ -126,25 +126,6 @@ def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
     settle(sharded)
     sharded.remove(removed, via=cut_off)
     sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
-
-
-def test_a_command_without_an_answer_says_whether_slots_move(sharded):
-    with slow_move(sharded, "0-4095", 3, until_left=3072) as moved:
-        sharded.kill(1)
-    assert moved.result().returncode == 3 and "the moves go on" in moved.result().stderr
-    sharded.wait_for_slots()
-    assert layout(sharded.nodes[2])["groups"][2]["slots"][0] == [0, 4095]
-
-    sharded.kill(2)
-    for flags, said in ((["--dry-run"], "nothing was changed"), ([], "may have taken effect")):
-        done = sharded.nodes[3].cli("cluster", "rebalance", "--timeout", 0.3, *flags, check=False)
-        assert done.returncode == 3 and said in done.stderr, done.stderr
-
-
-def test_a_node_that_is_cut_off_does_not_claim_that_the_moves_have_stalled(sharded):
-    with slow_move(sharded, "0-4095", 3, "--timeout", 6, until_left=3584) as moved:
-        sharded.isolate(1)
-    assert moved.result().returncode == 3 and "cannot tell whether slots move" in moved.result().stderr
 
 
 def test_numbers_with_leading_zeros_are_decimal(sharded):

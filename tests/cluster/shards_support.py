@@ -1,6 +1,8 @@
 """What the tests of several groups share."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 from client import Client
 from wire import ServerError
@@ -42,3 +44,15 @@ def answer(client, words):
 
 def slot_counts(cluster):
     return [sum(last - first + 1 for first, last in group["slots"]) for group in cluster.groups()]
+
+
+@contextmanager
+def slow_move(cluster, *words, until_left=16384):
+    """The future of `cluster move` at node 1, once it is under way and at most so many slots are left."""
+    node = cluster.nodes[1]
+    for one in cluster.nodes:
+        cluster.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        moved = pool.submit(node.cli, "cluster", "move", *words, check=False)
+        cluster.wait(lambda: 0 < layout(node)["slots_to_move"] <= until_left, "slots are moving")
+        yield moved
