@@ -50,6 +50,10 @@ class Oracles {
   Index last_position() const {
     return groups() == 1 ? first().commit_index() : Index{shards_.last_rank()};
   }
+  // A linearizable read, invoked when last_position() was `floor`, saw the group's state at `seen`.
+  void on_read(Index floor, GroupId group, Index seen) {
+    of(group).on_read(groups() == 1 ? floor : shards_.committed_at(group, floor.value), seen);
+  }
 
  private:
   std::deque<Oracle> logs_;

@@ -1,5 +1,6 @@
 #include "sim/oracle/shard_oracle.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/kv/databases.h"
@@ -47,6 +48,13 @@ std::uint64_t ShardOracle::rank_of(GroupId group, Index index) const {
   const bool committed =
       known != groups_.end() && index && index.value <= known->second.ranks.size();
   return committed ? known->second.ranks[index.value - 1] : 0;
+}
+
+Index ShardOracle::committed_at(GroupId group, std::uint64_t rank) const {
+  const auto known = groups_.find(group);
+  if (known == groups_.end()) return {};
+  const auto& ranks = known->second.ranks;
+  return Index{static_cast<std::uint64_t>(std::ranges::upper_bound(ranks, rank) - ranks.begin())};
 }
 
 ShardOracle::Contents ShardOracle::contents_of(const StateMachine& machine, SlotRange slots) {

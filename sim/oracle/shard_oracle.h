@@ -26,6 +26,8 @@ class ShardOracle {
   // key this is the order of its operations, in whichever groups they were.
   std::uint64_t rank_of(GroupId group, Index index) const;
   std::uint64_t last_rank() const { return entries_; }
+  // The group's commit index when last_rank() was `rank`.
+  Index committed_at(GroupId group, std::uint64_t rank) const;
 
  private:
   struct Key {

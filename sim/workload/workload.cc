@@ -402,7 +402,7 @@ Workload::End Workload::look_at_expiring(Client& client, RandomStream& random, b
   reading.answered = now_();
   const bool ok = outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
   if (!ok) return counted(End::kFailed);
-  witnesses_.read(floor, outcome.index);
+  witnesses_.read(floor, outcome);
   reading.gone = time_left ? outcome.reply.number() == -2 : outcome.reply.is_nil();
   if (time_left) reading.left_ms = outcome.reply.number();
   expiry_.saw(name, reading);
@@ -428,7 +428,7 @@ Workload::End Workload::read(Client& client, std::int32_t process, Key& key,
     history_.complete(id, check::Outcome::kRefused, {}, now_());
     return counted(End::kFailed);
   }
-  witnesses_.read(floor, outcome.index);
+  witnesses_.read(floor, outcome);
   SOMETIMES(now_() - history_[id].invoke_time > 1'000'000'000, "a read took longer than a second");
   SOMETIMES(outcome.index.value > floor.value + 20, "a read saw far more than it had to");
   const check::Value value = value_of(key, outcome.reply);

@@ -31,8 +31,8 @@ class Workload {
   struct Witnesses {
     std::function<void(const Outcome&)> acknowledged;  // a write is the entry that it names
     std::function<Index()> committed;                  // Oracles::last_position()
-    // A linearizable read, invoked when `floor` was committed, saw the state at `seen`.
-    std::function<void(Index floor, Index seen)> read;
+    // A linearizable read, invoked when `floor` was committed, saw the state that it names.
+    std::function<void(Index floor, const Outcome&)> read;
     // See ExpiryWatch.
     std::function<std::vector<std::int64_t>()> clock_errors;
     // False: there are several groups, and indexes do not order their operations.

@@ -157,14 +157,13 @@ World::~World() = default;
 
 Workload::Witnesses World::witnesses() {
   const bool one_log = oracles_.groups() == 1;
-  return {[this](const Outcome& write) {
-            oracles_.of(write.group).on_acknowledged(write.term, write.index);
-          },
-          [this] { return oracles_.last_position(); },
-          [this, one_log](Index floor, Index seen) {
-            if (one_log) oracles_.first().on_read(floor, seen);
-          },
-          [this] { return cluster_->take_clock_errors(); }, one_log};
+  return {
+      [this](const Outcome& write) {
+        oracles_.of(write.group).on_acknowledged(write.term, write.index);
+      },
+      [this] { return oracles_.last_position(); },
+      [this](Index floor, const Outcome& read) { oracles_.on_read(floor, read.group, read.index); },
+      [this] { return cluster_->take_clock_errors(); }, one_log};
 }
 
 // By what the oracle saw.

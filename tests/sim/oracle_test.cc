@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "sim/oracle/oracles.h"
 #include "tests/engine/support/puppet_protocol.h"
 
 namespace synchrodb::sim {
@@ -279,6 +280,25 @@ TEST_F(OracleTest, AReadOfThePastIsStale) {
   EXPECT_EQ(property(), "");
   oracle.on_read(Index{5}, Index{4});
   EXPECT_EQ(property(), "stale-read");
+}
+
+TEST(Oracles, AReadMustSeeWhatItsOwnGroupHadCommitted) {
+  std::vector<Violation> found;
+  Oracles oracles(3, [&](Violation violation) { found.push_back(std::move(violation)); });
+  oracles.shards().on_committed(GroupId{1}, Index{7});
+  oracles.shards().on_committed(GroupId{2}, Index{3});
+  const Index floor = oracles.last_position();
+  oracles.shards().on_committed(GroupId{2}, Index{4});
+  oracles.shards().on_committed(GroupId{3}, Index{1});
+
+  oracles.on_read(floor, GroupId{1}, Index{7});
+  oracles.on_read(floor, GroupId{2}, Index{3});
+  oracles.on_read(floor, GroupId{3}, Index{});
+  ASSERT_TRUE(found.empty());
+  oracles.on_read(floor, GroupId{2}, Index{2});
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].property, "stale-read");
+  EXPECT_TRUE(found[0].detail.starts_with("group 2:")) << found[0].detail;
 }
 
 TEST_F(OracleTest, AGapInTheAppliedEntriesBreaksStateMachineSafety) {

@@ -205,6 +205,18 @@ Plan slow_leader(std::uint64_t noise_key) {
   return plan;
 }
 
+TEST(World, StaleReadsAreNoticedWithSeveralGroups) {
+  std::uint64_t stale = 0;
+  for (std::uint64_t seed = 0; seed < 20 && stale == 0; ++seed) {
+    Plan plan = slow_leader(seed);
+    plan.options["groups"] = 2;
+    plan.workload.keys = 4;  // some of them in the group whose leader is cut off
+    plan.tolerated = {"lease-disjointness", "stale-read"};
+    stale = run(plan).tolerated.at("stale-read");
+  }
+  EXPECT_GT(stale, 0U);
+}
+
 TEST(World, WhatIsToleratedIsCountedAndTheRunGoesOnToShowWhatComesOfIt) {
   bool stale = false;
   for (std::uint64_t seed = 0; seed < 20; ++seed) {

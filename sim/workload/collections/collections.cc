@@ -20,7 +20,7 @@ std::string reply_at(const CommandPlaces::Place& place) {
 
 Collections::Collections(const Repertoire& repertoire, CommandDraw draw,
                          std::function<Index()> committed,
-                         std::function<void(Index, Index)> on_read)
+                         std::function<void(Index, const Outcome&)> on_read)
     : repertoire_(repertoire),
       draw_(std::move(draw)),
       committed_(std::move(committed)),
@@ -79,7 +79,7 @@ Collections::End Collections::read(Client& client, Argv argv, ReadConsistency co
     reads_.push_back({floor, committed_(), std::move(argv), flatten(outcome.reply)});
     return End::kOk;
   }
-  on_read_(floor, outcome.index);
+  on_read_(floor, outcome);
   // Where a plan tolerates an old index, the reply must still be that of a state it may have seen.
   const Index seen = std::max(floor, outcome.index);
   reads_.push_back({seen, seen, std::move(argv), flatten(outcome.reply)});

@@ -23,9 +23,9 @@ class Collections {
   using End = Transactions::End;
 
   // `committed`: Oracles::last_position(). `on_read`: a read that began when `floor` was committed
-  // saw the state at `seen`.
+  // saw the state that its outcome names.
   Collections(const Repertoire& repertoire, CommandDraw draw, std::function<Index()> committed,
-              std::function<void(Index floor, Index seen)> on_read);
+              std::function<void(Index floor, const Outcome&)> on_read);
 
   // Both park.
   End perform(Client& client, RandomStream& random, Kind kind);
@@ -56,7 +56,7 @@ class Collections {
   const Repertoire& repertoire_;
   CommandDraw draw_;
   std::function<Index()> committed_;
-  std::function<void(Index, Index)> on_read_;
+  std::function<void(Index, const Outcome&)> on_read_;
   std::deque<Write> writes_;
   std::vector<PlacedRead> reads_;
 };
