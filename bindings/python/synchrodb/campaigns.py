@@ -16,7 +16,8 @@ from . import _core
 from .described import described
 from .explaining import Explanation
 from .repeats import NotRepeatable
-from .run import Run, reproducing_command
+from .reproducing import reproducing_command
+from .run import Run
 from .shrinking import Shrunk
 from .statistics import Rate
 from .test import Test

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
-import shlex
-import tempfile
 import warnings
 from collections import Counter
 from collections.abc import Callable
@@ -15,6 +12,7 @@ from typing import Any
 
 from . import _core
 from .history import History
+from .reproducing import call_of_simulate, call_of_test, plan_as_asked, reproducing_command
 from .table import Table
 
 #: What runs are sampled at when samples are asked for afterwards.
@@ -102,7 +100,7 @@ class Run:
         state = {**self.__dict__, "_replay": None, "_log": None, "_other": None, "_state": None}
         asked = self.plan
         if self.result is not None and asked is not None:
-            asked = _without(asked, _core.begun(self.result))
+            asked = plan_as_asked(asked, self.result)
         state["test"] = _packed(self.test)
         again = self.repeatable and (self.test is not None or self.plain)
         state["_asked"] = asked if again else None
@@ -322,23 +320,10 @@ class Run:
             return self._reproduce
         if self.plain and (self.test is None or self.test.checker is None):
             return reproducing_command(self.plan)
-        return self._call_of_test() if self.test is not None else self._call_of_simulate()
-
-    def _call_of_simulate(self) -> str:
-        return ("simulate, as before but without nemeses, with "
-                f"plan=synchrodb.Plan.from_json(open({str(_plan_file(self.plan))!r}).read())")
-
-    def _call_of_test(self) -> str:
-        begun = _core.begun(self.result)
-        asked = _without(self.plan, begun)
-        call = "test"
-        if self.test.live_nemeses and not begun:
-            # They did not strike, or were left out since what they would begin is in the plan.
-            call = "test.replace(live_nemeses=())"
-        elif asked == self.test.plan(asked.seed):
-            return f"test.simulate(seed={asked.seed})"
-        file = str(_plan_file(asked))
-        return f"{call}.simulate(plan=synchrodb.Plan.from_json(open({file!r}).read()))"
+        if self.test is None:
+            return call_of_simulate(self.plan)
+        assert self.result is not None  # real and loaded runs are told how to reproduce them
+        return call_of_test(self.test, self.plan, self.result)
 
     @property
     def plot(self) -> Any:
@@ -466,40 +451,6 @@ def _planned(plan: _core.Plan | None) -> list[dict[str, Any]]:
                         "node": action.nodes[0] if len(action.nodes) == 1 else -1,
                         "begin": round(action.at * 1e9), "end": round(end * 1e9)})
     return strokes
-
-
-def reproducing_command(plan: _core.Plan) -> str:
-    """The command that runs a plan, which is written to a file of the temporary folder for it.
-
-    >>> reproducing_command(_core.Plan())
-    ... # doctest: +ELLIPSIS
-    'synchrodb-sim run --plan ...json'
-    """
-    return f"synchrodb-sim run --plan {shlex.quote(str(_plan_file(plan)))}"
-
-
-def _without(plan: _core.Plan, actions: list[_core.FaultAction]) -> _core.Plan:
-    faults = list(plan.faults)
-    for action in actions:
-        faults.remove(action)
-    return plan.replace(faults=faults)
-
-
-def _plan_file(plan: _core.Plan) -> Path:
-    text = plan.to_json()
-    name = hashlib.sha256(text.encode()).hexdigest()[:16]
-    folder = Path(tempfile.gettempdir()) / f"synchrodb-plans-{os.getuid()}"
-    folder.mkdir(mode=0o700, exist_ok=True)
-    if folder.is_symlink() or folder.stat().st_uid != os.getuid():
-        raise PermissionError(f"{folder} is somebody else's: plans would be theirs to change; "
-                              "set TMPDIR to a folder of your own")
-    path = folder / f"{name}.json"
-    if not path.exists():
-        # All at once: others may be about to read it.
-        beside = folder / f"{name}.{os.getpid()}.part"
-        beside.write_text(text)
-        beside.replace(path)
-    return path
 
 
 def simulate(plan: _core.Plan, *, trace: bool = False, messages: bool = False,
