@@ -97,7 +97,8 @@ class Run:
 
     def __getstate__(self) -> dict[str, Any]:
         """Without what only this process has: the test goes along by value, if it can."""
-        state = {**self.__dict__, "_replay": None, "_log": None, "_other": None, "_state": None}
+        state: dict[str, Any] = {**self.__dict__, "_replay": None, "_log": None, "_other": None,
+                                 "_state": None}
         asked = self.plan
         if self.result is not None and asked is not None:
             asked = plan_as_asked(asked, self.result)
@@ -144,6 +145,8 @@ class Run:
         if self._is_outdated():
             raise _Outdated(f"{_OUTDATED}, so it has only what was recorded; "
                             "simulate(run.plan) gives this version's run")
+        if self._replay is None:
+            raise TypeError("this run cannot be repeated, so it has only what was recorded")
         again = self._replay(**wish)
         if again.digest != self.digest:
             raise _core.Error(
@@ -259,7 +262,8 @@ class Run:
             trace = self.trace
         except AttributeError:  # stored by a version that did not keep it
             return _planned(self.plan)
-        strokes, begun = [], {}
+        strokes = []
+        begun: dict[tuple[str, int], list[dict[str, Any]]] = {}
         last = 0
         for row in trace:
             last = row["time"]
@@ -443,8 +447,10 @@ def _planned(plan: _core.Plan | None) -> list[dict[str, Any]]:
     """The strokes of faults as a plan has them, for want of an event log."""
     from .nemesis import MOMENTARY
 
+    if plan is None:
+        return []
     strokes = []
-    for action in () if plan is None else plan.faults:
+    for action in plan.faults:
         lasts = action.lasting > 0 or action.fault in MOMENTARY
         end = action.at + action.lasting if lasts else plan.faulty_time
         strokes.append({"fault": action.fault,

@@ -87,7 +87,7 @@ def interesting(run: Any) -> tuple[float, float]:
     """The window to look at first, in seconds: around the anomaly or the last election."""
     end = end_of(run)
     wrong = anomaly(run)
-    if wrong is not None and wrong.time is not None:
+    if wrong is not None and wrong.time is not None and wrong.begin is not None:
         begin, until = wrong.begin / 1e9, wrong.time / 1e9
         margin = max((until - begin) * 0.3, 0.02)
         return max(0.0, begin - margin), min(until + margin, max(end, until + margin / 10))
