@@ -89,6 +89,9 @@ def test_a_run_records_slots_and_leaders(cluster):
     assert [each.group for each in served if each.first == 0] == [1, 3]
     assert [(each.first, each.last) for each in served if each.begin > 0] == [(0, 99)]
     assert {led.group for led in leaderships(run)} == {1, 2, 3}
+    assert set(run.trace.where(event="became-leader")["group"]) == {1}
+    assert set(run.trace.where(subject="became-leader")["group"]) == {2, 3}
+    assert set(run.trace.where(event="started")["group"]) == {0}
 
 
 def test_a_split_is_recorded_when_it_happens():

@@ -39,6 +39,15 @@ def test_runs_open_with_all_that_was_recorded(version, store):
     assert runs["real"].logs
 
 
+@pytest.mark.parametrize("version", [DATA / "0.1.0"])
+def test_what_was_recorded_before_there_were_groups_is_of_group_1(store):
+    runs = [entry.load() for entry in store if entry.kind == "run"]
+    tables = [table for run in runs for name, table in run.recorded.items() if name != "samples"]
+    assert tables
+    for table in tables:
+        assert len(table.columns) == 8 and set(table["group"]) == {1}
+
+
 def test_every_entry_has_a_report(store):
     for entry in store:
         assert "<html" in report(entry.path), entry.name

@@ -1,11 +1,21 @@
 #include "bindings/python/core/recorder.h"
 
+#include <algorithm>
+
 namespace synchrodb::python {
 namespace {
 
 py::tuple words(const std::vector<std::int16_t>& codes, const Words& all,
                 const py::capsule& owner) {
   return py::make_tuple(as_array(codes, owner), all.categories());
+}
+
+// Only with several groups: programs that know of none may rely on the number of columns.
+void add_group_column(py::dict& all, const std::vector<std::int64_t>& groups,
+                      const py::capsule& owner) {
+  if (std::any_of(groups.begin(), groups.end(), [](std::int64_t group) { return group != 0; })) {
+    all["group"] = as_array(groups, owner);
+  }
 }
 
 const char* name_of(sim::MessageEvent::Kind kind) {
@@ -33,6 +43,7 @@ void TraceColumns::add(const sim::TraceLine& line) {
   index_.push_back(line.index);
   peer_.push_back(line.peer);
   extra_.push_back(further ? line.group : line.extra);
+  group_.push_back(static_cast<std::int64_t>(line.group));
 }
 
 py::dict TraceColumns::columns(const std::shared_ptr<TraceColumns>& self) {
@@ -46,6 +57,7 @@ py::dict TraceColumns::columns(const std::shared_ptr<TraceColumns>& self) {
   all["index"] = as_array(self->index_, owner);
   all["peer"] = as_array(self->peer_, owner);
   all["extra"] = as_array(self->extra_, owner);
+  add_group_column(all, self->group_, owner);
   return all;
 }
 
@@ -90,6 +102,7 @@ void MessageColumns::add(const sim::MessageEvent& event) {
   number_.push_back(event.number);
   type_.push_back(types_.code_of(event.type));
   why_.push_back(whys_.code_of(event.why));
+  group_.push_back(static_cast<std::int64_t>(event.group));
 }
 
 py::dict MessageColumns::columns(const std::shared_ptr<MessageColumns>& self) {
@@ -102,6 +115,7 @@ py::dict MessageColumns::columns(const std::shared_ptr<MessageColumns>& self) {
   all["number"] = as_array(self->number_, owner);
   all["type"] = words(self->type_, self->types_, owner);
   all["why"] = words(self->why_, self->whys_, owner);
+  add_group_column(all, self->group_, owner);
   return all;
 }
 

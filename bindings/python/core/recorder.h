@@ -30,6 +30,7 @@ class TraceColumns {
   std::vector<std::uint64_t> index_;
   std::vector<std::uint64_t> peer_;
   std::vector<std::uint64_t> extra_;
+  std::vector<std::int64_t> group_;
   Words events_;
   Words subjects_;
 };
@@ -68,6 +69,7 @@ class MessageColumns {
   std::vector<std::uint64_t> number_;
   std::vector<std::int16_t> type_;
   std::vector<std::int16_t> why_;
+  std::vector<std::int64_t> group_;
   Words events_;
   Words types_;
   Words whys_;

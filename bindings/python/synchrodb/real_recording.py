@@ -31,15 +31,16 @@ class Recorder:
         return round((time.monotonic() - self.start) * 1e9)
 
     def note(self, event: str, subject: str = "", node: int = -1, term: int = 0, *,
-             index: int = 0, extra: int = 0, at: int | None = None) -> None:
+             index: int = 0, extra: int = 0, at: int | None = None, group: int = 0) -> None:
         with self._lock:
             when = self.now() if at is None else at
-            self.events.append((when, node, event, subject, term, index, 0, extra))
+            self.events.append((when, node, event, subject, term, index, 0, extra, group))
 
     def trace(self) -> Table:
         rows = sorted(self.events, key=lambda row: row[0])
-        return _table(rows, ("time", "node", "event", "subject", "term", "index", "peer", "extra"),
-                      words=("event", "subject"))
+        names = ("time", "node", "event", "subject", "term", "index", "peer", "extra")
+        several = any(row[-1] > 1 for row in rows)
+        return _table(rows, (*names, "group") if several else names, words=("event", "subject"))
 
     def sampled(self) -> Table:
         return _table(self.samples, (
@@ -101,9 +102,10 @@ class Sampler(threading.Thread):
             return
         self._roles[node.id, group] = role
         if group == 1:
-            self._recorder.note(f"became-{role}", "", node.index, term)
+            self._recorder.note(f"became-{role}", "", node.index, term, group=group)
         else:
-            self._recorder.note("in-group", f"became-{role}", node.index, term, extra=group)
+            self._recorder.note("in-group", f"became-{role}", node.index, term, extra=group,
+                                group=group)
 
     def _leads_directory(self, said: dict[str, Any]) -> bool:
         """A deposed leader would show slots where they were."""

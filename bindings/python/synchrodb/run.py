@@ -85,8 +85,8 @@ class Run:
         self._digest = digest
         self._faults = dict(faults or {})
         self._tolerated = dict(tolerated or {})
-        self._recorded = {name: item for name, item in (recorded or {}).items()
-                          if item is not None}
+        self._recorded = _with_default_group(
+            {name: item for name, item in (recorded or {}).items() if item is not None})
         self._replay = replay
         self._log = None  # of C++, for explain()
         # Of a run without a test, but with Python code: what it is under another plan, and at a
@@ -110,6 +110,7 @@ class Run:
     def __setstate__(self, state: dict[str, Any]) -> None:
         asked = state.pop("_asked")
         self.__dict__.update(state)
+        self._recorded = _with_default_group(self._recorded)
         self.test = test = _unpacked(state["test"])
         if asked is not None and test is not None:
             self._replay = lambda **wishes: test.simulate(plan=asked, **wishes)
@@ -172,7 +173,7 @@ class Run:
     @property
     def trace(self) -> Table:
         """The event log: `time` (ns), `node` (index, -1: the world), `event`, `subject`, `term`,
-        `index`, `peer`, `extra`."""
+        `index`, `peer`, `extra`; `group` as in `messages`, 0 where the event is not Raft's."""
         return self._record("trace", trace=True)
 
     @property
@@ -184,7 +185,20 @@ class Run:
     @property
     def messages(self) -> Table:
         """A row for each message: `id`, `type`, `from`, `to` (ids; clients from 1001), `sent`,
-        `delivered` (ns; -1: never), `lost` (ns; -1: not), `why`."""
+        `delivered` (ns; -1: never), `lost` (ns; -1: not), `why`.
+
+        With several groups a last column, `group`, says whose it is; 0: none's, as of replies and
+        the heartbeats of nodes. With one, `columns`, rows and frames lack it, but it can be asked
+        for, and is 1.
+
+        >>> import synchrodb as sdb
+        >>> one = sdb.Test(nodes=3, time_limit=5).simulate(seed=1).messages
+        >>> one.columns[-1], len(one.where(group=1)) == len(one)
+        ('why', True)
+        >>> two = sdb.Test(nodes=3, time_limit=5, options={"groups": 2}).simulate(seed=1).messages
+        >>> two.columns[-1], sorted(set(two.where(type="append-request")["group"].tolist()))
+        ('group', [1, 2])
+        """
         return self._record("messages", messages=True)
 
     def sampled(self, every: float | str) -> Table:
@@ -418,6 +432,13 @@ class Run:
         return markup.run(self)
 
 
+def _with_default_group(recorded: dict[str, Any]) -> dict[str, Any]:
+    """A trace or messages that name no groups are those of group 1."""
+    return {name: table._with_defaults(group=1)
+            if name in ("trace", "messages") and isinstance(table, Table) else table
+            for name, table in recorded.items()}
+
+
 def _packed(test: Any) -> bytes | None:
     """A test by value, with the classes that a notebook or a script defines; None: it cannot be."""
     import pickle
@@ -569,4 +590,5 @@ def _messages(events: dict[str, Any]) -> Table:
         "delivered": np.array(delivered, np.int64),
         "lost": np.array(lost, np.int64),
         "why": (np.array([nothing if w < 0 else w for w in why], np.int16), reason_words),
+        **({"group": events["group"][origin]} if "group" in events else {}),
     })

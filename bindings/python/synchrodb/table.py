@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Iterator
 from typing import Any
 
@@ -25,6 +26,8 @@ class Table:
     ('int16', True)
     """
 
+    _defaults: dict[str, int] = {}  # shared, so never changed in place
+
     def __init__(self, columns: dict[str, Any], rows: Any = None):
         self._columns = columns
         self._rows = rows
@@ -34,7 +37,18 @@ class Table:
         """The names of the columns."""
         return tuple(self._columns)
 
+    def _with_defaults(self, **defaults: int) -> Table:
+        """The same rows. Where it has no column of such a name, `table[name]` and `where` see that
+        value in every row; `columns`, rows and frames stay as they are."""
+        made = copy.copy(self)
+        made._defaults = defaults
+        return made
+
     def _column(self, name: str) -> Any:
+        if name in self._defaults and name not in self._columns:
+            import numpy as np
+
+            return np.broadcast_to(self._defaults[name], len(Table(self._columns)))
         try:
             return self._columns[name]
         except KeyError:
@@ -86,7 +100,7 @@ class Table:
                 kept = kept[column[0][kept] == code]
             else:
                 kept = kept[column[kept] == value]
-        return Table(self._columns, kept)
+        return Table(self._columns, kept)._with_defaults(**self._defaults)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:
         """The rows as dicts."""
