@@ -193,6 +193,26 @@ def test_events_are_filtered(shown):
     assert hidden > 0 and shown.execute_script(count) == before - hidden
 
 
+def test_a_run_of_one_group_says_nothing_of_groups(shown):
+    assert not shown.find_element(By.ID, "groups").is_displayed()
+    assert "group" not in shown.execute_script("return describeMessage(0) + describeEvent(0)")
+
+
+def test_groups_are_named_and_filtered(browser, tmp_path):
+    run = sdb.Test(nodes=3, time_limit=5, options={"groups": 3}).simulate(1)
+    browser.get(run.spacetime_html(tmp_path / "groups.html").as_uri() + "#t=0,100")
+    total = status(browser)[0]
+    assert [button.text for button in browser.find_elements(By.CSS_SELECTOR, "#groups button")] == [
+        "1", "2", "3"]
+    for told in ("describeMessage(messages.group.indexOf(2))",
+                 "describeEvent(events.group.indexOf(2))"):
+        assert "(group 2)" in browser.execute_script(f"return {told}")
+    browser.find_element(By.CSS_SELECTOR, "[data-group='2']").click()
+    assert status(browser)[0] == total - len(run.messages.where(group=2)) < total
+    assert set(browser.execute_script("return drawn.events.map(i => events.group[i])")) == {0, 1, 3}
+    assert "no-group=2" in browser.current_url
+
+
 def test_a_view_can_be_handed_on(shown, browser, pages):
     browser.get("about:blank")
     browser.get((pages / "run.html").as_uri() + "#t=16,17&no-type=request,reply&no-node=n5")

@@ -5,6 +5,7 @@ import pickle
 import pytest
 import synchrodb as sdb
 from synchrodb.placement import leaderships
+from synchrodb.report.diagram import diagram
 
 TEST = sdb.Test(nodes=3, time_limit=5, nemesis=sdb.nemesis.partition("halves", at=2, lasting=1))
 COLUMNS = {"trace": ("time", "node", "event", "subject", "term", "index", "peer", "extra"),
@@ -70,3 +71,25 @@ def test_events_of_raft_have_a_group_and_those_of_nodes_none(three):
     assert further["group"].tolist() == further["extra"].tolist() != []
     assert set(three.trace.where(event="became-leader")["group"]) == {1}
     assert set(three.trace.where(event="started")["group"]) == {0}
+
+
+def test_the_page_has_groups_only_where_there_are_several(one, three):
+    assert not any("group" in diagram(one)[name] for name in ("messages", "events"))
+    shown = diagram(three)
+    assert sorted(shown["messages"]["group"]) == sorted(three.messages["group"])
+    events, names = shown["events"], shown["eventNames"]
+    assert "in-group" not in names
+    assert {group for event, group in zip(events["event"], events["group"], strict=True)
+            if names[event] == "became-leader"} == {1, 2, 3}
+
+
+def test_the_figure_numbers_few_arrows_where_there_are_several_groups(one, three):
+    from matplotlib.figure import Figure
+
+    def numbers(run, window):
+        ax = run.plot.spacetime(Figure().subplots(), window=window)
+        return {text.get_text() for text in ax.texts if text.get_gid() == "group"}
+
+    sent = three.messages.where(type="append-request", group=2)["sent"][-1] / 1e9
+    assert "2" in numbers(three, (sent - 0.001, sent + 0.001))
+    assert numbers(three, (0, 2)) == numbers(one, None) == set()

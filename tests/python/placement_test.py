@@ -49,8 +49,9 @@ def test_the_figure_has_a_shape_for_each_tenure_and_names_the_leaders(run):
 
 
 def test_the_diagram_leaves_out_the_appends_of_every_group(run):
-    notes = set(diagram(run)["events"]["note"])
-    assert "became-leader" in notes and not notes & {"appended", "committed"}
+    shown = diagram(run)
+    words = {*shown["eventNames"], *shown["events"]["note"]}
+    assert "became-leader" in words and not words & {"appended", "committed"}
 
 
 def test_the_accused_node_is_found_behind_its_group():

@@ -16,6 +16,7 @@ from .windows import checked_window
 
 FIRST_CLIENT = 1_001
 _MOST_MESSAGES = 4_000
+_MOST_NUMBERED = 150
 
 #: The colour of a message, by the first word of its type that is here.
 TYPES = {"vote": COLOURS["vermillion"], "pre-vote": COLOURS["orange"],
@@ -38,7 +39,8 @@ def type_colour(name: str) -> str:
 
 def spacetime(run: Any, ax: Any = None, *, window: Any = None, clients: bool = False) -> Any:
     """Lanes of nodes, time to the right, and an arrow for each message from when it was sent to
-    when it arrived; a cross where it was lost. Lanes have the colours of roles.
+    when it arrived; a cross where it was lost. Lanes have the colours of roles. With several
+    groups the roles are those in group 1, and up to 150 messages bear the number of their group.
 
     `window`: from and to, in seconds or texts such as `"12.3s"`; without it, around the anomaly,
     or around the last election. `clients`: their messages too, in one lane. For more than a moment,
@@ -64,6 +66,7 @@ def spacetime(run: Any, ax: Any = None, *, window: Any = None, clients: bool = F
         draw_lanes(ax, [span for span in found if span.begin / 1e9 < until
                         and span.end / 1e9 > begin], nodes, 0.16)
         handles = _draw_messages(ax, messages, lanes, len(nodes), until)
+        handles += _draw_groups(ax, messages, lanes, len(nodes), until)
         _draw_events(ax, run, nodes, begin, until)
         if nodes or clients:
             lane_axis(ax, [node_name(node) for node in nodes] + ["clients"] * clients)
@@ -126,7 +129,8 @@ def in_window(run: Any, begin: float, until: float, clients: bool) -> dict[str, 
             f"window: {len(rows):,} messages in {until - begin:g} s would be one black patch, more "
             f"than {_MOST_MESSAGES:,} are; take a shorter window, or run.spacetime_html(path)")
     return {name: table[name][rows]
-            for name in ("from", "to", "sent", "delivered", "lost", "type")}
+            for name in ("from", "to", "sent", "delivered", "lost", "type", "group")
+            if name in table.columns}
 
 
 def _draw_messages(ax: Any, messages: dict, lanes: dict[int, int], last: int,
@@ -173,6 +177,28 @@ def _draw_messages(ax: Any, messages: dict, lanes: dict[int, int], last: int,
                    linewidths=0.9)
         handles.append(Line2D([], [], color="black", marker="x", linestyle="", label="lost"))
     return handles
+
+
+def _draw_groups(ax: Any, messages: dict, lanes: dict[int, int], last: int,
+                 until: float) -> list[Any]:
+    """The number of its group on each arrow, while they are few enough to be read."""
+    from matplotlib.lines import Line2D
+
+    rows = np.flatnonzero(messages.get("group", ()))
+    if not 0 < len(rows) <= _MOST_NUMBERED:
+        return []
+    for origin, to, sent, delivered, lost, group in zip(*(
+            messages[name][rows].tolist() for name in ("from", "to", "sent", "delivered", "lost",
+                                                       "group")), strict=True):
+        end = max(delivered, lost, sent) / 1e9 if max(delivered, lost) >= 0 else until
+        start, goal = lanes.get(origin, last), lanes.get(to, last)
+        # Between the sender's lane and the next. What did not arrive is drawn half-way only.
+        away = 0.4 * np.sign(goal - start)
+        share = 0.4 / max(abs(goal - start), 1) * (1 if delivered >= 0 else 2)
+        ax.text(sent / 1e9 + (end - sent / 1e9) * share, start + away, str(group),
+                fontsize=6, ha="center", va="center", zorder=5, clip_on=True, gid="group",
+                bbox={"boxstyle": "circle,pad=0.1", "facecolor": "white", "linewidth": 0})
+    return [Line2D([], [], color="black", marker="$1$", linestyle="", label="group")]
 
 
 def _draw_events(ax: Any, run: Any, nodes: list[int], begin: float, until: float) -> None:

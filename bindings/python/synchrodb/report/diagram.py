@@ -26,8 +26,8 @@ _NOISE = ("appended", "committed", "lease-served", "fault-begins", "fault-ends")
 
 def spacetime_html(run: Any, path: str | os.PathLike, *, window: Any = None) -> Path:
     """Writes the space-time diagram of a run as one HTML page, to look at in any browser: zoom,
-    filters by node and by type of message, what was lost, elections, crashes, faults, operations,
-    and the anomaly.
+    filters by node, by type of message and by group, what was lost, elections, crashes, faults,
+    operations, and the anomaly.
 
     `window`: from and to, in seconds or texts such as `"12.3s"`; without it the whole run. Gives
     the path.
@@ -103,6 +103,8 @@ def _messages(run: Any, begin: int, end: int) -> tuple[dict, list, list]:
     fate = np.where(delivered >= 0, 0, np.where(lost >= 0, table.codes("why").astype(int) + 1, -1))
     columns = {"sent": sent, "end": over, "from": table["from"], "to": table["to"],
                "type": table.codes("type"), "fate": fate}
+    if "group" in table.columns:
+        columns["group"] = table["group"]
     types = [{"name": word or "unreadable", "colour": type_colour(word)} for word in words]
     return ({name: column[rows].tolist() for name, column in columns.items()}, types,
             ["", *(why or "lost" for why in whys)])
@@ -118,11 +120,16 @@ def _events(run: Any, begin: int, end: int) -> tuple[dict, list]:
     rows = np.flatnonzero((times >= begin) & (times <= end)
                           & ~np.isin(trace.codes("event"), noise)
                           & ~np.isin(trace["subject"], _NOISE))  # the same in further groups
-    used, codes = np.unique(trace.codes("event")[rows], return_inverse=True)
-    return ({"time": times[rows].tolist(), "node": (trace["node"][rows] + 1).tolist(),
-             "event": codes.tolist(), "term": trace["term"][rows].tolist(),
-             "index": trace["index"][rows].tolist(), "note": trace["subject"][rows].tolist()},
-            [words[code] for code in used.tolist()])
+    columns = {"time": times, "node": trace["node"] + 1, "event": trace["event"],
+               "term": trace["term"], "index": trace["index"], "note": trace["subject"]}
+    if "group" in trace.columns:
+        further = columns["event"] == "in-group"
+        columns |= {"event": np.where(further, columns["note"], columns["event"]),
+                    "note": np.where(further, "", columns["note"]), "group": trace["group"]}
+    shown = {name: column[rows].tolist() for name, column in columns.items()}
+    used = set(shown["event"])
+    names = [word for word in dict.fromkeys((*words, *shown["event"])) if word in used]
+    return {**shown, "event": [names.index(word) for word in shown["event"]]}, names
 
 
 def _faults(run: Any, begin: int, end: int) -> list[dict[str, Any]]:
