@@ -69,6 +69,11 @@ std::vector<Flight> flights_of(const Happenings& run, std::int64_t end_ns, WordL
   return flights;
 }
 
+bool has_groups(const Happenings& run) {
+  return std::any_of(run.all.begin(), run.all.end(),
+                     [](const Happening& each) { return each.group != 0; });
+}
+
 void add_messages(Json& page, const Happenings& run, std::int64_t end_ns) {
   WordList fates({""});
   WordList types;
@@ -76,6 +81,7 @@ void add_messages(Json& page, const Happenings& run, std::int64_t end_ns) {
   for (const char* name : {"sent", "end", "from", "to", "type", "fate"}) {
     columns[name] = Json::array();
   }
+  const bool grouped = has_groups(run);
   for (const Flight& flight : flights_of(run, end_ns, fates)) {
     const Happening& sending = run.all[flight.sending];
     columns["sent"].push_back(sending.time_ns);
@@ -84,6 +90,7 @@ void add_messages(Json& page, const Happenings& run, std::int64_t end_ns) {
     columns["to"].push_back(sending.other);
     columns["type"].push_back(types(*sending.name == '\0' ? "unreadable" : sending.name));
     columns["fate"].push_back(flight.fate);
+    if (grouped) columns["group"].push_back(sending.group);
   }
   page["fates"] = fates.words();
   page["types"] = Json::array();
@@ -97,6 +104,7 @@ void add_events(Json& page, const Happenings& run) {
   for (const char* name : {"time", "node", "event", "term", "index", "note"}) {
     columns[name] = Json::array();
   }
+  const bool grouped = has_groups(run);
   for (const Happening& each : run.all) {
     const std::string_view name = each.name;
     // The first say nothing that messages do not; faults have a place of their own.
@@ -109,7 +117,8 @@ void add_events(Json& page, const Happenings& run) {
     columns["event"].push_back(names(each.name));
     columns["term"].push_back(each.term);
     columns["index"].push_back(each.index);
-    columns["note"].push_back(each.group == 0 ? each.note : "group " + std::to_string(each.group));
+    columns["note"].push_back(each.note);
+    if (grouped) columns["group"].push_back(each.group);
   }
   page["eventNames"] = names.words();
   page["events"] = columns;

@@ -286,6 +286,17 @@ TEST(ExplainGroups, ANodeLeadsOneGroupAndFollowsInAnother) {
               ElementsAre("n1 leads in term 5 (group 1)", "n1 leads in term 1 (group 3)"));
 }
 
+TEST(ExplainGroups, ThePageNamesGroupsWhereThereAreSeveral) {
+  const auto page_in = [](std::uint64_t group) {
+    MessageEvent sent = message(2, kSent, 1, 2, 0, "append-request");
+    sent.group = group;
+    return to_html(story_of({in_group(group, event(1, 0, "became-leader", 5)), sent}, ""));
+  };
+  EXPECT_THAT(page_in(2), HasSubstr(R"("group":[2],"sent")"));
+  EXPECT_THAT(page_in(2), HasSubstr(R"("group":[2,0],"index")"));
+  EXPECT_THAT(page_in(0), Not(HasSubstr(R"("group":)")));
+}
+
 TEST(Explain, AnEmptyRunHasNoChain) {
   const Explanation story = explain(evidence_of({}));
   EXPECT_TRUE(story.chain.empty());
