@@ -32,7 +32,7 @@ void Raft::on_sign_of_life(const Now& now, NodeId from) {
   next_sign_of_life_ = now.mono + options_.heartbeat_interval;
   AppendReply reply;
   reply.term = term();
-  reply.recovery = recovering() ? recovery_nonce_ : 0;
+  reply.recovery = incarnation();
   send_when_durable(from, {}, reply);
 }
 
@@ -66,7 +66,7 @@ void Raft::on_message(const Now& now, NodeId from, const AppendRequest& request)
   // and is named to a later heartbeat if that is lost.
   reply.index = request.entries.empty() ? std::min(verified, durable_) : verified;
   reply.round = request.round;
-  reply.recovery = recovering() ? recovery_nonce_ : 0;
+  reply.recovery = incarnation();
   reply.feature_level = options_.feature_level;
   if (defect(Defect::kAckBeforeDurable)) return send_now(from, reply);
   send_when_durable(from, reply.index, reply);
@@ -132,7 +132,7 @@ void Raft::reply_conflict(NodeId to, const AppendRequest& request) {
   reply.term = term();
   reply.index = request.prev_index;
   reply.round = request.round;
-  reply.recovery = recovering() ? recovery_nonce_ : 0;
+  reply.recovery = incarnation();
   reply.feature_level = options_.feature_level;
   if (request.prev_index > log_.last()) {
     reply.hint_index = log_.last();

@@ -73,6 +73,9 @@ struct RaftOptions {
   // Research: elections need this many voters above a majority, commits correspondingly fewer (see
   // QuorumRule). Every node of a group must agree on it.
   std::size_t election_quorum_surplus = 0;
+  // The log is lost at every restart, so leaders are told to forget what this node had
+  // acknowledged. It then catches up; until it has, it is no copy that safety could rest on.
+  bool volatile_log = false;
 };
 
 }  // namespace synchrodb

@@ -44,7 +44,7 @@ Raft::Raft(NodeId self, const RaftOptions& options, const Configuration& initial
     hard_state_.voted_for = self_;
   }
   if (durable.fault) start_recovery(*durable.fault);
-  if (recovering()) {
+  if (recovering() || options_.volatile_log) {
     while (recovery_nonce_ == 0) recovery_nonce_ = random_.next();
   }
   // A restart forgets when a leader was last heard; the promise behind a classical lease must not
@@ -75,7 +75,7 @@ void Raft::step(const Now& now, NodeId from, Message message) {
       AppendReply reply;
       reply.term = term();
       reply.index = append->prev_index;
-      reply.recovery = recovering() ? recovery_nonce_ : 0;
+      reply.recovery = incarnation();
       send_when_durable(from, {}, reply);
     } else if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) {
       reply_snapshot(from, chunk->meta.index, SnapshotReply::Status::kRejected, 0, 0);

@@ -262,6 +262,7 @@ class Raft final : public Protocol {
 
   // recovery.cc
   void start_recovery(const StorageFault& fault);
+  std::uint64_t incarnation() const;
   bool reaches_recovery_bound(Term last_term, Index last) const;
   void narrow_recovery_bound(const AppendRequest& request);
   void finish_recovery_if_whole(Index verified);

@@ -13,6 +13,8 @@
 // from then on ignores replies to rounds that it began before, which may stem from before the
 // damage. It answers with its last index: nothing above can have been acknowledged in this term,
 // which bounds a loss whose extent was unknown.
+//
+// A node with a volatile log marks all its replies so: it cannot know whether it has lost one.
 #include <algorithm>
 
 #include "consensus/defects.h"
@@ -36,6 +38,11 @@ void Raft::start_recovery(const StorageFault& fault) {
   hard_state_.recovery_term = lost_term;
   hard_state_.recovery_index = lost_index;
   trace(TraceKind::kRecoveryStarted, log_.last());
+}
+
+// For AppendReply::recovery.
+std::uint64_t Raft::incarnation() const {
+  return recovering() || options_.volatile_log ? recovery_nonce_ : 0;
 }
 
 bool Raft::reaches_recovery_bound(Term last_term, Index last) const {

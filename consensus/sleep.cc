@@ -74,7 +74,7 @@ bool Raft::disturbs_sleep(NodeId from, const Message& message) const {
   if (leader == nullptr || reply == nullptr) return true;
   const Progress* peer = leader->find(from);
   return peer == nullptr || !is_level(*leader, *peer) || !reply->success || reply->term != term() ||
-         reply->index != log_.last() || reply->recovery != 0;
+         reply->index != log_.last() || (reply->recovery != 0 && reply->recovery != peer->recovery);
 }
 
 }  // namespace synchrodb

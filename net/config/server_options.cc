@@ -136,6 +136,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.raft.compaction_tail = as_size(storage.compaction_tail);
   node.raft.compaction_step = 1024;  // entries that have left the cache are slow to free
   node.raft.priority = static_cast<std::uint64_t>(consensus.election_priority);
+  node.raft.volatile_log = options.node.persistence == Persistence::kNone;
   node.storage.segment_bytes = static_cast<std::uint64_t>(storage.wal_segment_mb * kMiB);
   node.storage.fill_ahead_bytes = fill_ahead_bytes(node_id(options));
   node.storage.confirm_after = milliseconds(storage.wal_confirm_after_ms);

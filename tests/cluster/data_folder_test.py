@@ -191,3 +191,16 @@ def test_a_node_in_memory_comes_back(cluster_of):
         cluster.kill(2)
         cluster.restart(2)
         assert "another data folder" not in "".join(n.log() for n in cluster.nodes.values())
+
+
+@pytest.mark.parametrize("groups", [1, 3])
+def test_nodes_in_memory_keep_the_data_through_a_rolling_restart(cluster_of, groups):
+    """A leader must not go on believing that a restarted node has what it had acknowledged."""
+    with cluster_of(3, persistence="none", groups=groups) as cluster:
+        cluster.nodes[1].call("MSET", "a", 1, "b", 2, "c", 3)
+        cluster.wait_until_level()
+        for node_id in [*cluster.followers(), cluster.leader()]:
+            cluster.terminate(node_id)
+            cluster.restart(node_id)
+            cluster.wait_until_level(10)
+        assert cluster.nodes[1].call("MGET", "a", "b", "c") == [b"1", b"2", b"3"]

@@ -1,0 +1,56 @@
+// A node that keeps its log in memory alone comes back empty, and must be caught up again.
+#include <gtest/gtest.h>
+
+#include "tests/consensus/support/test_cluster.h"
+
+namespace synchrodb::test {
+namespace {
+
+constexpr NodeId kLeader{1};
+constexpr NodeId kRestarted{3};
+
+void exchange_all(TestCluster& cluster) {
+  do {
+    for (const auto& [id, node] : cluster.nodes) cluster.sync(id);
+    for (FlyingMessage& flying : std::exchange(cluster.network, {})) {
+      cluster.deliver(std::move(flying));
+    }
+    for (const auto& [id, node] : cluster.nodes) cluster.sync(id);
+  } while (!cluster.network.empty());
+}
+
+void beat(TestCluster& cluster) {
+  for (int i = 0; i < 3; ++i) {
+    cluster.advance(cluster.options.heartbeat_interval);
+    cluster.timeout(kLeader);
+    exchange_all(cluster);
+  }
+}
+
+TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
+  RaftOptions options;
+  options.volatile_log = true;
+  TestCluster cluster(1, options);
+  Configuration three;
+  three.voters = {kLeader, NodeId{2}, kRestarted};
+  cluster.found(three);
+  cluster.advance(seconds(10));
+  cluster.timeout(kLeader);
+  exchange_all(cluster);
+  ASSERT_EQ(cluster.leader(), kLeader);
+
+  for (int restarts = 0; restarts < 2; ++restarts) {
+    cluster.propose(kLeader, "x");
+    beat(cluster);
+    cluster.crash(kRestarted);
+    cluster.node(kRestarted).disk = {};
+    cluster.restart(kRestarted);
+    beat(cluster);
+    EXPECT_EQ(cluster.node(kRestarted).applied, cluster.node(kLeader).raft->log().last());
+    EXPECT_EQ(cluster.node(kRestarted).state, cluster.node(kLeader).state);
+  }
+  EXPECT_FALSE(cluster.violation) << *cluster.violation;
+}
+
+}  // namespace
+}  // namespace synchrodb::test
