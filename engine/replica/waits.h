@@ -3,7 +3,7 @@
 // A wait is no entry of the log. What is in the log is the taking: once a key has something, the
 // leader proposes the request of whoever has waited longest for it; in the log, under one name
 // (RequestName), it takes something once or finds nothing. So waiting costs no write, a wait ends
-// with whoever asks (a node that dies takes none of the elements that come later), and a fail-over
+// with whoever asks (a node takes no elements once it is known to be gone), and a fail-over
 // loses neither: whoever waits asks the next leader under the same name, says how long it has
 // waited already, and has its place in the queue again. A new leader serves nobody for a moment, in
 // which they come back.

@@ -16,6 +16,8 @@ constexpr std::uint32_t kMostQueues = 3;
 // What one command may take.
 constexpr std::size_t kMostTaken = 2;
 constexpr std::int64_t kSoon = 10'000'000'000;
+// A leader keeps a wait that is not renewed for less than this.
+constexpr Duration kLongestOrphan = seconds(3);
 
 std::string element_name(std::size_t element) {
   return "e" + std::to_string(element);
@@ -123,12 +125,15 @@ Queues::End Queues::perform(Client& client, RandomStream& random, std::int32_t, 
   const Argv argv = request.commands.front();
   Try tried{queues, now_(), kNoTime};
   const std::int64_t begin = tried.begin;
-  const Outcome taken = client.wait(request, {seconds(60)});
+  const bool has_rival = begin < rivals_until_;
+  const Outcome taken = client.wait(request, {has_rival ? kLongestOrphan : seconds(60)});
   const Reply* reply = taken.kind == Outcome::Kind::kUnknown  ? nullptr
                        : taken.kind == Outcome::Kind::kFailed ? &failed
                                                               : &taken.reply;
   const End took = judge_take(argv, reply, std::move(tried), false);
-  return took == End::kOk && now_() - begin > kSoon ? End::kFailed : took;
+  if (took != End::kOk) return took;
+  // Without its element the client is not served, even if a rival has taken it.
+  return taken.reply.is_nil() || now_() - begin > kSoon ? End::kFailed : End::kOk;
 }
 
 // ---- answers -----------------------------------------------------------------------------------
@@ -160,6 +165,7 @@ Queues::End Queues::judge_look(const Reply* reply, std::int64_t begin) {
 Queues::End Queues::judge_take(const Argv& argv, const Reply* reply, Try tried, bool left) {
   if (reply == nullptr) {
     unknown_.push_back(std::move(tried));
+    rivals_until_ = now_() + kLongestOrphan.ns;
     return End::kUnknown;
   }
   if (reply->is_error()) return refused(*reply);

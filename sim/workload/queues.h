@@ -64,6 +64,8 @@ class Queues final : public Workers {
   std::vector<Try> nothing_;  // was told that there is nothing
   std::vector<Try> gone_;     // left, and may have had an element for a moment
   std::vector<Try> unknown_;  // was told nothing
+  // Until then a leader may still serve one of those, whose node it takes for alive.
+  std::int64_t rivals_until_ = 0;
 };
 
 }  // namespace synchrodb::sim

@@ -50,6 +50,16 @@ TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
   EXPECT_GT(tried, 20);
 }
 
+// In this run a node loses its power with a BLMPOP under way, 1.5 s before the last operations.
+TEST(Shards, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
+  PlanShape shape = sharded(2);
+  shape.time = seconds(5);
+  const Plan plan = generate_plan(405'415, shape);
+  ASSERT_EQ(plan.workload.name, "queues");
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
+}
+
 // Of three groups on three nodes, the first in which `event` follows the fault; 0: none.
 std::uint64_t group_struck(const char* fault, std::int64_t faulted_group, std::string_view event) {
   Plan plan;
