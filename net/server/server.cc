@@ -449,13 +449,16 @@ std::string Server::not_ready() const {
     if (!member) {
       return "this node is not a member of the cluster: `synchrodb-cli cluster add` makes it one";
     }
-    if (!replica->protocol().status().recovering) return "no leader is known";
-    return replica->protocol().configuration().voters.size() == 1
+  }
+  for (const Replica* hosted : node_->replicas()) {
+    if (parts_->leader(hosted->group()) || !hosted->protocol().status().recovering) continue;
+    return hosted->protocol().configuration().voters.size() == 1
                ? "the log of this node is damaged, and no other node has what is lost: "
                  "`synchrodb-server recover` accepts the loss"
                : "no leader is known, and the log of this node is damaged: it cannot lead "
                  "before the others have mended it";
   }
+  if (!parts_->leader()) return "no leader is known";
   return shutting_down_ ? "shutting down" : "";
 }
 

@@ -6,7 +6,9 @@ import struct
 
 import pytest
 
+from empty_folders_test import readiness
 from load import Load
+from shards_support import IN_1, IN_3
 
 SECTOR = 512
 
@@ -126,3 +128,19 @@ def test_a_damaged_identity_is_refused_in_words(cluster_of, seed, name):
         cluster.wait(lambda: not node.alive, "the node has refused")
         assert node.exit_code == 1
         assert name in node.log()
+
+
+def test_a_single_node_is_not_ready_while_its_second_group_is_damaged(cluster_of, seed):
+    with cluster_of(1, groups=2) as cluster:
+        node = cluster.nodes[1]
+        for number in range(20):
+            node.call("SET", IN_3, f"value {number:02}")  # of two groups, the second has it
+            node.call("SET", IN_1, number)  # shows that the first has lost nothing
+        cluster.kill(1)
+        log = log_file(node, "middle")
+        flip(log, log.read_bytes().index(b"value 10"), random.Random(seed))
+        cluster.launch(1)
+        cluster.wait(lambda: cluster.leader_of(1), "group 1 has a leader")
+        assert [group["recovering"] for group in node.status()["groups"]] == [False, True]
+        status, text = readiness(node)
+        assert status == 503 and "damaged" in text
