@@ -65,7 +65,9 @@ void add_group(const Replica& replica, ReplicaFacts& facts) {
   for (const auto& database : state.databases(replica.time()))
     add_database(database, facts.databases);
   facts.key_bytes += state.memory_bytes();
-  facts.log_bytes += replica.protocol().status().log_bytes;
+  const ProtocolStatus status = replica.protocol().status();
+  facts.log_bytes += status.log_bytes;
+  facts.entries_since_snapshot += status.applied.value - replica.snapshot_index().value;
   facts.snapshot_in_progress |= replica.snapshot_in_progress();
 }
 
@@ -247,7 +249,6 @@ ReplicaFacts CommandContext::replica() {
   facts.clock_ahead = replica->clock().own_ahead();
   for (const Replica* hosted : parts_.node.replicas()) add_group(*hosted, facts);
   facts.last_snapshot_unix = parts_.observer.last_snapshot_unix();
-  facts.entries_since_snapshot = status.applied.value - facts.snapshot.value;
   return facts;
 }
 

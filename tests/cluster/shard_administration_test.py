@@ -92,6 +92,15 @@ def test_info_and_the_log_name_each_group(sharded):
     assert all(f"raft/{number}" in node.log() for number in (2, 3))
 
 
+def test_changes_since_the_last_save_are_those_of_all_groups(cluster_of):
+    with cluster_of(1, groups=3) as cluster:
+        client = Redis(port=cluster.nodes[1].port)
+        client.save()
+        for number in range(50):
+            client.set(IN_3, number)
+        assert client.info("persistence")["rdb_changes_since_last_save"] >= 50
+
+
 def test_only_slots_that_change_their_group_are_listed_and_counted(sharded):
     node = sharded.nodes[1]
     planned = json.loads(node.cli("cluster", "move", "0-5,3-8,0-5", 2, "--dry-run", "--json"))
