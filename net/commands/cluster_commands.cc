@@ -69,10 +69,14 @@ bool reachable(const ClusterFacts& cluster, const MemberFacts& member) {
   return member.node == cluster.self || member.connected;
 }
 
-// Clients would keep a map with holes, but ask another node after this error.
+// Clients would keep a map with holes, but ask another node after this error. A node that is not a
+// member hears of no change, so it shows no map either. One group is shown even without a master.
 std::optional<Reply> refuse_partial_map(const ClusterFacts& cluster) {
-  const auto has_master = [](const MasterRange& range) { return static_cast<bool>(range.master); };
-  if (std::ranges::all_of(cluster.ranges, has_master)) return std::nullopt;
+  if (cluster.ranges.empty()) return std::nullopt;
+  const auto is_member = [&](NodeId node) { return cluster.find(node) != nullptr; };
+  if (is_member(cluster.self) && std::ranges::all_of(masters_of(cluster), is_member)) {
+    return std::nullopt;
+  }
   return Reply::error("LOADING this node does not know the master of every slot yet");
 }
 
@@ -196,7 +200,7 @@ std::vector<Reply> servers_of(const Call& call, const ClusterFacts& cluster, Nod
 Reply cluster_slots(Call& call) {
   const ClusterFacts cluster = call.context.cluster();
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
-  if (cluster.ranges.empty() && !cluster.master()) return Reply::array({});
+  if (cluster.ranges.empty() && cluster.find(cluster.master()) == nullptr) return Reply::array({});
   // Once for each master: it takes a walk over all ranges, of which there may be thousands.
   std::map<NodeId, std::vector<Reply>> servers;
   for (const NodeId node : masters_of(cluster)) servers[node] = servers_of(call, cluster, node);
@@ -257,9 +261,20 @@ Reply cluster_keyslot(Call& call) {
 
 // ---- Keys of a slot in the selected database: SCAN goes by slots, so it can start there.
 
+// redis-cli takes every master that lists keys of a slot for its owner.
+bool is_of_another_shard(Call& call, std::int64_t slot) {
+  const ClusterFacts cluster = call.context.cluster();
+  if (!cluster.redirects || call.client.forwarded) return false;
+  const NodeId own = master_of(cluster, cluster.self);
+  return std::ranges::any_of(cluster.ranges, [&](const MasterRange& range) {
+    return range.slots.first <= slot && slot <= range.slots.last && range.master != own;
+  });
+}
+
 // Calls `visit` with each key of the slot, as long as it returns true. An error if the read fails.
 template <class Visit>
 std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
+  if (is_of_another_shard(call, slot)) return std::nullopt;
   // A cursor is a slot above 49 bits of hash (engine/kv/keyspace.h); zero is the start.
   std::string cursor = std::to_string(slot << 49);
   do {

@@ -96,6 +96,7 @@ struct ClusterFacts {
   // With several groups: all slots, ascending. With one it is empty, and master() has them.
   std::vector<MasterRange> ranges = {};
   bool other_group_is_led = false;  // as far as this node knows
+  bool redirects = false;           // follower-mode moved
 
   // False: this node is cut off, or no group can serve.
   bool serves() const { return leader || other_group_is_led; }

@@ -184,14 +184,14 @@ NodeId CommandContext::master_of(GroupId group) {
   return last_leaders_[position];
 }
 
-// A node forwards whatever it is asked, so the first group's leader will do for one that is not
-// known.
+// The first group's leader stands in for one that is being removed, but not for one that was never
+// known: clients would miss a master, and its keys in their scans.
 std::vector<MasterRange> CommandContext::master_ranges() {
   std::vector<MasterRange> ranges;
   const Configuration& members = parts_.replica()->protocol().configuration();
   for (const SlotMap::Run& run : parts_.node.routes().map.runs()) {
     NodeId master = master_of(run.group);
-    if (!members.contains(master)) master = master_of(kFirstGroup);
+    if (master && !members.contains(master)) master = master_of(kFirstGroup);
     if (ranges.empty() || ranges.back().master != master) ranges.push_back({run.slots, master});
     ranges.back().slots.last = run.slots.last;
   }
@@ -208,6 +208,7 @@ ClusterFacts CommandContext::cluster() {
   facts.leader = protocol.status().leader;
   facts.last_leader = master_of(kFirstGroup);
   if (parts_.sharded()) facts.ranges = master_ranges();
+  facts.redirects = parts_.options().requests.follower_mode == FollowerMode::kMoved;
   facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
     return other != replica && other->protocol().status().leader;
   });

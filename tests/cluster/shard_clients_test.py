@@ -48,6 +48,38 @@ def redirecting(sharded):
     return sharded
 
 
+def listens(node):
+    with contextlib.suppress(OSError):
+        return answer(node, ["PING"])
+
+
+def shows_no_map(node):
+    return all(str(answer(node, ["CLUSTER", view])).startswith("LOADING") for view in ("SLOTS", "SHARDS", "NODES"))
+
+
+def test_a_node_does_not_guess_the_master_of_slots(cluster_of):
+    with cluster_of(4, groups=3) as cluster:
+        settle(cluster)
+        leaders = [group["leader"] for group in cluster.groups()]
+        (replica,) = set(cluster.nodes) - set(leaders)
+        cluster.kill(replica)
+        cluster.cut(leaders[2], replica)
+        cluster.launch(replica)
+        cluster.wait(lambda: listens(cluster.nodes[replica]), "it listens")
+        cluster.wait(lambda: b"state:ok" in cluster.nodes[replica].call("CLUSTER", "INFO")
+                     and cluster.nodes[replica].status()["leader"], "it hears of group 1")
+        assert shows_no_map(cluster.nodes[replica])
+        cluster.heal()
+        cluster.wait(lambda: not shows_no_map(cluster.nodes[replica]), "it knows all masters")
+
+
+def test_a_removed_node_shows_no_map(sharded):
+    removed, via = sharded.followers()
+    assert not shows_no_map(sharded.nodes[removed])
+    sharded.remove(removed, via=via)
+    sharded.wait(lambda: shows_no_map(sharded.nodes[removed]), "it knows that it is no member", 10)
+
+
 def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting):
     node = redirecting.nodes[1]
 
@@ -61,6 +93,13 @@ def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting
     redirecting.kill(2)
     settle(redirecting)
     benchmark()
+
+
+def test_only_the_master_of_a_slot_lists_its_keys(redirecting):
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", redirecting.nodes[1].port)])
+    client.set("{a}key", 1)
+    counts = [node.call("CLUSTER", "COUNTKEYSINSLOT", client.keyslot("a")) for node in redirecting.running()]
+    assert sorted(counts) == [0, 0, 1]
 
 
 def counter_of_redis_py(node):

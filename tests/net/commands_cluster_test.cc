@@ -158,6 +158,18 @@ TEST_F(ClusterCommands, AMapWithHolesIsNotShown) {
   }
 }
 
+TEST_F(ClusterCommands, NoMapIsShownWithOrByANodeThatIsNoMember) {
+  lead(9);
+  EXPECT_EQ(ask({"cluster", "slots"}), "[]");
+  lead(2);
+  context.cluster_facts.ranges = {{{0, 99}, NodeId{2}}, {{100, 16'383}, NodeId{9}}};
+  EXPECT_TRUE(reply_to({"cluster", "slots"}).has_error_code("LOADING"));
+  context.cluster_facts.ranges.back().master = NodeId{1};
+  EXPECT_FALSE(reply_to({"cluster", "slots"}).is_error());
+  context.cluster_facts.self = NodeId{9};
+  EXPECT_TRUE(reply_to({"cluster", "slots"}).has_error_code("LOADING"));
+}
+
 TEST_F(ClusterCommands, RoleIsMasterWhereTheLeaderIs) {
   EXPECT_EQ(ask({"role"}), "[\"master\", :42, [[\"10.0.0.2\", \"7002\", \"41\"]]]");
   EXPECT_TRUE(info_has("role:master", "replication"));
