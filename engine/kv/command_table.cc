@@ -358,8 +358,13 @@ std::string_view to_string(CommandGroup group) {
   return "";
 }
 
+std::size_t first_option_position(Args argv) {
+  return equals_ignoring_case(argv[0], "georadiusbymember") ? 5 : 2;
+}
+
 std::size_t store_position(Args argv) {
-  for (std::size_t at = argv.size() - 1; at > 2; --at) {  // the last one counts
+  const std::size_t options = first_option_position(argv);
+  for (std::size_t at = argv.size() - 1; at > options; --at) {  // the last one counts
     const std::string_view word = argv[at - 1];
     if (equals_ignoring_case(word, "store") || equals_ignoring_case(word, "storedist")) return at;
   }

@@ -87,6 +87,8 @@ const CommandSpec* find_command(std::string_view name);
 // Redis' word for a group: "string", "generic" ...
 std::string_view to_string(CommandGroup group);
 
+// Of a kMayStore command: "store" before this position is a key or a member, and no option.
+std::size_t first_option_position(Args argv);
 // Where argv says where the result of a kMayStore command goes; 0: nowhere.
 std::size_t store_position(Args argv);
 

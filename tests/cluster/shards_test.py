@@ -148,6 +148,14 @@ def test_reads_over_groups_write_no_entry_and_move_no_value(sharded):
     assert client.info("replication")["master_repl_offset"] - before < 10  # locks would take 80
 
 
+def test_a_place_may_be_called_store(sharded):
+    client = connect(sharded.nodes[1])
+    client.call("GEOADD", IN_3, 13, 38, "store")
+    near = "return redis.call('georadiusbymember', KEYS[1], 'store', 100, 'km')"
+    assert answer(client, ["EVAL", near, 1, IN_3]) == [b"store"]
+    assert client.call("COMMAND", "GETKEYS", "GEORADIUSBYMEMBER", IN_3, "store", 100, "km") == [IN_3.encode()]
+
+
 def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
     client = connect(sharded.nodes[1])
     client.call("SET", "{b}text", random.Random(1).randbytes(9 << 20))

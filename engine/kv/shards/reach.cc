@@ -34,7 +34,7 @@ void add_to_reach(const CommandSpec& command, Args args, Reach& reach) {
   }
   if (!command.has(kMayStore)) return;
   // Only the command's own parser can tell which of these words is the option.
-  for (std::size_t at = 3; at < args.size(); ++at) {
+  for (std::size_t at = first_option_position(args) + 1; at < args.size(); ++at) {
     const std::string_view word = args[at - 1];
     if (equals_ignoring_case(word, "store") || equals_ignoring_case(word, "storedist")) {
       reach.keys.push_back(args[at]);
