@@ -2,6 +2,8 @@
 // them; events and messages to the subscribers.
 #pragma once
 
+#include <utility>
+
 #include "engine/session/group_histories.h"
 #include "engine/session/key_news.h"
 #include "engine/session/key_notifications.h"
@@ -54,12 +56,16 @@ class GroupListener final : public ChangeListener {
     constexpr Index kAboveLogs{std::uint64_t{1} << 63};
     Index& last = audience_.last_of_all;
     if (first_ && !last) return index;
-    return last = last ? last.next() : kAboveLogs;
+    // An entry is told once for each database.
+    if (std::exchange(entry_, index) == index && place_ == last) return last;
+    return place_ = last = last ? last.next() : kAboveLogs;
   }
 
   ChangeAudience& audience_;
   ChangeHistory& history_;
   bool first_;
+  Index entry_;  // the last one that was given a place ...
+  Index place_;  // ... and that place
 };
 
 }  // namespace synchrodb::net

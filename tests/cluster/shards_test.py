@@ -259,6 +259,27 @@ def test_waiting_and_listening_clients_follow_a_slot(sharded):
                     (b"rename_to", b"a")]
 
 
+def test_a_flush_invalidates_once_for_each_group(sharded):
+    node = sharded.nodes[1]
+    news = Listener(node, "CLIENT", "ID")
+    client, reader = connect(node), connect(node)
+    reader.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", news.next())
+    for database in range(4):
+        client.call("SELECT", database)
+        client.call("MSET", IN_1, 1, IN_2, 1, IN_3, 1)
+    news.send("SUBSCRIBE", "__redis__:invalidate")
+    news.next()
+    client.call("FLUSHALL")
+    unseen, flushes = {b"{a}end", b"{b}end", b"{c}end"}, 0
+    for key in unseen:
+        client.call("SET", key, 1)
+    while unseen:
+        keys = news.next()[2]
+        flushes += keys is None
+        unseen -= set(keys or [])
+    assert flushes == 3
+
+
 def test_a_client_that_caches_hears_of_every_group(sharded):
     node = sharded.nodes[1]
     news = Listener(node, "CLIENT", "ID")
