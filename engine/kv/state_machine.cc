@@ -238,6 +238,10 @@ void StateMachine::clear() {
 
 // ---- memory ------------------------------------------------------------------------------------
 
+const ScriptCache& StateMachine::scripts() const {
+  return state_->scripts;
+}
+
 std::size_t StateMachine::memory_bytes() const {
   return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
          state_->parts.memory_bytes() + state_->scripts.memory_bytes() +

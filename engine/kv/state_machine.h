@@ -51,6 +51,7 @@ struct MachineState;
 struct MergedGroups;
 struct ShardState;
 class Databases;
+class ScriptCache;
 
 class StateMachine {
  public:
@@ -115,6 +116,7 @@ class StateMachine {
   const ShardState& shards() const;
   // All keys, also of slots that are not served.
   const Databases& keys() const;
+  const ScriptCache& scripts() const;
   // What the last entry has given to the keys that it wrote: its index, until slots arrive.
   std::uint64_t version() const;
 

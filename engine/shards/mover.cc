@@ -18,6 +18,8 @@ constexpr std::size_t kKeysLeftAtSeal = 256;
 constexpr int kMostRounds = 5;
 // Clients that write to the target wait behind them.
 constexpr std::size_t kParcelsInFlight = 3;
+// Of those that are new since the copy began. Clients wait for a commit each.
+constexpr std::size_t kScriptsAfterSeal = 16;
 // By one entry, behind which the source's clients wait.
 constexpr std::uint64_t kKeysPurgedAtOnce = 512;
 
@@ -108,12 +110,14 @@ bool Mover::transfer(SlotExport& keys, bool sealed) {
   if (!source_is_readable()) return false;
   const Answer opened = send(Kind::kOpen, functions(), sealed ? 1 : 0);
   if (opened != Answer::kOk) return opened == Answer::kAlreadyDone;
+  ScriptExport scripts;
+  if (!copy_scripts(scripts, ScriptExport::kRecent)) return false;
   if (sealed) {
     env_.observer.on_mark("a sealed move was taken over");
     return copy_round(keys, Kind::kActivate);
   }
   if (!copy_until_few_change(keys) || send(Kind::kSeal) != Answer::kOk) return false;
-  if (!source_is_readable()) return false;
+  if (!source_is_readable() || !copy_scripts(scripts, kScriptsAfterSeal)) return false;
   if (!defect(Defect::kLastChangesNotSent)) keys.begin_round();
   return copy_round(keys, Kind::kActivate) || defect(Defect::kPurgedBeforeActivation);
 }
@@ -191,6 +195,13 @@ bool Mover::deliver(std::string whole, Kind kind) {
     if (send(its, std::move(parcel), state.version()) != Answer::kOk) return false;
   }
   return true;
+}
+
+bool Mover::copy_scripts(ScriptExport& scripts, std::size_t most) {
+  const Replica* target = host_.replica(move_.target);
+  const ScriptCache* known = target != nullptr ? &target->state_machine().scripts() : nullptr;
+  return scripts.send(client_.group(move_.target),
+                      scripts.due(source_->state_machine().scripts(), known, most));
 }
 
 // Only a later group without slots can have missed any.

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "engine/shards/couriers.h"
+#include "engine/shards/script_export.h"
 #include "engine/shards/shard_host.h"
 #include "engine/shards/slot_export.h"
 
@@ -37,6 +38,7 @@ class Mover {
   bool copy_collections(SlotExport& keys, Kind last);
   // Behind all parcels before it, cut if it has to be. Waits for the answer.
   bool deliver(std::string whole, Kind kind);
+  bool copy_scripts(ScriptExport& scripts, std::size_t most);
   std::string functions() const;
   ShardStep step_of(Kind kind, std::uint64_t number) const;
   void dawdle();

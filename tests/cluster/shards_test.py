@@ -1,5 +1,6 @@
 """Several Raft groups on real servers: slots move under load and faults, and clients do not notice."""
 
+import hashlib
 import random
 import re
 import socket
@@ -12,7 +13,7 @@ from client import Refused
 from load import Load, pause_between
 from redis import Redis
 from redis.crc import key_slot
-from shards_support import IN_1, IN_2, IN_3, answer, connect, layout, move, settle
+from shards_support import IN_1, IN_2, IN_3, answer, connect, layout, move, settle, slow_move
 from wire import read_resp_reply, resp_request
 
 
@@ -291,6 +292,30 @@ def test_a_client_that_caches_hears_of_every_group(sharded):
         reader.call("GET", key)
         sharded.nodes[3].call("SET", key, "changed")
         assert news.next()[2] == [key.encode()]
+
+
+def test_scripts_follow_their_slots(cluster_of):
+    script = "return redis.call('incr', KEYS[1])"
+    with cluster_of(3) as cluster:
+        client = connect(cluster.nodes[1])
+        sha = client.call("SCRIPT", "LOAD", script)
+        cluster.nodes[2].cli("cluster", "split", 3)
+        assert [answer(client, ["EVALSHA", sha, 1, key]) for key in (IN_1, IN_2, IN_3)] == [1, 1, 1]
+        client.call("SCRIPT", "FLUSH")
+        client.call("EVAL", script, 1, IN_3)
+        move(cluster.nodes[1], IN_3, 2)
+        assert answer(client, ["EVALSHA", sha, 1, IN_3]) == 3
+
+
+def test_a_script_that_is_new_amid_a_move_follows_too(sharded):
+    client, script = connect(sharded.nodes[1]), "return redis.call('incr', KEYS[1])"
+    client.call("MSET", *(word for i in range(60) for word in (f"{{{IN_1}}}{i}", "x" * 100_000)))
+    with slow_move(sharded, key_slot(IN_1.encode()), 2) as moved:
+        arriving = Redis(port=sharded.nodes[1].port)
+        sharded.wait(lambda: arriving.info("groups")["group2"]["memory_bytes"] > 200_000, "keys arrive")
+        client.call("EVAL", script, 1, IN_1)
+    assert moved.result().returncode == 0
+    assert client.call("EVALSHA", hashlib.sha1(script.encode()).hexdigest(), 1, IN_1) == 2
 
 
 def test_scripts_and_functions_are_known_to_every_group(cluster_of):

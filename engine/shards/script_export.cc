@@ -1,0 +1,35 @@
+#include "engine/shards/script_export.h"
+
+#include <algorithm>
+
+#include "engine/kv/shards/step.h"
+
+namespace synchrodb {
+
+ScriptCache::Kept ScriptExport::due(const ScriptCache& of_source, const ScriptCache* of_target,
+                                    std::size_t most) const {
+  ScriptCache::Kept scripts = of_source.kept();
+  std::ranges::reverse(scripts);
+  scripts.resize(std::min(scripts.size(), kRecent));
+  std::erase_if(scripts, [&](const auto& script) {
+    return sent_.contains(script->sha) ||
+           (of_target != nullptr && of_target->find(script->sha) != nullptr);
+  });
+  scripts.resize(std::min(scripts.size(), most));
+  return scripts;
+}
+
+bool ScriptExport::send(GroupClient& target, const ScriptCache::Kept& scripts) {
+  for (const auto& script : scripts) {
+    Request load = one_command(ShardStep{ShardStep::Kind::kLocal}.command());
+    load.commands.push_back({"SCRIPT", "LOAD", script->text});
+    Outcome outcome = target.execute(load);
+    // The session has been idle while the keys were copied.
+    if (outcome.reply.has_error_code("SESSIONEXPIRED")) outcome = target.execute(load);
+    if (outcome.kind != Outcome::Kind::kOk) return false;
+    if (outcome.reply.kind() == Reply::Kind::kBulk) sent_.insert(script->sha);
+  }
+  return true;
+}
+
+}  // namespace synchrodb
