@@ -307,6 +307,8 @@ void Raft::end_transfer(role::Leader& leader, bool aborted) {
 void Raft::on_message(const Now& now, NodeId from, const TimeoutNow&) {
   if (std::holds_alternative<role::Leader>(role_) || !may_campaign()) return;
   if (leader_ && leader_ != from) return;
+  // The leader has chosen this node for the log that it had before its restart.
+  if (options_.volatile_log && !log_.last()) return;
   campaign(now, true);
 }
 

@@ -72,7 +72,8 @@ void Raft::finish_recovery_if_whole(Index verified) {
 bool Raft::accept_incarnation(role::Leader& leader, Progress& peer, const AppendReply& reply) {
   if (reply.recovery != 0 && reply.recovery == peer.recovery) return true;
   if (reply.round < peer.fresh_round) return false;
-  if (reply.recovery != 0) {
+  // Among volatile logs, a peer that stops sending a nonce has restarted with an older release.
+  if (reply.recovery != 0 || (options_.volatile_log && peer.recovery != 0)) {
     if (!defect(Defect::kLostAcksTrusted)) peer.match = {};
     peer.probe_from(log_.last().next());
     peer.recovery_bound = log_.last();

@@ -27,7 +27,7 @@ void beat(TestCluster& cluster) {
   }
 }
 
-TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
+TestCluster led_cluster() {
   RaftOptions options;
   options.volatile_log = true;
   TestCluster cluster(1, options);
@@ -37,19 +37,37 @@ TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
   cluster.advance(seconds(10));
   cluster.timeout(kLeader);
   exchange_all(cluster);
-  ASSERT_EQ(cluster.leader(), kLeader);
+  cluster.propose(kLeader, "x");
+  beat(cluster);
+  return cluster;
+}
 
-  for (int restarts = 0; restarts < 2; ++restarts) {
-    cluster.propose(kLeader, "x");
+void restart_empty(TestCluster& cluster) {
+  cluster.crash(kRestarted);
+  cluster.node(kRestarted).disk = {};
+  cluster.restart(kRestarted);
+}
+
+TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
+  TestCluster cluster = led_cluster();
+  // The last time it runs a release that sends no nonce.
+  for (const bool sends_nonce : {true, true, false}) {
+    cluster.node(kRestarted).options.volatile_log = sends_nonce;
+    restart_empty(cluster);
     beat(cluster);
-    cluster.crash(kRestarted);
-    cluster.node(kRestarted).disk = {};
-    cluster.restart(kRestarted);
-    beat(cluster);
+    ASSERT_EQ(cluster.leader(), kLeader);
     EXPECT_EQ(cluster.node(kRestarted).applied, cluster.node(kLeader).raft->log().last());
     EXPECT_EQ(cluster.node(kRestarted).state, cluster.node(kLeader).state);
   }
   EXPECT_FALSE(cluster.violation) << *cluster.violation;
+}
+
+TEST(VolatileLog, ATransferToAFollowerThatCameBackEmptyDeposesNoLeader) {
+  TestCluster cluster = led_cluster();
+  restart_empty(cluster);
+  ASSERT_TRUE(cluster.transfer(kLeader, kRestarted));
+  exchange_all(cluster);
+  EXPECT_EQ(cluster.leader(), kLeader);
 }
 
 }  // namespace
