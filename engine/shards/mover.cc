@@ -18,7 +18,7 @@ constexpr std::size_t kKeysLeftAtSeal = 256;
 constexpr int kMostRounds = 5;
 // Clients that write to the target wait behind them.
 constexpr std::size_t kParcelsInFlight = 3;
-// Of those that are new since the copy began. Clients wait for a commit each.
+// Of those that are new since just before the seal. Clients wait for a commit each.
 constexpr std::size_t kScriptsAfterSeal = 16;
 // By one entry, behind which the source's clients wait.
 constexpr std::uint64_t kKeysPurgedAtOnce = 512;
@@ -110,14 +110,17 @@ bool Mover::transfer(SlotExport& keys, bool sealed) {
   if (!source_is_readable()) return false;
   const Answer opened = send(Kind::kOpen, functions(), sealed ? 1 : 0);
   if (opened != Answer::kOk) return opened == Answer::kAlreadyDone;
+  // Once the slots are sealed, no script is worth another attempt.
   ScriptExport scripts;
-  if (!copy_scripts(scripts, ScriptExport::kRecent)) return false;
   if (sealed) {
     env_.observer.on_mark("a sealed move was taken over");
+    copy_scripts(scripts, kScriptsAfterSeal);
     return copy_round(keys, Kind::kActivate);
   }
-  if (!copy_until_few_change(keys) || send(Kind::kSeal) != Answer::kOk) return false;
-  if (!source_is_readable() || !copy_scripts(scripts, kScriptsAfterSeal)) return false;
+  const bool copied = copy_scripts(scripts, ScriptExport::kRecent) && copy_until_few_change(keys) &&
+                      copy_scripts(scripts, ScriptExport::kRecent);
+  if (!copied || send(Kind::kSeal) != Answer::kOk || !source_is_readable()) return false;
+  copy_scripts(scripts, kScriptsAfterSeal);
   if (!defect(Defect::kLastChangesNotSent)) keys.begin_round();
   return copy_round(keys, Kind::kActivate) || defect(Defect::kPurgedBeforeActivation);
 }

@@ -20,7 +20,9 @@ ScriptCache::Kept ScriptExport::due(const ScriptCache& of_source, const ScriptCa
 }
 
 bool ScriptExport::send(GroupClient& target, const ScriptCache::Kept& scripts) {
-  for (const auto& script : scripts) {
+  // In the order of their use, by which the target evicts them.
+  for (auto next = scripts.rbegin(); next != scripts.rend(); ++next) {
+    const auto& script = *next;
     Request load = one_command(ShardStep{ShardStep::Kind::kLocal}.command());
     load.commands.push_back({"SCRIPT", "LOAD", script->text});
     Outcome outcome = target.execute(load);
