@@ -132,8 +132,8 @@ Queues::End Queues::perform(Client& client, RandomStream& random, std::int32_t, 
                                                               : &taken.reply;
   const End took = judge_take(argv, reply, std::move(tried), false);
   if (took != End::kOk) return took;
-  // Without its element the client is not served, even if a rival has taken it.
-  return taken.reply.is_nil() || now_() - begin > kSoon ? End::kFailed : End::kOk;
+  // A client that has waited in vain is not served, even if a rival has taken its element.
+  return now_() - begin >= (has_rival ? kLongestOrphan.ns / 2 : kSoon) ? End::kFailed : End::kOk;
 }
 
 // ---- answers -----------------------------------------------------------------------------------
