@@ -267,7 +267,8 @@ bool is_of_another_shard(Call& call, std::int64_t slot) {
   if (!cluster.redirects || call.client.forwarded) return false;
   const NodeId own = master_of(cluster, cluster.self);
   return std::ranges::any_of(cluster.ranges, [&](const MasterRange& range) {
-    return range.slots.first <= slot && slot <= range.slots.last && range.master != own;
+    return range.slots.first <= slot && slot <= range.slots.last && range.master &&
+           range.master != own;
   });
 }
 

@@ -66,8 +66,8 @@ def test_a_node_does_not_guess_the_master_of_slots(cluster_of):
         cluster.cut(leaders[2], replica)
         cluster.launch(replica)
         cluster.wait(lambda: listens(cluster.nodes[replica]), "it listens")
-        cluster.wait(lambda: b"state:ok" in cluster.nodes[replica].call("CLUSTER", "INFO")
-                     and cluster.nodes[replica].status()["leader"], "it hears of group 1")
+        status = cluster.nodes[replica].status
+        cluster.wait(lambda: len(status()["groups"]) == 3 and status()["leader"], "it hears of group 1")
         assert shows_no_map(cluster.nodes[replica])
         cluster.heal()
         cluster.wait(lambda: not shows_no_map(cluster.nodes[replica]), "it knows all masters")
