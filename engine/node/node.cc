@@ -74,6 +74,10 @@ Result<> Node::host_new_groups() {
     GroupOptions group{
         id, {}, options_.changes_of_others ? options_.changes_of_others(id) : nullptr};
     group.founders.voters = first->state_machine().shards().directory.founders[id.value - 2];
+    // A sole founder leads the first group. If it does not, it has restarted empty and is reading
+    // of an old founding: it would elect itself beside the members that were added since.
+    const bool alone = group.founders.voters == std::vector{env_.self};
+    if (options_.raft.volatile_log && alone && !leads(*first)) group.founders = {};
     DurableState durable = std::move(dormant_[id]);
     dormant_.erase(id);
     if (Result<> started = start_group(group, std::move(durable)); !started) return started;

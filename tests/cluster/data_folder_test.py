@@ -204,3 +204,23 @@ def test_nodes_in_memory_keep_the_data_through_a_rolling_restart(cluster_of, gro
             cluster.restart(node_id)
             cluster.wait_until_level(10)
         assert cluster.nodes[1].call("MGET", "a", "b", "c") == [b"1", b"2", b"3"]
+
+
+def test_a_sole_founder_in_memory_does_not_found_its_groups_again(cluster_of):
+    with cluster_of(1, persistence="none", groups=3) as cluster:
+        founder = cluster.nodes[1]
+        founder.call("MSET", "a", 1, "b", 2, "c", 3)
+        for node_id in (2, 3):
+            founder.cli("cluster", "add", node_id, cluster.new_node(node_id, via=1).rpc)
+        cluster.terminate(1)
+        cluster.wait(lambda: {cluster.leader_of(group) for group in (1, 2, 3)} == {2, 3}, "both lead")
+        first = cluster.leader()
+        cluster.cut(5 - first, 1)
+        founder.arguments = ["--join", cluster.nodes[first].rpc]
+        cluster.launch(1)
+        cluster.wait(lambda: founder.log().count("storage/3: recovered") == 2, "it hosts the groups again")
+        time.sleep(1.5)  # more than its election timeout
+        assert "became-leader term=1 " not in founder.log().partition("joined a cluster")[2]
+        cluster.heal()
+        cluster.wait_until_level(10)
+        assert cluster.nodes[2].call("MGET", "a", "b", "c") == [b"1", b"2", b"3"]
