@@ -1,5 +1,6 @@
 """Backups of several groups are of one moment, and the survivor of such a cluster is recovered."""
 
+import hashlib
 import json
 import threading
 from pathlib import Path
@@ -89,6 +90,19 @@ def test_a_backup_is_of_one_moment_while_slots_move_and_transactions_run(cluster
             if number == 3:
                 new.rebalance(groups=2)
             check_what_fill_wrote(node)
+
+
+def test_a_restore_keeps_the_scripts_of_every_group(cluster_of, tmp_path):
+    scripts = {key: f"return '{key}'" for key in COUNTERS}
+    with cluster_of(1, groups=3) as old:
+        for key, script in scripts.items():
+            old.nodes[1].call("EVAL", script, 1, key)
+        old.nodes[1].cli("cluster", "backup", tmp_path / "backup")
+    new = cluster_of(1)
+    restore(new, tmp_path / "backup")
+    with new:
+        shas = [hashlib.sha1(script.encode()).hexdigest() for script in scripts.values()]
+        assert new.nodes[1].call("SCRIPT", "EXISTS", *shas) == [1, 1, 1]
 
 
 def test_a_frozen_backup_of_three_groups_opens(cluster_of):

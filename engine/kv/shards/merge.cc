@@ -88,7 +88,10 @@ MergedGroups merge_groups(std::vector<StateMachine> groups) {
   MergedGroups merged{StateMachine(groups.front().options()), {}};
   const std::vector<GroupId> holders = choose_holders(states, merged.incomplete);
   MachineState& one = *merged.state.state_;
-  one.scripts = std::move(states.front()->scripts);
+  // Those of the first group come last, so that none of them is evicted.
+  for (auto state = states.rbegin(); state != states.rend(); ++state) {
+    for (const auto& script : (*state)->scripts.kept()) one.scripts.add(script->text);
+  }
   one.functions = std::move(states.front()->functions);
   for (MachineState* state : states) {
     one.applied = std::max(one.applied, Index{state->version()});

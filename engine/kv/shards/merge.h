@@ -10,8 +10,8 @@
 namespace synchrodb {
 
 struct MergedGroups {
-  // Keys keep their versions, and its index is above all of them. It has the first group's scripts
-  // and functions, and no sessions.
+  // Keys keep their versions, and its index is above all of them. It has the scripts of all groups
+  // as far as they fit, the first group's functions, and no sessions.
   StateMachine state;
   // Slots whose keys no group had in full: they have what had arrived of them. Ascending.
   std::vector<SlotRange> incomplete;
