@@ -93,7 +93,7 @@ constexpr std::array kFaults{
               "congestion does",
               kLossParameters},
     FaultSpec{FaultKind::kDuplication, "duplication", "network",
-              "messages arrive twice, the copy up to the given time later",
+              "messages arrive twice, the copy on average the given time later",
               "etcd-io/raft#397: a duplicated read context confirmed a later read",
               kDuplicationParameters},
     FaultSpec{FaultKind::kReordering, "reordering", "network",

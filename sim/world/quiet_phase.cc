@@ -9,6 +9,19 @@ namespace {
 
 constexpr Duration kConvergenceLook = milliseconds(100);
 
+// Until then so many late messages of a dead leader may arrive that no follower campaigns. Their
+// delays are exponential, and outlast the faults.
+TrueTime end_of_echoes(const Plan& plan) {
+  constexpr std::int64_t kMeans = 3;
+  constexpr Duration kLongest = seconds(15);  // the whole run has a limit, too
+  Duration mean;
+  for (const FaultAction& action : plan.faults) {
+    if (action.fault != "duplication" && action.fault != "reordering") continue;
+    mean = std::max(mean, microseconds(parameter_of(action, "late-us")));
+  }
+  return TrueTime{plan.faulty_time.ns} + std::min(mean * kMeans, kLongest);
+}
+
 }  // namespace
 
 void World::start_quiet_phase() {
@@ -26,8 +39,10 @@ void World::start_quiet_phase() {
     script_->start_final([this] { start_convergence(); });
     return;
   }
+  const TrueTime from =
+      last_struck_ ? kernel_.now() : std::max(kernel_.now(), end_of_echoes(plan_));
   clients_.front()->start_final_operations(
-      kernel_.now() + liveness_budget(), last_struck_.has_value(),
+      from + liveness_budget(), last_struck_.has_value(),
       [this](const std::optional<std::string>& missing) {
         if (missing) return judge_outage("in the last phase, no " + *missing + " was served");
         start_convergence();

@@ -50,14 +50,26 @@ TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
   EXPECT_GT(tried, 20);
 }
 
+// As `run --seed SEED --time 5s --option groups=GROUPS`.
+RunResult short_run(std::uint64_t seed, std::int64_t groups) {
+  PlanShape shape = sharded(groups);
+  shape.time = seconds(5);
+  shape.draw_nodes = shape.draw_rate = true;
+  return run(generate_plan(seed, shape));
+}
+
 // In this run a node loses its power with a BLMPOP under way, 1.5 s before the last operations.
 TEST(Shards, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
-  PlanShape shape = sharded(2);
-  shape.time = seconds(5);
-  const Plan plan = generate_plan(405'415, shape);
-  ASSERT_EQ(plan.workload.name, "queues");
-  const RunResult result = run(plan);
+  const RunResult result = short_run(405'415, 2);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
+  EXPECT_GT(result.virtual_seconds, 7.5) << "no take has waited in vain: find another seed";
+}
+
+// In this run copies of a dead leader's messages arrive for 11 s, and put off the election.
+TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
+  const RunResult result = short_run(443'822, 4);
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
+  EXPECT_GT(result.virtual_seconds, 15) << "the election was not put off: find another seed";
 }
 
 // Of three groups on three nodes, the first in which `event` follows the fault; 0: none.
