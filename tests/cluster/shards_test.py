@@ -307,15 +307,21 @@ def test_scripts_follow_their_slots(cluster_of):
         assert answer(client, ["EVALSHA", sha, 1, IN_3]) == 3
 
 
-def test_a_script_that_is_new_amid_a_move_follows_too(sharded):
-    client, script = connect(sharded.nodes[1]), "return redis.call('incr', KEYS[1])"
-    client.call("MSET", *(word for i in range(60) for word in (f"{{{IN_1}}}{i}", "x" * 100_000)))
+def test_scripts_that_are_new_amid_a_move_follow_too(sharded):
+    client = Redis(port=sharded.nodes[1].port)
+    scripts = [f"return {number}" for number in range(20)]  # more than are sent after the seal
+    client.mset({f"{{{IN_1}}}{i}": "x" * 100_000 for i in range(60)})
     with slow_move(sharded, key_slot(IN_1.encode()), 2) as moved:
-        arriving = Redis(port=sharded.nodes[1].port)
-        sharded.wait(lambda: arriving.info("groups")["group2"]["memory_bytes"] > 200_000, "keys arrive")
-        client.call("EVAL", script, 1, IN_1)
+        sharded.wait(lambda: client.info("groups")["group2"]["memory_bytes"] > 200_000, "keys arrive")
+        transaction = client.pipeline()
+        for script in scripts:
+            transaction.eval(script, 1, IN_1)
+        transaction.execute()
+        assert layout(sharded.nodes[1])["slots_to_move"] == 1
     assert moved.result().returncode == 0
-    assert client.call("EVALSHA", hashlib.sha1(script.encode()).hexdigest(), 1, IN_1) == 2
+    for node in sharded.nodes:
+        sharded.disk(node)
+    assert [client.evalsha(hashlib.sha1(one.encode()).hexdigest(), 1, IN_1) for one in scripts] == list(range(20))
 
 
 def test_scripts_and_functions_are_known_to_every_group(cluster_of):

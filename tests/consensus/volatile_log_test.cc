@@ -62,6 +62,18 @@ TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
   EXPECT_FALSE(cluster.violation) << *cluster.violation;
 }
 
+TEST(VolatileLog, ALateReplyWithAKnownNonceWakesNoLeader) {
+  TestCluster cluster = led_cluster();
+  cluster.advance(cluster.options.heartbeat_interval);
+  cluster.timeout(kLeader);
+  ASSERT_FALSE(cluster.network.empty());
+  Raft& leader = *cluster.node(kLeader).raft;
+  const NodeId present[] = {kLeader, NodeId{2}, kRestarted};
+  ASSERT_TRUE(leader.sleep_as_leader(present));
+  exchange_all(cluster);
+  EXPECT_TRUE(leader.status().asleep);
+}
+
 TEST(VolatileLog, ATransferToAFollowerThatCameBackEmptyDeposesNoLeader) {
   TestCluster cluster = led_cluster();
   restart_empty(cluster);
