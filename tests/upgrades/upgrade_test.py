@@ -35,6 +35,14 @@ class VersionedCluster(LocalCluster):
             node.program = program
 
 
+@pytest.fixture
+def cluster(binaries, released):
+    """Three nodes of the release; none runs yet."""
+    made = VersionedCluster(3, binaries, QUICK)
+    made.begin_with(released)
+    return made
+
+
 def refusal(node, *words):
     with pytest.raises(ServerError) as raised:
         node.call(*words)
@@ -62,9 +70,7 @@ def check_held_back(cluster, older):
                  "the status names what is held back, by whom")
 
 
-def test_node_by_node_and_back(binaries, released, seed):
-    cluster = VersionedCluster(3, binaries, QUICK)
-    cluster.begin_with(released)
+def test_node_by_node_and_back(cluster, binaries, released, seed):
     with cluster:
         with Load(cluster, seed, clients=1) as load:
             load.run_for(WRITES)
@@ -88,9 +94,7 @@ def test_node_by_node_and_back(binaries, released, seed):
         check_no_way_back(cluster, released)
 
 
-def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(binaries, released, seed):
-    cluster = VersionedCluster(3, binaries, QUICK)
-    cluster.begin_with(released)
+def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(cluster, binaries, seed):
     with cluster:
         with Load(cluster, seed, clients=1) as load:
             load.run_for(WRITES)
