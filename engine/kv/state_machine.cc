@@ -158,6 +158,10 @@ const Databases& StateMachine::keys() const {
   return state_->databases;
 }
 
+const ScriptCache& StateMachine::scripts() const {
+  return state_->scripts;
+}
+
 std::uint64_t StateMachine::version() const {
   return state_->version();
 }
@@ -237,10 +241,6 @@ void StateMachine::clear() {
 }
 
 // ---- memory ------------------------------------------------------------------------------------
-
-const ScriptCache& StateMachine::scripts() const {
-  return state_->scripts;
-}
 
 std::size_t StateMachine::memory_bytes() const {
   return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +

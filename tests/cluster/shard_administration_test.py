@@ -11,7 +11,7 @@ import pytest
 from client import Refused
 from load import Load
 from redis import Redis
-from shards_support import IN_2, IN_3, answer, connect, layout, settle, slot_counts, slow_move
+from shards_support import IN_2, IN_3, connect, layout, settle, slot_counts, slow_move
 from synchrodb import InvalidInput
 
 
