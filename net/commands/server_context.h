@@ -18,6 +18,7 @@
 #include "engine/kv/shards/slot_map.h"
 #include "engine/kv/state_machine.h"
 #include "engine/session/key_notifications.h"
+#include "engine/session/masters.h"
 #include "engine/session/tracking.h"
 #include "net/commands/client_state.h"
 
@@ -79,12 +80,6 @@ struct MemberFacts {
   Index matched;
   std::optional<Duration> silence;  // since it was heard
   std::uint16_t tls_port = 0;       // RESP through TLS; 0: none, or unknown. Known everywhere
-};
-
-// Slots whose groups one node leads.
-struct MasterRange {
-  SlotRange slots;
-  NodeId master;
 };
 
 struct ClusterFacts {

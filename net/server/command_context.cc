@@ -151,9 +151,7 @@ void CommandContext::sample_rates() {
   input_kib_per_second_ = rate(last_.input, now.input) / 1024;
   output_kib_per_second_ = rate(last_.output, now.output) / 1024;
   last_ = now;
-  for (GroupId id = kFirstGroup; id.value <= parts_.node.replicas().size(); id = id.next()) {
-    master_of(id);
-  }
+  parts_.masters.note_leaders();
 }
 
 TrafficFacts CommandContext::traffic() {
@@ -176,28 +174,6 @@ TrafficFacts CommandContext::traffic() {
   return facts;
 }
 
-NodeId CommandContext::master_of(GroupId group) {
-  last_leaders_.resize(parts_.node.replicas().size());
-  if (!group || group.value > last_leaders_.size()) return {};
-  const std::size_t position = group.value - 1;
-  if (const NodeId leader = parts_.node.summary(position).leader) last_leaders_[position] = leader;
-  return last_leaders_[position];
-}
-
-// The first group's leader stands in for one that is being removed, but not for one that was never
-// known: clients would miss a master, and its keys in their scans.
-std::vector<MasterRange> CommandContext::master_ranges() {
-  std::vector<MasterRange> ranges;
-  const Configuration& members = parts_.replica()->protocol().configuration();
-  for (const SlotMap::Run& run : parts_.node.routes().map.runs()) {
-    NodeId master = master_of(run.group);
-    if (master && !members.contains(master)) master = master_of(kFirstGroup);
-    if (ranges.empty() || ranges.back().master != master) ranges.push_back({run.slots, master});
-    ranges.back().slots.last = run.slots.last;
-  }
-  return ranges;
-}
-
 ClusterFacts CommandContext::cluster() {
   ClusterFacts facts;
   facts.id = parts_.identity.cluster;
@@ -206,8 +182,8 @@ ClusterFacts CommandContext::cluster() {
   if (replica == nullptr) return facts;
   const Protocol& protocol = replica->protocol();
   facts.leader = protocol.status().leader;
-  facts.last_leader = master_of(kFirstGroup);
-  if (parts_.sharded()) facts.ranges = master_ranges();
+  facts.last_leader = parts_.masters.of(kFirstGroup);
+  if (parts_.sharded()) facts.ranges = parts_.masters.ranges();
   facts.redirects = parts_.options().requests.follower_mode == FollowerMode::kMoved;
   facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
     return other != replica && other->protocol().status().leader;

@@ -64,15 +64,11 @@ class CommandContext final : public ServerContext {
   std::size_t members_with(Index index);
   // What members_with() never exceeds.
   std::size_t most_members_known() const;
-  // Who leads, or has led last.
-  NodeId master_of(GroupId group);
-  std::vector<MasterRange> master_ranges();
 
   const ServerParts& parts_;
   ServerFacts facts_;
-  std::vector<NodeId> last_leaders_;  // as the node's replicas, which are numbered from 1
-  Index published_;                   // a follower acknowledges what it has not applied yet
-  KeyStatistics reset_at_;            // what CONFIG RESETSTAT found
+  Index published_;         // a follower acknowledges what it has not applied yet
+  KeyStatistics reset_at_;  // what CONFIG RESETSTAT found
   struct Sample {
     Instant at;
     std::uint64_t commands = 0;

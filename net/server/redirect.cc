@@ -13,8 +13,8 @@ std::optional<Reply> moved(const ServerParts& parts, const ClientState& client,
   const std::vector<std::size_t> keys = key_positions(command, argv);
   if (keys.empty()) return std::nullopt;
   const std::uint16_t slot = hash_slot(argv[keys.front()]);
-  const NodeId leader = parts.leader(parts.node.routes().map.owner(slot));
-  if (!leader || leader == parts.identity.node) return std::nullopt;
+  const NodeId leader = parts.masters.redirection(slot);
+  if (!leader) return std::nullopt;
   const NodeAddress* address = parts.book.find(leader);
   if (address == nullptr) return std::nullopt;
   const Result<HostPort> resp = parse_host_port(address->resp);

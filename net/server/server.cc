@@ -120,6 +120,7 @@ class Server {
   ChangeAudience audience_{changes_, subscriptions_, key_news_, notifications_, tracking_};
   std::map<GroupId, GroupListener> listeners_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<Masters> masters_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
   std::unique_ptr<DatabaseHost> database_;
@@ -293,11 +294,13 @@ void Server::compose(Membership membership) {
   gateway_ = std::make_unique<Gateway>(
       clock_, loop_, *transport_, random_, membership_.identity.node,
       [this] { return parts_->leader(); }, gateway);
-  parts_ = std::make_unique<ServerParts>(ServerParts{
-      loop_, clock_, config_, membership_.identity, membership_.book, *transport_, *node_,
-      *gateway_, *observer_, random_, subscriptions_, notifications_, tracking_, monotonic_now(),
-      faulty_.get(), nullptr, nullptr, [this] { addresses_changed_->set(); },
-      [this](bool hand_over) { shut_down(hand_over); }});
+  masters_ = std::make_unique<Masters>(*node_, membership_.identity.node);
+  parts_ = std::make_unique<ServerParts>(
+      ServerParts{loop_, clock_, config_, membership_.identity, membership_.book, *transport_,
+                  *node_, *masters_, *gateway_, *observer_, random_, subscriptions_, notifications_,
+                  tracking_, monotonic_now(), faulty_.get()});
+  parts_->addresses_changed = [this] { addresses_changed_->set(); };
+  parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
   database_ = std::make_unique<DatabaseHost>(DatabaseParts{
       loop_, *gateway_, changes_, [this](GroupId group) { return node_->replica(group); },
       [this] { return leader_address(*parts_); }});

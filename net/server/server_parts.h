@@ -9,6 +9,7 @@
 #include "engine/node/node.h"
 #include "engine/session/gateway.h"
 #include "engine/session/key_notifications.h"
+#include "engine/session/masters.h"
 #include "engine/session/subscriptions.h"
 #include "engine/session/tracking.h"
 #include "net/clock/real_clock.h"
@@ -40,6 +41,7 @@ struct ServerParts {
   AddressBook& book;
   RpcTransport& transport;
   Node& node;
+  Masters& masters;
   Gateway& gateway;
   ServerObserver& observer;
   RandomStream& random;
@@ -50,9 +52,9 @@ struct ServerParts {
   FaultyDisk* faulty = nullptr;  // null: fault injection is not enabled
   ServerCommands* commands = nullptr;
   RespServer* resp = nullptr;
-  std::function<void()> addresses_changed;
+  std::function<void()> addresses_changed = {};
   // Ends the server in good order; `hand_over`: after giving leadership away.
-  std::function<void(bool hand_over)> shut_down;
+  std::function<void(bool hand_over)> shut_down = {};
   RpcServer* rpc = nullptr;  // null until the doors are open
   const ServerTls* tls = nullptr;
   TurnStatistics turns = {};
