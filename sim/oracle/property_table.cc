@@ -70,6 +70,13 @@ constexpr std::array kProperties{
     PropertySpec{
         "moved-keys-differ",
         "what a group activates is what another has sealed: keys, values, expiries, versions"},
+    PropertySpec{"slot-epochs",
+                 "a group's map never goes back, a move raises the epoch of its slots, and an old "
+                 "owner points to one that is at least as new"},
+    PropertySpec{
+        "cluster-map",
+        "a node's CLUSTER SLOTS has each slot once, ascending and merged, and shows the "
+        "master that its -MOVED names; that it becomes right at rest is a part of liveness"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

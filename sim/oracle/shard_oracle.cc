@@ -35,7 +35,32 @@ std::vector<SlotMap::Run> ShardOracle::on_executed(const StateMachine& machine) 
     served ? on_sealed(machine, run) : on_activated(machine, run);
     switched.push_back(run);
   }
+  check_epochs(shards.self, before, shards.map);
   return switched;
+}
+
+// Together these bring a client from any old pointer to the owner: each hop raises the epoch.
+void ShardOracle::check_epochs(GroupId group, const SlotMap& before, const SlotMap& after) {
+  const auto violate = [&](std::uint16_t slot, const std::string& what) {
+    on_violation_({"slot-epochs", group_text(group) + what + " slot " + std::to_string(slot)});
+  };
+  if (const auto slot = before.first_newer_slot(after)) {
+    return violate(*slot, " went back to an earlier epoch of");
+  }
+  auto old = before.runs().begin();
+  auto run = after.runs().begin();
+  while (run != after.runs().end()) {
+    const std::uint16_t slot = std::max(old->slots.first, run->slots.first);
+    const bool seals = old->group == group;  // only the source knows of a move before the target
+    if (old->epoch == run->epoch) {
+      if (old->group != run->group) violate(slot, " kept the epoch and changed the owner of");
+    } else if (!seals && groups_[run->group].map.at(slot).epoch < run->epoch) {
+      violate(slot, " points to " + group_text(run->group) + ", which has not been given");
+    }
+    const std::uint16_t last = std::min(old->slots.last, run->slots.last);
+    if (old->slots.last == last) ++old;
+    if (run->slots.last == last) ++run;
+  }
 }
 
 void ShardOracle::on_committed(GroupId group, Index index) {

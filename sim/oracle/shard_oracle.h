@@ -45,6 +45,7 @@ class ShardOracle {
   };
 
   static Contents contents_of(const StateMachine& machine, SlotRange slots);
+  void check_epochs(GroupId group, const SlotMap& before, const SlotMap& after);
   void on_sealed(const StateMachine& machine, const SlotMap::Run& run);
   void on_activated(const StateMachine& machine, const SlotMap::Run& run);
   void compare(const Contents& sealed, const Contents& active, const std::string& move);

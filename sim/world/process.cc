@@ -97,6 +97,7 @@ void Process::start() {
       std::make_unique<Env>(Env{id_, clock_, fibers_, *watched_, disk_, random_, buggify_, *this});
   node_ = std::make_unique<Node>(
       *env_, options_, std::vector<GroupOptions>{GroupOptions{kFirstGroup, founders_, listener}});
+  masters_ = std::make_unique<Masters>(*node_, id_);
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
 }
 
@@ -138,6 +139,7 @@ void Process::crash(bool power) {
   }
   transport_->close();
   world_.kernel.kill_owner(owner_);
+  masters_.reset();
   node_.reset();
   guest_.reset();
   env_.reset();

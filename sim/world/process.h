@@ -16,6 +16,7 @@
 
 #include "engine/node/node.h"
 #include "engine/session/group_histories.h"
+#include "engine/session/masters.h"
 #include "sim/clock/sim_clock.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/kernel.h"
@@ -105,6 +106,10 @@ class Process final : public Observer {
   const ProtocolContents* contents() const;
   // Of the process's latest life; null if nobody watches.
   GroupHistories* histories() { return histories_.get(); }
+  // What its node tells cluster clients. Null while down or recovering.
+  Masters* masters() { return replica() != nullptr ? masters_.get() : nullptr; }
+  // Of a running node.
+  const SlotMap& slot_map() const { return node_->routes().map; }
   bool leads(GroupId group = kFirstGroup) const;
   bool leads_any() const;
 
@@ -174,6 +179,7 @@ class Process final : public Observer {
   std::unique_ptr<GroupHistories> histories_;
   std::unique_ptr<Node> node_;           // one of the two while the process runs
   std::unique_ptr<ProtocolNode> guest_;  // …
+  std::unique_ptr<Masters> masters_;     // of node_
   SlotMap routes_;                       // the node's, at the last look
   std::map<GroupId, NodeSubscriber*> subscribers_;
   std::optional<CrashMode> crash_mode_;

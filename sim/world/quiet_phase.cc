@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/world/cluster_maps.h"
 #include "sim/world/world.h"
 
 namespace synchrodb::sim {
@@ -78,7 +79,7 @@ std::string World::unsettled() {
   for (GroupId group = kFirstGroup; group.value <= cluster_->groups(); group = group.next()) {
     if (std::string open = unsettled(group); !open.empty()) return open;
   }
-  return "";
+  return cluster_->groups() > 1 ? outdated_cluster_map(*cluster_).value_or("") : "";
 }
 
 std::string World::unsettled(GroupId group) {

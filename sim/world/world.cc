@@ -9,6 +9,7 @@
 #include "sim/options.h"
 #include "sim/oracle/property_table.h"
 #include "sim/protocol/envelope.h"
+#include "sim/world/cluster_maps.h"
 #include "sim/world/waiting.h"
 
 namespace synchrodb::sim {
@@ -269,6 +270,10 @@ void World::watch_states() {
       if (status.role == Role::kLeader) oracle.on_time_told(i, status.term, replica->told_time());
       if (!replica->mid_command()) oracle.look_at(i, replica->state_machine());
     }
+  }
+  if (oracles_.groups() == 1) return;
+  if (std::optional<std::string> flaw = flawed_cluster_map(*cluster_)) {
+    contradicted({"cluster-map", std::move(*flaw)});
   }
 }
 
