@@ -118,6 +118,8 @@ Result<> complete(Options& options, const Flags& flags, bool password_given) {
     options.format = Format::kJson;
   } else if (flags.raw || (!flags.no_raw && ::isatty(STDOUT_FILENO) == 0)) {
     options.format = Format::kRaw;
+  } else {
+    options.for_person = !flags.no_raw && ::isatty(STDIN_FILENO) != 0;
   }
   if (options.last_from_input && options.words.empty()) {
     return Error{ErrorCode::kInvalid, "-x needs a command to add the argument to"};

@@ -28,7 +28,8 @@ struct Options {
   bool resp3 = false;
   bool follow_moved = false;
   Format format = Format::kPretty;
-  long repeat = 1;  // negative: for ever
+  bool for_person = false;  // input and output are terminals, and no flag names a format
+  long repeat = 1;          // negative: for ever
   double interval_seconds = 0;
   bool last_from_input = false;
   double timeout_seconds = 60;     // of a call on the RPC port

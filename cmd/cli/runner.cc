@@ -16,6 +16,12 @@ namespace synchrodb::cli {
 int run_command(const Context& context, DataSession& session,
                 const std::vector<std::string>& words) {
   if (is_administration(words)) return run_administration(context, words);
+  // For programs these words are Redis' CLUSTER SHARDS, as they were in the first release.
+  if (context.options.for_person && words == std::vector<std::string>{"cluster", "shards"}) {
+    const int code = run_administration(context, std::vector<std::string>{"cluster", "groups"});
+    if (code == kExitOk) return code;
+    complain("sending Redis' CLUSTER SHARDS instead");
+  }
   Result<Reply> reply = session.execute(words);
   if (!reply) {
     complain(reply.error().message);

@@ -1,7 +1,10 @@
 """What an operator does with several groups, sees of them, and is refused."""
 
 import json
+import os
+import pty
 import re
+import socket
 import subprocess
 import threading
 import urllib.request
@@ -13,6 +16,28 @@ from load import Load
 from redis import Redis
 from shards_support import IN_2, IN_3, connect, layout, settle, slot_counts, slow_move
 from synchrodb import InvalidInput
+
+
+def at_terminal(node, *words, rpc_port=None):
+    screen, terminal = pty.openpty()
+    command = [node.cluster.binaries.cli, "-p", str(node.port), "--rpc-port", str(rpc_port or node.rpc_port),
+               *words]
+    with open(screen, "rb", buffering=0) as shown:
+        subprocess.run(command, stdin=terminal, stdout=terminal, timeout=30, check=True)
+        text = shown.read(65536).decode()
+    os.close(terminal)
+    return text
+
+
+def test_cluster_shards_is_a_table_for_people_and_redis_command_for_programs(sharded):
+    node = sharded.nodes[1]
+    assert at_terminal(node, "cluster", "shards").split()[:3] == ["GROUP", "LEADER", "VOTERS"]
+    for words in ["CLUSTER", "SHARDS"], *([flag, "cluster", "shards"] for flag in ("--raw", "--no-raw", "--json")):
+        assert "slots" in at_terminal(node, *words), words
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        assert "slots" in at_terminal(node, "cluster", "shards", rpc_port=closed.getsockname()[1])
+    assert node.cli("cluster", "shards").startswith("slots\n")
 
 
 def test_slots_are_evened_out_once_auto_rebalance_is_on(sharded):
