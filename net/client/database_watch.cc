@@ -53,6 +53,7 @@ class WatchClient final : public DatabaseWatch {
   NodeLink link_;
   KeysOf keys_;
   Quiet quiet_;
+  std::uint64_t from_;  // as the program gave it; 0: it gave none
   std::uint64_t next_;  // the first group's first entry that was not told of; 0: from now on
   Position position_;   // that was told last; empty: none yet
   Position begun_after_;
@@ -125,6 +126,7 @@ WatchClient::WatchClient(Dialer& dialer, std::vector<Destination> nodes,
       link_(dialer, std::move(nodes), options.password, options.attempt_timeout),
       keys_(std::move(keys)),
       quiet_(quiet),
+      from_(start.after.empty() ? start.from : 0),
       next_(start.after.empty() ? start.from : start.after.front() + 1),
       position_(std::move(start.after)),
       heard_(timer_.now()) {
@@ -182,7 +184,10 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
   auto request = connection->database.watchRequest();
   write_range(request.initRange(), keys_);
   request.setFrom(next_);
-  request.setAfter(kj::arrayPtr<const std::uint64_t>(position_.data(), position_.size()));
+  // A `from` may lie in the future, where a position would be taken for another cluster's.
+  if (from_ == 0 || next_ != from_ || position_.size() != 1) {
+    request.setAfter(kj::arrayPtr<const std::uint64_t>(position_.data(), position_.size()));
+  }
   request.setWatcher(kj::heap<Receiver>(*this));
   auto paf = kj::newPromiseAndFulfiller<void>();
   ended_ = kj::mv(paf.fulfiller);
@@ -257,6 +262,7 @@ void WatchClient::start() {
 }
 
 kj::Promise<void> WatchClient::fail(const Error& error) {
+  position_.clear();  // a watch that never began has no begun_after()
   start();
   WatchedChanges last;
   last.failed = error.message;

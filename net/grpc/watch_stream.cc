@@ -33,6 +33,7 @@ kj::Promise<grpc::Status> WatchStream::run() {
   watch_ =
       watches_.database.watch_after(std::move(keys).value(), news_.position, Quiet::kSignsOfLife);
   auto told = watch_->begun().then([this](std::uint64_t) {
+    if (watch_->begun_after().empty()) return follow();  // refused: next() says why
     // A resumed watch may have begun behind a gap, which only its second message reports.
     if (!request().has_after()) news_.position = watch_->begun_after();
     return tell_from(0).then([this] { return follow(); });

@@ -56,6 +56,22 @@ bool is_position(capnp::List<std::uint64_t>::Reader indexes) {
   return sound;
 }
 
+// Whether `position` is further than `other` in some group.
+bool is_beyond(const LogPosition& position, const LogPosition& other) {
+  for (std::size_t i = 0; i < position.size(); ++i) {
+    if ((i < other.size() ? other[i] : Index{}) < position[i]) return true;
+  }
+  return false;
+}
+
+LogPosition completed_position(const DatabaseParts& parts) {
+  LogPosition position;
+  for (GroupId group = kFirstGroup; parts.replica(group) != nullptr; group = group.next()) {
+    position.push_back(parts.replica(group)->completed());
+  }
+  return position;
+}
+
 // The database as one client sees it.
 class DatabaseService final : public wire::Database::Server {
  public:
@@ -362,16 +378,22 @@ void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
   LogPosition after;
   for (const std::uint64_t index : context.getParams().getAfter()) after.push_back(Index{index});
   const bool resumes = from != 0 || !after.empty();
+  // Either this node is late, or the position is of another cluster, as after a restore.
+  const bool ahead = is_beyond(after, completed_position(parts()));
   // One index says nothing of the other groups.
   if (after.empty() && from != 0 && !parts().gateway.sharded()) after = {Index{from - 1}};
-  const bool remembered = !after.empty() && host_.watches().remembers(after);
-  if (!remembered) {
+  bool remembered = !after.empty() && host_.watches().remembers(after);
+  if (!remembered || ahead) {
     // "Now" is what a linearizable read sees, however far this node has come itself.
     const Outcome now = parts().gateway.position(ReadConsistency::kLinearizable);
     if (!judge(now, results.initOutcome())) return;
-    after = position_in(now.reply);
-    const Index forgotten{parts().histories.of(kFirstGroup).begin().value - 1};
-    if (after.size() == 1) after[0] = std::max(after[0], forgotten);
+    LogPosition newest = position_in(now.reply);
+    remembered = remembered && !is_beyond(after, newest);
+    if (!remembered) {
+      after = std::move(newest);
+      const Index forgotten{parts().histories.of(kFirstGroup).begin().value - 1};
+      if (after.size() == 1) after[0] = std::max(after[0], forgotten);
+    }
   }
   // Others came while this one waited.
   if (host_.watches().full() || *watches_ >= kMaxWatchesPerConnection) {

@@ -245,6 +245,21 @@ class Shards(Case):
             except grpc.RpcError as error:
                 self.assertNotEqual(error.code(), CODES.INVALID_ARGUMENT, error.details())
 
+    def test_a_position_that_the_cluster_has_not_reached_is_told_as_missed(self):
+        self.split()
+        now = next(self.database.Scan(v1.ScanRequest(limit=1), timeout=DEADLINE)).since
+        far = 10**6  # as a position from before a restore may be
+        for after in (v1.Position(index=far, others=now.others),
+                      v1.Position(index=now.index, others=[far, now.others[1]]),
+                      v1.Position(index=now.index, others=[*now.others, far])):
+            watch = self.watch(self.database, after)
+            next(watch)
+            self.assertTrue(next(watch).missed)
+            for key in KEYS:
+                self.put(key, b"x")
+            changes = itertools.islice(changes_of(watch), len(KEYS))
+            self.assertCountEqual([change.put.key for change, _ in changes], KEYS)
+
     def test_a_flush_is_told_as_missed(self):
         self.split()
         self.put(b"a", b"1")
@@ -259,7 +274,7 @@ class Shards(Case):
         request = v1.WatchRequest(after=v1.Position(index=1, others=[1] * 1024))
         watch = self.database.Watch(request, timeout=DEADLINE)
         with self.assertRaises(grpc.RpcError) as raised:
-            list(watch)
+            next(watch)  # no message says that it has begun
         self.assertEqual(raised.exception.code(), CODES.INVALID_ARGUMENT)
 
 

@@ -142,6 +142,18 @@ def test_a_watch_says_where_what_it_missed_ends(client):
     assert told == ("put", b"many", b"new", new)
 
 
+def test_a_watch_waits_for_a_future_entry_across_restarts(cluster, client):
+    since = client.put("later", "0").version + 50
+    watched = client.watch("later", since=since)
+    for node in list(cluster.nodes):
+        cluster.kill(node)
+        cluster.restart(node)
+    time.sleep(2)  # for it to resume before that entry exists
+    while (version := client.put("later", "1").version) < since:
+        pass
+    assert next(watched) == ("put", b"later", b"1", version)
+
+
 def test_writes_are_applied_exactly_once_over_kills(cluster, client):
     """Each number is appended by compare-and-set; a repeated write would fail its condition."""
     stop = threading.Event()
