@@ -65,6 +65,9 @@ constexpr std::array kMembershipChangeParameters{FaultParameter{"kind", 0, 0, 4}
                                                  FaultParameter{"min-voters", 3, 1, kMaxNodes}};
 constexpr std::array kReconfiguredRestartParameters{FaultParameter{"timeout-percent", 150, 50, 400},
                                                     FaultParameter{"down-ms", 300, 1, 600'000}};
+constexpr std::array kSlotMoveParameters{FaultParameter{"first-slot", -1, -1, 16'383},
+                                         FaultParameter{"slots", 0, 0, 16'384},
+                                         FaultParameter{"group", 0, 0, 64}};
 constexpr std::array kBuggifyParameters{FaultParameter{"ppm", 250'000, 0, 1'000'000}};
 constexpr std::array kLyingSyncParameters{FaultParameter{"ppm", 500'000, 0, 1'000'000}};
 constexpr std::array kClockBoundViolatedParameters{
@@ -289,6 +292,11 @@ constexpr std::array kFaults{
               "a node restarts with its election timeout scaled",
               "etcd#8501: pre-vote switched on member by member locked the cluster",
               kReconfiguredRestartParameters},
+    FaultSpec{FaultKind::kSlotMove, "slot-move", "shards",
+              "with several groups, so many slots move to a group (-1 and 0: drawn when the fault "
+              "strikes); the option slot-move-ms repeats it throughout a run",
+              "FoundationDB's RandomMoveKeys, which moves ranges of keys in its simulated runs",
+              kSlotMoveParameters},
     FaultSpec{FaultKind::kBuggify, "buggify", "code",
               "named sites in the engine take their rare path; active ones and their rate stand in "
               "the plan's `buggify`",

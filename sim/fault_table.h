@@ -62,6 +62,8 @@ enum class FaultKind : std::uint8_t {
   kLeadershipTransfer,
   kSnapshotNow,
   kReconfiguredRestart,
+  // shards
+  kSlotMove,
   // code
   kBuggify,
   kKnobs,
@@ -82,7 +84,7 @@ struct FaultParameter {
 struct FaultSpec {
   FaultKind kind;
   std::string_view name;    // "partition-ring"
-  std::string_view family;  // "network", "clock", "disk", "process", "cluster", "code", "beyond"
+  std::string_view family;  // "network", "clock" and so on, as in FaultKind
   std::string_view description;
   std::string_view incident;
   std::span<const FaultParameter> parameters;

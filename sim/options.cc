@@ -126,9 +126,9 @@ constexpr std::array kOptions{
                "memory-limit aim; the last one, if there are fewer"},
     OptionSpec{"split-after-ms", "ms", 0, 0, 600'000'000,
                "the cluster runs with one group for about so long before the others are founded"},
-    OptionSpec{
-        "slot-move-ms", "ms", 0, 0, 600'000,
-        "with several groups, the operator asks to move some slots about so often; 0: never"},
+    OptionSpec{"slot-move-ms", "ms", 0, 0, 600'000,
+               "with several groups, the fault slot-move strikes about so often throughout the "
+               "run; 0: never"},
     OptionSpec{
         "flush-ms", "ms", 0, 0, 600'000,
         "with several groups, the operator fills a database of its own, counts its keys, and "

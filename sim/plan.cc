@@ -179,6 +179,14 @@ Result<> check_victims(const std::string& field, const FaultAction& action, cons
   return {};
 }
 
+Result<> check_move(const std::string& field, const FaultAction& action, const Plan& plan) {
+  const std::int64_t groups = option_value(plan, "groups");
+  if (groups == 1) return invalid(field + ".fault", "slot-move needs the option groups, 2 or more");
+  if (parameter_of(action, "group") <= groups) return {};
+  return invalid(field + ".parameters.group",
+                 "the plan has " + std::to_string(groups) + " groups (option groups)");
+}
+
 Result<> check_action(const std::string& field, const FaultAction& action, const Plan& plan) {
   const std::optional<FaultKind> kind = find_fault(action.fault);
   if (!kind) {
@@ -206,6 +214,9 @@ Result<> check_action(const std::string& field, const FaultAction& action, const
       return invalid(where, "unknown parameter" + did_you_mean(name, names_in(spec.parameters)));
     }
     if (Result<> r = check_range(where, value, parameter->low, parameter->high); !r) return r;
+  }
+  if (*kind == FaultKind::kSlotMove) {
+    if (Result<> r = check_move(field, action, plan); !r) return r;
   }
   if (Result<> r = check_victims(field, action, plan); !r) return r;
   return check_budget(field, action, spec, plan);
@@ -310,6 +321,11 @@ Result<> check_fault_words(const PlanShape& shape) {
     if (named.empty()) {
       return invalid("faults", "unknown fault or family " + quoted(word) +
                                    "; `synchrodb-sim list faults` names them");
+    }
+    const auto groups = shape.options.find("groups");
+    if (groups != shape.options.end() && groups->second == 1 &&
+        named == std::vector{FaultKind::kSlotMove}) {
+      return invalid("faults", quoted(word) + " needs the option groups, 2 or more");
     }
     const bool within = std::any_of(named.begin(), named.end(), [](FaultKind kind) {
       return spec_of(kind).family != "beyond";

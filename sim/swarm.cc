@@ -209,7 +209,7 @@ void begin_with_a_removal(Plan& plan) {
 }  // namespace
 
 Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
-  const PlanShape shape = with_groups_for_defect(seed, asked);
+  const PlanShape shape = with_groups_if_needed(seed, asked);
   Plan plan;
   plan.seed = seed;
   plan.noise_key = Draw(seed, "noise").next();

@@ -20,6 +20,7 @@ bool strikes_and_is_over(std::string_view fault) {
     case FaultKind::kLeadershipTransfer:
     case FaultKind::kSnapshotNow:
     case FaultKind::kReconfiguredRestart:
+    case FaultKind::kSlotMove:
     case FaultKind::kWipedUnderOldName:
       return true;
     default:

@@ -26,6 +26,7 @@ std::string unsuitable(const FaultAction& action) {
     case FaultKind::kLeadershipTransfer:
     case FaultKind::kSnapshotNow:
     case FaultKind::kReconfiguredRestart:
+    case FaultKind::kSlotMove:
     case FaultKind::kMemoryLimit:
       return "it is of the engine's members and log, which a protocol does not have";
     default:

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "consensus/defects.h"
+#include "sim/fault_table.h"
 #include "sim/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
@@ -27,6 +28,22 @@ void delay_applying(Plan& plan) {
   trust_leases(plan);
 }
 
+bool names_moves(const PlanShape& shape) {
+  return std::ranges::any_of(shape.faults, [](const std::string& word) {
+    return std::ranges::count(select_faults(word), FaultKind::kSlotMove) > 0;
+  });
+}
+
+bool has_defect_of_shards(const PlanShape& shape) {
+  const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
+  return named != kDefectNames.end() && named->defect >= Defect::kReadIgnoresOwnership;
+}
+
+bool allows_moves(const PlanShape& shape) {
+  return shape.faults.empty() || shape.faults.front() == "all" || names_moves(shape) ||
+         has_defect_of_shards(shape);
+}
+
 }  // namespace
 
 bool asks_for_groups(const PlanShape& shape) {
@@ -34,11 +51,10 @@ bool asks_for_groups(const PlanShape& shape) {
   return groups != shape.options.end() && groups->second > 1;
 }
 
-PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape) {
-  const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
-  const bool of_shards =
-      named != kDefectNames.end() && named->defect >= Defect::kReadIgnoresOwnership;
-  if (of_shards) shape.options.try_emplace("groups", Draw(seed, "groups").between(2, 4));
+PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape) {
+  Draw groups(seed, "groups");
+  if (has_defect_of_shards(shape)) shape.options.try_emplace("groups", groups.between(2, 4));
+  if (names_moves(shape)) shape.options.try_emplace("groups", groups.between(2, 8));
   return shape;
 }
 
@@ -53,7 +69,8 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const auto set = [&](const char* name, std::int64_t value) {
     if (value > 0) set_unless_fixed(shape, plan, name, value);
   };
-  set("slot-move-ms", draw.pick<std::int64_t>({50, 50, 200, 1'000}));
+  const auto move_ms = draw.pick<std::int64_t>({50, 50, 200, 1'000});
+  if (allows_moves(shape)) set("slot-move-ms", move_ms);
   set("flush-ms", draw.pick<std::int64_t>({0, 0, 300, 3'000}));
   set("parcel-bytes", draw.pick<std::int64_t>({0, 0, 64, 1'024}));
   set("lock-patience-ms", draw.pick<std::int64_t>({0, 0, 0, 100}));

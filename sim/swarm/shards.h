@@ -9,8 +9,8 @@
 namespace synchrodb::sim {
 
 bool asks_for_groups(const PlanShape& shape);
-// With 2 to 4 groups if its defect needs several, and it does not say how many.
-PlanShape with_groups_for_defect(std::uint64_t seed, PlanShape shape);
+// With several groups if its defect or one of its faults needs them, and it does not say how many.
+PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape);
 
 const WorkloadSpec& draw_sharded_spec(std::uint64_t seed);
 

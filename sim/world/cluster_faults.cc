@@ -52,6 +52,9 @@ void Nemesis::begin_cluster(Active& active) {
       return;
     case FaultKind::kMembershipChange:
       return change_membership(active);
+    case FaultKind::kSlotMove:
+      if (move_slots) move_slots(*active.action);
+      return;
     default:
       return;
   }

@@ -56,6 +56,8 @@ class Nemesis {
   // Called once, when the fault that ends the faulty phase before its time is over (option
   // end-after-ms), with the machine at which happened what it had waited for.
   std::function<void(std::uint32_t machine)> on_last;
+  // Carries out a `slot-move`, which lives as long as the nemesis. Empty with one group.
+  std::function<void(const FaultAction&)> move_slots;
 
  private:
   // A fault under way.

@@ -54,17 +54,61 @@ void ShardOperator::pause(Duration mean) {
 }
 
 void ShardOperator::found_and_move(Client& client) {
-  const auto ask = [&](const ShardPlan& wanted) {
-    client.set_nodes(cluster_.ids());
-    client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
-  };
   const std::uint64_t groups = world_.oracles.groups();
   pause(milliseconds(option_value(plan_, "split-after-ms")));
   for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
-    ask({groups, cluster_.configuration().voters, spread_evenly({}, groups)});
+    ask(client, {groups, cluster_.configuration().voters, spread_evenly({}, groups)});
   }
   const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
-  for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) ask({0, {}, {draw_move()}});
+  for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) {
+    world_.counters.offer(FaultKind::kSlotMove);
+    ask_to_move(client, draw_move());
+  }
+}
+
+void ShardOperator::order(const FaultAction& move) {
+  world_.counters.offer(FaultKind::kSlotMove);
+  orders_.push_back(&move);
+  if (orders_.size() == 1) spawn("ordered moves", &ShardOperator::carry_out_orders);
+}
+
+void ShardOperator::carry_out_orders(Client& client) {
+  while (!stopped_ && cluster_.groups() < world_.oracles.groups()) pause(milliseconds(100));
+  for (; !stopped_ && !orders_.empty(); orders_.pop_front()) {
+    const Assignment move = move_of(*orders_.front());
+    while (!stopped_ && !ask_to_move(client, move)) pause(milliseconds(20));
+  }
+}
+
+bool ShardOperator::ask(Client& client, const ShardPlan& wanted) {
+  client.set_nodes(cluster_.ids());
+  const Outcome outcome =
+      client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
+  return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
+}
+
+bool ShardOperator::ask_to_move(Client& client, const Assignment& move) {
+  const Process* leader = cluster_.leader();
+  const bool all_there = leader != nullptr &&
+                         leader->slot_map().owner(move.slots.first) == move.target &&
+                         leader->slot_map().owned_from(move.slots.first).contains(move.slots.last);
+  if (!ask(client, {0, {}, {move}})) return false;
+  world_.counters.apply(FaultKind::kSlotMove);
+  if (!all_there) world_.counters.strike(FaultKind::kSlotMove);
+  return true;
+}
+
+Assignment ShardOperator::move_of(const FaultAction& order) {
+  Assignment move = draw_move();
+  const auto given = [&](const char* name, std::int64_t least, std::uint64_t drawn) {
+    const std::int64_t value = parameter_of(order, name);
+    return value >= least ? static_cast<std::uint64_t>(value) : drawn;
+  };
+  const std::uint64_t first = given("first-slot", 0, move.slots.first);
+  const std::uint64_t end =
+      std::min<std::uint64_t>(first + given("slots", 1, move.slots.size()), kHashSlots);
+  return {{static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(end - 1)},
+          GroupId{given("group", 1, move.target.value)}};
 }
 
 // Up to a tenth of the slots. A workload has few keys: most moves begin at one of them.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -26,6 +27,8 @@ class ShardOperator {
                 std::function<void(std::string)> wrong);
 
   void start();
+  // A `slot-move` of the plan. It waits for the groups to be founded, and for earlier moves.
+  void order(const FaultAction& move);
   // Nothing new is asked for.
   void stop() { stopped_ = true; }
   bool idle() const { return fibers_at_work_ == 0; }
@@ -34,7 +37,12 @@ class ShardOperator {
   void spawn(const char* name, void (ShardOperator::*work)(Client&));
   void pause(Duration mean);
   void found_and_move(Client& client);
+  void carry_out_orders(Client& client);
+  // Whether the first group has accepted it.
+  bool ask(Client& client, const ShardPlan& wanted);
+  bool ask_to_move(Client& client, const Assignment& move);
   Assignment draw_move();
+  Assignment move_of(const FaultAction& order);
   std::optional<std::uint16_t> slot_of_some_key();
   void fill_and_flush(Client& client);
   void count_and_back_up(Client& client);
@@ -54,6 +62,7 @@ class ShardOperator {
   BackupDrill drill_;
   SessionDrill sessions_;
   WatchDrill watch_;
+  std::deque<const FaultAction*> orders_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;
 };

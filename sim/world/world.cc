@@ -116,6 +116,9 @@ World::World(const Plan& plan, const RunOptions& options)
   }
   const std::vector<NodeId> endpoints = client_endpoints(plan_);
   nemesis_ = std::make_unique<Nemesis>(surroundings_, *cluster_, *admin_, plan_, endpoints);
+  if (shard_operator_ != nullptr) {
+    nemesis_->move_slots = [this](const FaultAction& move) { shard_operator_->order(move); };
+  }
   if (options.script != nullptr) {
     script_ = std::make_unique<ScriptRunner>(surroundings_, *options.script, plan_.nodes);
   }

@@ -6,7 +6,7 @@ from synchrodb import nemesis
 
 TIMED = [row["name"] for row in sdb.fault_table() if row["name"] not in ("buggify", "knobs")]
 # A stopped clock breaks leases, which the model does not promise to survive.
-OPTIONS = {"pause-clock-stopped": {"lease": 0}}
+OPTIONS = {"pause-clock-stopped": {"lease": 0}, "slot-move": {"groups": 2}}
 
 
 @pytest.mark.parametrize("name", TIMED)

@@ -28,6 +28,12 @@ def test_families_and_names_choose(plan):
 
 
 @CALM
+@given(strategies.plans(families=["shards"]), strategies.tests(families=["slot-move"]))
+def test_moves_bring_their_groups(plan, test):
+    assert plan.options["groups"] == test.plan(1).options["groups"] == 3
+
+
+@CALM
 @given(strategies.faults(nodes=5, until=7))
 def test_faults_lie_in_the_faulty_phase(fault):
     assert 0 <= fault.at < 7 and max(fault.nodes) < 5

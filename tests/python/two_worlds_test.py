@@ -198,12 +198,28 @@ def test_a_node_is_given_up_whose_removal_was_never_answered(tmp_path):
     assert len(cluster.gone) == 1
 
 
+def test_slots_move_in_both_worlds(tmp_path):
+    moves = nemesis.move_slots(slots=1, at=1) + nemesis.move_slots(first_slot=2, slots=16384, group=2, at=4)
+    test = sdb.Test(nodes=3, time_limit=7, workload=sdb.workloads.register(rate=50),
+                    options={"groups": 3}, nemesis=moves)
+    assert test.simulate(1).faults["slot-move"]["applied"] == 2
+    with sdb.LocalCluster(3, directory=tmp_path / "run", options={**QUICK, "groups": 3}) as cluster:
+        cluster.wait_for_slots()
+        run = test.on(cluster, seed=1)
+        assert run.verdict == "ok", run.detail
+        cluster.wait_for_slots()
+        assert [[tuple(slots) for slots in group["slots"]] for group in cluster.groups()] == [
+            [(0, 1)], [(2, 16383)], []]
+
+
 def test_every_fault_that_there_is_on_real_servers(tmp_path):
     """All at once, for a short while: none may break the run, or the cluster for good."""
     stacked = nemesis.nothing()
     for number, name in enumerate(sorted(SUPPORTED)):
         if name in ("lying-sync", "wiped-under-old-name"):
             continue  # they break promises
+        if name == "slot-move":
+            continue  # needs several groups
         if name in nemesis.MOMENTARY:
             stacked = stacked + nemesis.fault(name, every=4 + number % 3)
         else:

@@ -34,8 +34,8 @@ TEST(FaultTable, NamesAreUniqueAndInKebabCase) {
 }
 
 TEST(FaultTable, EveryFaultSaysWhatItDoesAndWhereItWasSeen) {
-  const std::set<std::string_view> families{"network", "clock", "disk",  "process",
-                                            "cluster", "code",  "beyond"};
+  const std::set<std::string_view> families{"network", "clock",  "disk", "process",
+                                            "cluster", "shards", "code", "beyond"};
   for (const FaultSpec& spec : fault_table()) {
     EXPECT_TRUE(families.contains(spec.family)) << spec.name;
     EXPECT_FALSE(spec.description.empty()) << spec.name;

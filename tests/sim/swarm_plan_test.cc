@@ -92,7 +92,7 @@ TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
     for (const std::string& family : here) ++families[family];
   }
   for (const FaultSpec& spec : fault_table()) {
-    if (spec.family == "code" || spec.family == "beyond") continue;
+    if (spec.family == "shards" || spec.family == "code" || spec.family == "beyond") continue;
     const std::uint64_t count = seen[std::string(spec.name)];
     EXPECT_GT(count, kSeeds / 25) << spec.name;
     // One coin for the family, one for the fault.
@@ -113,7 +113,7 @@ TEST(Swarm, NothingBeyondTheBudgetUnlessAskedFor) {
   std::set<std::string> seen;
   for (const Plan& plan : plans(shape)) seen.merge(faults_of(plan));
   for (const FaultSpec& spec : fault_table()) {
-    if (spec.family == "code") continue;
+    if (spec.family == "code" || spec.family == "shards") continue;  // these plans have one group
     EXPECT_TRUE(seen.contains(std::string(spec.name))) << spec.name;
   }
 }

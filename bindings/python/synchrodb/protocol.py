@@ -263,11 +263,17 @@ def plan_for(seed: int, *, nodes: int = 3, time: float = 60.0, clients: int = 5,
     """A plan for a protocol's nodes, drawn from a seed: the swarm's, without the faults that make
     no sense for them. ``faults``: families, names or first words of names; none: a swarm over all.
 
-    >>> plan = plan_for(3, faults=["crash", "membership"])
+    >>> plan = plan_for(3, faults=["crash", "membership", "slot-move"])
     >>> sorted({action.fault for action in plan.faults} - {"delay", "disk-latency"})
     ['crash']
+    >>> "groups" in plan.options
+    False
     """
-    shape = _core.PlanShape(nodes=nodes, time=time, clients=clients, faults=tuple(faults),
+    asked = tuple(faults)
+    # These would bring Raft groups along.
+    words = tuple(word for word in asked if word not in ("shards", "slot", "slot-move"))
+    shape = _core.PlanShape(nodes=nodes, time=time, clients=clients,
+                            faults=words if words or not asked else ("none",),
                             beyond_budget=beyond_budget)
     plan = _core.generate_plan(seed, shape)
     return plan.replace(faults=[a for a in plan.faults if _core.suits_protocols(a)])

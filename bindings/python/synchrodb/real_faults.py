@@ -60,6 +60,7 @@ SUPPORTED = {
     "leadership-transfer": "the leader is asked to hand over",
     "snapshot-now": "the server is asked for a snapshot",
     "reconfigured-restart": "SIGTERM, and other flags",
+    "slot-move": "the cluster is asked to move slots, and refuses while others are moving",
     "lying-sync": "syncs say that they worked and do nothing",
     "wiped-under-old-name": "kill -9, and the data is gone; the others refuse it, and it leaves",
 }

@@ -33,6 +33,8 @@ from .real_faults import (
 )
 from .server import named
 
+_SLOTS = 16384
+
 
 class RealNemesis:
     """Does a plan's faults at their times, in a thread of its own; `heal` ends them all.
@@ -46,6 +48,7 @@ class RealNemesis:
         self._note = note
         self._draw = _random.Random(f"{plan.seed}/real")
         self._founders = sorted(cluster.nodes)
+        self._groups = plan.options.get("groups", 1)
         self._active: list[Stroke] = []
         self._serial = 0
         self._timers: list[tuple[float, int, Callable[[], None]]] = []
@@ -238,9 +241,10 @@ class RealNemesis:
         fault = stroke.action.fault
         if fault.startswith("partition-"):
             return self._partition(stroke)
-        if fault in ("leadership-transfer", "membership-change"):
-            order = self._transfer if fault == "leadership-transfer" else self._change_membership
-            self._order(order, stroke)
+        orders = {"leadership-transfer": self._transfer, "slot-move": self._move_slots,
+                  "membership-change": self._change_membership}
+        if fault in orders:
+            self._order(orders[fault], stroke)
             return True
         done = False
         for node_id in stroke.victims:
@@ -354,6 +358,16 @@ class RealNemesis:
         leader = self._cluster.leader_or_none()
         if leader is not None:
             self._cluster.nodes[leader].administration(10).transfer_leader(0)
+
+    def _move_slots(self, stroke: Stroke) -> None:
+        via = self._cluster.leader_or_none()
+        if via is None:
+            return
+        first = stroke.parameter("first-slot")
+        first = first if first >= 0 else self._draw.randrange(_SLOTS)
+        count = stroke.parameter("slots") or self._draw.randint(1, _SLOTS // 10)
+        group = stroke.parameter("group") or self._draw.randint(1, self._groups)
+        self._cluster.move_slots(first, min(first + count, _SLOTS) - 1, group, wait=False, via=via)
 
     def _change_membership(self, stroke: Stroke) -> None:
         cluster = self._cluster

@@ -42,6 +42,12 @@ def _rows(families: Sequence[str]) -> list[dict]:
             or row["family"] in families and row["name"] not in _NAMED_ONLY]
 
 
+def _options(families: Sequence[str], given: dict[str, int] | None) -> dict[str, int]:
+    """With several groups if the faults need them."""
+    moves = any(row["family"] == "shards" for row in _rows(families))
+    return {"groups": 3, **(given or {})} if moves else given or {}
+
+
 @st.composite
 def faults(draw: Any, *, nodes: int = 3, until: float = 20.0,
            families: Sequence[str] = _FAMILIES) -> _core.FaultAction:
@@ -69,7 +75,8 @@ def plans(draw: Any, *, nodes: int | tuple[int, int] = 3, time: float = 30.0,
           options: dict[str, int] | None = None, defect: str = "") -> _core.Plan:
     """Plans for `synchrodb.simulate`. `nodes`, `clients`, `rate`: a number, or the least and the
     most. `families`: which faults, see `faults`. `workload`: one of `workload_table()`, or several
-    to draw from. `options`, `defect`: as of a `Plan`.
+    to draw from. `options`, `defect`: as of a `Plan`; for `slot-move` there are three groups unless
+    the options say otherwise.
 
     >>> from hypothesis import find
     >>> find(plans(nodes=(1, 5)), lambda plan: plan.nodes >= 3).nodes
@@ -89,7 +96,7 @@ def plans(draw: Any, *, nodes: int | tuple[int, int] = 3, time: float = 30.0,
         workload=_core.WorkloadPlan(
             name=kind, clients=draw(_between(clients, st.integers)),
             rate=float(draw(_between(rate, st.integers)))),
-        faults=several, encode_messages=bits, options=options or {}, defect=defect,
+        faults=several, encode_messages=bits, options=_options(families, options), defect=defect,
         beyond_budget=any(action.fault in beyond for action in several))
 
 
@@ -132,6 +139,7 @@ def tests(draw: Any, *, nodes: int | tuple[int, int] = 3, time_limit: float = 30
         workload = st.sampled_from([workloads.cas_register, workloads.register]).flatmap(
             lambda make: st.integers(1, 8).map(lambda keys: make(keys=keys)))
     chosen = draw(workload) if isinstance(workload, st.SearchStrategy) else workload
+    fields["options"] = _options(families, fields.get("options"))
     return Test(nodes=count, time_limit=time_limit, workload=chosen,
                 nemesis=draw(nemeses(nodes=count, until=time_limit * 2 / 3, families=families)),
                 **fields)

@@ -28,7 +28,7 @@ from .arguments import TARGETS, seconds
 from .base import Injection, Nemesis, Setting, Stack, compile, nothing
 from .beyond import lying_sync, violate_clock_bound, wipe_under_old_name
 from .clocks import clock
-from .cluster import membership, reconfigure, snapshot, transfer_leadership
+from .cluster import membership, move_slots, reconfigure, snapshot, transfer_leadership
 from .faults import MOMENTARY, Fault, Nature, fault
 from .networks import (
     MESSAGE_TYPES,
@@ -57,7 +57,8 @@ __all__ = [
     "PARTITIONS", "Schedule", "Setting", "Stack", "Swarm", "TARGETS", "bandwidth",
     "bimodal_delay", "buggify", "clock", "clog", "compile", "crash", "delay", "disk", "disks",
     "drop_messages", "duplicate", "fault", "flip_bits", "knobs", "link_bias", "loss",
-    "lying_sync", "membership", "memory_limit", "network", "nothing", "one_way_loss",
-    "partition", "pause", "reconfigure", "reorder", "restart", "seconds", "slow", "snapshot",
-    "swarm", "transfer_leadership", "violate_clock_bound", "wipe", "wipe_under_old_name",
+    "lying_sync", "membership", "memory_limit", "move_slots", "network", "nothing",
+    "one_way_loss", "partition", "pause", "reconfigure", "reorder", "restart", "seconds", "slow",
+    "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
+    "wipe_under_old_name",
 ]

@@ -1,4 +1,4 @@
-"""What happens to the cluster: its members, its leader, its logs."""
+"""What happens to the cluster: its members, its leader, its logs, its slots."""
 
 from __future__ import annotations
 
@@ -58,3 +58,17 @@ def reconfigure(*, every: Seconds | None = None, at: Moments | None = None,
     fault('reconfigured-restart', timeout_percent=200, at=[3.0])
     """
     return fault("reconfigured-restart", **given(locals()))
+
+
+@explicit
+def move_slots(*, every: Seconds | None = None, at: Moments | None = None,
+               random: Seconds | None = None, first_slot: int | None = None,
+               slots: int | None = None, group: int | None = None) -> Nemesis:
+    """So many `slots`, from `first_slot` on, move to `group`; what is left out is drawn each time.
+    A range ends at slot 16383 at the latest. The test needs the option `groups`. In the simulator a
+    move waits for those before it, until the clients stop; real servers refuse it meanwhile.
+
+    >>> move_slots(first_slot=0, slots=100, group=2, at=3)
+    fault('slot-move', first_slot=0, slots=100, group=2, at=[3.0])
+    """
+    return fault("slot-move", **given(locals()))

@@ -15,14 +15,14 @@ from .schedule import Schedule, schedule
 
 #: Faults that strike and are over.
 MOMENTARY = {"bit-rot", "crash", "restart", "wipe-and-rejoin", "leadership-transfer",
-             "snapshot-now", "reconfigured-restart", "wiped-under-old-name"}
+             "snapshot-now", "reconfigured-restart", "slot-move", "wiped-under-old-name"}
 _WHEN = ("every", "at", "random", "lasting", "targets")
 # Their victims stay the same in the whole run, so that the fault budget holds.
 _DAMAGING = {"bit-rot", "misdirected-write", "wipe-and-rejoin"}
 #: Faults without victims that could be chosen.
 CLUSTER_WIDE = {"partition-halves", "partition-majority-minority", "partition-isolate-leader",
                  "partition-bridge", "partition-ring", "partition-random", "membership-change",
-                 "leadership-transfer"}
+                 "leadership-transfer", "slot-move"}
 _ONE_VICTIM = {"partition-isolate-one", "one-way-loss", "disk-stall", "sync-failure", "disk-full",
                "disk-error", "crash", "restart", "pause-clock-running", "pause-clock-stopped",
                "slow-node", "reconfigured-restart", "clock-bound-violated", "wiped-under-old-name",

@@ -47,7 +47,8 @@ def knobs() -> Nemesis:
 def swarm(*families: str, beyond_budget: bool = False) -> Nemesis:
     """What the simulator would do of itself: each fault is left out with p = 1/2, what remains
     strikes at odd times and in storms. `families`: only from these families, names or first words
-    (`"network"`, `"crash"`, `"partition"`); none: from all.
+    (`"network"`, `"crash"`, `"partition"`); none: from all. With several groups, slots move in
+    every swarm that may have `"slot-move"`; naming it gives the test 2 to 8 groups by default.
 
     >>> swarm("network", "process")
     Swarm(families=('network', 'process'), beyond_budget=False, code_only=False)
