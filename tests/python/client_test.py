@@ -148,7 +148,7 @@ def test_a_watch_waits_for_a_future_entry_across_restarts(cluster, client):
     for node in list(cluster.nodes):
         cluster.kill(node)
         cluster.restart(node)
-    time.sleep(2)  # for it to resume before that entry exists
+    assert watched.next(timeout=4) is None  # it resumes only while it is asked
     while (version := client.put("later", "1").version) < since:
         pass
     assert next(watched) == ("put", b"later", b"1", version)
