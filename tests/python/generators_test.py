@@ -67,6 +67,11 @@ def test_mix_goes_on_without_those_that_end():
     assert sorted(seen) == list("aaabbbbb")
 
 
+def test_mix_passes_events_on_to_those_that_listen():
+    seen = functions(preview(gen.mix(gen.until_ok(ops("a")), ops("b")), clients=1, most=50))
+    assert seen.count("a") == 1 and len(seen) == 50
+
+
 def test_stagger_keeps_the_rate_of_all_clients_together():
     for clients in (1, 10):
         seen = preview(gen.time_limit(100, gen.stagger(0.1, ops("a"))), clients=clients, most=5000)

@@ -34,6 +34,10 @@ from .scripted import RunRandom
 
 __all__ = ["Protocol", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
 
+# `json.dumps` and `json.loads` set up more for each call than a small message takes.
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
+_DECODER = json.JSONDecoder()
+
 
 def encode(value: Any) -> bytes:
     """A value as bytes.
@@ -41,7 +45,7 @@ def encode(value: Any) -> bytes:
     >>> encode({"b": 1, "a": [2]})
     b'{"a":[2],"b":1}'
     """
-    return json.dumps(value, sort_keys=True, separators=(",", ":")).encode()
+    return _ENCODER.encode(value).encode()
 
 
 def decode(data: bytes | str) -> Any:
@@ -51,6 +55,11 @@ def decode(data: bytes | str) -> Any:
     {'a': [2]}
     """
     return json.loads(data)
+
+
+def _decode_own(data: bytes) -> Any:
+    """As `decode`, of bytes that certainly are `encode`'s."""
+    return _DECODER.raw_decode(data.decode())[0]
 
 
 def ask(message: Any, node: int = 0, timeout: float = 1.0) -> workloads.Call:
@@ -179,7 +188,7 @@ class Protocol:
         with ``sync=False`` it does not, and a crash may undo it (see `sync`)."""
         encoded = encode(value)
         self._effects.append(("persist", name, encoded))
-        self.storage[name] = decode(encoded)  # as it is after a restart, whatever becomes of value
+        self.storage[name] = _decode_own(encoded)  # as it is after a restart, whatever becomes of value
         if sync:
             self.sync()
 
@@ -216,15 +225,14 @@ class Nodes:
         instance.storage = {name: decode(value) for name, value in contents.items()}
         instance._effects = []
         self.live[at[0]] = instance
-        self._look_at_clocks(instance, at)
-        instance.__init__()
+        self._instance(at).__init__()
         (instance.on_start if first else instance.on_restart)()
         return self._effects_of(instance)
 
     def message(self, at, sender, data):
         """A message arrived."""
         instance = self._instance(at)
-        instance.on_message(sender, decode(data))
+        instance.on_message(sender, _decode_own(data))
         return self._effects_of(instance)
 
     def timer(self, at, name):
@@ -244,13 +252,10 @@ class Nodes:
         self.live.pop(node, None)
 
     def _instance(self, at):
+        """The node, with its clocks set."""
         instance = self.live[at[0]]
-        self._look_at_clocks(instance, at)
-        return instance
-
-    @staticmethod
-    def _look_at_clocks(instance, at):
         instance.now, instance.wall = at[1] / 1e9, at[2] / 1e9
+        return instance
 
     @staticmethod
     def _effects_of(instance):

@@ -56,6 +56,16 @@ class RunRandom(_random.Random):
             bits = bits << 64 | self._draw()
         return bits & ((1 << k) - 1)
 
+    def randrange(self, start: int, *more: Any, **named: Any) -> int:
+        """As ``random.Random``'s, and the same numbers. The usual call, with one bound, takes a
+        shortcut: workloads make several for each operation."""
+        if more or named or type(start) is not int or not 0 < start < 1 << 64:
+            return super().randrange(start, *more, **named)
+        surplus = 64 - start.bit_length()
+        while (drawn := self._draw() >> surplus) >= start:
+            pass
+        return drawn
+
 
 class Invariant(NamedTuple):
     """A function that looks at all nodes (`synchrodb.WorldView`) ``every`` so many seconds, or

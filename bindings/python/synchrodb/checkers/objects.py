@@ -10,6 +10,12 @@ from .base import Checker, Verdict, of_clients
 VALID = {"valid": True, "invalid": False}
 
 
+def _as_json(events: list[dict]) -> str:
+    """An array with one event to a line, so that an error's line counts events. One call of the
+    encoder is several times as fast as one for each event. No JSON string holds a bare quote."""
+    return json.dumps(events, separators=(",", ":")).replace('},{"type":', '},\n{"type":')
+
+
 class ObjectChecker(Checker):
     """Judges each object of a history, told apart by the events' key, on its own.
 
@@ -27,16 +33,17 @@ class ObjectChecker(Checker):
     @of_clients
     def check(self, history):
         """Invalid: a contradiction; unknown: nothing was asked that could show one."""
-        lines, asked = {}, {}
+        objects, asked = {}, {}
         for index, event in enumerate(history):
+            key = event.get("key")
             if event["type"] == "invoke":
-                asked.setdefault(event.get("key"), []).append(event)
-            lines.setdefault(event.get("key"), []).append(json.dumps({
+                asked.setdefault(key, []).append(event)
+            objects.setdefault(key, []).append({
                 "type": event["type"], "process": event["process"], "f": event["f"],
-                "value": self._value_of(event), "time": event.get("time", index)}))
+                "value": self._value_of(event), "time": event.get("time", index)})
         facts, found, unknown = {}, [], []
-        for key, events in lines.items():
-            told = json.loads(_core.check_object("\n".join(events) + "\n", self.name, self.initial,
+        for key, events in objects.items():
+            told = json.loads(_core.check_object(_as_json(events), self.name, self.initial,
                                                  self.negative_balances))
             for what, count in {**told["statistics"], **told["findings"]}.items():
                 facts[what] = facts.get(what, 0) + count

@@ -82,16 +82,19 @@ class Generator:
 
 def ask(generator, context):
     """`generator.op` of anything that is a generator."""
-    if generator is None:
-        return None
     if isinstance(generator, Generator):
         return generator.op(context)
-    return as_generator(generator).op(context)
+    return None if generator is None else as_generator(generator).op(context)
 
 
 def tell(generator, context, event):
     """`generator.update` of anything that is a generator."""
     return generator.update(context, event) if isinstance(generator, Generator) else generator
+
+
+def listens(generator: Any) -> bool:
+    """Whether `tell` can change a generator."""
+    return isinstance(generator, Generator) and type(generator).update is not Generator.update
 
 
 def as_generator(value: Any) -> Generator | None:

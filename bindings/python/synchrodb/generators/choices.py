@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from .arguments import count_of
-from .base import Generator, Pending, as_generator, ask, tell
+from .base import Generator, Pending, as_generator, ask, listens, tell
 
 
 class _Mix(Generator):
     def __init__(self, generators, weights):
         self.generators = generators
         self.weights = weights
+        # A mix of functions is the usual generator, and would pass each event on to no effect.
+        self.listens = any(map(listens, generators))
 
     def op(self, context):
         generators, weights = self.generators, self.weights
@@ -30,6 +32,8 @@ class _Mix(Generator):
         return None
 
     def update(self, context, event):
+        if not self.listens:
+            return self
         updated = tuple(tell(g, context, event) for g in self.generators)
         unchanged = all(a is b for a, b in zip(updated, self.generators))
         return self if unchanged else _Mix(updated, self.weights)
