@@ -17,4 +17,6 @@ foreach(notebook ${notebooks})
     TIMEOUT 300 LABELS notebooks ENVIRONMENT "${environment};SYNCHRODB_NOTEBOOK=${name}")
 endforeach()
 
+# Its campaigns run a worker on each core, and its time limit assumes two of them.
+set_tests_properties(notebooks.4_write_your_own_protocol PROPERTIES PROCESSORS 2)
 real_time(notebooks.5_from_simulation_to_a_real_cluster)

@@ -16,3 +16,4 @@ endforeach()
 real_time(python.two_worlds python.cluster python.client python.real_bad_input python.real_shards
           python.command_line)
 background(python.experiments)
+set_tests_properties(python.speed PROPERTIES RUN_SERIAL ON)

@@ -1,7 +1,6 @@
 """Python workloads, invariants and nemeses in simulated worlds."""
 
 import random
-import time
 import traceback
 
 import pytest
@@ -345,17 +344,7 @@ def test_a_generator_that_waits_for_ever_is_named():
         simulate(plan_of(1), "bank")
 
 
-# ---- Speed and random numbers ----------------------------------------------------------------
-
-
-def test_fifty_virtual_seconds_a_second_of_cpu_time():
-    def speed():
-        began = time.process_time()
-        run = simulate(plan, workloads.counter(rate=100))
-        return run.result.virtual_seconds / (time.process_time() - began)
-
-    plan = plan_of(7, time=60)
-    assert max(speed() for _ in range(3)) > 50  # other tests share the caches, and only ever slow it down
+# ---- Random numbers --------------------------------------------------------------------------
 
 
 def test_random_numbers_are_drawn_from_the_run():
@@ -364,6 +353,23 @@ def test_random_numbers_are_drawn_from_the_run():
     assert all(0 <= numbers.randrange(10) < 10 for _ in range(1000))
     assert numbers.getrandbits(130) < 1 << 130
     assert sorted(numbers.sample(range(5), 5)) == [0, 1, 2, 3, 4]
+
+
+@pytest.mark.parametrize("bounds", [(1,), (2,), (5,), (8,), (20_000_001,), (2**63,), (2**64 - 1,),
+                                    (2**64,), (3, 9), (0, 90, 7)])
+def test_randrange_draws_what_the_standard_library_would(bounds):
+    """Stored runs replay only with the same numbers."""
+    def numbers(randrange):
+        stream = random.Random(3)
+        drawn = RunRandom(lambda: stream.getrandbits(64))
+        return [randrange(drawn, *bounds) for _ in range(200)], stream.getstate()
+
+    assert numbers(RunRandom.randrange) == numbers(random.Random.randrange)
+
+
+def test_randrange_refuses_an_empty_range():
+    with pytest.raises(ValueError, match="empty range"):
+        RunRandom(lambda: 0).randrange(0)
 
 
 def test_a_scripted_run_travels_shrinks_and_explains():
