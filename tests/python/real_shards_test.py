@@ -80,6 +80,32 @@ def test_a_fault_may_strike_the_leader_of_any_group(cluster):
         nemesis.close()
 
 
+def test_a_drawn_move_mostly_begins_at_a_key(cluster):
+    node = cluster.nodes[cluster.leader()]
+    assert node.call("FLUSHALL") == "OK"
+    nemesis = RealNemesis(cluster, sdb.Test(nodes=3).plan(1), lambda *_: None)
+    try:
+        assert len({nemesis._draw_slot(node.id) for _ in range(10)}) == 10
+        assert node.call("SET", "a", "1") == "OK"
+        drawn = [nemesis._draw_slot(node.id) for _ in range(40)]
+    finally:
+        nemesis.close()
+    assert 20 < drawn.count(node.call("CLUSTER", "KEYSLOT", "a")) < 40
+
+
+@pytest.mark.parametrize(("group", "applied"), [(2, 1), (4, 0)])
+def test_a_move_counts_as_applied_unless_it_is_refused(cluster, group, applied):
+    move = sdb.nemesis.move_slots(first_slot=0, slots=1, group=group, at=1)
+    plan = sdb.Test(nodes=3, options={"groups": 4}, nemesis=move).plan(1)
+    nemesis = RealNemesis(cluster, plan, lambda *_: None)
+    try:
+        nemesis._begin(plan.faults[0])
+        nemesis._orders[0].result()
+    finally:
+        nemesis.close()
+    assert nemesis.counts["slot-move"] == {"offered": 1, "applied": applied, "effective": 0}
+
+
 def test_a_run_records_slots_and_leaders(cluster):
     move = once_under_way(lambda: cluster.move_slots(0, 99, group=3))
     run = sdb.Test(nodes=3, time_limit=5, options={"groups": 3}).on(cluster, progress=move)

@@ -19,6 +19,7 @@ from typing import Any
 from . import _core
 from .cluster import LocalCluster
 from .nemesis import MOMENTARY
+from .placement import SLOTS
 from .real_faults import (
     DEADLY,
     SUPPORTED,
@@ -32,8 +33,7 @@ from .real_faults import (
     wanted_link,
 )
 from .server import named
-
-_SLOTS = 16384
+from .workloads.base import ErrorReply
 
 
 class RealNemesis:
@@ -157,7 +157,8 @@ class RealNemesis:
     # ---- Faults.
 
     def _count(self, fault: str, what: str) -> None:
-        self.counts.setdefault(fault, {"offered": 0, "applied": 0, "effective": 0})[what] += 1
+        with self._lock:
+            self.counts.setdefault(fault, {"offered": 0, "applied": 0, "effective": 0})[what] += 1
 
     def _begin(self, action: Any) -> None:
         if self._healing or action.fault not in SUPPORTED:
@@ -237,15 +238,15 @@ class RealNemesis:
         return self._cluster.leader_or_none()
 
     def _strike(self, stroke: Stroke) -> bool:
-        """Does what a fault does when it begins; False: it could not."""
+        """Does what a fault does when it begins; False: it could not, or not yet (`_order`)."""
         fault = stroke.action.fault
         if fault.startswith("partition-"):
             return self._partition(stroke)
         orders = {"leadership-transfer": self._transfer, "slot-move": self._move_slots,
                   "membership-change": self._change_membership}
         if fault in orders:
-            self._order(orders[fault], stroke)
-            return True
+            self._order(orders[fault], stroke, counted=True)
+            return False
         done = False
         for node_id in stroke.victims:
             done = self._strike_node(stroke, fault, node_id) or done
@@ -345,35 +346,51 @@ class RealNemesis:
 
     # ---- Operators: what takes a while, and may fail.
 
-    def _order(self, what: Callable[[Stroke], Any], stroke: Stroke) -> None:
+    def _order(self, what: Callable[[Stroke], Any], stroke: Stroke, counted: bool = False) -> None:
+        """`counted`: the fault is applied once `what` has returned True."""
         def carry_out():
             try:
-                what(stroke)
+                if what(stroke) and counted:
+                    self._count(stroke.action.fault, "applied")
             except (_core.Error, KeyError, OSError) as error:
                 self._note("refused", f"{stroke.action.fault}: {error}", -1)
 
         self._orders.append(self._operator.submit(carry_out))
 
-    def _transfer(self, stroke: Stroke) -> None:
+    def _transfer(self, stroke: Stroke) -> bool:
         leader = self._cluster.leader_or_none()
         if leader is not None:
             self._cluster.nodes[leader].administration(10).transfer_leader(0)
+        return leader is not None
 
-    def _move_slots(self, stroke: Stroke) -> None:
+    def _move_slots(self, stroke: Stroke) -> bool:
         via = self._cluster.leader_or_none()
         if via is None:
-            return
+            return False
         first = stroke.parameter("first-slot")
-        first = first if first >= 0 else self._draw.randrange(_SLOTS)
-        count = stroke.parameter("slots") or self._draw.randint(1, _SLOTS // 10)
+        first = first if first >= 0 else self._draw_slot(via)
+        count = stroke.parameter("slots") or self._draw.randint(1, SLOTS // 10)
         group = stroke.parameter("group") or self._draw.randint(1, self._groups)
-        self._cluster.move_slots(first, min(first + count, _SLOTS) - 1, group, wait=False, via=via)
+        self._cluster.move_slots(first, min(first + count, SLOTS) - 1, group, wait=False, via=via)
+        return True
 
-    def _change_membership(self, stroke: Stroke) -> None:
+    def _draw_slot(self, via: int) -> int:
+        """Mostly that of a key, as in the simulator: a workload has few, and a move without any
+        tests little."""
+        node = self._cluster.nodes[via]
+        if self._draw.random() < 0.75:
+            key = node.call("RANDOMKEY")
+            if key is not None and not isinstance(key, ErrorReply):
+                slot = node.call("CLUSTER", "KEYSLOT", key)
+                if isinstance(slot, int):
+                    return slot
+        return self._draw.randrange(SLOTS)
+
+    def _change_membership(self, stroke: Stroke) -> bool:
         cluster = self._cluster
         via = cluster.leader_or_none()
         if via is None:
-            return
+            return False
         voters = [row["node"] for row in cluster.nodes[via].administration(5).members()
                   if row["role"] == "voter"]
         kind = stroke.parameter("kind") or self._draw.choice((1, 2))
@@ -385,6 +402,9 @@ class RealNemesis:
                 self._end_for_good(leaver)
         elif len(cluster.nodes) < len(self._founders) + 4:
             self._join(via)
+        else:
+            return False
+        return True
 
     def _join(self, via: int) -> None:
         fresh, self._next_id = self._next_id, self._next_id + 1
