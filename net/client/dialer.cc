@@ -73,6 +73,7 @@ Result<> Dialer::prepare_tls() {
   files.authorities = {options_.ca_file, "--cacert"};
   Result<std::unique_ptr<kj::TlsContext>> made = make_tls_context(files);
   if (!made) return made.error();
+  if (tls_ != nullptr) former_.push_back(std::move(tls_));
   tls_ = std::move(made).value();
   return {};
 }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/env/result.h"
 
@@ -45,6 +46,9 @@ class Dialer {
   // must outlive the promise.
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(const Destination& destination);
 
+  // Reads the certificates again, for connections from now on. After an error they are as before.
+  Result<> renew() { return prepare_tls(); }
+
   kj::Timer& timer() { return io_.provider->getTimer(); }
 
  private:
@@ -53,7 +57,8 @@ class Dialer {
 
   kj::AsyncIoContext& io_;
   DialOptions options_;
-  std::unique_ptr<kj::TlsContext> tls_;  // null without TLS
+  std::unique_ptr<kj::TlsContext> tls_;                  // null without TLS
+  std::vector<std::unique_ptr<kj::TlsContext>> former_;  // handshakes may be under way
 };
 
 // What went wrong, in words for people: without source positions and KJ's frills. kUnavailable:

@@ -62,6 +62,7 @@ class GrpcServer {
   // Health checks tell what the cluster says to a read.
   void probe();
   void watch_signals();
+  void renew_certificates();
   void shut_down();
   void fail(const std::string& why);
 
@@ -105,6 +106,7 @@ void GrpcServer::main_fiber() {
   Result<std::unique_ptr<Dialer>> dialer = Dialer::make(loop_.io(), options_.dial);
   if (!dialer) return fail("--cluster-tls: " + dialer.error().message);
   dialer_ = std::move(dialer).value();
+  loop_.spawn("certificates", [this] { renew_certificates(); });
   database_ = std::make_unique<Database>(*dialer_, options_.nodes, database_options(options_));
   rpc_ = std::make_unique<DatabaseRpc>(poller_, *database_, loop_.timer(),
                                        Access(options_.requirepass, options_.protected_mode),
@@ -185,6 +187,21 @@ void GrpcServer::watch_signals() {
   });
 }
 
+// Those towards the nodes. gRPC watches the files of its own port.
+void GrpcServer::renew_certificates() {
+  while (true) {
+    loop_.await(loop_.io().unixEventPort.onSignal(SIGHUP));
+    if (!options_.dial.tls) {
+      log_event(LogLevel::kInfo, "tls", "SIGHUP: there are no certificates to read again");
+    } else if (const Result<> renewed = dialer_->renew()) {
+      log_event(LogLevel::kInfo, "tls", "certificates were read again");
+    } else {
+      log_event(LogLevel::kError, "tls", "certificates are as before: the new ones cannot be used",
+                {{"why", renewed.error().message}});
+    }
+  }
+}
+
 // No new calls; balancers and clients are told to go elsewhere, and what is under way is answered.
 void GrpcServer::shut_down() {
   shutting_down_ = true;
@@ -208,6 +225,7 @@ int run_grpc_server(const GrpcOptions& options) {
   // would end at once instead of in good order.
   kj::UnixEventPort::captureSignal(SIGTERM);
   kj::UnixEventPort::captureSignal(SIGINT);
+  kj::UnixEventPort::captureSignal(SIGHUP);
   signal(SIGPIPE, SIG_IGN);
   // Debian's abseil checks the order of all locks, and gRPC makes new ones for every call.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

@@ -4,6 +4,9 @@
 usage: security_test.py SYNCHRODB_GRPC SERVER CLI
 """
 
+import shutil
+import signal
+
 import grpc
 from grpc_support import Authority, Case, GrpcServer, main, v1
 
@@ -70,6 +73,26 @@ class Security(Case):
                  "--cluster-cert-file", certificate, "--cluster-key-file", key]
         server = GrpcServer(self, [node.rpc], *files, "--cluster-name", "node.synchrodb.test").started()
         self.assertEqual(self.code(server.database().Get), Code.OK)
+
+    def test_certificates_towards_nodes_are_read_again(self) -> None:
+        authority = Authority(self.folder)
+        certificate, key = authority.issue("node", "node.synchrodb.test")
+        node = self.server("--tls-peers", "yes", "--tls-cert-file", certificate, "--tls-key-file", key,
+                           "--tls-ca-cert-file", authority.certificate)
+        server = GrpcServer(self, [node.rpc], "--cluster-tls", "--cluster-name", "node.synchrodb.test",
+                            "--cluster-ca-cert-file", authority.certificate,
+                            "--cluster-cert-file", certificate, "--cluster-key-file", key).started()
+        other = Authority(self.folder, "other")
+        for new, old in zip((*other.issue("new-node", "node.synchrodb.test"), other.certificate),
+                            (certificate, key, authority.certificate), strict=True):
+            shutil.copy(new, old)
+        server.process.send_signal(signal.SIGHUP)
+        self.eventually(lambda: server.ready() and "certificates were read again" in server.log(),
+                        server.log)
+        node.end()
+        node.started()  # with the new ones alone
+        get = server.database().Get
+        self.eventually(lambda: self.code(get) == Code.OK, server.log)
 
     def test_wrong_options_are_told_before_anything_listens(self) -> None:
         missing = self.folder / "missing.pem"
