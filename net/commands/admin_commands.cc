@@ -75,15 +75,16 @@ Reply role(Call& call) {
   if (!cluster.leads()) {
     const MemberFacts* leader = cluster.find(cluster.leader);
     return Reply::array({bulk("slave"), bulk(leader == nullptr ? "" : leader->host),
-                         Reply::integer(leader == nullptr ? 0 : leader->port),
+                         Reply::integer(leader == nullptr ? 0 : port_for(call.client, *leader)),
                          bulk(leader == nullptr ? "connect" : "connected"),
                          Reply::integer(applied)});
   }
   std::vector<Reply> replicas;
   for (const MemberFacts& member : cluster.members) {
     if (member.node == cluster.self || !member.connected) continue;
-    replicas.push_back(Reply::array({bulk(member.host), bulk(std::to_string(member.port)),
-                                     bulk(std::to_string(member.matched.value))}));
+    replicas.push_back(
+        Reply::array({bulk(member.host), bulk(std::to_string(port_for(call.client, member))),
+                      bulk(std::to_string(member.matched.value))}));
   }
   return Reply::array({bulk("master"), Reply::integer(applied), Reply::array(std::move(replicas))});
 }

@@ -60,11 +60,6 @@ std::vector<const MemberFacts*> shard_of(const ClusterFacts& cluster, NodeId mas
   return members;
 }
 
-// Where this client reaches the member: by TLS, if that is how it came here.
-std::int64_t port_for(const ClientState& client, const MemberFacts& member) {
-  return client.tls && member.tls_port != 0 ? member.tls_port : member.port;
-}
-
 bool reachable(const ClusterFacts& cluster, const MemberFacts& member) {
   return member.node == cluster.self || member.connected;
 }

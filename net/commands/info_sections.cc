@@ -117,11 +117,12 @@ void info_persistence(Call& call, InfoWriter& out) {
   out.put("aof_current_size", replica.log_bytes);
 }
 
-void put_leader(const ClusterFacts& cluster, const ReplicaFacts& replica, InfoWriter& out) {
+void put_leader(const ClientState& client, const ClusterFacts& cluster, const ReplicaFacts& replica,
+                InfoWriter& out) {
   const MemberFacts* leader = cluster.find(cluster.leader);
   out.put("role", "slave");
   out.put("master_host", leader == nullptr ? std::string_view() : std::string_view(leader->host));
-  out.put("master_port", leader == nullptr ? 0 : int{leader->port});
+  out.put("master_port", leader == nullptr ? 0 : port_for(client, *leader));
   out.put("master_link_status", leader == nullptr ? "down" : "up");
   out.put("master_last_io_seconds_ago", leader == nullptr ? -1 : 0);
   out.put("master_sync_in_progress", 0);
@@ -133,7 +134,7 @@ void put_leader(const ClusterFacts& cluster, const ReplicaFacts& replica, InfoWr
   out.put("connected_slaves", 0);
 }
 
-void put_followers(const ClusterFacts& cluster, InfoWriter& out) {
+void put_followers(const ClientState& client, const ClusterFacts& cluster, InfoWriter& out) {
   out.put("role", "master");
   std::vector<const MemberFacts*> followers;
   for (const MemberFacts& member : cluster.members) {
@@ -144,8 +145,9 @@ void put_followers(const ClusterFacts& cluster, InfoWriter& out) {
     const MemberFacts& member = *followers[i];
     const std::int64_t lag = member.silence ? member.silence->ns / seconds(1).ns : 0;
     out.put("slave" + std::to_string(i),
-            "ip=" + member.host + ",port=" + std::to_string(member.port) + ",state=online,offset=" +
-                std::to_string(member.matched.value) + ",lag=" + std::to_string(lag));
+            "ip=" + member.host + ",port=" + std::to_string(port_for(client, member)) +
+                ",state=online,offset=" + std::to_string(member.matched.value) +
+                ",lag=" + std::to_string(lag));
   }
 }
 
@@ -154,9 +156,9 @@ void info_replication(Call& call, InfoWriter& out) {
   const ReplicaFacts replica = call.context.replica();
   out.section("Replication");
   if (cluster.leads()) {
-    put_followers(cluster, out);
+    put_followers(call.client, cluster, out);
   } else {
-    put_leader(cluster, replica, out);
+    put_leader(call.client, cluster, replica, out);
   }
   out.put("master_failover_state", "no-failover");
   out.put("master_replid", cluster_name(cluster.id));

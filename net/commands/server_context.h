@@ -82,6 +82,11 @@ struct MemberFacts {
   std::uint16_t tls_port = 0;       // RESP through TLS; 0: none, or unknown. Known everywhere
 };
 
+// Where this client reaches the member: by TLS, if that is how it came here.
+inline std::int64_t port_for(const ClientState& client, const MemberFacts& member) {
+  return client.tls && member.tls_port != 0 ? member.tls_port : member.port;
+}
+
 struct ClusterFacts {
   std::string id;  // 16 bytes, the same on every node
   NodeId self;

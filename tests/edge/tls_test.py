@@ -99,6 +99,8 @@ class Clients(Tls):
         for caller, port in ((follower.client(), leader.port), (client, tls_ports[leader.node])):
             self.assertEqual(caller.error("SET", "a", "1"), f"MOVED 15495 127.0.0.1:{port}")
             self.assertEqual(caller.call("CLUSTER", "SLOTS")[0][2][:2], [b"127.0.0.1", port])
+            self.assertEqual(caller.call("ROLE")[1:3], [b"127.0.0.1", port])
+            self.assertIn(f"master_port:{port}\r\n".encode(), caller.call("INFO", "replication"))
 
     def test_a_client_without_a_certificate_is_refused(self):
         server = self.tls_server()
