@@ -168,6 +168,12 @@ def test_numbers_with_leading_zeros_are_decimal(sharded):
     assert "10" in sharded.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
 
 
+def test_a_transfer_says_that_it_is_of_group_1_alone(sharded):
+    done = sharded.nodes[1].cli("cluster", "transfer-leader", check=False)
+    assert done.returncode == 0 and done.stdout.startswith("leader: "), done.stderr
+    assert "only group 1" in done.stderr
+
+
 def test_what_cannot_be_done_is_refused_in_words(sharded):
     node = sharded.nodes[1]
     before = [group["slots"] for group in layout(node)["groups"]]

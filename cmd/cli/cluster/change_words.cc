@@ -44,6 +44,10 @@ int transfer_command(Operator& op, const Arguments& arguments) {
   if (!node) return op.fail(node.error());
   Result<std::uint64_t> leader = op.ask(node.value()->transfer_leader(arguments.node));
   if (!leader) return op.fail(leader.error());
+  const auto status = op.ask(node.value()->status());
+  if (status && status.value().groups.size() > 1) {
+    complain("only group 1 was handed over: `cluster groups` shows who leads the others");
+  }
   return op.done("leader: " + std::to_string(leader.value()), {{"leader", leader.value()}});
 }
 
