@@ -47,7 +47,7 @@ void print_change(const WatchedChange& change, std::uint32_t group, Format forma
     text.pop_back();  // its line break
     line += " " + text;
   }
-  if (change.value_omitted) line += " (a value above 1 MiB)";
+  if (change.value_omitted) line += " (a collection, or a value above 1 MiB)";
   print(line + "\n");
 }
 

@@ -58,6 +58,12 @@ class Watch(Case):
         self.cli("-p", self.port, "set", "last", "1")
         self.assertEqual(json.loads(lines.readline())["key"], "slow")
 
+    def test_a_collection_is_not_called_a_large_value(self):
+        self.cli("-p", self.port, "hset", "h", "a", "1")
+        watch = self.spawn(Programs.cli, "-p", self.port, "--rpc-port", self.rpc, "watch", "h",
+                           "--from", "1", stdout=subprocess.PIPE, env=self.environment, text=True)
+        self.assertIn("put h (a collection", watch.stdout.readline())
+
     def test_in_capitals_it_is_redis_command(self):
         self.assertEqual(self.cli("-p", self.port, "WATCH", "k").strip(), "OK")
 

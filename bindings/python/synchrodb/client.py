@@ -104,7 +104,7 @@ class Transacted(NamedTuple):
 class Change(NamedTuple):
     """Something that happened to a key: `kind` `"put"`, `"deleted"` (or expired), `"cleared"` (all
     keys are gone), or `"missed"`: changes before `index` are not remembered by any node, and what
-    is known must be read anew. `value` None in a put: it is above 1 MiB; get it."""
+    is known must be read anew. `value` None in a put: a collection, or above 1 MiB; read it."""
 
     kind: str
     key: bytes
