@@ -188,7 +188,8 @@ class Protocol:
         with ``sync=False`` it does not, and a crash may undo it (see `sync`)."""
         encoded = encode(value)
         self._effects.append(("persist", name, encoded))
-        self.storage[name] = _decode_own(encoded)  # as it is after a restart, whatever becomes of value
+        # As it is after a restart, whatever becomes of value.
+        self.storage[name] = _decode_own(encoded)
         if sync:
             self.sync()
 
