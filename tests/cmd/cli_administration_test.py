@@ -101,14 +101,14 @@ class Views(Administration):
 class Changes(Administration):
     def test_what_the_node_is_told(self):
         stub = self.stub()
-        for words, answer, call in [
+        for words, answer, *calls in [
             (["add", 4, "10.0.0.4:17001"], "node 4 is a voter now", "add 4 10.0.0.4:17001 voter"),
             (["add", 5, "[::1]:17001", "--learner"], "node 5 is a learner now",
              "add 5 [::1]:17001 learner"),
             (["remove", 4], "node 4 is no longer a member; never give its id to another node",
              "remove 4"),
-            (["transfer-leader"], "leader: 3", "transfer-leader 0"),
-            (["transfer-leader", 2], "leader: 2", "transfer-leader 2"),
+            (["transfer-leader"], "leader: 3", "transfer-leader 0", "status"),
+            (["transfer-leader", 2], "leader: 2", "transfer-leader 2", "status"),
             (["snapshot"], "snapshot at index 42", "snapshot"),
             (["log-level", "debug"], "log level: debug", "log-level debug"),
             (["fault", "link", 3, "--drop"], "messages to node 3: disturbed",
@@ -125,7 +125,7 @@ class Changes(Administration):
         ]:
             with self.subTest(words=words):
                 self.assertIn(answer, self.cluster(*words))
-                self.assertEqual(stub.process.stdout.readline().strip(), call)
+                self.assertEqual([stub.process.stdout.readline().strip() for _ in calls], calls)
 
     def test_json(self):
         self.stub()
