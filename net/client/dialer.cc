@@ -73,8 +73,11 @@ Result<> Dialer::prepare_tls() {
   files.authorities = {options_.ca_file, "--cacert"};
   Result<std::unique_ptr<kj::TlsContext>> made = make_tls_context(files);
   if (!made) return made.error();
-  if (tls_ != nullptr) former_.push_back(std::move(tls_));
-  tls_ = std::move(made).value();
+  if (tls_ == nullptr) {
+    tls_ = std::make_unique<RenewableTls>(std::move(made).value());
+  } else {
+    tls_->renew(std::move(made).value());
+  }
   return {};
 }
 
@@ -90,7 +93,8 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect(const Destination& desti
     const std::string& name = options_.server_name;
     connected = connected.then(
         [this, host = name.empty() ? destination.host : name](kj::Own<kj::AsyncIoStream> stream) {
-          return tls_->wrapClient(kj::mv(stream), view(host))
+          return tls_->now()
+              .wrapClient(kj::mv(stream), view(host))
               .then([](kj::Own<kj::AsyncIoStream> secured) {
                 return ends_with_notice(kj::mv(secured));
               });

@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "engine/env/result.h"
+#include "net/tls/renewable_tls.h"
 
 namespace synchrodb::net {
 
@@ -57,8 +57,7 @@ class Dialer {
 
   kj::AsyncIoContext& io_;
   DialOptions options_;
-  std::unique_ptr<kj::TlsContext> tls_;                  // null without TLS
-  std::vector<std::unique_ptr<kj::TlsContext>> former_;  // handshakes may be under way
+  std::unique_ptr<RenewableTls> tls_;  // null without TLS
 };
 
 // What went wrong, in words for people: without source positions and KJ's frills. kUnavailable:
