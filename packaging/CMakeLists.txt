@@ -59,8 +59,10 @@ target_link_libraries(synchrodb_client INTERFACE CapnProto::capnp-rpc CapnProto:
                                                  OpenSSL::SSL)
 
 install(TARGETS synchrodb_client EXPORT synchrodb ARCHIVE COMPONENT development)
-foreach(header net/client/database.h net/client/collections.h net/client/dialer.h engine/env/result.h
-               consensus/assert.h)
+execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sources_of.py
+                        ${CMAKE_SOURCE_DIR} net/client/database.h
+                OUTPUT_VARIABLE client_headers COMMAND_ERROR_IS_FATAL ANY)
+foreach(header ${client_headers})
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${CMAKE_SOURCE_DIR}/${header} COMPONENT development
           DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/synchrodb/${folder})
