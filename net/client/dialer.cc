@@ -15,15 +15,15 @@ kj::StringPtr view(const std::string& text) {
 }
 
 // Whatever failed, TLS included: the consequence is that there is no connection.
-kj::Exception no_connection(const kj::Exception& exception) {
+kj::Exception no_connection(const kj::Exception& exception, const DialOptionNames& names) {
   if (exception.getType() != kj::Exception::Type::FAILED) return exception;
   const bool other_name = words_of(exception).find("hostname mismatch") != std::string::npos;
-  return kj::Exception(
-      kj::Exception::Type::DISCONNECTED, exception.getFile(), exception.getLine(),
-      kj::str(exception.getDescription(),
-              other_name ? " (the certificate names another host; IP addresses in it do not count. "
-                           "--server-name says which name is the right one)"
-                         : ""));
+  const std::string hint =
+      other_name ? " (the certificate names another host; IP addresses in it do not count. " +
+                       names.server_name + " says which name is the right one)"
+                 : "";
+  return kj::Exception(kj::Exception::Type::DISCONNECTED, exception.getFile(), exception.getLine(),
+                       kj::str(exception.getDescription(), view(hint)));
 }
 
 }  // namespace
@@ -63,14 +63,15 @@ Result<std::unique_ptr<Dialer>> Dialer::make(kj::AsyncIoContext& io, DialOptions
 
 Result<> Dialer::prepare_tls() {
   if (!options_.tls) return {};
+  const DialOptionNames& names = options_.names;
   if (options_.certificate_file.empty() != options_.key_file.empty()) {
-    return Error{ErrorCode::kInvalid,
-                 "a client's certificate and its key go together: --cert, --key"};
+    return Error{ErrorCode::kInvalid, "a client's certificate and its key go together: " +
+                                          names.certificate_file + ", " + names.key_file};
   }
   TlsFiles files;
-  files.certificate = {options_.certificate_file, "--cert"};
-  files.key = {options_.key_file, "--key"};
-  files.authorities = {options_.ca_file, "--cacert"};
+  files.certificate = {options_.certificate_file, names.certificate_file};
+  files.key = {options_.key_file, names.key_file};
+  files.authorities = {options_.ca_file, names.ca_file};
   Result<std::unique_ptr<kj::TlsContext>> made = make_tls_context(files);
   if (!made) return made.error();
   if (tls_ == nullptr) {
@@ -102,8 +103,8 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect(const Destination& desti
   }
   return timer()
       .timeoutAfter(options_.timeout, kj::mv(connected))
-      .catch_([](kj::Exception&& exception) -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
-        return no_connection(exception);
+      .catch_([this](kj::Exception&& exception) -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
+        return no_connection(exception, options_.names);
       });
 }
 

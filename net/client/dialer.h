@@ -28,6 +28,14 @@ struct Destination {
 // "host:port", "[address]:port". The error names what is wrong.
 Result<Destination> parse_destination(std::string_view text);
 
+// What a program calls the options below, so that errors name what its user typed.
+struct DialOptionNames {
+  std::string ca_file = "--cacert";
+  std::string certificate_file = "--cert";
+  std::string key_file = "--key";
+  std::string server_name = "--server-name";
+};
+
 struct DialOptions {
   bool tls = false;
   std::string ca_file;           // PEM; empty: the system's authorities
@@ -35,6 +43,7 @@ struct DialOptions {
   std::string key_file;
   std::string server_name;  // what the server's certificate must name; empty: the host
   kj::Duration timeout = 5 * kj::SECONDS;
+  DialOptionNames names = {};
 };
 
 class Dialer {

@@ -104,7 +104,7 @@ void GrpcServer::fail(const std::string& why) {
 void GrpcServer::main_fiber() {
   watch_signals();
   Result<std::unique_ptr<Dialer>> dialer = Dialer::make(loop_.io(), options_.dial);
-  if (!dialer) return fail("--cluster-tls: " + dialer.error().message);
+  if (!dialer) return fail(dialer.error().message);
   dialer_ = std::move(dialer).value();
   loop_.spawn("certificates", [this] { renew_certificates(); });
   database_ = std::make_unique<Database>(*dialer_, options_.nodes, database_options(options_));

@@ -70,12 +70,17 @@ void add_security(CLI::App& app, GrpcOptions& options) {
                  "PEM of the authorities that clients' certificates are checked against");
   app.add_flag("--tls-auth-clients", options.tls_auth_clients, "clients must show a certificate");
   app.add_flag("--cluster-tls", options.dial.tls, "the nodes' RPC ports speak TLS (tls-peers)");
-  app.add_option("--cluster-ca-cert-file", options.dial.ca_file,
+  DialOptionNames& names = options.dial.names;
+  names = {.ca_file = "--cluster-ca-cert-file",
+           .certificate_file = "--cluster-cert-file",
+           .key_file = "--cluster-key-file",
+           .server_name = "--cluster-name"};
+  app.add_option(names.ca_file, options.dial.ca_file,
                  "PEM of the authorities that nodes are checked against");
-  app.add_option("--cluster-cert-file", options.dial.certificate_file,
+  app.add_option(names.certificate_file, options.dial.certificate_file,
                  "PEM of the certificate that is shown to nodes");
-  app.add_option("--cluster-key-file", options.dial.key_file, "PEM of its key");
-  app.add_option("--cluster-name", options.dial.server_name,
+  app.add_option(names.key_file, options.dial.key_file, "PEM of its key");
+  app.add_option(names.server_name, options.dial.server_name,
                  "what the nodes' certificates name (tls-peer-name); the host of each");
 }
 

@@ -6,12 +6,14 @@ usage: security_test.py SYNCHRODB_GRPC SERVER CLI
 
 import shutil
 import signal
+from itertools import chain
 
 import grpc
 from grpc_support import Authority, Case, GrpcServer, main, v1
 
 Code = grpc.StatusCode
 GET = v1.GetRequest(key=b"k")
+NODE_NAME = "node.synchrodb.test"
 
 
 def bearer(password):
@@ -64,27 +66,29 @@ class Security(Case):
                     None):
             self.assertEqual(self.code(server.database(bad).Get), Code.UNAVAILABLE)
 
-    def test_nodes_that_speak_tls(self) -> None:
+    def tls_node(self):
+        """A node whose RPC port speaks TLS, and its files by the gRPC server's options."""
         authority = Authority(self.folder)
-        certificate, key = authority.issue("node", "localhost", "node.synchrodb.test")
+        certificate, key = authority.issue("node", NODE_NAME)
         node = self.server("--tls-peers", "yes", "--tls-cert-file", certificate, "--tls-key-file", key,
                            "--tls-ca-cert-file", authority.certificate)
-        files = ["--cluster-tls", "--cluster-ca-cert-file", authority.certificate,
-                 "--cluster-cert-file", certificate, "--cluster-key-file", key]
-        server = GrpcServer(self, [node.rpc], *files, "--cluster-name", "node.synchrodb.test").started()
+        return node, {"--cluster-cert-file": certificate, "--cluster-key-file": key,
+                      "--cluster-ca-cert-file": authority.certificate}
+
+    def tls_gateway(self, node, files, name=NODE_NAME):
+        return GrpcServer(self, [node.rpc], "--cluster-tls", "--cluster-name", name,
+                          *chain.from_iterable(files.items()))
+
+    def test_nodes_that_speak_tls(self) -> None:
+        server = self.tls_gateway(*self.tls_node()).started()
         self.assertEqual(self.code(server.database().Get), Code.OK)
 
     def test_certificates_towards_nodes_are_read_again(self) -> None:
-        authority = Authority(self.folder)
-        certificate, key = authority.issue("node", "node.synchrodb.test")
-        node = self.server("--tls-peers", "yes", "--tls-cert-file", certificate, "--tls-key-file", key,
-                           "--tls-ca-cert-file", authority.certificate)
-        server = GrpcServer(self, [node.rpc], "--cluster-tls", "--cluster-name", "node.synchrodb.test",
-                            "--cluster-ca-cert-file", authority.certificate,
-                            "--cluster-cert-file", certificate, "--cluster-key-file", key).started()
+        node, files = self.tls_node()
+        server = self.tls_gateway(node, files).started()
         other = Authority(self.folder, "other")
-        for new, old in zip((*other.issue("new-node", "node.synchrodb.test"), other.certificate),
-                            (certificate, key, authority.certificate), strict=True):
+        for new, old in zip((*other.issue("new-node", NODE_NAME), other.certificate), files.values(),
+                            strict=True):
             shutil.copy(new, old)
         server.process.send_signal(signal.SIGHUP)
         self.eventually(lambda: server.ready() and "certificates were read again" in server.log(),
@@ -94,6 +98,29 @@ class Security(Case):
         get = server.database().Get
         self.eventually(lambda: self.code(get) == Code.OK, server.log)
 
+    def test_sighup_without_tls_changes_nothing(self) -> None:
+        server = GrpcServer(self, [self.server().rpc]).started()
+        server.process.send_signal(signal.SIGHUP)
+        self.eventually(lambda: "no certificates to read again" in server.log(), server.log)
+        self.assertEqual(self.code(server.database().Get), Code.OK)
+
+    def test_a_failed_reload_names_the_option_and_keeps_the_certificates(self) -> None:
+        node, files = self.tls_node()
+        own = shutil.copy(files["--cluster-ca-cert-file"], self.folder / "own.pem")
+        server = self.tls_gateway(node, files | {"--cluster-ca-cert-file": own}).started()
+        own.write_text("truncated")
+        server.process.send_signal(signal.SIGHUP)
+        self.eventually(lambda: "cannot be used" in server.log(), server.log)
+        self.assertIn("--cluster-ca-cert-file", server.log())
+        node.end()
+        node.started()  # forces a new handshake
+        get = server.database().Get
+        self.eventually(lambda: self.code(get) == Code.OK, server.log)
+
+    def test_a_wrong_name_of_the_nodes_names_the_option(self) -> None:
+        server = self.tls_gateway(*self.tls_node(), name="other.synchrodb.test").start()
+        self.eventually(lambda: "--cluster-name says" in server.log(), server.log)
+
     def test_wrong_options_are_told_before_anything_listens(self) -> None:
         missing = self.folder / "missing.pem"
         for options, words in [
@@ -101,6 +128,8 @@ class Security(Case):
             (["--tls-cert-file", missing, "--tls-key-file", missing], str(missing)),
             (["--tls-auth-clients"], "--tls-ca-cert-file"),
             (["--cluster-cert-file", missing], "--cluster-tls"),
+            (["--cluster-tls", "--cluster-ca-cert-file", missing], "--cluster-ca-cert-file"),
+            (["--cluster-tls", "--cluster-key-file", missing], "--cluster-cert-file, --cluster-key-file"),
             (["--max-calls", "0"], "--max-calls"),
             (["--nodes", "nowhere"], "HOST:PORT"),
             (["--config", self.folder / "missing.toml"], "missing.toml"),

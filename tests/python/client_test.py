@@ -298,7 +298,7 @@ def test_tls(certificates):
     (lambda: Client("a:1", timeout="soon"), ValueError, "timeout"),
     (lambda: Client("a:1", ca_file="x"), ValueError, "ca_file: needs tls=True"),
     (lambda: Client("a:1", tls=True, key_file="x"), ValueError, "certificate_file"),
-    (lambda: Client("a:1", tls=True, ca_file="/no/such.pem"), sdb.Error, "/no/such.pem"),
+    (lambda: Client("a:1", tls=True, ca_file="/no/such.pem"), sdb.Error, "ca_file.*/no/such.pem"),
     (lambda: Client("a:1").get(3), TypeError, "key: must be bytes or a text, not int"),
     (lambda: Client("a:1").put("k", None), TypeError, "value"),
     (lambda: Client("a:1").put("k", "v", if_value="a", if_absent=True), ValueError, "absent"),

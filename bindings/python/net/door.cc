@@ -16,6 +16,7 @@ net::DialOptions dial_options(const TlsOptions& given, double patience) {
   options.certificate_file = text("certificate_file");
   options.key_file = text("key_file");
   options.server_name = text("server_name");
+  options.names = {"ca_file", "certificate_file", "key_file", "server_name"};
   options.timeout = duration_of(patience);
   return options;
 }
