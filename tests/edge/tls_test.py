@@ -101,6 +101,13 @@ class Clients(Tls):
             self.assertEqual(caller.call("CLUSTER", "SLOTS")[0][2][:2], [b"127.0.0.1", port])
             self.assertEqual(caller.call("ROLE")[1:3], [b"127.0.0.1", port])
             self.assertIn(f"master_port:{port}\r\n".encode(), caller.call("INFO", "replication"))
+        client = Client(tls_ports[leader.node], tls=context)
+        self.addCleanup(client.close)
+        wanted = sorted(port for node, port in tls_ports.items() if node != leader.node)
+        self.eventually(lambda: sorted(int(one[1]) for one in client.call("ROLE")[2]) == wanted,
+                        leader.log)
+        for port in wanted:
+            self.assertIn(f",port={port},".encode(), client.call("INFO", "replication"))
 
     def test_a_client_without_a_certificate_is_refused(self):
         server = self.tls_server()
