@@ -31,10 +31,10 @@ class ClusterScript(unittest.TestCase):
         self.folder = Path(folder.name) / "cluster"
         self.port = free_cluster_port(3)
 
-    def start(self, *options):
+    def start(self, *options, binaries=None):
         process = subprocess.Popen(
-            [ROOT / ".ci/cluster", self.binaries, "--folder", self.folder, "--port", str(self.port),
-             *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            [ROOT / ".ci/cluster", binaries or self.binaries, "--folder", self.folder,
+             "--port", str(self.port), *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.addCleanup(self.end, process)
         return process
 
@@ -101,6 +101,16 @@ class ClusterScript(unittest.TestCase):
         pid = int(said.split("node 1: ")[1].split("process ")[1].split(",")[0])
         os.kill(pid, signal.SIGKILL)
         self.assertIn("node 1 ended (signal 9)", self.heard(process, "is back"))
+        self.interrupt(process)
+
+    def test_can_be_interrupted_before_the_nodes_serve(self):
+        binaries = self.folder.with_name("bin")
+        binaries.mkdir()
+        for name in ("synchrodb-server", "synchrodb-cli"):
+            (binaries / name).write_text('#!/bin/sh\ntouch "$0.started"\nexec sleep 10\n')
+            (binaries / name).chmod(0o755)
+        process = self.start(binaries=binaries)
+        self.eventually((binaries / "synchrodb-cli.started").exists)
         self.interrupt(process)
 
     def test_says_which_port_is_taken(self):
