@@ -6,7 +6,7 @@ from synchrodb import nemesis
 
 TIMED = [row["name"] for row in sdb.fault_table() if row["name"] not in ("buggify", "knobs")]
 # A stopped clock breaks leases, which the model does not promise to survive.
-OPTIONS = {"pause-clock-stopped": {"lease": 0}, "slot-move": {"groups": 2}}
+OPTIONS = {"pause-clock-stopped": {"lease": 0}}
 
 
 @pytest.mark.parametrize("name", TIMED)
@@ -31,6 +31,18 @@ def test_each_fault_of_the_table_runs_on_each_schedule(name, when):
 def test_they_bite(name):
     run = sdb.Test(nodes=5, time_limit=30, nemesis=nemesis.fault(name, every=2)).simulate(3)
     assert run.faults[name]["effective"] > 0
+
+
+def test_moves_get_the_groups_that_they_need():
+    def groups(moves, **options):
+        return sdb.Test(time_limit=6, nemesis=moves, options=options).plan(1).options.get("groups")
+
+    assert groups(nemesis.crash(at=1)) is None
+    assert groups(nemesis.move_slots(at=1)) == 3
+    assert groups(nemesis.move_slots(at=1, group=5) + nemesis.move_slots(at=2, group=2)) == 5
+    assert groups(nemesis.move_slots(at=1), groups=2) == 2
+    with pytest.raises(sdb.InvalidInput, match="needs the option groups"):
+        groups(nemesis.move_slots(at=1), groups=1)
 
 
 def test_the_same_for_a_seed_and_another_for_another():

@@ -219,7 +219,7 @@ def test_every_fault_that_there_is_on_real_servers(tmp_path):
         if name in ("lying-sync", "wiped-under-old-name"):
             continue  # they break promises
         if name == "slot-move":
-            continue  # needs several groups
+            continue  # this is about a cluster of one group
         if name in nemesis.MOMENTARY:
             stacked = stacked + nemesis.fault(name, every=4 + number % 3)
         else:

@@ -117,4 +117,16 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
         whole.options.update(made.options)
         whole.beyond_budget |= made.beyond_budget
     whole.faults.sort(key=lambda action: action.at)
+    whole.options = groups_for(whole.faults) | whole.options
     return whole
+
+
+def groups_for(faults: list[_core.FaultAction]) -> dict[str, int]:
+    """The default of the option `groups` if slots move: three, or the highest target group.
+
+    >>> groups_for(move_slots(group=5, at=1).faults(nodes=3, until=10)), groups_for([])
+    ({'groups': 5}, {})
+    """
+    targets = [action.parameters.get("group", 0) for action in faults
+               if action.fault == "slot-move"]
+    return {"groups": max(3, *targets)} if targets else {}

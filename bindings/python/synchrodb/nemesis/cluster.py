@@ -65,8 +65,9 @@ def move_slots(*, every: Seconds | None = None, at: Moments | None = None,
                random: Seconds | None = None, first_slot: int | None = None,
                slots: int | None = None, group: int | None = None) -> Nemesis:
     """So many `slots`, from `first_slot` on, move to `group`; what is left out is drawn each time.
-    A range ends at slot 16383 at the latest. The test needs the option `groups`. In the simulator a
-    move waits for those before it, until the clients stop; real servers refuse it meanwhile.
+    A range ends at slot 16383 at the latest. The test's option `groups` defaults to 3, or to `group`
+    if that is higher. In the simulator a move waits for those before it, until the clients stop;
+    real servers refuse it meanwhile.
 
     >>> move_slots(first_slot=0, slots=100, group=2, at=3)
     fault('slot-move', first_slot=0, slots=100, group=2, at=[3.0])
