@@ -21,6 +21,10 @@ Request closing(SessionId session, std::uint64_t moves) {
   return request;
 }
 
+Reply stale() {
+  return Reply::error(std::string(errors::kStaleSequence));
+}
+
 std::optional<SessionPlace> address_in(const Outcome& outcome) {
   return outcome.kind == Outcome::Kind::kOk ? SessionPlace::in(outcome.reply) : std::nullopt;
 }
@@ -49,9 +53,7 @@ class Client::NamedWrite {
 
  private:
   Outcome attempt() {
-    if (request_.sequence < place_.first) {
-      return outcomes::of(Reply::error(std::string(errors::kStaleSequence)));
-    }
+    if (request_.sequence < place_.first) return outcomes::of(stale());
     KeysByGroup keys = client_.keys_by_group(reach_);
     const GroupId group = keys.empty() ? place_.group : keys.rbegin()->first;
     const bool commits = keys.size() > 1;
@@ -101,7 +103,9 @@ class Client::NamedWrite {
     Outcome told = leave_address(place_, next);
     if (told.kind == Outcome::Kind::kUnknown) return outcomes::not_executed(std::move(told));
     if (address_in(told) != next) {
-      close(next);
+      // An earlier attempt may have left this address, and later writes may have followed it.
+      const bool maybe_in_use = told.repeated && told.reply == stale();
+      if (!maybe_in_use) close(next);
       if (place_.is_reserved_for(request_.sequence) && outcomes::decided(told)) {
         told.reply = Reply(told.reply.elements().front());
       }

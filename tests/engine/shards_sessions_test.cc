@@ -31,6 +31,15 @@ class ClosingSessions : public TwoGroups, private Transport {
     request.sequence = ++sequence_;
     return writer_.execute_for(request).reply;
   }
+  void open_session() { session_ = first_.open_session(); }
+  Reply write_elsewhere(const char* key, std::uint64_t sequence) {
+    Request request = one_command({"SET", key, "v"});
+    request.session = session_;
+    request.sequence = sequence;
+    // It knows no place yet, so it asks the first one.
+    Client other{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
+    return other.execute_for(request).reply;
+  }
   Outcome::Kind close_session() {
     Request request;
     request.kind = RequestKind::kCloseSession;
@@ -48,6 +57,7 @@ class ClosingSessions : public TwoGroups, private Transport {
   bool home_shares_reply_ = false;  // the next request to the first place gets the last one's reply
   GroupId unreachable_;
   std::function<void()> before_close_ = [] {};
+  std::function<void()> instead_of_home_reply_;  // once; the request is applied
 
  private:
   bool send(PeerMessage) override { return true; }
@@ -65,6 +75,10 @@ class ClosingSessions : public TwoGroups, private Transport {
     const bool shares = to_home && std::exchange(home_shares_reply_, false);
     answer.reply = shares ? home_reply_ : machine.apply_payload(std::move(request.payload));
     if (to_home) home_reply_ = answer.reply;
+    if (to_home && instead_of_home_reply_) {
+      std::exchange(instead_of_home_reply_, nullptr)();
+      return done(Error{ErrorCode::kTimeout, "no answer"});
+    }
     if (lost) return done(Error{ErrorCode::kTimeout, "no answer"});
     done(std::move(answer));
   }
@@ -118,6 +132,27 @@ TEST_F(ClosingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
   ASSERT_FALSE(home_shares_reply_);
   EXPECT_EQ(close_session(), Outcome::Kind::kOk);
   expect_closed("b");
+}
+
+// The node that moved the session asks again, and hears only that its request is stale.
+TEST_F(ClosingSessions, KeepsAPlaceThatLaterWritesUse) {
+  open_and_move_session();  // the writer has learnt of the groups
+  open_session();
+  instead_of_home_reply_ = [this] {
+    EXPECT_EQ(write_elsewhere("a", 2), Reply::ok());
+    EXPECT_EQ(write_elsewhere("a", 3), Reply::ok());
+  };
+  write("a");  // number 2
+  EXPECT_EQ(write_elsewhere("a", 4), Reply::ok());
+}
+
+TEST_F(ClosingSessions, ALateWriteLeavesNoPlaceBehind) {
+  open_and_move_session();  // the writer has learnt of the groups
+  open_session();
+  ASSERT_EQ(write_elsewhere("b", 3), Reply::ok());
+  EXPECT_TRUE(write("a").is_error());  // number 2
+  EXPECT_EQ(second_.state().session_count(), 1U) << "the earlier session's";
+  EXPECT_EQ(closes_, 1);
 }
 
 TEST_F(ClosingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
