@@ -143,7 +143,10 @@ constexpr std::array kOptions{
     OptionSpec{
         "typed-close-percent", "%", 0, 0, 100,
         "with typed-ms, so often the second gateway closes that session instead of repeating a "
-        "write; a later write must fail, which holds only while no session is evicted"},
+        "write; a later write must fail, unless sessions are evicted"},
+    OptionSpec{"typed-hedge-percent", "%", 0, 0, 100,
+               "with typed-ms, so often the second gateway races with the first for a write, and "
+               "so often the first is a new one that has cached nothing"},
     OptionSpec{"pipeline-order", "", 0, 0, 1,
                "with several groups, which commands of a pipeline keep their order: 0 all, 1 "
                "those of one slot"},

@@ -79,6 +79,11 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
+  if (option_value(plan, "typed-ms") > 0) {
+    Draw typed(seed, "typed");
+    set("typed-hedge-percent", typed.pick<std::int64_t>({0, 80}));
+    set("typed-close-percent", typed.pick<std::int64_t>({0, 0, 0, 10}));
+  }
   set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
   set("pipeline-order", draw.pick<std::int64_t>({0, 1}));
   if (draw.chance(1, 10) && shape.faults.empty()) delay_applying(plan);

@@ -20,11 +20,13 @@ void SessionDrill::write(Client& client) {
   const bool is_new = !pending_ || random_.chance(1, 3);
   const bool too_late = is_new && request_.session == closed_;
   if (is_new) draw_next();
-  const Outcome outcome = client.execute_for(request_);
+  const Outcome outcome = send(client, request_);
   SOMETIMES(too_late, "a write began after its session was closed");
   if (outcome.reply.has_error_code("SESSIONEXPIRED")) request_ = {};
   if (!compare(request_, outcome)) return;
-  if (too_late) wrong_(text_of(request_) + " was executed after the session was closed");
+  if (too_late && !evicts_) {
+    wrong_(text_of(request_) + " was executed after the session was closed");
+  }
   SOMETIMES(outcome.group != kFirstGroup, "a session followed its write to another group");
   pending_ = false;
   judge(outcome.reply);
@@ -33,7 +35,7 @@ void SessionDrill::write(Client& client) {
 
 void SessionDrill::repeat(Client& client) {
   const Request copy = request_;
-  if (copy.sequence > 0) compare(copy, client.execute_for(copy));
+  if (copy.sequence > 0) compare(copy, send(client, copy));
 }
 
 void SessionDrill::close(Client& client) {
@@ -41,6 +43,7 @@ void SessionDrill::close(Client& client) {
   request.kind = RequestKind::kCloseSession;
   request.session = request_.session;
   if (!request.session) return;
+  asked_to_close_.insert(request.session);
   const Outcome outcome = client.execute_for(request);
   if (outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok()) closed_ = request.session;
 }
@@ -70,6 +73,15 @@ void SessionDrill::draw_next() {
     ++counters_[counter].most;
   }
   pending_ = true;
+}
+
+Outcome SessionDrill::send(Client& client, const Request& request) {
+  Outcome outcome = client.execute_for(request);
+  if (outcome.reply.has_error_code("SESSIONEXPIRED") && !evicts_ &&
+      !asked_to_close_.contains(request.session)) {
+    wrong_(text_of(request) + " found its session expired, which was neither closed nor evicted");
+  }
+  return outcome;
 }
 
 bool SessionDrill::compare(const Request& request, const Outcome& outcome) {

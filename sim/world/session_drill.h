@@ -2,14 +2,15 @@
 // themselves, through two gateways at once, and sometimes giving up.
 //
 // Each write increments some counters. It must count once, every answer to it must be the same, and
-// one that was given up must not count after the next one is answered. None may count that begins
-// after its session was closed.
+// one that was given up must not count after the next one is answered. Unless sessions are evicted,
+// none may count that begins after its session was closed, and only a closed session expires.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,8 +25,9 @@ class SessionDrill {
   static constexpr std::string_view kPrefix = "typed:";
 
   // `wrong` is told of an answer that cannot be right. `random` outlives the drill.
-  SessionDrill(RandomStream& random, std::function<void(std::string)> wrong)
-      : random_(random), wrong_(std::move(wrong)) {}
+  // `evicts`: the groups may run out of room for sessions.
+  SessionDrill(RandomStream& random, std::function<void(std::string)> wrong, bool evicts)
+      : random_(random), wrong_(std::move(wrong)), evicts_(evicts) {}
 
   // Sends the next write, or the last one again if it has no answer yet. Parks.
   void write(Client& client);
@@ -44,6 +46,7 @@ class SessionDrill {
 
   void open(Client& client);
   void draw_next();
+  Outcome send(Client& client, const Request& request);
   // Whether it is an answer to the write. All of them must agree.
   bool compare(const Request& request, const Outcome& outcome);
   void judge(const Reply& reply);
@@ -52,6 +55,8 @@ class SessionDrill {
 
   RandomStream& random_;
   std::function<void(std::string)> wrong_;
+  const bool evicts_;
+  std::set<SessionId> asked_to_close_;
   Request request_;  // the latest; without a session: none is open
   bool pending_ = false;
   SessionId closed_;                        // the last one

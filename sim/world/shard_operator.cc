@@ -23,7 +23,9 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
       wrong_(std::move(wrong)),
       machine_(world, endpoint, "shard-operator"),
       drill_(wrong_),
-      sessions_(machine_.random, wrong_),
+      sessions_(machine_.random, wrong_,
+                option_value(plan, "max-sessions") <
+                    static_cast<std::int64_t>(StateMachineOptions{}.max_sessions)),
       watch_(sessions_, wrong_) {}
 
 void ShardOperator::start() {
@@ -163,7 +165,14 @@ void ShardOperator::write_in_session(Client& client) {
   for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")); !stopped_;
        pause(mean)) {
     client.set_nodes(cluster_.ids());
-    sessions_.write(client);
+    write_begins_.set();
+    if (happens("typed-hedge-percent")) {
+      // It has cached nothing, so it passes all places that the session has left.
+      Client newcomer = machine_.make_client({}, cluster_.ids());
+      sessions_.write(newcomer);
+    } else {
+      sessions_.write(client);
+    }
   }
 }
 
@@ -171,13 +180,21 @@ void ShardOperator::repeat_writes(Client& client) {
   for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 2; !stopped_;
        pause(mean)) {
     client.set_nodes(cluster_.ids());
-    const auto closes = static_cast<std::uint64_t>(option_value(plan_, "typed-close-percent"));
-    if (closes > 0 && machine_.random.chance(closes, 100)) {
+    if (happens("typed-hedge-percent")) {
+      write_begins_.wait(machine_.clock.now());  // forgets earlier writes
+      write_begins_.wait(machine_.clock.now() + std::min(mean, milliseconds(500)));
+    }
+    if (happens("typed-close-percent")) {
       sessions_.close(client);
     } else {
       sessions_.repeat(client);
     }
   }
+}
+
+bool ShardOperator::happens(std::string_view option) {
+  const auto percent = static_cast<std::uint64_t>(option_value(plan_, option));
+  return percent > 0 && machine_.random.chance(percent, 100);
 }
 
 // Now and then it begins anew, since a beginning amid a move is hard to get right.

@@ -10,8 +10,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "engine/client/client.h"
+#include "engine/env/sync.h"
 #include "sim/world/backup_drill.h"
 #include "sim/world/cluster.h"
 #include "sim/world/operator_machine.h"
@@ -48,6 +50,8 @@ class ShardOperator {
   void count_and_back_up(Client& client);
   void write_in_session(Client& client);
   void repeat_writes(Client& client);
+  // By an option that is a percentage; 0 draws nothing.
+  bool happens(std::string_view option);
   void watch(Client& client);
   Process& some_process();
   // False: a write may still take effect, so nothing is known of the database any more.
@@ -61,6 +65,7 @@ class ShardOperator {
   OperatorMachine machine_;
   BackupDrill drill_;
   SessionDrill sessions_;
+  Event write_begins_{machine_.fibers};
   WatchDrill watch_;
   std::deque<const FaultAction*> orders_;
   int fibers_at_work_ = 0;

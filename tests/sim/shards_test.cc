@@ -50,9 +50,13 @@ TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
   EXPECT_GT(tried, 20);
 }
 
-// As `run --seed SEED --time 5s --option groups=GROUPS`.
-RunResult short_run(std::uint64_t seed, std::int64_t groups) {
+using Options = decltype(PlanShape::options);
+const Options kCalmGateways{{"typed-hedge-percent", 0}, {"typed-close-percent", 0}};
+
+// As `run --seed SEED --time 5s --option groups=GROUPS`, with these options.
+RunResult short_run(std::uint64_t seed, std::int64_t groups, const Options& options) {
   PlanShape shape = sharded(groups);
+  shape.options.insert(options.begin(), options.end());
   shape.time = seconds(5);
   shape.draw_nodes = shape.draw_rate = true;
   return run(generate_plan(seed, shape));
@@ -60,16 +64,23 @@ RunResult short_run(std::uint64_t seed, std::int64_t groups) {
 
 // In this run a node loses its power with a BLMPOP under way, 1.5 s before the last operations.
 TEST(Shards, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
-  const RunResult result = short_run(405'415, 2);
+  const RunResult result = short_run(405'415, 2, kCalmGateways);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
   EXPECT_GT(result.virtual_seconds, 7.5) << "no take has waited in vain: find another seed";
 }
 
 // In this run copies of a dead leader's messages arrive for 11 s, and put off the election.
 TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
-  const RunResult result = short_run(443'822, 4);
+  const RunResult result = short_run(443'822, 4, kCalmGateways);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
   EXPECT_GT(result.virtual_seconds, 15) << "the election was not put off: find another seed";
+}
+
+// In this run the gateway that moved a session misses the reply, and then hears that it is stale.
+TEST(Shards, ASessionOutlivesARaceOfTwoGateways) {
+  const RunResult result = short_run(120, 3, {{"typed-ms", 30}, {"typed-hedge-percent", 80}});
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
+  EXPECT_EQ(std::ranges::count(result.marks, "two gateways answered one named write"), 1);
 }
 
 // Of three groups on three nodes, the first in which `event` follows the fault; 0: none.
