@@ -270,11 +270,20 @@ def certificates(tmp_path_factory):
     return folder
 
 
+def tls_peers(certificates):
+    return {"tls_peers": True, "tls_peer_name": "node.test", "tls_cert_file": certificates / "node.pem",
+            "tls_key_file": certificates / "node.key", "tls_ca_cert_file": certificates / "ca.pem"}
+
+
+@pytest.mark.parametrize("guard", ["tls_peers", "cluster_secret", "requirepass"])
+def test_a_guarded_cluster_of_several_groups_starts(certificates, guard):
+    options = tls_peers(certificates) if guard == "tls_peers" else {guard: "open sesame"}
+    with sdb.LocalCluster(1, options={**QUICK, **options, "groups": 3}) as cluster:
+        assert len(cluster.groups()) == 3
+
+
 def test_tls(certificates):
-    cluster = sdb.LocalCluster(1, options={
-        **QUICK, "tls_peers": True, "tls_peer_name": "node.test",
-        "tls_cert_file": certificates / "node.pem",
-        "tls_key_file": certificates / "node.key", "tls_ca_cert_file": certificates / "ca.pem"})
+    cluster = sdb.LocalCluster(1, options={**QUICK, **tls_peers(certificates)})
     own = {"certificate_file": certificates / "node.pem", "key_file": certificates / "node.key",
            "server_name": "node.test"}
     with cluster:

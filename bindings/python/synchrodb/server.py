@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from . import _core
+from .client import tls_options
 from .nemesis.arguments import hyphenated
 from .processes import Process, quiet_ports
 
@@ -137,7 +138,11 @@ class Node:
         return [self.cluster.binary, "--node-id", str(self.id), "--dir", "data",
                 "--port", str(self.port), "--rpc-port", str(self.rpc_port),
                 "--http-port", str(self.http_port), *self.arguments,
-                *server_flags({**named(self.cluster.options), **named(self.own_options)})]
+                *server_flags(self._options)]
+
+    @property
+    def _options(self) -> dict[str, Any]:
+        return {**named(self.cluster.options), **named(self.own_options)}
 
     def call(self, *words: Any, timeout: float = 5) -> Any:
         """One Redis command on a connection of its own; an error is an `ErrorReply`."""
@@ -151,7 +156,8 @@ class Node:
         from .resp import Connection, ErrorReply
 
         def write(address: str) -> Any:
-            with Connection(address, timeout=timeout) as connection:
+            password = str(self._options.get("requirepass", ""))
+            with Connection(address, timeout=timeout, password=password) as connection:
                 return connection.call(["SET", PROBE, "1"])
 
         try:
@@ -166,7 +172,14 @@ class Node:
         """Its operator's side: status(), members(), set_link(…), …"""
         from . import _net
 
-        return _net.Administration(self.rpc, "", timeout)
+        options = self._options
+        tls = {}
+        if options.get("tls-peers") in (True, "yes"):
+            # The node runs in its folder, so relative paths begin there.
+            files = (self.folder / options.get(f"tls-{name}-file", "")
+                     for name in ("ca-cert", "cert", "key"))
+            tls = tls_options(True, *files, options.get("tls-peer-name", ""))
+        return _net.Administration(self.rpc, str(options.get("cluster-secret", "")), timeout, tls)
 
     def status(self, timeout: float = 5) -> dict[str, Any]:
         """What it says of itself in group 1: role, term, leader, commit, applied, last_index, keys, …
