@@ -25,20 +25,18 @@ class ClosingSessions : public TwoGroups, private Transport {
     ASSERT_EQ(second_.state().session_count(), 1U);
     closes_ = 0;
   }
-  Reply write(const char* key) {
-    Request request = one_command({"SET", key, "v"});
-    request.session = session_;
-    request.sequence = ++sequence_;
-    return writer_.execute_for(request).reply;
+  // Both nodes know the slots' owners, from an earlier session whose place stays in the second
+  // group.
+  void open_session_that_has_not_moved() {
+    open_and_move_session();
+    ASSERT_EQ(write_elsewhere("a", 2), Reply::ok());
+    session_ = first_.open_session();
+    sequence_ = 0;
+    closes_ = 0;
   }
-  void open_session() { session_ = first_.open_session(); }
+  Reply write(const char* key) { return write_at(writer_, key, ++sequence_); }
   Reply write_elsewhere(const char* key, std::uint64_t sequence) {
-    Request request = one_command({"SET", key, "v"});
-    request.session = session_;
-    request.sequence = sequence;
-    // It knows no place yet, so it asks the first one.
-    Client other{time_, time_, *this, random_, ClientOptions{}, {NodeId{1}}};
-    return other.execute_for(request).reply;
+    return write_at(closer_, key, sequence);
   }
   Outcome::Kind close_session() {
     Request request;
@@ -60,6 +58,13 @@ class ClosingSessions : public TwoGroups, private Transport {
   std::function<void()> instead_of_home_reply_;  // once; the request is applied
 
  private:
+  Reply write_at(Client& node, const char* key, std::uint64_t sequence) {
+    Request request = one_command({"SET", key, "v"});
+    request.session = session_;
+    request.sequence = sequence;
+    return node.execute_for(request).reply;
+  }
+
   bool send(PeerMessage) override { return true; }
   void serve(PeerHandler*) override {}
   void call(NodeId, ClientRequest request, Instant, Done done) override {
@@ -136,21 +141,16 @@ TEST_F(ClosingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
 
 // The node that moved the session asks again, and hears only that its request is stale.
 TEST_F(ClosingSessions, KeepsAPlaceThatLaterWritesUse) {
-  open_and_move_session();  // the writer has learnt of the groups
-  open_session();
-  instead_of_home_reply_ = [this] {
-    EXPECT_EQ(write_elsewhere("a", 2), Reply::ok());
-    EXPECT_EQ(write_elsewhere("a", 3), Reply::ok());
-  };
-  write("a");  // number 2
-  EXPECT_EQ(write_elsewhere("a", 4), Reply::ok());
+  open_session_that_has_not_moved();
+  instead_of_home_reply_ = [this] { EXPECT_EQ(write_elsewhere("a", 2), Reply::ok()); };
+  EXPECT_TRUE(write("a").is_error());
+  EXPECT_EQ(write_elsewhere("a", 3), Reply::ok());
 }
 
 TEST_F(ClosingSessions, ALateWriteLeavesNoPlaceBehind) {
-  open_and_move_session();  // the writer has learnt of the groups
-  open_session();
-  ASSERT_EQ(write_elsewhere("b", 3), Reply::ok());
-  EXPECT_TRUE(write("a").is_error());  // number 2
+  open_session_that_has_not_moved();
+  ASSERT_EQ(write_elsewhere("b", 2), Reply::ok());
+  EXPECT_TRUE(write("a").is_error());
   EXPECT_EQ(second_.state().session_count(), 1U) << "the earlier session's";
   EXPECT_EQ(closes_, 1);
 }
