@@ -80,8 +80,7 @@ class Client::NamedWrite {
       goes_on = retry_.in_time();
     } else if (const std::optional<SessionPlace> address = address_in(outcome)) {
       go_to(*address);
-      // Another client is committing this very write: it gets some time to finish.
-      goes_on = address->is_reserved_for(request_.sequence) ? retry_.pause() : retry_.in_time();
+      goes_on = address->is_reserved_for(request_.sequence) ? retry_.give_way() : retry_.in_time();
     } else if (const std::optional<Refusal> refusal = Refusal::in(outcome.reply)) {
       refused_ = true;
       goes_on = retry_.goes_on(*refusal, request_);

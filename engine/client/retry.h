@@ -23,6 +23,16 @@ class Client::Retry {
     longest_ = std::min(longest_ * 3 / 2, client_.options_.backoff_max);
     return true;
   }
+  // To another client that is committing the same write. Taking over would waste its attempt, and
+  // it would do the same in turn, so this outlasts its backoff and doubles.
+  bool give_way() {
+    const Instant now = client_.clock_.now();
+    if (now >= deadline_) return false;
+    const Duration pause = client_.random_.between(least_way_, least_way_ * 2);
+    sleep_until(client_.fibers_, std::min(deadline_, now + pause));
+    least_way_ = least_way_ * 2;
+    return true;
+  }
   bool in_time() const { return client_.clock_.now() < deadline_; }
   // After a refusal: at once if it has told where to go.
   bool goes_on(const Refusal& refusal) {
@@ -42,6 +52,7 @@ class Client::Retry {
   int elsewhere_ = 0;
   Instant deadline_;
   Duration longest_ = microseconds(600);
+  Duration least_way_ = client_.options_.backoff_max;
 };
 
 namespace outcomes {

@@ -1,9 +1,11 @@
-// Closing a session that has moved, at another node than the one that writes in it. "b" is in the
-// first group, "a" in the second.
+// A session that two nodes work on: one moves it while the other writes in it or closes it. "b" is
+// in the first group, "a" in the second.
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "engine/client/client.h"
 #include "tests/engine/support/one_fiber.h"
@@ -12,9 +14,9 @@
 namespace synchrodb::testing {
 namespace {
 
-class ClosingSessions : public TwoGroups, private Transport {
+class MovingSessions : public TwoGroups, private Transport {
  protected:
-  ClosingSessions() {
+  MovingSessions() {
     open();
     switch_over();
   }
@@ -38,6 +40,10 @@ class ClosingSessions : public TwoGroups, private Transport {
   Reply write_elsewhere(const char* key, std::uint64_t sequence) {
     return write_at(closer_, key, sequence);
   }
+  Reply commit_over_groups(bool elsewhere) {
+    return run_at(elsewhere ? closer_ : writer_, {"MSET", "a", "v", "b", "v"}, 1);
+  }
+  Instant now() { return time_.now(); }
   Outcome::Kind close_session() {
     Request request;
     request.kind = RequestKind::kCloseSession;
@@ -59,7 +65,10 @@ class ClosingSessions : public TwoGroups, private Transport {
 
  private:
   Reply write_at(Client& node, const char* key, std::uint64_t sequence) {
-    Request request = one_command({"SET", key, "v"});
+    return run_at(node, {"SET", key, "v"}, sequence);
+  }
+  Reply run_at(Client& node, std::vector<std::string> command, std::uint64_t sequence) {
+    Request request = one_command(std::move(command));
     request.session = session_;
     request.sequence = sequence;
     return node.execute_for(request).reply;
@@ -97,7 +106,7 @@ class ClosingSessions : public TwoGroups, private Transport {
   std::uint64_t sequence_ = 0;
 };
 
-TEST_F(ClosingSessions, ReachesTheLastPlaceWhicheverReplyIsLost) {
+TEST_F(MovingSessions, ReachesTheLastPlaceWhicheverReplyIsLost) {
   for (const int lost : {1, 2, 3}) {
     SCOPED_TRACE(lost);
     open_and_move_session();
@@ -108,7 +117,7 @@ TEST_F(ClosingSessions, ReachesTheLastPlaceWhicheverReplyIsLost) {
   }
 }
 
-TEST_F(ClosingSessions, SucceedsOnlyOnceTheLastPlaceHasAnswered) {
+TEST_F(MovingSessions, SucceedsOnlyOnceTheLastPlaceHasAnswered) {
   open_and_move_session();
   unreachable_ = kSecond;
   EXPECT_EQ(close_session(), Outcome::Kind::kFailed);
@@ -119,7 +128,7 @@ TEST_F(ClosingSessions, SucceedsOnlyOnceTheLastPlaceHasAnswered) {
 }
 
 // The writer closes the place that it leaves: to find a place gone proves nothing yet.
-TEST_F(ClosingSessions, FollowsASessionThatMovesMeanwhile) {
+TEST_F(MovingSessions, FollowsASessionThatMovesMeanwhile) {
   open_and_move_session();
   before_close_ = [this] {
     if (closes_ != 2) return;
@@ -130,7 +139,7 @@ TEST_F(ClosingSessions, FollowsASessionThatMovesMeanwhile) {
 }
 
 // As when another node's request of the same name is in the leader's log.
-TEST_F(ClosingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
+TEST_F(MovingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
   open_and_move_session();
   home_shares_reply_ = true;
   ASSERT_EQ(write("b"), Reply::ok());
@@ -140,14 +149,14 @@ TEST_F(ClosingSessions, FindsTheLastPlaceIfTheFirstHasMissedItsAddress) {
 }
 
 // The node that moved the session asks again, and hears only that its request is stale.
-TEST_F(ClosingSessions, KeepsAPlaceThatLaterWritesUse) {
+TEST_F(MovingSessions, KeepsAPlaceThatLaterWritesUse) {
   open_session_that_has_not_moved();
   instead_of_home_reply_ = [this] { EXPECT_EQ(write_elsewhere("a", 2), Reply::ok()); };
   EXPECT_TRUE(write("a").is_error());
   EXPECT_EQ(write_elsewhere("a", 3), Reply::ok());
 }
 
-TEST_F(ClosingSessions, ALateWriteLeavesNoPlaceBehind) {
+TEST_F(MovingSessions, ALateWriteLeavesNoPlaceBehind) {
   open_session_that_has_not_moved();
   ASSERT_EQ(write_elsewhere("b", 2), Reply::ok());
   EXPECT_TRUE(write("a").is_error());
@@ -155,7 +164,20 @@ TEST_F(ClosingSessions, ALateWriteLeavesNoPlaceBehind) {
   EXPECT_EQ(closes_, 1);
 }
 
-TEST_F(ClosingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
+TEST_F(MovingSessions, ANodeTakesOverACommitOnlyAfterItsOwnersBackoff) {
+  open_session_that_has_not_moved();
+  Duration waited;
+  instead_of_home_reply_ = [&] {
+    const Instant began = now();
+    EXPECT_EQ(commit_over_groups(/*elsewhere=*/true), Reply::ok());
+    waited = now() - began;
+  };
+  EXPECT_EQ(commit_over_groups(/*elsewhere=*/false), Reply::ok());
+  EXPECT_GE(waited, ClientOptions{}.backoff_max);
+  EXPECT_LE(waited, ClientOptions{}.backoff_max * 2);
+}
+
+TEST_F(MovingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
   open_and_move_session();
   before_close_ = [this] {
     if (closes_ == 2) unreachable_ = kFirstGroup;
