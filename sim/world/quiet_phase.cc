@@ -42,8 +42,10 @@ void World::start_quiet_phase() {
   }
   const TrueTime from =
       last_struck_ ? kernel_.now() : std::max(kernel_.now(), end_of_echoes(plan_));
+  std::uint32_t down = 0;
+  for (std::uint32_t i = 0; i < cluster_->size(); ++i) down += (*cluster_)[i].running() ? 0 : 1;
   clients_.front()->start_final_operations(
-      from + liveness_budget(), last_struck_.has_value(),
+      from + liveness_budget() + time_to_find_leaders(down), last_struck_.has_value(),
       [this](const std::optional<std::string>& missing) {
         if (missing) return judge_outage("in the last phase, no " + *missing + " was served");
         start_convergence();

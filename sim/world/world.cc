@@ -336,7 +336,8 @@ void World::play() {
   });
   // A patient client may wait for a dead node twice: with its last operation, and at the end.
   const Duration patience = std::max(seconds(30), client_options(plan_).call_timeout * 3);
-  const TrueTime limit = TrueTime{plan_.time.ns} + liveness_budget() + patience;
+  const TrueTime limit =
+      TrueTime{plan_.time.ns} + liveness_budget() + time_to_find_leaders(plan_.nodes) + patience;
   const auto max_events =
       kMaxEventsPerSecond * static_cast<std::uint64_t>(limit.ns / 1'000'000'000 + 1);
   start_watching();
@@ -354,6 +355,12 @@ void World::play() {
 Duration World::liveness_budget() const {
   const Duration election = raft_options(plan_).election_timeout;
   return std::max(seconds(10), election * 20);
+}
+
+Duration World::time_to_find_leaders(std::uint32_t down) const {
+  const ClientOptions client = client_options(plan_);
+  const auto attempts = static_cast<std::int64_t>((oracles_.groups() - 1) * down);
+  return client.attempt_timeout * client.patience_growth * attempts;
 }
 
 void World::finish() {

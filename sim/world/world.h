@@ -88,6 +88,9 @@ class World {
   void report_faults(RunResult& result) const;
   void tear_down(RunResult& result);
   Duration liveness_budget() const;
+  // A client seeks each group's leader anew, and may first wait for every node that is down. This
+  // is what the groups beyond the first add.
+  Duration time_to_find_leaders(std::uint32_t down) const;
   const OperationCount& count() const;
   bool clients_idle() const;
   void finish();

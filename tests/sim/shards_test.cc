@@ -76,6 +76,13 @@ TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
   EXPECT_GT(result.virtual_seconds, 15) << "the election was not put off: find another seed";
 }
 
+// In this run two nodes stay down, and the client waits 5 s for them in each group that it meets.
+TEST(Shards, TheLastOperationsHaveTimeToFindEveryLeader) {
+  const RunResult result = short_run(506'934, 4, {});
+  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
+  EXPECT_GT(result.virtual_seconds, 19) << "the search was quick: find another seed";
+}
+
 // In this run the gateway that moved a session misses the reply, and then hears that it is stale.
 TEST(Shards, ASessionOutlivesARaceOfTwoGateways) {
   const RunResult result = short_run(120, 3, {{"typed-ms", 30}, {"typed-hedge-percent", 80}});
