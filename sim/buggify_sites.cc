@@ -5,10 +5,11 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 12> kSites{
+constexpr std::array<std::string_view, 13> kSites{
     "mover.slow",
     "replica.long-commands",
     "replica.memory-full",
+    "replica.skips-lock-queue",
     "snapshot.arrives-damaged",
     "snapshot.settle-often",
     "snapshot.slow",
@@ -27,7 +28,7 @@ std::span<const std::string_view> buggify_sites() {
 }
 
 bool needs_groups(std::string_view site) {
-  return site == "mover.slow";
+  return site == "mover.slow" || site == "replica.skips-lock-queue";
 }
 
 bool denies_service(std::string_view site) {

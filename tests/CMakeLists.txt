@@ -164,7 +164,7 @@ endforeach()
 # Driven by the Python package.
 if(SYNCHRODB_PYTHON)
   foreach(subject kills pauses_and_links clocks disk damage membership stops backup recovery
-                  data_folder empty_folders returning shards shard_clients shard_administration groups_option
+                  data_folder empty_folders returning shards shard_locks shard_clients shard_administration groups_option
                   move_failures shard_backups sleep polling persistence_none)
     add_test(NAME cluster.${subject}
              COMMAND ${Python3_EXECUTABLE} -B -m pytest

@@ -57,10 +57,10 @@ Outcome GroupClient::read_request(std::string payload, ReadConsistency consisten
   return call(request, Repeat::kHarmless, std::min(latest, clock_.now() + options_.call_timeout));
 }
 
-Outcome GroupClient::execute(Request& request) {
+Outcome GroupClient::execute(Request& request, Duration lock_patience) {
   const Instant deadline = clock_.now() + options_.call_timeout;
   if (std::optional<Outcome> failed = name(request, deadline)) return *std::move(failed);
-  return execute_named(request, deadline);
+  return execute_named(request, deadline, lock_patience);
 }
 
 std::optional<Outcome> GroupClient::name(Request& request) {
@@ -84,8 +84,8 @@ std::optional<Outcome> GroupClient::name(Request& request, Instant deadline) {
   return std::nullopt;
 }
 
-Outcome GroupClient::execute_named(Request& request, Instant deadline) {
-  Outcome outcome = submit(request, deadline);
+Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration lock_patience) {
+  Outcome outcome = submit(request, deadline, lock_patience);
   if (defect(Defect::kRepeatedAsNewRequest) && outcome.kind == Outcome::Kind::kUnknown) {
     request.sequence = ++sequence_;
     outcome = submit(request, clock_.now() + options_.call_timeout);
@@ -254,9 +254,15 @@ Outcome GroupClient::look_for_elements(const Request& request) {
 }
 
 // A request that waits says how long it has done so, each time that it is sent.
-ClientRequest GroupClient::to_be_sent(NodeId node, const ClientRequest& request) const {
+ClientRequest GroupClient::to_be_sent(NodeId node, const ClientRequest& request,
+                                      Instant deadline) const {
   ClientRequest copy = request;
   if (node != home_) copy.max_elements = max_elements_;
+  // A write that waits for a lock must be refused before it is given up: otherwise its outcome is
+  // unknown, and a prepare may leave a lock behind.
+  if (copy.kind == ClientRequest::Kind::kWrite && copy.patience == Duration{}) {
+    copy.patience = std::max((deadline - clock_.now()) / 2, nanoseconds(1));
+  }
   if (copy.kind != ClientRequest::Kind::kWait) return copy;
   copy.waited = clock_.now() - wait_->since;
   copy.patience = extra_time(request);
@@ -279,10 +285,11 @@ Outcome GroupClient::execute_for(const Request& request) {
   return submit(request, clock_.now() + options_.call_timeout);
 }
 
-Outcome GroupClient::submit(const Request& request, Instant deadline) {
+Outcome GroupClient::submit(const Request& request, Instant deadline, Duration lock_patience) {
   ClientRequest call_request;
   call_request.kind = ClientRequest::Kind::kWrite;
   call_request.group = options_.group;
+  call_request.patience = lock_patience;
   YieldingTurns turns(clock_, fibers_);
   call_request.payload = encode_in_turns(request, &turns);
   if (std::optional<Outcome> failed = too_large(call_request.payload)) return *failed;
@@ -438,7 +445,7 @@ Result<ClientReply> GroupClient::exchange(NodeId node, const ClientRequest& requ
   constexpr std::size_t kLarge = 1 << 20;
   if (request.payload.size() >= kLarge) sleep_until(fibers_, clock_.now());
   if (request.kind == ClientRequest::Kind::kWait) return exchange_wait(node, request, deadline);
-  return transport_.call_and_wait(fibers_, node, to_be_sent(node, request), deadline);
+  return transport_.call_and_wait(fibers_, node, to_be_sent(node, request, deadline), deadline);
 }
 
 // Ends early if its client leaves.
@@ -452,10 +459,11 @@ Result<ClientReply> GroupClient::exchange_wait(NodeId node, const ClientRequest&
   // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
   const auto state = std::make_shared<Call>();
   state->done = patience.news != nullptr ? patience.news : std::make_shared<Event>(fibers_);
-  transport_.call(node, to_be_sent(node, request), deadline, [state](Result<ClientReply> answer) {
-    state->answer.emplace(std::move(answer));
-    state->done->set();
-  });
+  transport_.call(node, to_be_sent(node, request, deadline), deadline,
+                  [state](Result<ClientReply> answer) {
+                    state->answer.emplace(std::move(answer));
+                    state->done->set();
+                  });
   while (!state->answer) {
     state->done->wait(patience.look > Duration{} ? clock_.now() + patience.look : kNever);
     if (!state->answer && !somebody_waits()) {

@@ -101,8 +101,8 @@ class GroupClient {
   // there was nothing before the patience was over.
   Outcome wait(Request& request, Patience patience);
   // A request of any kind; its session and sequence are filled in here. Opens a session first when
-  // there is none.
-  Outcome execute(Request& request);
+  // there is none. `lock_patience`: how long it may wait for a lock; zero: half of an attempt.
+  Outcome execute(Request& request, Duration lock_patience = {});
   // The same in two steps, between which the client does nothing else: for who must tell others the
   // request's name beforehand. The first answers with a failure if there is no session.
   std::optional<Outcome> name(Request& request);
@@ -136,8 +136,8 @@ class GroupClient {
   // There is a session afterwards, or the outcome says why not.
   Outcome open_session(Instant deadline);
   std::optional<Outcome> name(Request& request, Instant deadline);
-  Outcome execute_named(Request& request, Instant deadline);
-  Outcome submit(const Request& request, Instant deadline);
+  Outcome execute_named(Request& request, Instant deadline, Duration lock_patience = {});
+  Outcome submit(const Request& request, Instant deadline, Duration lock_patience = {});
   void release_large_reply(const Outcome& outcome);
   Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
   // A failure, if the request is larger than any may be.
@@ -149,7 +149,7 @@ class GroupClient {
   std::optional<Outcome> judge_wait(Request& request, Outcome outcome);
   Outcome end_wait(Request& request);
   Outcome look_for_elements(const Request& request);
-  ClientRequest to_be_sent(NodeId node, const ClientRequest& request) const;
+  ClientRequest to_be_sent(NodeId node, const ClientRequest& request, Instant deadline) const;
   Duration extra_time(const ClientRequest& request) const;
   Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline);
   // One request and its answer, which may be a piece.

@@ -17,6 +17,10 @@
 namespace synchrodb {
 namespace {
 
+// Whoever is ahead of a transaction with WATCH has probably changed its keys. If all such
+// transactions waited for their turn, each commit would be followed by a queue of doomed ones.
+constexpr Duration kWatchersLockPatience = milliseconds(5);
+
 // A bit for each database that the request may touch.
 std::uint64_t databases_of(const Request& request) {
   std::uint64_t databases = std::uint64_t{1} << request.database;
@@ -56,7 +60,7 @@ class Client::Commit {
   }
 
   // To be called in the ascending order of groups: then nobody waits in a circle. Unless it is
-  // answered, the transaction is over, and the outcome is its own.
+  // answered with a bulk, the transaction is over, and the outcome is its own.
   Outcome prepare(GroupId group, Kind kind, const std::vector<std::string_view>& keys) {
     ShardStep locking = step(kind);
     if (kind == Kind::kPrepare) locking.number = databases_of(decision_);
@@ -64,8 +68,13 @@ class Client::Commit {
     request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
     GroupClient& participant = client_.group(group);
     participants_.emplace_back(group, &participant);
-    Outcome outcome = participant.execute(request);
-    while (outcomes::busy(outcome) && retry_.pause()) outcome = participant.execute(request);
+    const Duration patience = may_turn_stale() ? kWatchersLockPatience : Duration{};
+    Outcome outcome = participant.execute(request, patience);
+    for (std::size_t attempt = 0; outcomes::busy(outcome) && retry_.pause(); ++attempt) {
+      if (std::optional<Outcome> stale = check_watch(group, attempt))
+        return abort(*std::move(stale));
+      outcome = participant.execute(request, patience);
+    }
     if (outcomes::answered(outcome)) return outcome;
     // Nothing is decided, and the next attempt has a new session.
     if (outcome.reply.has_error_code("SESSIONEXPIRED"))
@@ -124,6 +133,26 @@ class Client::Commit {
  private:
   ShardStep step(Kind kind) const { return {.kind = kind, .transaction = id_}; }
 
+  // Not a write that its caller has named: its session must keep the reply.
+  bool may_turn_stale() const { return naming_ == Naming::kHere && !decision_.watched.empty(); }
+
+  // The transaction's outcome, if a watched key has changed. It reads one key in each attempt, and
+  // none that it has locked itself.
+  std::optional<Outcome> check_watch(GroupId first_unlocked, std::size_t attempt) {
+    if (!may_turn_stale()) return std::nullopt;
+    const WatchedKey& watched = decision_.watched[attempt % decision_.watched.size()];
+    const GroupId owner = client_.routes().map.owner(hash_slot(watched.key));
+    if (owner < first_unlocked) return std::nullopt;
+    Outcome seen = client_.group(owner).read_request(
+        encode(one_command({"SYNCHRODB.VERSIONS", watched.key}, decision_.database)),
+        ReadConsistency::kLinearizable);
+    const Reply unchanged =
+        Reply::array({Reply::integer(static_cast<std::int64_t>(watched.version))});
+    if (!outcomes::answered(seen) || seen.reply == unchanged) return std::nullopt;
+    seen.reply = Reply::nil_array();
+    return seen;
+  }
+
   // Nobody waits for it: until it arrives, the lock keeps everybody from seeing the old values.
   void finish(GroupClient& participant, std::string carried) const {
     participant.post(one_command(step(Kind::kFinish).command(std::move(carried))));
@@ -177,7 +206,7 @@ Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Nam
     std::ranges::sort(names);
     names.erase(std::unique(names.begin(), names.end()), names.end());
     Outcome prepared = commit.prepare(id, Commit::Kind::kPrepare, names);
-    if (!outcomes::answered(prepared)) return prepared;
+    if (!outcomes::answered(prepared) || prepared.reply == Reply::nil_array()) return prepared;
     bytes += prepared.reply.text().size();
     if (bytes > kMostLoanBytes) return commit.abort(outcomes::failed(kLoanTooLarge));
     loans.push_back(Loan{id, std::move(names), prepared.reply.text()}.encode());

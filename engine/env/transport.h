@@ -60,7 +60,7 @@ struct ClientRequest {
   std::string payload;         // kWrite, kWait, reads
   ConfigurationChange change;  // kChange
   NodeId target;               // kTransfer, kStatus
-  Duration patience;           // kWait; zero: none any more
+  Duration patience;           // kWait; zero: none any more. kWrite: for a lock; zero: unstated
   Duration waited;             // kWait: for so long already; who has waited longest goes first
   // A reply that outweighs so many elements (engine/kv/large_replies.h) comes in pieces. 0: never.
   std::uint32_t max_elements = 0;

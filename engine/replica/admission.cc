@@ -46,8 +46,8 @@ void Replica::request(ClientRequest&& request, std::unique_ptr<Responder> respon
     input_.set();
     return;
   }
-  const std::size_t pending =
-      writes_.size() + reads_.size() + requests_.size() + queue_.size() + large_writes_.size();
+  const std::size_t pending = writes_.size() + reads_.size() + requests_.size() + queue_.size() +
+                              large_writes_.size() + lock_queue_.size() + locked_reads_.size();
   const std::size_t most = options_.max_pending_requests;
   // To refuse a piece would waste the work that is done already.
   if (pending >= most && request.kind != ClientRequest::Kind::kReplyPiece &&
@@ -64,6 +64,7 @@ void Replica::take_requests(const Now& now) {
   if (!unlocks_linger(now)) handling_.swap(requests_);
   for (Asked& asked : handling_) handle(now, std::move(asked));
   handling_.clear();
+  take_lock_queue(now);
   for (Asked& asked : std::exchange(waits_asked_, {})) wait_for_elements(now, std::move(asked));
 }
 
@@ -72,7 +73,8 @@ void Replica::take_requests(const Now& now) {
 bool Replica::unlocks_linger(const Now& now) {
   const auto unlocks = [](const Asked& asked) { return is_unlock(asked.request); };
   const bool alone = state_machine_.shards().in_use() && !requests_.empty() &&
-                     waits_asked_.empty() && std::ranges::all_of(requests_, unlocks);
+                     waits_asked_.empty() && lock_queue_.size() + locked_reads_.size() == 0 &&
+                     std::ranges::all_of(requests_, unlocks);
   if (!alone || now.mono >= unlocks_due_) {
     unlocks_due_ = kNever;
     return false;
@@ -85,7 +87,7 @@ void Replica::handle(const Now& now, Asked&& asked) {
   ClientRequest& request = asked.request;
   switch (request.kind) {
     case ClientRequest::Kind::kWrite:
-      propose_or_queue(now, std::move(asked));
+      if (!write_awaits_unlock(now, asked)) propose_or_queue(now, std::move(asked));
       return;
     case ClientRequest::Kind::kWait:  // more than may wait
       asked.responder->reply(refused("too many clients wait for elements", true));
@@ -265,8 +267,12 @@ void Replica::propose(const Now& now, Asked&& asked) {
     return;
   }
   std::vector<Waits::Awaited> awaited = waits_.awaited_from(asked.request.payload);
+  const ShardState& shards = state_machine_.shards();
+  const bool is_step = shards.in_use() && step_in(asked.request.payload);
+  const SlotUse use = is_step ? slot_use_of(asked.request.payload, shards) : SlotUse{};
   const ProposeResult result = protocol_->propose(now, std::move(asked.request.payload));
   if (const auto* at = std::get_if<Proposed>(&result)) {
+    if (is_step) lock_queue_.on_proposed(now.mono, use, at->index);
     writes_.add(*at, std::move(asked.responder), name);
     if (!awaited.empty()) waits_.follow(now, std::move(awaited));
   } else {

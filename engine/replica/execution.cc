@@ -31,6 +31,10 @@ std::size_t weight_towards_snapshot(const StateMachine& state, const Entry& entr
   return imports ? entry.size() / kImportDiscount : entry.size();
 }
 
+bool is_busy(const Reply& reply) {
+  return Refusal::is(reply) && reply == Refusal{}.reply();
+}
+
 Reply members_at(const Protocol& protocol, Index index) {
   const Configuration members = protocol.snapshot_meta(index).configuration;
   return is_valid(members) ? Reply::bulk(encode_configuration(members)) : Reply::nil();
@@ -113,11 +117,14 @@ void Replica::apply_queued() {
     const EntryRef entry = to_apply_.pop_entry();
     // Part of a snapshot that was installed in the place of an older one.
     if (entry->index() <= state_machine_.applied()) continue;
+    const std::size_t locks = state_machine_.shards().transactions.locks().size();
     apply(*entry);
+    if (state_machine_.shards().transactions.locks().size() < locks) serve_unlocked_reads();
     bytes += weight_towards_snapshot(state_machine_, *entry);
   }
   if (bytes > 0) snapshots_.note_applied(bytes, env_.clock.now());
   protocol_->on_applied(state_machine_.applied());
+  lock_queue_.on_applied(state_machine_.applied(), state_machine_.shards().transactions);
   note_placement();
   if (state_machine_.announced() != announced) {
     protocol_->announce_commit();
@@ -146,6 +153,7 @@ void Replica::apply(const Entry& entry) {
   applied_term_ = entry.term();
   env_.observer.on_applied(group_, entry, state_machine_.digest());
   early_replies_.confirm(entry.index(), result);
+  if (is_busy(result)) lock_queue_.on_refused(env_.clock.now(), name_of(entry.payload()));
   overwritten_.clear();
   const std::unique_ptr<Responder> waiting =
       writes_.resolve(entry.term(), entry.index(), overwritten_);
@@ -192,6 +200,7 @@ void Replica::serve_read(PendingReads::Waiting waiting) {
   Reply reply = asks_for_members(state_machine_, read.request)
                     ? members_at(*protocol_, state_machine_.applied())
                     : state_machine_.read_encoded(read.request, stamps_.time(), due, this);
+  if (is_busy(reply) && read_awaits_unlock(waiting)) return;
   if (!read.mode) return respond(*read.responder, std::move(reply));
   if (due && !defect(Defect::kExpiredKeyStillRead) && awaits_stamp(read)) return;
   env_.observer.on_read_served(group_, waiting.index, state_machine_.applied(), *read.mode);

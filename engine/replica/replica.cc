@@ -112,20 +112,22 @@ void Replica::run() {
     // Others write and send what was handed on while entries are applied here.
     if (hands_on(effects_) && !to_apply_.empty()) sleep_until(env_.fibers, now.mono);
     run_state_machine();
+    refuse_overdue_reads(now);
     if (state_machine_.applied() >= snapshot_wanted_) snapshots_.begin_if_due(now.mono);
     held_replies_.drop_abandoned(now.mono);
     const bool more = snapshots_.tidy() || has_work_left();
-    due_ = more ? now.mono
-                : std::min({deadline_, stamps_.deadline(), queue_.deadline(),
-                            large_writes_.deadline(), waits_.deadline(), snapshots_.deadline(),
-                            held_replies_.deadline(), unlocks_due_});
+    due_ =
+        more ? now.mono
+             : std::min({deadline_, stamps_.deadline(), queue_.deadline(), large_writes_.deadline(),
+                         waits_.deadline(), snapshots_.deadline(), held_replies_.deadline(),
+                         unlocks_due_, lock_queue_.deadline(), locked_reads_.deadline()});
     input_.wait(due_);
   }
 }
 
 bool Replica::has_work_left() const {
   return !to_apply_.empty() || reads_.any_ready(state_machine_.applied()) ||
-         (waits_.has_work() && own_term_applied());
+         lock_queue_.has_work() || (waits_.has_work() && own_term_applied());
 }
 
 void Replica::drain(const Now& now) {

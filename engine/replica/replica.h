@@ -25,6 +25,8 @@
 #include "engine/replica/early_replies.h"
 #include "engine/replica/held_replies.h"
 #include "engine/replica/large_writes.h"
+#include "engine/replica/lock_queue.h"
+#include "engine/replica/locked_reads.h"
 #include "engine/replica/pending.h"
 #include "engine/replica/snapshots.h"
 #include "engine/replica/stamps.h"
@@ -189,6 +191,14 @@ class Replica final : public WriterClient, private Turns {
   void propose(const Now& now, Asked&& asked);
   bool goes_in_parts(std::size_t payload_bytes) const;
 
+  // Locked slots: lock_waits.cc.
+  bool has_room_to_await_unlock() const;
+  bool write_awaits_unlock(const Now& now, Asked& asked);
+  void take_lock_queue(const Now& now);
+  bool read_awaits_unlock(PendingReads::Waiting& waiting);
+  void serve_unlocked_reads();
+  void refuse_overdue_reads(const Now& now);
+
   // The state machine: execution.cc. Most of these may pause.
   void run_state_machine();
   void leave_gap();
@@ -227,6 +237,7 @@ class Replica final : public WriterClient, private Turns {
   std::vector<Asked> handling_;
   std::vector<Asked> waits_asked_;
   WriteQueue queue_;
+  LockQueue lock_queue_;
   IoId written_;
   IoId reported_;
   IoId piled_up_;  // the last batch with a piece of a snapshot that found many others waiting
@@ -243,6 +254,7 @@ class Replica final : public WriterClient, private Turns {
   LargeWrites large_writes_;
   Waits waits_;
   PendingReads reads_;
+  LockedReads locked_reads_;
   HeldReplies held_replies_;
   EarlyReplies early_replies_;
 

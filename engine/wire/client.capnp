@@ -11,7 +11,7 @@ struct ClientRequest {
   payload @2 :Data;  # write, wait, reads: a request of engine/kv/command.h
   change @3 :ConfigurationChange;  # change
   target @4 :UInt64;  # transfer
-  patienceNs @5 :UInt64;  # wait
+  patienceNs @5 :UInt64;  # wait; write: how long it may wait for a lock, 0: unstated
   waitedNs @6 :UInt64;  # wait
   maxElements @7 :UInt32;  # a larger reply comes in pieces; 0: never
   replyId @8 :UInt64;  # replyPiece

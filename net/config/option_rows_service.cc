@@ -117,9 +117,8 @@ constexpr std::array kRows{
         .field = at<&S::limits, &LimitSettings::max_pending_requests>,
         .unit = "requests",
         .example = "10000",
-        .help =
-            "commands that wait for consensus in a group; more are refused, so that queues do not "
-            "grow without bound"},
+        .help = "commands that wait for consensus or a lock in a group; more are refused, so that "
+                "queues do not grow without bound"},
     OptionSpec{.name = "tracking-table-max-keys",
                .group = kLimits,
                .domain = integer(0, kAny),

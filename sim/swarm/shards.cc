@@ -77,6 +77,8 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const std::int64_t late = draw.between(0, plan.faulty_time.ns / 2'000'000);
   set("split-after-ms", draw.chance(1, 4) ? late : 0);
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
+  // Otherwise few entries would meet a lock when they are applied.
+  if (Draw(seed, "lock-queue").chance(1, 4)) plan.buggify["replica.skips-lock-queue"] = 500'000;
   set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
   if (option_value(plan, "typed-ms") > 0) {

@@ -379,6 +379,8 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "an idle group fell asleep");
   SOMETIMES(false, "a follower woke because its leader fell silent");
   SOMETIMES(false, "a participant presumed an abort");
+  SOMETIMES(false, "a write waited for a lock");
+  SOMETIMES(false, "a read waited for a lock");
   SOMETIMES(false, "a participant asked for a commit that it had missed");
   reach_mark(mark);
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What several groups cost on three nodes of this machine: a move, a backup, a move under load, a
-transaction and a read over two groups, the throughput of plain and of cluster clients beside one group, and many
-idle groups.
+transaction and a read over two groups, transactions on the same keys, the throughput of plain and of cluster clients
+beside one group, and many idle groups.
 
 usage: shards.py [--megabytes 300] [--value-bytes 16000] [--runs 5] [--seconds 3] [--only idle]
 """
@@ -42,11 +42,17 @@ def settle(cluster, groups):
     cluster.wait(settled, "each group is led by another node", 60)
 
 
-def benchmark(node, *words):
-    """Requests a second."""
+def benchmark_row(node, *words):
+    """The columns of redis-benchmark, by name."""
     done = subprocess.run(["redis-benchmark", "-p", str(node.port), "--csv", *map(str, words)],
                           capture_output=True, text=True, check=True)
-    return float(list(csv.reader(done.stdout.splitlines()))[-1][1])
+    rows = list(csv.reader(done.stdout.splitlines()))
+    return dict(zip(next(row for row in rows if "rps" in row), rows[-1]))
+
+
+def benchmark(node, *words):
+    """Requests a second."""
+    return float(benchmark_row(node, *words)["rps"])
 
 
 def latencies(node, command, goes_on, pause=0):
@@ -188,6 +194,17 @@ def measure_transaction(options):
                   f"{over / within:.1f} times")
 
 
+def measure_contention(options):
+    """All clients write the same key of each of three groups."""
+    with start(options, 3) as cluster:
+        settle(cluster, 3)
+        for clients in (1, 8, 50):
+            row = benchmark_row(cluster.nodes[1], "-c", clients, "-n", 1000, "MSET", "a", 1, "b", 1, "c", 1)
+            rate, median, most = (float(row[name]) for name in ("rps", "p50_latency_ms", "max_latency_ms"))
+            print(f"MSET of the same keys in three groups, {clients} at a time: {rate:.0f} a second; "
+                  f"median {median:.0f} ms, slowest {most:.0f} ms")
+
+
 def measure_reads(options):
     """Through every node."""
     with start(options, 2) as cluster:
@@ -269,7 +286,8 @@ def measure_idle(options):
 
 MEASUREMENTS = {"move": measure_moves, "busy-move": measure_busy_move,
                 "busy-collections": measure_busy_collections, "transaction": measure_transaction,
-                "read": measure_reads, "throughput": measure_throughput, "idle": measure_idle}
+                "contention": measure_contention, "read": measure_reads, "throughput": measure_throughput,
+                "idle": measure_idle}
 
 
 def main():

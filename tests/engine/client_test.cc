@@ -52,6 +52,12 @@ TEST_F(ClientTest, AWriteOfUnknownOutcomeIsAskedForAgainUnderTheSameName) {
   EXPECT_EQ(nodes_.payloads[2], nodes_.payloads[3]);
 }
 
+TEST_F(ClientTest, AWriteMayWaitForALockForHalfOfItsAttempt) {
+  nodes_.then(Status::kOk);
+  EXPECT_EQ(client_.write({"SET", "k", "v"}).kind, Outcome::Kind::kOk);
+  EXPECT_EQ(nodes_.patiences.back(), options().attempt_timeout / 2);
+}
+
 TEST_F(ClientTest, OverloadEndsPatienceOnlyWhileNothingWasExecutedForSure) {
   nodes_.then(Status::kOverloaded);
   const Outcome refused = read();

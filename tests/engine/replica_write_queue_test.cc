@@ -5,18 +5,10 @@
 #include <string>
 #include <utility>
 
+#include "tests/engine/support/numbered_responder.h"
+
 namespace synchrodb {
 namespace {
-
-struct NumberedResponder final : Responder {
-  explicit NumberedResponder(int its_number) : number(its_number) {}
-  void reply(ClientReply&&) override {}
-  int number;
-};
-
-int number_of(const std::unique_ptr<Responder>& responder) {
-  return responder ? dynamic_cast<const NumberedResponder&>(*responder).number : 0;
-}
 
 // The `number`th to arrive, with a deadline of as many seconds. Sequence 0: it has no name.
 WriteQueue::Write arrival(int number, std::uint64_t sequence, std::string payload) {

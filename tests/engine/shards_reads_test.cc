@@ -98,6 +98,17 @@ TEST_F(ReadsOverGroups, BeginAgainIfAKeyChangesMeanwhile) {
   EXPECT_EQ(writes_, 0);
 }
 
+TEST_F(ReadsOverGroups, EndATransactionThatWaitsForALockOnceAWatchedKeyChanges) {
+  first_.run(step(Kind::kPrepare).command("b"));
+  before_read_ = [this] {
+    if (reads_ == 3) second_.run({"SET", "a", "changed"});
+  };
+  const Outcome outcome = client_.transaction({{"SET", "b", "1"}}, {{"a", 0}});
+  EXPECT_EQ(outcome.kind, Outcome::Kind::kOk);
+  EXPECT_EQ(outcome.reply, Reply::nil_array());
+  EXPECT_EQ(reads_, 3);
+}
+
 // "a" exists only while "b" does.
 TEST_F(ReadsOverGroups, NoticeAKeyThatHasComeAndGone) {
   before_read_ = [this] {

@@ -29,13 +29,28 @@ TEST(Shards, SlotsMoveUnderFaultsWithoutAViolation) {
   }
   for (const char* mark :
        {"keys moved to another group", "a sealed move was taken over",
-        "a move ended with a few edits of a collection", "a participant presumed an abort",
-        "all groups were flushed at once", "a participant asked for a commit that it had missed",
+        "a participant presumed an abort", "all groups were flushed at once",
+        "a participant asked for a commit that it had missed",
         "a backup of several groups was restored", "a session followed its write to another group",
         "two gateways answered one named write", "a watch followed a further group",
-        "an idle group fell asleep", "a follower woke because its leader fell silent"}) {
+        "a write waited for a lock", "a read waited for a lock", "an idle group fell asleep",
+        "a follower woke because its leader fell silent"}) {
     EXPECT_TRUE(marks.contains(mark)) << mark;
   }
+}
+
+TEST(Shards, AMoveOfABusyCollectionEndsWithItsEdits) {
+  PlanShape shape = sharded(2);
+  shape.workload = "hashes";
+  shape.faults = {"none"};
+  shape.options.insert({{"slot-move-ms", 50}, {"parcel-bytes", 64}, {"flush-ms", 0}});
+  std::ptrdiff_t reached = 0;
+  for (std::uint64_t seed = 0; seed < 10; ++seed) {
+    const RunResult result = run(generate_plan(seed, shape));
+    EXPECT_EQ(result.verdict, Verdict::kOk) << seed << ": " << result.detail;
+    reached += std::ranges::count(result.marks, "a move ended with a few edits of a collection");
+  }
+  EXPECT_GT(reached, 0);
 }
 
 TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
@@ -76,11 +91,18 @@ TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
   EXPECT_GT(result.virtual_seconds, 15) << "the election was not put off: find another seed";
 }
 
-// In this run two nodes stay down, and the client waits 5 s for them in each group that it meets.
+// In this run two nodes stay down, and the client waits for them anew in each group.
 TEST(Shards, TheLastOperationsHaveTimeToFindEveryLeader) {
-  const RunResult result = short_run(506'934, 4, {});
+  Plan plan;
+  plan.noise_key = 7;
+  plan.time = seconds(3);
+  plan.faulty_time = milliseconds(2'500);
+  plan.workload = {"list-append", 1, 500, 16, {{"multi", 1}, {"mget", 1}}};
+  plan.options = {{"groups", 8}, {"election-timeout-ms", 300}, {"heartbeat-ms", 50}};
+  plan.options.insert({{"client-attempt-ms", 2'000}, {"client-attempt-growth", 2}});
+  const RunResult result = run(plan);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
-  EXPECT_GT(result.virtual_seconds, 19) << "the search was quick: find another seed";
+  EXPECT_GT(result.virtual_seconds, 12.5) << "the search was quick: find another noise key";
 }
 
 // In this run the gateway that moved a session misses the reply, and then hears that it is stale.

@@ -52,6 +52,7 @@ class ScriptedNodes final : public Transport {
     asked.push_back(to.value);
     kinds.push_back(request.kind);
     limits.push_back(request.max_elements);
+    patiences.push_back(request.patience);
     payloads.push_back(std::move(request.payload));
     Result<ClientReply> answer = answers_.front();
     if (answers_.size() > 1) answers_.pop_front();
@@ -67,6 +68,7 @@ class ScriptedNodes final : public Transport {
   std::vector<std::string> payloads;
   std::vector<ClientRequest::Kind> kinds;
   std::vector<std::uint32_t> limits;
+  std::vector<Duration> patiences;
 
  private:
   static constexpr const char* kSilence = "silence";

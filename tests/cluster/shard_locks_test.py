@@ -1,0 +1,107 @@
+"""Transactions over groups that all want the same keys: everybody gets a turn."""
+
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+from shards_support import IN_1, IN_2, IN_3, connect, move, settle
+from wire import resp_request
+
+ALSO_IN_1 = "f"  # another slot than IN_1's
+
+
+def await_turns(cluster, turns, count):
+    cluster.wait(lambda: sum(turns) >= count, f"{count} transactions have committed", 30)
+
+
+@contextmanager
+def crowd(cluster, clients, *keys, nodes=(1, 2, 3)):
+    """How often each client has set all keys so far. An error fails the test."""
+    turns = [0] * clients
+    stop = threading.Event()
+
+    def write(number):
+        client = connect(cluster.nodes[nodes[number % len(nodes)]])
+        while not stop.is_set():
+            assert client.call("MSET", *(word for key in keys for word in (key, number))) == b"OK"
+            turns[number] += 1
+
+    with ThreadPoolExecutor(clients) as pool:
+        writers = [pool.submit(write, number) for number in range(clients)]
+        try:
+            await_turns(cluster, turns, 2 * clients)
+            yield turns
+        finally:
+            stop.set()
+            for writer in writers:
+                writer.result()
+
+
+def test_transactions_on_the_same_keys_take_turns(sharded):
+    with crowd(sharded, 40, IN_1, IN_2, IN_3) as turns:
+        before = list(turns)
+        await_turns(sharded, turns, sum(before) + 400)
+        had = [now - then for now, then in zip(turns, before, strict=True)]
+    assert min(had) * 2 >= max(had), had
+    assert len(set(sharded.nodes[1].call("MGET", IN_1, IN_2, IN_3))) == 1
+
+
+def slowest_write_after_a_waiters_death(cluster_of):
+    with cluster_of(3, groups=2) as cluster:
+        settle(cluster, 2)
+        leaders = {group["leader"] for group in cluster.groups()}
+        (idle,) = set(cluster.nodes) - leaders
+        node = cluster.nodes[min(leaders)]
+        with crowd(cluster, 40, IN_1, IN_3, nodes=sorted(leaders)) as turns:
+            for one in leaders:
+                cluster.disk(one, sync_delay_ms=20)
+            with socket.create_connection(("127.0.0.1", cluster.nodes[idle].port)) as doomed:
+                doomed.sendall(resp_request("MSET", IN_1, "dead", IN_3, "dead"))
+                await_turns(cluster, turns, sum(turns) + 2)
+                cluster.kill(idle)
+            for one in leaders:
+                cluster.disk(one, sync_delay_ms=0)
+            slowest = 0
+            for _ in range(150):
+                began = time.monotonic()
+                node.call("SET", IN_1, "alive")
+                slowest = max(slowest, time.monotonic() - began)
+        return slowest
+
+
+def test_a_dead_nodes_waiting_transactions_take_no_lock(cluster_of):
+    # Such a lock would stay for more than a second in every try; a busy machine stalls only some.
+    assert any(slowest_write_after_a_waiters_death(cluster_of) < 0.9 for _ in range(3))
+
+
+def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
+    def increment(number):
+        client = connect(sharded.nodes[number % 3 + 1])
+        while True:
+            client.call("WATCH", IN_1, IN_3)
+            count = int(client.call("GET", IN_1) or 0) + 1
+            for words in (["MULTI"], ["SET", IN_1, count], ["SET", IN_3, count]):
+                client.call(*words)
+            if client.call("EXEC") is not None:
+                return count
+
+    with ThreadPoolExecutor(16) as pool:
+        assert sorted(pool.map(increment, range(48))) == list(range(1, 49))
+    assert sharded.nodes[1].call("MGET", IN_1, IN_3) == [b"48", b"48"]
+
+
+def test_other_commands_get_between_transactions_on_their_slots(sharded):
+    client = connect(sharded.nodes[2])
+    tagged = f"{{{IN_1}}}"
+    with crowd(sharded, 6, IN_1, IN_3), crowd(sharded, 6, ALSO_IN_1, IN_2):
+        for count in range(1, 21):
+            assert client.call("INCR", tagged + "counter") == count
+            assert int(client.call("GET", tagged + "counter")) == count
+        for _ in range(3):
+            assert len(client.call("MGET", IN_1, ALSO_IN_1)) == 2
+            assert client.call("SET", tagged + "large", "x" * 300_000) == b"OK"
+            assert client.call("RPUSH", tagged + "list", "element") == 1
+            assert client.call("BLPOP", tagged + "list", 10)[1] == b"element"
+        move(sharded.nodes[1], IN_1, 2)

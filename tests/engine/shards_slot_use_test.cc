@@ -1,0 +1,60 @@
+// Which slots a request waits for. "b" and "c" are in the first group, "a" in the second.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "engine/kv/shards/slot_use.h"
+#include "tests/engine/support/two_groups.h"
+
+namespace synchrodb::testing {
+namespace {
+
+using Slots = std::vector<std::uint16_t>;
+
+class SlotUses : public TwoGroups {
+ protected:
+  SlotUses() {
+    open();
+    switch_over();
+  }
+  SlotUse use_of(const std::string& payload) {
+    return slot_use_of(payload, first_.state().shards());
+  }
+};
+
+TEST_F(SlotUses, AreTheServedSlotsOfKeysAndWatchedKeys) {
+  Request request = one_command({"MSET", "c", "1", "a", "2", "{c}d", "3"});
+  request.watched.push_back({"b", 1});
+  const SlotUse use = use_of(encode(request));
+  EXPECT_EQ(use.kind, SlotUse::Kind::kAccess);
+  EXPECT_EQ(use.slots, (Slots{hash_slot("b"), hash_slot("c")}));
+}
+
+TEST_F(SlotUses, FollowTheStepsOfATransaction) {
+  const SlotUse prepare = use_of(encode_command(step(Kind::kPrepare).command("b")));
+  EXPECT_EQ(prepare.kind, SlotUse::Kind::kLock);
+  EXPECT_EQ(prepare.slots, Slots{hash_slot("b")});
+  EXPECT_EQ(prepare.transaction, transaction_);
+
+  Request decision = one_command(step(Kind::kDecide).command("c"));
+  decision.commands.push_back({"RENAME", "a", "b"});
+  EXPECT_EQ(use_of(encode(decision)).kind, SlotUse::Kind::kAccess);
+  EXPECT_EQ(use_of(encode(decision)).slots, Slots{hash_slot("b")});
+
+  const SlotUse finish = use_of(encode_command(step(Kind::kFinish).command("b")));
+  EXPECT_EQ(finish.kind, SlotUse::Kind::kUnlock);
+  EXPECT_EQ(finish.slots, Slots{});
+  EXPECT_EQ(finish.transaction, transaction_);
+}
+
+TEST_F(SlotUses, AreNoneOfWhatIsCutShortOrLarge) {
+  const std::string whole = encode_command(step(Kind::kPrepare).command("b"));
+  for (std::size_t size = 0; size < whole.size(); ++size) {
+    EXPECT_EQ(use_of(whole.substr(0, size)).slots, Slots{}) << size;
+  }
+  EXPECT_EQ(use_of(encode_command({"SET", "b", std::string(200'000, 'x')})).slots, Slots{});
+}
+
+}  // namespace
+}  // namespace synchrodb::testing
