@@ -24,18 +24,31 @@ namespace {
 constexpr std::uint64_t kEventsBetweenCheckpoints = 1'000;
 constexpr std::size_t kContextLines = 5;
 
+using Blocks = std::vector<std::unique_ptr<char[]>>;
+constexpr std::size_t kBlocksOfASize = 3;
+
+Blocks filled_blocks_of_all_sizes() {
+  Blocks blocks;
+  for (std::size_t size = 24; size < 60'000; size += size < 1'100 ? 16 : size / 4) {
+    for (std::size_t i = 0; i < kBlocksOfASize; ++i) {
+      blocks.push_back(std::make_unique<char[]>(size));
+      std::memset(blocks.back().get(), 0xa5, size);
+    }
+  }
+  return blocks;
+}
+
+// Allocated before the first run, which therefore has none of these addresses.
+Blocks& reserve() {
+  static Blocks blocks = filled_blocks_of_all_sizes();
+  return blocks;
+}
+
 // Moves whatever is allocated next, so that an address that leaks into the run shows; and fills
 // freed memory, so that an uninitialised byte does.
 void disturb_heap() {
-  static std::vector<std::unique_ptr<char[]>> ballast;
-  for (std::size_t size = 24; size < 60'000; size += size < 1'100 ? 16 : size / 4) {
-    for (int i = 0; i < 3; ++i) {
-      ballast.push_back(std::make_unique<char[]>(size));
-      std::memset(ballast.back().get(), 0xa5, size);
-    }
-    // The allocator hands this one out next, not the one that it would have otherwise.
-    ballast[ballast.size() - 2].reset();
-  }
+  static const Blocks ballast = filled_blocks_of_all_sizes();  // takes what the allocator had ready
+  for (std::size_t i = 1; i < reserve().size(); i += kBlocksOfASize) reserve()[i].reset();
 }
 
 // The two runs of a pair are the "seeds" 1 and 2 of their workers.
@@ -163,6 +176,7 @@ std::string compare_checkpoints(const RunResult& first, const RunResult& second)
 
 Result<DoubleRun> run_twice(const Plan& plan, const Runner& runner) {
   const WorkerProcess::Job job = [&](std::uint64_t which) { return run_one(plan, runner, which); };
+  reserve();
   DoubleRun both;
   for (const std::uint64_t which : {1U, 2U}) {
     auto worker = WorkerProcess::start(job);
