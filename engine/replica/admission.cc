@@ -275,6 +275,9 @@ void Replica::propose(const Now& now, Asked&& asked) {
     if (is_step) lock_queue_.on_proposed(now.mono, use, at->index);
     writes_.add(*at, std::move(asked.responder), name);
     if (!awaited.empty()) waits_.follow(now, std::move(awaited));
+    if (use.kind == SlotUse::Kind::kUnlock && !mid_command_ && own_term_applied()) {
+      waits_.follow_unlock(now);
+    }
   } else {
     asked.responder->reply(not_proposed(result, protocol_->status().leader));
   }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,7 @@ class LockQueue {
 
   // Nothing has to wait.
   bool idle() const { return locks_.empty() && gaps_.empty() && waiters_.empty(); }
+  bool is_locked(std::string_view key) const;
   // A write that takes no lock delays nobody, so it passes those that wait. One that takes a lock
   // yields to a waiter that is the oldest on all its slots, unless an old lock holds that one up.
   bool must_wait(Instant now, const SlotUse& use) const;

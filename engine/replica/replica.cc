@@ -19,7 +19,7 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
       state_machine_({options.state.max_sessions, group}),
       input_(env.fibers),
       large_writes_(*protocol_, writes_, options.part_bytes),
-      waits_(*protocol_, state_machine_, writes_),
+      waits_(*protocol_, state_machine_, writes_, lock_queue_),
       held_replies_(env.clock, env.random),
       early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_, waits_,
                      held_replies_),

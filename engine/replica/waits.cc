@@ -147,6 +147,24 @@ void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
   follow_moves(now);
 }
 
+void Waits::follow_unlock(const Now& now) {
+  if (locked_.empty()) return;
+  note_leadership(now);
+  if (now.mono < serves_from_) return;
+  for (const std::string& key : take_unlocked()) serve_key(now, key, nullptr);
+  follow_moves(now);
+}
+
+std::vector<std::string> Waits::take_unlocked() {
+  std::vector<std::string> unlocked;
+  for (auto next = locked_.begin(); next != locked_.end();) {
+    const auto key = next++;
+    if (locks_.is_locked(key_in_name(*key))) continue;
+    unlocked.push_back(std::move(locked_.extract(key).value()));
+  }
+  return unlocked;
+}
+
 // Those who follow may move elements to where others wait.
 void Waits::follow_moves(const Now& now) {
   for (std::size_t i = 0; i < ahead_.size(); ++i) {
@@ -215,6 +233,7 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
     if (std::exchange(all_changed_, false)) {
       for (const auto& [key, queue] : queues_) changed_.insert(key);
     }
+    for (std::string& key : take_unlocked()) changed_.insert(std::move(key));
     for (const RequestName& name : std::exchange(new_, {})) {
       const auto known = named_.find(name);
       if (known != named_.end()) begin(now, waits_.find(known->second), ahead);
@@ -229,6 +248,13 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
   while (!ends_.empty() && ends_.begin()->first <= now.mono) {
     answer(waits_.find(ends_.begin()->second), nothing_yet());
   }
+}
+
+bool Waits::has_work() const {
+  if (retry_ != kNever) return false;
+  const auto is_free = [&](const std::string& key) { return !locks_.is_locked(key_in_name(key)); };
+  return all_changed_ || !new_.empty() || !postponed_.empty() || !changed_.empty() ||
+         std::ranges::any_of(locked_, is_free);
 }
 
 Instant Waits::deadline() const {
@@ -337,6 +363,10 @@ std::size_t Waits::answers_for(const StateMachine& holder, const std::string& ke
 
 void Waits::propose_first(const Now& now, const std::string& key, const Want& want,
                           std::size_t count) {
+  if (locks_.is_locked(key_in_name(key))) {
+    locked_.insert(key);
+    return;
+  }
   while (count > 0) {
     const Line* line = find_line(key, want);
     if (line == nullptr || line->places.empty()) return;
@@ -390,6 +420,7 @@ void Waits::on_attempt(const RequestName& name, ClientReply reply) {
 void Waits::leave_all() {
   new_.clear();
   changed_.clear();
+  locked_.clear();
   all_changed_ = false;
   while (!ends_.empty()) {
     answer(waits_.find(ends_.begin()->second), not_leader(protocol_.status().leader));

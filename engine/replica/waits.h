@@ -11,6 +11,9 @@
 // A write that says itself what it adds is followed in the log, without anything in between, by the
 // requests that wait for it: they have their elements with its commit, before anybody else sees
 // them. What that does not foresee is found when the write has been applied, one commit later.
+//
+// While a transaction over groups has locked a key's slot, its line stands still, and is served
+// right behind the unlock.
 #pragma once
 
 #include <compare>
@@ -30,6 +33,7 @@
 #include "engine/kv/changes.h"
 #include "engine/kv/lookahead.h"
 #include "engine/kv/state_machine.h"
+#include "engine/replica/lock_queue.h"
 #include "engine/replica/pending.h"
 
 namespace synchrodb {
@@ -44,8 +48,8 @@ class Waits final : public ChangeListener {
  public:
   // All outlive this. `writes` waits for the entries of the requests.
   Waits(Protocol& protocol, const StateMachine& state, PendingWrites& writes,
-        const WaitLimits& limits = {})
-      : protocol_(protocol), state_(state), writes_(writes), limits_(limits) {}
+        const LockQueue& locks, const WaitLimits& limits = {})
+      : protocol_(protocol), state_(state), writes_(writes), locks_(locks), limits_(limits) {}
 
   bool none() const { return waits_.empty(); }
   std::size_t size() const { return waits_.size(); }
@@ -71,6 +75,9 @@ class Waits final : public ChangeListener {
   std::vector<Awaited> awaited_from(std::string_view payload);
   // It was proposed, just now: those who wait follow.
   void follow(const Now& now, std::vector<Awaited> awaited);
+  // An unlock was proposed, just now: those whom the lock has held up follow, ahead of the next
+  // lock. Only between two commands, and in the `own_term` of serve().
+  void follow_unlock(const Now& now);
 
   // Proposes the requests for which there is something, and answers those whose patience is over.
   // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
@@ -81,10 +88,7 @@ class Waits final : public ChangeListener {
   // Slots may have left: who waits for their keys is to hear so.
   void look_again() { all_changed_ = !none(); }
   // Whether it has something to do at once.
-  bool has_work() const {
-    return retry_ == kNever &&
-           (all_changed_ || !new_.empty() || !postponed_.empty() || !changed_.empty());
-  }
+  bool has_work() const;
   // When serve() is due even if nothing happens.
   Instant deadline() const;
 
@@ -147,6 +151,7 @@ class Waits final : public ChangeListener {
   void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
   void follow_moves(const Now& now);
+  std::vector<std::string> take_unlocked();
   // A copy, since whoever is served leaves the queue.
   std::vector<Want> wants_of(const std::string& key) const;
   Line* find_line(const std::string& key, const Want& want);
@@ -162,6 +167,7 @@ class Waits final : public ChangeListener {
   Protocol& protocol_;
   const StateMachine& state_;
   PendingWrites& writes_;
+  const LockQueue& locks_;
   WaitLimits limits_;
   ChangeListener* next_ = nullptr;
   std::uint64_t last_number_ = 0;
@@ -172,6 +178,7 @@ class Waits final : public ChangeListener {
   std::set<std::pair<Instant, Place>> ends_;          // of those who are not proposed
   std::vector<RequestName> new_;                      // nobody has looked for them yet
   std::set<std::string, std::less<>> changed_;        // keys that may have something
+  std::set<std::string, std::less<>> locked_;         // the same, but their slots were locked
   std::vector<Awaited> ahead_;                        // what the last proposals are about to add
   // New ones that await the end of a long command, each with the end of its patience.
   std::vector<std::pair<RequestName, Instant>> postponed_;

@@ -92,6 +92,21 @@ def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
     assert sharded.nodes[1].call("MGET", IN_1, IN_3) == [b"48", b"48"]
 
 
+def test_blocking_pops_keep_their_order_between_turns(sharded):
+    node, queue, count = sharded.nodes[sharded.leader_of(1)], f"{{{IN_1}}}queue", 8
+    with ThreadPoolExecutor(count) as pool:
+        pops = []
+        for _ in range(count):
+            pops.append(pool.submit(connect(node).call, "BLPOP", queue, 0))
+            sharded.wait(lambda: f"blocked_clients:{len(pops)}".encode() in node.call("INFO", "clients"),
+                         "one more client waits")
+        with crowd(sharded, 6, IN_1, IN_2, IN_3):
+            producer = connect(node)
+            for words in ["MULTI"], ["RPUSH", queue, *range(count)], ["SET", IN_3, 1], ["EXEC"]:
+                producer.call(*words)
+            assert [int(pop.result()[1]) for pop in pops] == list(range(count))
+
+
 def test_other_commands_get_between_transactions_on_their_slots(sharded):
     client = connect(sharded.nodes[2])
     tagged = f"{{{IN_1}}}"

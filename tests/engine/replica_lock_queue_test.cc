@@ -185,6 +185,17 @@ TEST_F(LockQueueTest, AWriteThatHasWaitedInVainGetsItsPlaceBack) {
   EXPECT_EQ(unlock(1), Numbers{2}) << "and its refusal calls for no gap";
 }
 
+TEST_F(LockQueueTest, AWriteThatGetsItsPlaceBackTakesASlotThatIsKeptForALaterOne) {
+  lock(1, {7});
+  lock(2, {7});
+  EXPECT_EQ(after(kLockPatience), Numbers{2});
+  unlock(1);
+  lock(3, {8});
+  lock(4, {7, 8});
+  EXPECT_FALSE(lock(2, {7}, 2));
+  EXPECT_EQ(due(), Numbers{2});
+}
+
 TEST_F(LockQueueTest, NoWriteWaitsLongerThanItsClient) {
   lock(1, {7});
   patience_ = seconds(10);

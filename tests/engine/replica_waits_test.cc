@@ -118,7 +118,8 @@ class WaitsTest : public ::testing::Test {
   testing::Machine machine_;
   PendingWrites writes_;
   WaitLimits limits_{.waits = 5, .bytes = 1 << 20};
-  Waits waits_{protocol_, machine_.state(), writes_, limits_};
+  LockQueue locks_;
+  Waits waits_{protocol_, machine_.state(), writes_, locks_, limits_};
   std::vector<SessionId> sessions_;
   std::map<std::size_t, std::string> answers_;
   std::map<std::size_t, bool> gone_;
@@ -330,6 +331,49 @@ TEST_F(WaitsTest, AFullLogIsNobodysConcernOnceNobodyWaits) {
   EXPECT_EQ(answers_[0], "unknown");
   turn();
   expect_idle();
+}
+
+// "q" has two elements, and its slot is locked as of the end of the log.
+class LockedWaitsTest : public WaitsTest {
+ protected:
+  LockedWaitsTest() {
+    write({"RPUSH", "q", "a", "b"});
+    commit();
+    note(SlotUse::Kind::kLock);
+  }
+  void note(SlotUse::Kind step) {
+    locks_.on_proposed(now_.mono, {step, {hash_slot("q")}}, Index{protocol_.last});
+  }
+};
+
+TEST_F(LockedWaitsTest, ALineStandsStillAndFollowsTheUnlock) {
+  for (const std::size_t who : {2U, 0U, 1U}) wait(who, {"BLPOP", "q", "0"});
+  EXPECT_TRUE(protocol_.log.empty());
+  EXPECT_FALSE(waits_.has_work());
+  note(SlotUse::Kind::kUnlock);
+  waits_.follow_unlock(now_);
+  note(SlotUse::Kind::kLock);
+  commit();
+  EXPECT_EQ(answers_.size(), 2U);
+  EXPECT_EQ(answers_[2], line_of(Reply::array({Reply::bulk("q"), Reply::bulk("a")})));
+  EXPECT_EQ(answers_[0], line_of(Reply::array({Reply::bulk("q"), Reply::bulk("b")})));
+}
+
+TEST_F(LockedWaitsTest, ALockThatWasNeverGrantedHoldsUpNobody) {
+  wait(0, {"BLPOP", "q", "0"});
+  locks_.on_applied(Index{protocol_.last}, {});
+  EXPECT_TRUE(waits_.has_work());
+  turn();
+  commit();
+  EXPECT_EQ(answers_.size(), 1U);
+  expect_idle();
+}
+
+TEST_F(LockedWaitsTest, OtherSlotsAreServedMeanwhile) {
+  wait(0, {"BLPOP", "other", "0"});
+  write({"RPUSH", "other", "a"});
+  commit();
+  EXPECT_EQ(answers_.size(), 1U);
 }
 
 TEST_F(WaitsTest, ThereIsALimit) {
