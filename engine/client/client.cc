@@ -239,8 +239,9 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
     routes().sharded = true;
     if (refusal->why == Refusal::Why::kGiveBack) return give_back(request, refusal->detail);
     if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
-    // To have waited for an element is no sign of trouble.
-    if (!retry || clock_.now() - sent > options_.backoff_max) retry.emplace(*this);
+    // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
+    const bool awaited_element = sent < until && clock_.now() - sent > options_.backoff_max;
+    if (!retry || awaited_element) retry.emplace(*this);
     if (!retry->goes_on(*refusal)) return outcomes::refused_too_long();
     request.session = {};  // its name is used up
   }

@@ -210,6 +210,15 @@ TEST_F(WaitingClient, LooksForElementsInItsOwnDatabase) {
   EXPECT_EQ(decode(nodes_.payloads.back()).value().database, 3);
 }
 
+TEST_F(WaitingClient, GivesUpOnALockThatOutlastsItsOwnTimeoutAndTheCalls) {
+  nodes_.then_reply(Refusal{}.reply(), Index{5});
+  nodes_.latency = milliseconds(400);
+  const Instant began = time_.now();
+  const Patience patience{seconds(1), [&] { return time_.now() < began + seconds(60); }};
+  EXPECT_EQ(client_.wait(request_, patience).kind, Outcome::Kind::kFailed);
+  EXPECT_LT(time_.now() - began, seconds(2) + options().call_timeout);
+}
+
 TEST_F(WaitingClient, OutlastsATimeWithoutALeaderOnceItWaits) {
   then_nothing_yet();
   for (int i = 0; i < 300; ++i) nodes_.then(Status::kNotLeader);

@@ -60,10 +60,12 @@ class ScriptedNodes final : public Transport {
     if (!answer) time_.park(deadline);
     const bool waits = answer && answer.value().reply.has_error_code(errors::kNothingYet);
     if (waits) time_.park(time_.now() + request.patience);
+    if (latency > Duration{}) time_.park(time_.now() + latency);
     done(std::move(answer));
   }
   void serve(PeerHandler*) override {}
 
+  Duration latency;
   std::vector<std::uint64_t> asked;
   std::vector<std::string> payloads;
   std::vector<ClientRequest::Kind> kinds;
