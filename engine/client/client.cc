@@ -172,7 +172,10 @@ bool Client::await_activation(const Request& request, Retry& retry) {
 
 Outcome Client::attempt(Request& request, ReadConsistency consistency, const Send& send) {
   const Reach reach = reach_of(request);
-  if (const GroupId id = routes().group_for(reach)) return send(group(id));
+  const GroupId id = routes().group_for(reach);
+  // Messages keep their order only in one log, so none follows a pipeline's keys out of the first.
+  const bool strays = reach.publishes && is_pipeline(request) && id != kFirstGroup;
+  if (id && !strays) return send(group(id));
   if (is_pipeline(request)) return outcomes::failed(errors::kAskApart);
   switch (reach.scope) {
     case Reach::Scope::kKeys:

@@ -31,6 +31,25 @@ TEST_F(ClientTest, APositionIsPastEveryGroupThatSlotsHavePassedThrough) {
             Reply::array({Reply::integer(11), Reply::integer(21), Reply::integer(31)}));
 }
 
+TEST_F(ClientTest, APipelinesMessageDoesNotFollowItsKeysOutOfTheFirstGroup) {
+  Routes routes;
+  routes.sharded = true;
+  routes.map.learn({{hash_slot("moved"), hash_slot("moved")}, GroupId{2}, 1});
+  ClientOptions sharded = options();
+  sharded.routes = &routes;
+  Client client(time_, time_, nodes_, random_, sharded, {NodeId{1}});
+  nodes_.then(Status::kOk);
+  const auto asks_apart = [&](const char* key, bool transaction) {
+    Request request;
+    request.transaction = transaction;
+    request.commands = {{"SET", key, "v"}, {"PUBLISH", "channel", "news"}};
+    return client.execute(request).reply == Reply::error(std::string(errors::kAskApart));
+  };
+  EXPECT_TRUE(asks_apart("moved", false));
+  EXPECT_FALSE(asks_apart("moved", true));
+  EXPECT_FALSE(asks_apart("stayed", false));
+}
+
 TEST_F(ClientTest, GoesWhereTheLeaderIsSaidToBeAndStaysThere) {
   nodes_.then(Status::kNotLeader, 3);
   nodes_.then(Status::kOk);

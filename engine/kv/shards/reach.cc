@@ -24,7 +24,10 @@ Reach::Scope scope_of(const CommandSpec& command, Args args) {
 }
 
 void add_to_reach(const CommandSpec& command, Args args, Reach& reach) {
-  if (command.group == CommandGroup::kPubSub) return;  // every node hears every group
+  if (command.group == CommandGroup::kPubSub) {
+    reach.publishes = true;
+    return;  // every node hears every group
+  }
   if (const Reach::Scope scope = scope_of(command, args); scope != Reach::Scope::kKeys) {
     reach.scope = scope;
   }

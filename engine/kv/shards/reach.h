@@ -23,6 +23,7 @@ struct Reach {
   // like keys.
   std::vector<std::string_view> keys;
   bool runs_script = false;
+  bool publishes = false;
 };
 
 Reach reach_of(const RequestViews& request, bool transaction);
