@@ -133,7 +133,7 @@ class Server {
   kj::Own<kj::PromiseFulfiller<void>> when_composed_;
   std::optional<Event> addresses_changed_;
   std::optional<Duration> cpu_after_turn_;  // while the latency monitor is on
-  int looks_without_leader_ = 0;            // in a row
+  std::vector<int> looks_without_leader_;   // in a row, for each group
   bool shutting_down_ = false;
   int exit_code_ = 0;
 };
@@ -507,14 +507,15 @@ void Server::keep_house() {
 }
 
 // A node that is cut off applies nothing, and would let its clients trust for ever what they keep.
-// A mere election is over by the second look.
+// A mere election is over by the second look. Each group counts by itself: while one is silent,
+// clients go on caching the keys of the others.
 void Server::note_silence() {
-  bool hears_all = static_cast<bool>(parts_->leader());
-  for (std::size_t i = 1; hears_all && i < node_->replicas().size(); ++i) {
-    hears_all = static_cast<bool>(node_->summary(i).leader);
+  looks_without_leader_.resize(std::max<std::size_t>(node_->replicas().size(), 1));
+  for (std::size_t i = 0; i < looks_without_leader_.size(); ++i) {
+    const NodeId leader = i == 0 ? parts_->leader() : node_->summary(i).leader;
+    looks_without_leader_[i] = leader ? 0 : looks_without_leader_[i] + 1;
   }
-  looks_without_leader_ = hears_all ? 0 : looks_without_leader_ + 1;
-  if (looks_without_leader_ == 2) tracking_.on_silence();
+  if (std::ranges::count(looks_without_leader_, 2) > 0) tracking_.on_silence();
 }
 
 void Server::watch_signals() {

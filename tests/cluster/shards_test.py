@@ -294,6 +294,19 @@ def test_a_client_that_caches_hears_of_every_group(sharded):
         assert news.next()[2] == [key.encode()]
 
 
+def test_a_client_that_caches_is_told_to_forget_whenever_another_group_falls_silent(sharded):
+    home, *others = (sharded.leader_of(group) for group in (1, 2, 3))
+    news = Listener(sharded.nodes[home], "CLIENT", "ID")
+    reader = connect(sharded.nodes[home])
+    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.next())
+    news.send("SUBSCRIBE", "__redis__:invalidate")
+    news.next()
+    for other in others:
+        sharded.cut(home, other)
+        sharded.cut(other, home)
+        assert news.next()[2] is None
+
+
 def test_scripts_follow_their_slots(cluster_of):
     script = "return redis.call('incr', KEYS[1])"
     with cluster_of(3) as cluster:
