@@ -133,6 +133,7 @@ Reply reset(Call& call) {
   client.name.clear();
   client.user = kDefaultUser;
   client.resp = 2;
+  client.migrating_slot = -1;
   client.readonly = client.asking = client.no_evict = client.no_touch = false;
   call.commands.greet(client);
   return Reply::status("RESET");

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from redis import Redis, RedisError
 from redis.cluster import ClusterNode, RedisCluster
-from shards_support import answer, connect, layout, settle, slot_counts
+from shards_support import IN_1, answer, connect, layout, settle, slot_counts
 
 
 def run(*words, check=True):
@@ -221,6 +221,17 @@ def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(redirect
         count(["ioredis"], "patiently")
         redirecting.launch(2)  # node-redis asks for the map again only after -MOVED
         count(how="patiently")
+
+
+def test_reset_ends_a_clients_migration(sharded):
+    master, other = (sharded.nodes[sharded.leader_of(group)] for group in (1, 2))
+    client = connect(master)
+    client.call("SET", IN_1, 1)
+    slot = client.call("CLUSTER", "KEYSLOT", IN_1)
+    client.call("CLUSTER", "SETSLOT", slot, "MIGRATING", other.call("CLUSTER", "MYID"))
+    assert client.call("CLUSTER", "GETKEYSINSLOT", slot, 1) == []
+    client.call("RESET")
+    assert client.call("CLUSTER", "GETKEYSINSLOT", slot, 1) == [IN_1.encode()]
 
 
 def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
