@@ -14,6 +14,8 @@ namespace synchrodb::net {
 namespace {
 
 constexpr Duration kShardsLook = milliseconds(20);
+// Ranges may overlap, but each is walked slot by slot within one turn of the loop.
+constexpr std::size_t kMostNamedSlots = std::size_t{4} * kHashSlots;
 
 const ShardState& first_group(const ServerParts& parts) {
   require(parts.replica() != nullptr, "the node is recovering: try again in a moment");
@@ -104,10 +106,13 @@ ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params)
   require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
   require(!wish.rebalance || params.getMoves().size() == 0,
           "slots are either moved or rebalanced: nothing was changed");
+  std::size_t named = 0;
   for (const auto move : params.getMoves()) {
     const SlotRange slots{move.getSlots().getFirst(), move.getSlots().getLast()};
     require(slots.first <= slots.last && slots.last < kHashSlots,
             "slots are 0 to 16383, the lower one first: nothing was changed");
+    named += slots.size();
+    require(named <= kMostNamedSlots, "the same slots are named too often: nothing was changed");
     wish.moves.push_back({slots, GroupId{move.getTarget()}});
   }
   return wish;
@@ -124,12 +129,16 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
     refuse("slots are being moved, " + std::to_string(slots_to_move(shards)) +
            " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
   }
-  ShardPlan plan{std::max(wish.groups, now), parts.replica()->protocol().configuration().voters,
-                 wish.moves};
+  ShardPlan plan{
+      std::max(wish.groups, now), parts.replica()->protocol().configuration().voters, {}};
   for (const Assignment& move : wish.moves) {
     if (move.target && move.target.value <= plan.groups) continue;
     refuse("there is no group " + std::to_string(move.target.value) + ", the cluster has " +
            std::to_string(plan.groups) + ": nothing was changed. `cluster split` founds more");
+  }
+  // Only what the operator is told: another plan may end before this one is in the log.
+  for (const Move& move : moves_of(shards.map, wish.moves)) {
+    plan.assignments.push_back({move.slots, move.target});
   }
   if (wish.rebalance) plan.assignments = spread_evenly(shards.map, plan.groups);
   return plan;

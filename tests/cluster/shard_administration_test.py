@@ -7,14 +7,16 @@ import re
 import socket
 import subprocess
 import threading
+import time
 import urllib.request
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from client import Refused
 from load import Load
 from redis import Redis
-from shards_support import IN_2, IN_3, connect, layout, settle, slot_counts, slow_move
+from shards_support import IN_1, IN_2, IN_3, connect, layout, settle, slot_counts, slow_move
 from synchrodb import InvalidInput
 
 
@@ -162,6 +164,26 @@ def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
     sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
 
 
+def test_a_wrong_argument_is_an_error_in_json_too(sharded):
+    for words in ["move", 5, 0], ["move", "x", 2], ["split"]:
+        done = sharded.nodes[1].cli("cluster", *words, "--json", check=False)
+        assert done.returncode == 2 and json.loads(done.stdout)["error"], words
+
+
+def test_a_plan_does_not_undo_one_that_ends_while_it_is_on_its_way(sharded):
+    leader, lagging = (sharded.nodes[sharded.leader_of(group)] for group in (1, 2))
+    sharded.link(leader.id, lagging.id, delay_ms=250)
+    leader.call("SET", IN_1, "to catch up with")
+    with ThreadPoolExecutor() as pool:
+        late = pool.submit(lagging.cli, "cluster", "move", "0-9", 1, "--no-wait", "--json", check=False)
+        time.sleep(0.06)  # so that it has caught up before it hears of the other plan
+        leader.cli("cluster", "move", "0-9", 3)
+    told = json.loads(late.result().stdout).get("moves", [])
+    sharded.heal()
+    settle(sharded)
+    assert slot_counts(sharded)[0] == (5462 if told else 5452)
+
+
 def test_numbers_with_leading_zeros_are_decimal(sharded):
     for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "node 10 ")):
         assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr
@@ -182,6 +204,7 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
         (["move", "9-0", 2], "are not slots"),
         (["move", "16384", 2], "are not slots"),
         (["move", "1,,2", 2], "are not slots"),
+        (["move", ",".join(["0-16383"] * 5), 2], "named too often"),
         (["split", 2], "none is ever removed"),
         (["remove", 1], "ask another node"),
     ]:

@@ -53,7 +53,10 @@ int run_administration(const Context& context, std::span<const std::string> word
   try {
     app.parse(std::move(reversed));
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? kExitOk : kExitUsage;
+    if (app.exit(error) == 0) return kExitOk;
+    // The parser may not have got as far as the flag.
+    if (std::ranges::count(words, "--json") > 0) print_json({{"error", error.what()}});
+    return kExitUsage;
   }
   return exit_code;
 }
