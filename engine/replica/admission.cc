@@ -60,6 +60,7 @@ void Replica::request(ClientRequest&& request, std::unique_ptr<Responder> respon
 }
 
 void Replica::take_requests(const Now& now) {
+  waits_.follow_unlocks(now);  // a large unlock is noticed only once it is applied
   take_queue(now);
   if (!unlocks_linger(now)) handling_.swap(requests_);
   for (Asked& asked : handling_) handle(now, std::move(asked));
@@ -73,7 +74,8 @@ void Replica::take_requests(const Now& now) {
 bool Replica::unlocks_linger(const Now& now) {
   const auto unlocks = [](const Asked& asked) { return is_unlock(asked.request); };
   const bool alone = state_machine_.shards().in_use() && !requests_.empty() &&
-                     waits_asked_.empty() && lock_queue_.size() + locked_reads_.size() == 0 &&
+                     waits_asked_.empty() && !waits_.awaits_unlock() &&
+                     lock_queue_.size() + locked_reads_.size() == 0 &&
                      std::ranges::all_of(requests_, unlocks);
   if (!alone || now.mono >= unlocks_due_) {
     unlocks_due_ = kNever;
@@ -275,9 +277,7 @@ void Replica::propose(const Now& now, Asked&& asked) {
     if (is_step) lock_queue_.on_proposed(now.mono, use, at->index);
     writes_.add(*at, std::move(asked.responder), name);
     if (!awaited.empty()) waits_.follow(now, std::move(awaited));
-    if (use.kind == SlotUse::Kind::kUnlock && !mid_command_ && own_term_applied()) {
-      waits_.follow_unlock(now);
-    }
+    if (use.kind == SlotUse::Kind::kUnlock) waits_.follow_unlocks(now);
   } else {
     asked.responder->reply(not_proposed(result, protocol_->status().leader));
   }

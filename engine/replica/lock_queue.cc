@@ -30,10 +30,6 @@ bool LockQueue::must_wait(Instant now, const SlotUse& use) const {
   return !repeats && !may_go(now, use, last_ticket_ + 1);
 }
 
-bool LockQueue::is_locked(std::string_view key) const {
-  return !locked_.empty() && locked_.contains(hash_slot(key));
-}
-
 bool LockQueue::is_locked(const SlotUse& use) const {
   return std::ranges::any_of(use.slots, [this](auto slot) { return locked_.contains(slot); });
 }

@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,7 +33,7 @@ class LockQueue {
 
   // Nothing has to wait.
   bool idle() const { return locks_.empty() && gaps_.empty() && waiters_.empty(); }
-  bool is_locked(std::string_view key) const;
+  bool is_locked(std::uint16_t slot) const { return locked_.contains(slot); }
   // A write that takes no lock delays nobody, so it passes those that wait. One that takes a lock
   // yields to a waiter that is the oldest on all its slots, unless an old lock holds that one up.
   bool must_wait(Instant now, const SlotUse& use) const;

@@ -147,22 +147,20 @@ void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
   follow_moves(now);
 }
 
-void Waits::follow_unlock(const Now& now) {
-  if (locked_.empty()) return;
+// The transaction may have taken what they were due: then they find nothing, and keep their places.
+void Waits::follow_unlocks(const Now& now) {
+  if (held_up_.empty()) return;
   note_leadership(now);
-  if (now.mono < serves_from_) return;
-  for (const std::string& key : take_unlocked()) serve_key(now, key, nullptr);
-  follow_moves(now);
-}
-
-std::vector<std::string> Waits::take_unlocked() {
-  std::vector<std::string> unlocked;
-  for (auto next = locked_.begin(); next != locked_.end();) {
-    const auto key = next++;
-    if (locks_.is_locked(key_in_name(*key))) continue;
-    unlocked.push_back(std::move(locked_.extract(key).value()));
+  for (auto next = held_up_.begin(); next != held_up_.end();) {
+    const auto slot = next++;
+    if (locks_.is_locked(slot->first)) continue;
+    const HeldUp lines = std::move(held_up_.extract(slot).mapped());
+    for (const auto& [line, count] : lines) {
+      if (now.mono >= serves_from_) propose_first(now, line.first, line.second, count);
+      note_written(line.first);
+    }
   }
-  return unlocked;
+  follow_moves(now);
 }
 
 // Those who follow may move elements to where others wait.
@@ -233,7 +231,6 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
     if (std::exchange(all_changed_, false)) {
       for (const auto& [key, queue] : queues_) changed_.insert(key);
     }
-    for (std::string& key : take_unlocked()) changed_.insert(std::move(key));
     for (const RequestName& name : std::exchange(new_, {})) {
       const auto known = named_.find(name);
       if (known != named_.end()) begin(now, waits_.find(known->second), ahead);
@@ -252,9 +249,9 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
 
 bool Waits::has_work() const {
   if (retry_ != kNever) return false;
-  const auto is_free = [&](const std::string& key) { return !locks_.is_locked(key_in_name(key)); };
+  const auto is_free = [this](const auto& slot) { return !locks_.is_locked(slot.first); };
   return all_changed_ || !new_.empty() || !postponed_.empty() || !changed_.empty() ||
-         std::ranges::any_of(locked_, is_free);
+         std::ranges::any_of(held_up_, is_free);
 }
 
 Instant Waits::deadline() const {
@@ -363,9 +360,11 @@ std::size_t Waits::answers_for(const StateMachine& holder, const std::string& ke
 
 void Waits::propose_first(const Now& now, const std::string& key, const Want& want,
                           std::size_t count) {
-  if (locks_.is_locked(key_in_name(key))) {
-    locked_.insert(key);
-    return;
+  if (!locks_.idle()) {
+    if (const std::uint16_t slot = hash_slot(key_in_name(key)); locks_.is_locked(slot)) {
+      held_up_[slot].insert_or_assign({key, want}, count);
+      return;
+    }
   }
   while (count > 0) {
     const Line* line = find_line(key, want);
@@ -420,7 +419,7 @@ void Waits::on_attempt(const RequestName& name, ClientReply reply) {
 void Waits::leave_all() {
   new_.clear();
   changed_.clear();
-  locked_.clear();
+  held_up_.clear();
   all_changed_ = false;
   while (!ends_.empty()) {
     answer(waits_.find(ends_.begin()->second), not_leader(protocol_.status().leader));

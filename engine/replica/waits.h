@@ -75,9 +75,10 @@ class Waits final : public ChangeListener {
   std::vector<Awaited> awaited_from(std::string_view payload);
   // It was proposed, just now: those who wait follow.
   void follow(const Now& now, std::vector<Awaited> awaited);
-  // An unlock was proposed, just now: those whom the lock has held up follow, ahead of the next
-  // lock. Only between two commands, and in the `own_term` of serve().
-  void follow_unlock(const Now& now);
+  // Lines whose slots are free again follow. Call it whenever a lock has ended, before the next one
+  // is proposed. It does not look at the state, so a command may be under way.
+  void follow_unlocks(const Now& now);
+  bool awaits_unlock() const { return !held_up_.empty(); }
 
   // Proposes the requests for which there is something, and answers those whose patience is over.
   // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
@@ -87,7 +88,7 @@ class Waits final : public ChangeListener {
   void note_written(const std::string& key);
   // Slots may have left: who waits for their keys is to hear so.
   void look_again() { all_changed_ = !none(); }
-  // Whether it has something to do at once.
+  // Whether serve() or follow_unlocks() has something to do at once.
   bool has_work() const;
   // When serve() is due even if nothing happens.
   Instant deadline() const;
@@ -123,6 +124,8 @@ class Waits final : public ChangeListener {
     std::size_t proposed = 0;  // the others
   };
   using Queue = std::map<Want, Line>;  // of one key
+  // How many of each line are due.
+  using HeldUp = std::map<std::pair<std::string, Want>, std::size_t>;
   using Waiter = std::map<Place, Wait>::iterator;
 
   void on_changes(const EntryChanges& changes) override;
@@ -151,7 +154,6 @@ class Waits final : public ChangeListener {
   void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
   void follow_moves(const Now& now);
-  std::vector<std::string> take_unlocked();
   // A copy, since whoever is served leaves the queue.
   std::vector<Want> wants_of(const std::string& key) const;
   Line* find_line(const std::string& key, const Want& want);
@@ -178,7 +180,7 @@ class Waits final : public ChangeListener {
   std::set<std::pair<Instant, Place>> ends_;          // of those who are not proposed
   std::vector<RequestName> new_;                      // nobody has looked for them yet
   std::set<std::string, std::less<>> changed_;        // keys that may have something
-  std::set<std::string, std::less<>> locked_;         // the same, but their slots were locked
+  std::map<std::uint16_t, HeldUp> held_up_;           // by the slot that was locked
   std::vector<Awaited> ahead_;                        // what the last proposals are about to add
   // New ones that await the end of a long command, each with the end of its patience.
   std::vector<std::pair<RequestName, Instant>> postponed_;

@@ -17,15 +17,16 @@ def await_turns(cluster, turns, count):
 
 
 @contextmanager
-def crowd(cluster, clients, *keys, nodes=(1, 2, 3)):
+def crowd(cluster, clients, *keys, nodes=(1, 2, 3), value_bytes=0):
     """How often each client has set all keys so far. An error fails the test."""
     turns = [0] * clients
     stop = threading.Event()
 
     def write(number):
         client = connect(cluster.nodes[nodes[number % len(nodes)]])
+        value = str(number).ljust(value_bytes)
         while not stop.is_set():
-            assert client.call("MSET", *(word for key in keys for word in (key, number))) == b"OK"
+            assert client.call("MSET", *(word for key in keys for word in (key, value))) == b"OK"
             turns[number] += 1
 
     with ThreadPoolExecutor(clients) as pool:
@@ -105,6 +106,13 @@ def test_blocking_pops_keep_their_order_between_turns(sharded):
             for words in ["MULTI"], ["RPUSH", queue, *range(count)], ["SET", IN_3, 1], ["EXEC"]:
                 producer.call(*words)
             assert [int(pop.result()[1]) for pop in pops] == list(range(count))
+
+
+def test_blocking_pops_get_between_transactions_with_large_values(sharded):
+    client, queue = connect(sharded.nodes[2]), f"{{{IN_1}}}queue"
+    client.call("RPUSH", queue, *range(10))
+    with crowd(sharded, 6, IN_1, IN_3, value_bytes=140_000):
+        assert [int(client.call("BLPOP", queue, 0)[1]) for _ in range(10)] == list(range(10))
 
 
 def test_other_commands_get_between_transactions_on_their_slots(sharded):

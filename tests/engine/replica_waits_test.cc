@@ -351,7 +351,7 @@ TEST_F(LockedWaitsTest, ALineStandsStillAndFollowsTheUnlock) {
   EXPECT_TRUE(protocol_.log.empty());
   EXPECT_FALSE(waits_.has_work());
   note(SlotUse::Kind::kUnlock);
-  waits_.follow_unlock(now_);
+  waits_.follow_unlocks(now_);
   note(SlotUse::Kind::kLock);
   commit();
   EXPECT_EQ(answers_.size(), 2U);
@@ -363,10 +363,23 @@ TEST_F(LockedWaitsTest, ALockThatWasNeverGrantedHoldsUpNobody) {
   wait(0, {"BLPOP", "q", "0"});
   locks_.on_applied(Index{protocol_.last}, {});
   EXPECT_TRUE(waits_.has_work());
-  turn();
+  waits_.follow_unlocks(now_);
   commit();
   EXPECT_EQ(answers_.size(), 1U);
   expect_idle();
+}
+
+TEST_F(LockedWaitsTest, WhoFindsNothingBehindTheUnlockKeepsItsPlace) {
+  for (const std::size_t who : {1U, 0U}) wait(who, {"BLPOP", "q", "0"});
+  write({"DEL", "q"});
+  note(SlotUse::Kind::kUnlock);
+  waits_.follow_unlocks(now_);
+  commit_all();
+  EXPECT_TRUE(answers_.empty());
+  write({"RPUSH", "q", "c"});
+  commit_all();
+  EXPECT_EQ(answers_.size(), 1U);
+  EXPECT_TRUE(answers_.contains(1));
 }
 
 TEST_F(LockedWaitsTest, OtherSlotsAreServedMeanwhile) {
