@@ -147,6 +147,9 @@ constexpr std::array kOptions{
     OptionSpec{"typed-hedge-percent", "%", 0, 0, 100,
                "with typed-ms, so often the second gateway races with the first for a write, and "
                "so often the first is a new one that has cached nothing"},
+    OptionSpec{"receipt-percent", "%", 0, 0, 100,
+               "so many pushes of the workload queues are transactions that also set a key of "
+               "another slot; with several groups, they lock the queues"},
     OptionSpec{"pipeline-order", "", 0, 0, 1,
                "with several groups, which commands of a pipeline keep their order: 0 all, 1 "
                "those of one slot"},

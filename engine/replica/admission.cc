@@ -277,7 +277,10 @@ void Replica::propose(const Now& now, Asked&& asked) {
     if (is_step) lock_queue_.on_proposed(now.mono, use, at->index);
     writes_.add(*at, std::move(asked.responder), name);
     if (!awaited.empty()) waits_.follow(now, std::move(awaited));
-    if (use.kind == SlotUse::Kind::kUnlock) waits_.follow_unlocks(now);
+    if (use.kind == SlotUse::Kind::kUnlock && waits_.awaits_unlock()) {
+      env_.observer.on_mark("a blocking command waited for a lock");
+      waits_.follow_unlocks(now);
+    }
   } else {
     asked.responder->reply(not_proposed(result, protocol_->status().leader));
   }

@@ -86,6 +86,9 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
     set("typed-hedge-percent", typed.pick<std::int64_t>({0, 80}));
     set("typed-close-percent", typed.pick<std::int64_t>({0, 0, 0, 10}));
   }
+  if (plan.workload.name == "queues") {
+    set("receipt-percent", Draw(seed, "receipts").pick<std::int64_t>({0, 30, 100}));
+  }
   set("sleep-after-ms", draw.pick<std::int64_t>({0, 1, 1, 250}));
   set("pipeline-order", draw.pick<std::int64_t>({0, 1}));
   if (draw.chance(1, 10) && shape.faults.empty()) delay_applying(plan);

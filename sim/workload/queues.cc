@@ -13,6 +13,8 @@ namespace {
 constexpr const char* kDone = "done";
 // So few that workers meet.
 constexpr std::uint32_t kMostQueues = 3;
+// Enough for most runs to have some in a higher group than the queues, which then takes a lock.
+constexpr std::size_t kReceipts = 8;
 // What one command may take.
 constexpr std::size_t kMostTaken = 2;
 constexpr std::int64_t kSoon = 10'000'000'000;
@@ -42,8 +44,12 @@ std::size_t number_of(const std::string& name, std::size_t none) {
 
 }  // namespace
 
-Queues::Queues(std::uint32_t queues, std::string tag, std::function<std::int64_t()> now)
-    : queues_(std::min(queues, kMostQueues)), tag_(std::move(tag)), now_(std::move(now)) {}
+Queues::Queues(std::uint32_t queues, std::string tag, std::uint64_t receipt_percent,
+               std::function<std::int64_t()> now)
+    : queues_(std::min(queues, kMostQueues)),
+      tag_(std::move(tag)),
+      receipt_percent_(receipt_percent),
+      now_(std::move(now)) {}
 
 std::string Queues::queue_name(std::size_t queue) const {
   return tag_ + "queue" + std::to_string(queue);
@@ -89,6 +95,9 @@ Queues::End Queues::perform(RedisClient& connection, RandomStream& random, std::
   if (kind == Kind::kPush || random.chance(1, 4)) {
     kind = Kind::kPush;
     const Argv argv = draw_push(random, random.below(queues_));
+    if (receipt_percent_ > 0 && random.chance(receipt_percent_, 100)) {
+      return push_with_receipt(connection, argv);
+    }
     const std::vector<Reply> replies = connection.send({argv});
     return judge_push(argv, replies.empty() ? nullptr : &replies.front());
   }
@@ -134,6 +143,15 @@ Queues::End Queues::perform(Client& client, RandomStream& random, std::int32_t, 
   if (took != End::kOk) return took;
   // A client that has waited in vain is not served, even if a rival has taken its element.
   return now_() - begin >= (has_rival ? kLongestOrphan.ns / 2 : kSoon) ? End::kFailed : End::kOk;
+}
+
+Queues::End Queues::push_with_receipt(RedisClient& connection, const Argv& argv) {
+  const Argv receipt{"SET", "receipt" + std::to_string(elements_.size() % kReceipts), argv.back()};
+  const std::vector<Argv> transaction{{"MULTI"}, argv, receipt, {"EXEC"}};
+  const std::vector<Reply> replies = connection.send(transaction);
+  if (replies.size() < transaction.size()) return judge_push(argv, nullptr);
+  const auto error = std::ranges::find_if(replies, &Reply::is_error);
+  return judge_push(argv, error != replies.end() ? &*error : &replies.back().elements().at(0));
 }
 
 // ---- answers -----------------------------------------------------------------------------------

@@ -18,8 +18,10 @@ namespace synchrodb::sim {
 class Queues final : public Workers {
  public:
   // `now`: true time in nanoseconds.
-  // `tag`: in front of every key, so that all are in one slot.
-  Queues(std::uint32_t queues, std::string tag, std::function<std::int64_t()> now);
+  // `tag`: in front of every queue, so that all are in one slot.
+  // `receipt_percent`: so many pushes are transactions that also set a key without the tag.
+  Queues(std::uint32_t queues, std::string tag, std::uint64_t receipt_percent,
+         std::function<std::int64_t()> now);
 
   // To take is BLPOP, BRPOP or BLMPOP; or BLMOVE, to where elements stay.
   End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
@@ -49,6 +51,7 @@ class Queues final : public Workers {
   std::string queue_name(std::size_t queue) const;
   Argv draw_take(RandomStream& random, const std::vector<std::size_t>& queues,
                  const std::string& timeout);
+  End push_with_receipt(RedisClient& connection, const Argv& argv);
   End judge_push(const Argv& argv, const Reply* reply);
   End judge_look(const Reply* reply, std::int64_t begin);
   End judge_take(const Argv& argv, const Reply* reply, Try tried, bool left);
@@ -59,6 +62,7 @@ class Queues final : public Workers {
 
   std::size_t queues_;
   std::string tag_;
+  std::uint64_t receipt_percent_;
   std::function<std::int64_t()> now_;
   std::vector<Element> elements_;
   std::vector<Try> nothing_;  // was told that there is nothing

@@ -141,7 +141,8 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
   }
   if (plan.name == "own-keys") own_keys_ = std::make_unique<OwnKeys>(plan.clients);
   if (plan.name == "queues") {
-    workers_ = std::make_unique<Queues>(plan.keys, witnesses_.one_log ? "" : "{q}", now_);
+    workers_ = std::make_unique<Queues>(plan.keys, witnesses_.one_log ? "" : "{q}",
+                                        values_.receipt_percent, now_);
   }
   if (plan.name == "streams") workers_ = std::make_unique<JobStreams>(plan.keys, now_);
   if (const Repertoire* repertoire = find_repertoire(plan.name)) {

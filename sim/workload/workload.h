@@ -42,6 +42,7 @@ class Workload {
   struct Values {
     std::size_t bytes = 0;       // how long written strings are at least
     std::uint64_t distinct = 0;  // so many are written to registers, again and again; 0: each once
+    std::uint64_t receipt_percent = 0;  // see Queues
   };
 
   // `now`: true time in nanoseconds since the start of the run.

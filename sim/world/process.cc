@@ -381,6 +381,7 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a participant presumed an abort");
   SOMETIMES(false, "a write waited for a lock");
   SOMETIMES(false, "a read waited for a lock");
+  SOMETIMES(false, "a blocking command waited for a lock");
   SOMETIMES(false, "a participant asked for a commit that it had missed");
   reach_mark(mark);
 }

@@ -91,7 +91,8 @@ World::World(const Plan& plan, const RunOptions& options)
       workload_(
           plan.workload,
           Workload::Values{static_cast<std::size_t>(option_value(plan, "value-bytes")),
-                           static_cast<std::uint64_t>(option_value(plan, "distinct-values"))},
+                           static_cast<std::uint64_t>(option_value(plan, "distinct-values")),
+                           static_cast<std::uint64_t>(option_value(plan, "receipt-percent"))},
           [this] { return kernel_.now().ns; }, witnesses()),
       standstill_(oracles_.groups(),
                   StandstillWatch(liveness_budget() / 2 + excused_by_long_commands(plan))),

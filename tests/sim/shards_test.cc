@@ -53,6 +53,20 @@ TEST(Shards, AMoveOfABusyCollectionEndsWithItsEdits) {
   EXPECT_GT(reached, 0);
 }
 
+TEST(Shards, WorkersTakeEachElementOnceBetweenTransactions) {
+  PlanShape shape = sharded(4);
+  shape.workload = "queues";
+  shape.time = seconds(10);
+  shape.options["receipt-percent"] = 100;
+  std::ptrdiff_t reached = 0;
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
+    const RunResult result = run(generate_plan(seed, shape));
+    EXPECT_NE(result.verdict, Verdict::kViolation) << seed << ": " << result.detail;
+    reached += std::ranges::count(result.marks, "a blocking command waited for a lock");
+  }
+  EXPECT_GT(reached, 0);
+}
+
 TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
   int tried = 0;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
