@@ -10,6 +10,7 @@
 
 #include "cmd/cli/cluster/words.h"
 #include "cmd/cli/exit_codes.h"
+#include "cmd/cli/number_range.h"
 #include "cmd/cli/output.h"
 #include "net/log/terminal.h"
 
@@ -69,7 +70,7 @@ void add_flags(CLI::App& app, Options& options, Flags& flags) {
   app.add_flag("-c", options.follow_moved, "follow -MOVED to the node that it names");
   app.add_option("-r", options.repeat, "repeat the command so many times; -1: forever");
   app.add_option("-i", options.interval_seconds, "seconds between repetitions; fractions allowed")
-      ->check(CLI::Range(0.0, 1e6));
+      ->check(number_range(0.0, 1e6));
   app.add_flag("-x", options.last_from_input, "the last argument comes from standard input");
   CLI::Option* json = app.add_flag("--json", flags.json,
                                    "one JSON value a reply (bytes that are not UTF-8: base64)");
@@ -85,10 +86,10 @@ void add_flags(CLI::App& app, Options& options, Flags& flags) {
   app.add_option("--server-name", options.dial.server_name,
                  "what the server's certificate must name (the host)");
   app.add_option("--connect-timeout", flags.connect_timeout, "seconds")
-      ->check(CLI::Range(0.01, 1e6))
+      ->check(number_range(0.01, 1e6))
       ->capture_default_str();
   app.add_option("--timeout", options.timeout_seconds, "seconds that administration may take")
-      ->check(CLI::Range(0.01, 1e6))
+      ->check(number_range(0.01, 1e6))
       ->capture_default_str();
 }
 

@@ -153,6 +153,8 @@ class Changes(Administration):
             (["fault", "clock", "--wall", "1e300h"], "1e300h"), (["status", "now"], "now"),
             (["restore", "f"], "synchrodb-server restore"), (["recover"], "synchrodb-server recover"),
             (["backup"], "file"), (["wait", "--timeout", "x"], "x"),
+            (["wait", "--timeout", "nan"], "nan is not a number"),
+            (["fault", "link", 1, "--loss", "NaN"], "NaN is not a number"),
         ]:
             with self.subTest(words=words):
                 self.assertIn(word, self.refused(*words, code=USAGE))

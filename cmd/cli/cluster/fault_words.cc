@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "cmd/cli/cluster/commands.h"
+#include "cmd/cli/number_range.h"
 
 namespace synchrodb::cli {
 namespace {
@@ -98,7 +99,7 @@ void add_fault_words(CLI::App& cluster, Operator& op, int& exit_code) {
   link->add_option("--delay", arguments->link.delay_ms, "milliseconds")
       ->check(CLI::Range(0U, kMaxDelayMs));
   link->add_option("--loss", arguments->loss_percent, "percent of messages")
-      ->check(CLI::Range(0.0, 100.0));
+      ->check(number_range(0.0, 100.0));
   link->callback([=, &op, &exit_code] { exit_code = link_command(op, *arguments); });
 
   CLI::App* clock = add_word(*fault, op, "fault clock");

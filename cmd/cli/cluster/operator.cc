@@ -1,13 +1,14 @@
 #include "cmd/cli/cluster/operator.h"
 
 #include "cmd/cli/exit_codes.h"
+#include "cmd/cli/number_range.h"
 
 namespace synchrodb::cli {
 
 void Operator::add_flags(CLI::App& word) {
   word.add_flag("--json", json_, "prints one JSON value");
   word.add_option("--timeout", timeout_seconds_, "seconds that it may take")
-      ->check(CLI::Range(0.01, 1e6))
+      ->check(number_range(0.01, 1e6))
       ->capture_default_str();
 }
 
