@@ -103,6 +103,17 @@ class ClusterScript(unittest.TestCase):
         self.assertIn("node 1 ended (signal 9)", self.heard(process, "is back"))
         self.interrupt(process)
 
+    def test_stops_under_a_burst_of_signals(self):
+        # Only some bursts have a signal that interrupts the handler of another.
+        for _ in range(6):
+            process = self.start("--nodes", "1", "--clean")
+            self.heard(process, "Ctrl-C")
+            for _ in range(3000):
+                os.kill(process.pid, signal.SIGTERM)
+            process.wait(SECONDS)
+            with self.assertRaises(ConnectionRefusedError):
+                resp_call(self.port, "PING")
+
     def test_can_be_interrupted_before_the_nodes_serve(self):
         binaries = self.folder.with_name("bin")
         binaries.mkdir()
