@@ -107,7 +107,7 @@ struct RpcTransport::Link final : kj::TaskSet::ErrorHandler {
   bool own_is_lower;  // the id of this node is the lower one
   kj::Own<kj::TaskSet> calls;
   kj::TaskSet calls_over_back;
-  kj::TaskSet delayed;  // messages, by an injected fault
+  kj::TaskSet delayed;  // messages and requests, by an injected fault
   Fiber* fiber = nullptr;
   std::unique_ptr<Connection> connection;
   kj::Maybe<PeerRoute> peer = nullptr;

@@ -48,11 +48,8 @@ bool RpcTransport::send(PeerMessage message) {
   }
   std::string frame = encode_frame(message);
   if (link.fault.delay > Duration{}) {
-    link.delayed.add(loop_.timer()
-                         .afterDelay(link.fault.delay.ns * kj::NANOSECONDS)
-                         .then([this, &link, late = std::move(frame)]() mutable {
-                           enqueue(link, std::move(late));
-                         }));
+    link.delayed.add(delay_to(link.node).then(
+        [this, &link, late = std::move(frame)]() mutable { enqueue(link, std::move(late)); }));
     return true;
   }
   enqueue(link, std::move(frame));
@@ -67,6 +64,12 @@ bool RpcTransport::loses(const Link& link) {
 bool RpcTransport::loses_to(NodeId node) {
   const auto it = links_.find(node);
   return it != links_.end() && loses(*it->second);
+}
+
+kj::Promise<void> RpcTransport::delay_to(NodeId node) {
+  const auto it = links_.find(node);
+  if (it == links_.end() || it->second->fault.delay == Duration{}) return kj::READY_NOW;
+  return loop_.timer().afterDelay(it->second->fault.delay.ns * kj::NANOSECONDS);
 }
 
 void RpcTransport::enqueue(Link& link, std::string frame) {

@@ -74,7 +74,7 @@ kj::Promise<void> RpcTransport::PeerService::request(RequestContext context) {
     auto results = context.getResults(capnp::MessageSize{frame->size() / 8 + 16, 0});
     results.setFrame(
         capnp::Data::Reader(reinterpret_cast<const kj::byte*>(frame->data()), frame->size()));
-    return kj::READY_NOW;
+    return transport.delay_to(from);
   });
 }
 

@@ -172,7 +172,14 @@ void RpcTransport::call(NodeId to, ClientRequest request, Instant deadline, Done
   if (!fits_frame(request)) {
     return finish(id, Error{ErrorCode::kUnavailable, "larger than a frame may be"});
   }
-  if (!loses(*it->second)) call_remotely(*it->second, request, id);
+  Link& link = *it->second;
+  if (loses(link)) return;
+  if (link.fault.delay == Duration{}) return call_remotely(link, request, id);
+  // It leaves even if its caller has given up by then: a network would deliver it, too.
+  link.delayed.add(delay_to(to).then([this, &link, id, late = std::move(request)] {
+    if (!link.up()) return finish(id, Error{ErrorCode::kUnavailable, "not connected"});
+    call_remotely(link, late, id);
+  }));
 }
 
 Result<ClientReply> RpcTransport::call_and_wait(Fibers& fibers, NodeId to, ClientRequest&& request,

@@ -32,7 +32,7 @@ namespace synchrodb::net {
 // and answers. Whatever is lost is lost in silence, as on a network that is cut.
 struct LinkFault {
   bool drop = false;
-  Duration delay;  // of messages alone
+  Duration delay;
   std::uint32_t loss_ppm = 0;
 };
 
@@ -132,6 +132,8 @@ class RpcTransport final : public Transport {
   // Whether an injected fault swallows what is about to be sent.
   bool loses(const Link& link);
   bool loses_to(NodeId node);
+  // Resolves once the injected delay of what is sent now is over.
+  kj::Promise<void> delay_to(NodeId node);
   void shake_hands(Link& link, wire::Node::Client node);
   void enqueue(Link& link, std::string frame);
   void schedule_flush();

@@ -293,6 +293,20 @@ TEST(RpcTransport, OverACutLinkNothingIsAskedAndNothingAnsweredAndNobodyIsTold) 
   });
 }
 
+TEST(RpcTransport, ADelayedLinkDelaysRequestsAndAnswers) {
+  with_two([](TestPeer& low, TestPeer& high) {
+    acquaint(low, high);
+    LinkFault slow;
+    slow.delay = milliseconds(100);
+    low.transport.set_fault(NodeId{2}, slow);
+    for (const auto& [asking, asked] : {std::pair{&low, &high}, std::pair{&high, &low}}) {
+      const Instant before = monotonic_now();
+      EXPECT_EQ(asking->ask(*asked, [] {}), "no idea");
+      EXPECT_GE(monotonic_now() - before, milliseconds(90));
+    }
+  });
+}
+
 TEST(RpcTransport, WhatAnEarlierLeaderWasAskedIsGivenUpWhenAnotherLeads) {
   with_two([](TestPeer& low, TestPeer& high) {
     acquaint(low, high);
