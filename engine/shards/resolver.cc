@@ -4,10 +4,12 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "consensus/defects.h"
 #include "engine/kv/shards/shard_state.h"
+#include "engine/shards/finished.h"
 #include "engine/shards/handover.h"
 
 namespace synchrodb {
@@ -27,30 +29,46 @@ NodeId leader_of(ShardHost& host, GroupId group) {
   return replica != nullptr ? replica->protocol().status().leader : NodeId{};
 }
 
+// The participants that may not have heard the decision.
+std::vector<GroupId> unfinished(ShardHost& host, const TransactionId& id,
+                                const TransactionTable::Decision& decision) {
+  std::vector<GroupId> groups;
+  for (const auto& [group, carried] : decision) {
+    const Replica* replica = host.replica(group);
+    if (replica == nullptr || !has_finished(replica->state_machine(), id, carried)) {
+      groups.push_back(group);
+    }
+  }
+  return groups;
+}
+
 // The steps that end some decided transactions.
 struct Finishes {
   std::map<GroupId, Request> by_group;
-  Request forget;     // for the coordinator, once all of those have succeeded
-  bool full = false;  // there may be more
+  Request forget;           // for the coordinator, once all of those have succeeded
+  std::size_t covered = 0;  // of the transactions that it was asked for
 };
 
-// Of decisions that concern no silent group.
-Finishes next_finishes(const TransactionTable& table,
+// Of the first of `ids`, but for those that wait for a silent group.
+Finishes next_finishes(ShardHost& host, const TransactionTable& table,
+                       std::span<const TransactionId> ids,
                        const std::function<bool(GroupId)>& is_silent) {
   constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
   constexpr std::size_t kBytesOfAStep = 64;
   Finishes batch;
-  std::size_t bytes = 0;
-  for (const auto& [id, decision] : table.decisions()) {
-    if (std::ranges::any_of(decision, is_silent, &TransactionTable::Decision::value_type::first))
-      continue;
-    for (const auto& [group, carried] : decision) {
+  for (std::size_t bytes = 0; bytes < kBatchBytes && batch.covered < ids.size();) {
+    const TransactionId& id = ids[batch.covered++];
+    const auto decision = table.decisions().find(id);
+    if (decision == table.decisions().end()) continue;
+    const std::vector<GroupId> groups = unfinished(host, id, decision->second);
+    if (std::ranges::any_of(groups, is_silent)) continue;
+    for (const GroupId group : groups) {
+      const std::string& carried = decision->second.at(group);
       batch.by_group[group].commands.push_back(finish_of(id, carried));
       bytes += kBytesOfAStep + carried.size();
     }
     batch.forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
-    batch.full = bytes >= kBatchBytes;
-    if (batch.full) break;
+    bytes += kBytesOfAStep;
   }
   return batch;
 }
@@ -110,25 +128,32 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
   return true;
 }
 
-// Most participants have heard from the client already, but the coordinator cannot know. So
-// decisions pile up while this node cannot reach a participant that its clients can.
+// Most participants have heard from the client already. Decisions pile up while this node can
+// neither see that nor reach a participant that its clients can.
 void Resolver::spread_decisions(const Replica& replica) {
+  const auto table = [&]() -> auto& {
+    return replica.state_machine().shards().transactions;
+  };
+  // Later ones wait for the next look: under load there always are some.
+  std::vector<TransactionId> ids;
+  for (const auto& [id, decision] : table().decisions()) ids.push_back(id);
   // Each failure takes a timeout, in which no lock is resolved: one for a node, not for each group.
   std::set<NodeId> silent;
   const auto is_silent = [&](GroupId group) { return silent.contains(leader_of(host_, group)); };
-  for (bool more = true; more && leads(replica);) {
-    Finishes batch = next_finishes(replica.state_machine().shards().transactions, is_silent);
+  for (std::span<const TransactionId> left(ids); !left.empty() && leads(replica);) {
+    Finishes batch = next_finishes(host_, table(), left, is_silent);
     if (batch.forget.commands.empty()) return;
     GroupId failed;
     for (auto& [group, request] : batch.by_group) {
       if (!failed && !succeeds(group, std::move(request))) failed = group;
     }
     if (!failed) {
-      more = succeeds(replica.group(), std::move(batch.forget)) && batch.full;
+      if (!succeeds(replica.group(), std::move(batch.forget))) return;
+      left = left.subspan(batch.covered);
     } else if (hand_over_if_cut_off(env_, client_, replica, {failed})) {
       return env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
-    } else {
-      more = silent.insert(leader_of(host_, failed)).second;
+    } else if (!silent.insert(leader_of(host_, failed)).second) {
+      return;
     }
   }
 }

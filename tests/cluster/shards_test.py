@@ -211,6 +211,19 @@ def key_of(group):
     return next(filter(is_in_group, map(str, range(100_000))))
 
 
+def test_decisions_do_not_pile_up_under_many_clients(cluster_of):
+    keys = [f"key{number}" for number in range(400)]
+    lower, upper = ([key for key in keys if (key_slot(key.encode()) < 8192) == low] for low in (True, False))
+    with cluster_of(3, groups=2, maxmemory="24mb") as cluster, ThreadPoolExecutor(100) as pool:
+        settle(cluster, 2)
+
+        def write(number):
+            client = connect(cluster.nodes[number % 3 + 1])
+            return [answer(client, ["MSET", lower[number], "v" * 20_000, upper[number], 1]) for _ in range(40)]
+        # 2 MB of data, and 80 MB of decisions.
+        assert {reply for replies in pool.map(write, range(100)) for reply in replies} == {b"OK"}
+
+
 def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(cluster_of):
     with cluster_of(3, groups=18) as cluster:
         cluster.wait_for_slots()

@@ -1,11 +1,13 @@
 // Moves and transactions between two state machines, step by step and without consensus.
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <random>
 
 #include "engine/kv/lookahead.h"
 #include "engine/kv/shards/parcel.h"
 #include "engine/kv/shards/session_place.h"
+#include "engine/shards/finished.h"
 #include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {
@@ -203,6 +205,21 @@ TEST_F(TwoGroups, ADecisionCountsAsMemoryUntilItIsForgotten) {
   second_.run(step(Kind::kForget).command());
   EXPECT_GT(held, second_.state().memory_bytes() + 100'000);
   EXPECT_EQ(second_.state().shards().transactions.memory_bytes(), 0U);
+}
+
+TEST_F(TwoGroups, AReplicaShowsThatATransactionIsFinishedOnlyOnceItIs) {
+  open();
+  switch_over();
+  const StateMachine before_the_lock = copy_of(first_);
+  const std::string carried = decide({"MSET", "a", "1", "b", "1"}, Reply::ok());
+  EXPECT_FALSE(has_finished(before_the_lock, transaction_, carried));
+  for (int i = 0; i < 50; ++i) {
+    EXPECT_FALSE(has_finished(first_.state(), transaction_, carried));
+    first_.run({"SET", "c", "raises the version"});
+  }
+  first_.run(step(Kind::kFinish).command(carried));
+  EXPECT_TRUE(has_finished(first_.state(), transaction_, carried));
+  EXPECT_FALSE(has_finished(first_.state(), {kFirstGroup, transaction_.name}, carried));
 }
 
 TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {

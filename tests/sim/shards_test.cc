@@ -83,12 +83,16 @@ using Options = decltype(PlanShape::options);
 const Options kCalmGateways{{"typed-hedge-percent", 0}, {"typed-close-percent", 0}};
 
 // As `run --seed SEED --time 5s --option groups=GROUPS`, with these options.
-RunResult short_run(std::uint64_t seed, std::int64_t groups, const Options& options) {
+Plan short_plan(std::uint64_t seed, std::int64_t groups, const Options& options) {
   PlanShape shape = sharded(groups);
   shape.options.insert(options.begin(), options.end());
   shape.time = seconds(5);
   shape.draw_nodes = shape.draw_rate = true;
-  return run(generate_plan(seed, shape));
+  return generate_plan(seed, shape);
+}
+
+RunResult short_run(std::uint64_t seed, std::int64_t groups, const Options& options) {
+  return run(short_plan(seed, groups, options));
 }
 
 // In this run a node loses its power with a BLMPOP under way, 1.5 s before the last operations.
@@ -98,11 +102,15 @@ TEST(Shards, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
   EXPECT_GT(result.virtual_seconds, 7.5) << "no take has waited in vain: find another seed";
 }
 
-// In this run copies of a dead leader's messages arrive for 11 s, and put off the election.
+// In some runs of this plan copies of a dead leader's messages put off the election by over 10 s.
 TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
-  const RunResult result = short_run(443'822, 4, kCalmGateways);
-  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
-  EXPECT_GT(result.virtual_seconds, 15) << "the election was not put off: find another seed";
+  Plan plan = short_plan(443'822, 4, kCalmGateways);
+  for (plan.noise_key = 1; plan.noise_key <= 500; ++plan.noise_key) {
+    const RunResult result = run(plan);
+    ASSERT_EQ(result.verdict, Verdict::kOk) << plan.noise_key << ": " << result.detail;
+    if (result.virtual_seconds > 15) return;
+  }
+  FAIL() << "the election was never put off: find another seed";
 }
 
 // In this run two nodes stay down, and the client waits for them anew in each group.
