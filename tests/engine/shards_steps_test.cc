@@ -222,6 +222,16 @@ TEST_F(TwoGroups, AReplicaShowsThatATransactionIsFinishedOnlyOnceItIs) {
   EXPECT_FALSE(has_finished(first_.state(), {kFirstGroup, transaction_.name}, carried));
 }
 
+TEST_F(TwoGroups, ATransactionOverGroupsCountsHitsAndMisses) {
+  open();
+  switch_over();
+  first_.run({"SET", "b", "value"});
+  const KeyStatistics before = second_.state().key_statistics();
+  decide({"EXISTS", "a", "b", "b"}, Reply::integer(2));
+  EXPECT_EQ(second_.state().key_statistics().hits - before.hits, 2U);
+  EXPECT_EQ(second_.state().key_statistics().misses - before.misses, 1U);
+}
+
 TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
   struct Ear final : ChangeListener {
     void on_changes(const EntryChanges&) override {}

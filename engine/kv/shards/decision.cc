@@ -74,6 +74,8 @@ class Scratch {
     for (std::size_t i = 0; i < events.size(); ++i) real_.databases.events().add(events[i]);
     if (!defect(Defect::kDecisionDropsMessages)) real_.published = std::move(state_.published);
     real_.announced += state_.announced;
+    real_.statistics.hits += state_.statistics.hits;
+    real_.statistics.misses += state_.statistics.misses;
   }
 
  private:
