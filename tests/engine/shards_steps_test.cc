@@ -232,6 +232,27 @@ TEST_F(TwoGroups, ATransactionOverGroupsCountsHitsAndMisses) {
   EXPECT_EQ(second_.state().key_statistics().misses - before.misses, 1U);
 }
 
+TEST_F(TwoGroups, RandomkeyFindsTheLastServedKeyAmongManyExpiredOnes) {
+  first_.run({"SET", "a", "moves away, and is not purged yet"});
+  open();
+  switch_over();
+  for (int i = 0; i < 100'000; ++i) first_.run({"SET", "{b}" + std::to_string(i), "v", "PX", "10"});
+  first_.tick(1000);
+  const auto draw = [&] {
+    Request request = one_command(ShardStep{Kind::kSurvey}.command());
+    request.commands.push_back({"RANDOMKEY"});
+    bool due = false;
+    const Reply survey = first_.state().read_encoded(encode(request), {}, due);
+    return Reply(survey.elements().at(1).elements().at(1));
+  };
+  const std::clock_t began = std::clock();
+  EXPECT_EQ(draw(), Reply::nil());
+  first_.run({"SET", "c", "stays"});
+  EXPECT_EQ(draw(), Reply::bulk("c"));
+  // A walk through the slot for each key takes a hundred times as long.
+  EXPECT_LT(std::clock() - began, 10 * CLOCKS_PER_SEC);
+}
+
 TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
   struct Ear final : ChangeListener {
     void on_changes(const EntryChanges&) override {}

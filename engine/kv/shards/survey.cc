@@ -33,27 +33,38 @@ Reply keep_keys(Reply found, std::size_t width, const ReadContext& context, Want
   return Reply::array(std::move(keys));
 }
 
-// The first key that has not expired, from a random one on.
-Reply draw_served(const ShardState& shards, const ReadContext& context, std::size_t count) {
-  if (context.statistics != nullptr) ++context.statistics->draws;
-  const std::vector<SlotRange> ranges = shards.map.ranges_of(shards.self);
-  const std::uint64_t start = hash_mix(context.entropy, count);
-  for (std::size_t i = 0; i < count; ++i) {
-    std::size_t rank = (start % count + i) % count;
-    for (const SlotRange slots : ranges) {
-      context.step();
-      const std::size_t before = context.keys.keys_before(slots.first);
-      const std::size_t here = context.keys.keys_before(slots.last + 1U) - before;
-      if (rank >= here) {
-        rank -= here;
-        continue;
-      }
-      const Record& record = context.keys.at_rank(before + rank);
-      if (!context.expired(record)) return Reply::bulk(std::string(record.key()));
-      break;
-    }
+// `rank` counts the keys of `ranges` alone.
+const Record& served_at(const std::vector<SlotRange>& ranges, const ReadContext& context,
+                        std::size_t rank) {
+  std::size_t before = 0;
+  for (const SlotRange slots : ranges) {
+    context.step();
+    before = context.keys.keys_before(slots.first);
+    const std::size_t here = context.keys.keys_before(slots.last + 1U) - before;
+    if (rank < here) break;
+    rank -= here;
   }
-  return Reply::nil();
+  return context.keys.at_rank(before + rank);
+}
+
+// A draw walks through its slot, so if nearly all keys have expired, one scan ends the search.
+Reply draw_served(const ShardState& shards, const ReadContext& context, std::size_t count) {
+  constexpr std::uint64_t kMostDraws = 100;
+  if (context.statistics != nullptr) ++context.statistics->draws;
+  if (count == 0) return Reply::nil();
+  const std::vector<SlotRange> ranges = shards.map.ranges_of(shards.self);
+  std::uint64_t draw = hash_mix(context.entropy, count);
+  for (std::uint64_t i = 0; i < kMostDraws; ++i, draw = hash_mix(draw, i)) {
+    const Record& record = served_at(ranges, context, draw % count);
+    if (!context.expired(record)) return Reply::bulk(std::string(record.key()));
+  }
+  const Record* live = nullptr;
+  context.keys.scan({}, [&](const Record& record) {
+    context.step();
+    if (!context.expired(record) && shards.serves(hash_slot(record.key()))) live = &record;
+    return live == nullptr;
+  });
+  return live != nullptr ? Reply::bulk(std::string(live->key())) : Reply::nil();
 }
 
 // A page ends where another group's slots begin.
