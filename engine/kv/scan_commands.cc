@@ -6,6 +6,7 @@
 #include "engine/kv/numbers.h"
 #include "engine/kv/scan_cursor.h"
 #include "engine/kv/scan_options.h"
+#include "engine/kv/shards/shard_state.h"
 #include "engine/kv/types/replies.h"
 
 namespace synchrodb::commands {
@@ -40,6 +41,17 @@ int coarse_bits(const ReadContext& context) {
   return context.feature_level >= 1 ? kDroppedBits : 0;
 }
 
+// Whether a key is in the range of slots that has the cursor. With several groups a page is cut
+// where that range ends (shards/survey.cc), so to scan on would be wasted.
+auto range_of_cursor(const ReadContext& context, std::string_view cursor) {
+  const bool sharded = context.shards != nullptr && context.shards->in_use();
+  const SlotRange slots =
+      sharded ? context.shards->map.owned_from(slot_of_cursor(cursor).value_or(0)) : SlotRange{};
+  return [last = slots.last](const Record& record) {
+    return last == kHashSlots - 1 || hash_slot(record.key()) <= last;
+  };
+}
+
 }  // namespace
 
 Reply keys(const ReadContext& context, Args args) {
@@ -62,6 +74,7 @@ Reply scan(const ReadContext& context, Args args) {
   if (auto error = parse_scan_options(args.subspan(2), options)) return std::move(*error);
   std::vector<Reply> found;
   std::size_t visited = 0;
+  const auto in_range = range_of_cursor(context, args[1]);
   const ScanCursor rest = context.keys.scan(
       place_of(*cursor),
       [&](const Record& record) {
@@ -71,7 +84,7 @@ Reply scan(const ReadContext& context, Args args) {
         if (asked && !context.expired(record) && options.matches(record.key())) {
           add_element(context.turns, found, bulk(record.key()));
         }
-        return ++visited < options.count;
+        return ++visited < options.count && in_range(record);
       },
       coarse_bits(context));
   std::vector<Reply> reply;
@@ -97,6 +110,7 @@ Reply scan_range(const ReadContext& context, Args args) {
   std::size_t visited = 0;
   std::size_t matched = 0;
   std::size_t bytes = 0;
+  const auto in_range = range_of_cursor(context, args[1]);
   const ScanCursor rest = context.keys.scan(
       place_of(*cursor),
       [&](const Record& record) {
@@ -112,7 +126,7 @@ Reply scan_range(const ReadContext& context, Args args) {
           ++matched;
         }
         return ++visited < kMostVisited && matched < static_cast<std::size_t>(*count) &&
-               bytes < kMostBytes;
+               bytes < kMostBytes && in_range(record);
       },
       coarse_bits(context));
   std::vector<Reply> reply;

@@ -253,6 +253,20 @@ TEST_F(TwoGroups, RandomkeyFindsTheLastServedKeyAmongManyExpiredOnes) {
   EXPECT_LT(std::clock() - began, 10 * CLOCKS_PER_SEC);
 }
 
+TEST_F(TwoGroups, AScanDoesNotWalkOnThroughAnotherGroupsSlots) {
+  first_.run({"SET", "b", "stays"});
+  for (int i = 0; i < 20'000; ++i) first_.run({"SET", "{a}" + std::to_string(i), "not purged yet"});
+  open();
+  switch_over();
+  Request request = one_command(ShardStep{Kind::kSurvey}.command());
+  request.commands.push_back({"SCAN", "0", "COUNT", "1000000"});
+  bool due = false;
+  PauseCount turns;
+  const Reply survey = first_.state().read_encoded(encode(request), {}, due, &turns);
+  EXPECT_EQ(survey.elements().at(1).elements().at(1), Reply::array({Reply::bulk("b")}));
+  EXPECT_EQ(turns.take(), 0U);
+}
+
 TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
   struct Ear final : ChangeListener {
     void on_changes(const EntryChanges&) override {}

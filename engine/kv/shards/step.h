@@ -38,7 +38,7 @@ struct ShardStep {
     // Reads.
     kLayout = 0,   // a bulk: Layout
     kSurvey = 1,   // `number`: only locks up to this index matter (0: all); [Layout, the reply of
-                   // the next command, over the group's own slots]
+                   // the next command, over the group's own slots]; nil for a scan's Layout
     kOutcome = 2,  // `transaction`; what this kFinish of the group `number` must carry, or nil
     // To the first group.
     kPlan = 3,    // a ShardPlan

@@ -87,9 +87,8 @@ Reply scan_served(const ShardState& shards, const ReadContext& context, const Co
 }
 
 // RANDOMKEY answers with the number of keys, too: by it the client weighs the groups.
-Reply survey(const ShardState& shards, const ReadContext& context, Args args) {
-  const CommandSpec& command = *find_command(args[0]);
-  if (command.name.ends_with("scan")) return scan_served(shards, context, command, args);
+Reply survey(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
+             Args args) {
   if (command.name == "keys") {
     return keep_keys(commands::keys(context, args), 1, context,
                      [&](std::uint16_t slot) { return shards.serves(slot); });
@@ -127,9 +126,12 @@ Reply read(MachineState& state, const ReadContext& context, const RequestViews& 
   for (const auto& [id, lock] : shards.transactions.locks()) {
     if (step->number == 0 || lock.since.value <= step->number) return Refusal{}.reply();
   }
-  Reply found = survey(shards, context, next.arguments);
+  const CommandSpec& command = *find_command(next.arguments[0]);
+  const bool scans = command.name.ends_with("scan");
+  Reply found = (scans ? scan_served : survey)(shards, context, command, next.arguments);
   if (Refusal::is(found)) return found;
-  return Reply::array(replies_of(shards.layout(), std::move(found)));
+  // A scan needs no map, and would get one for each of the map's ranges.
+  return Reply::array(replies_of(scans ? Reply::nil() : shards.layout(), std::move(found)));
 }
 
 }  // namespace synchrodb::shard_steps
