@@ -51,9 +51,15 @@ bool LockQueue::must_yield(Instant now, std::uint16_t slot, Ticket ticket) const
 }
 
 bool LockQueue::may_go(Instant now, const SlotUse& use, Ticket ticket) const {
-  const auto yields = [&](std::uint16_t slot) { return must_yield(now, slot, ticket); };
   if (is_locked(use)) return false;
-  return use.kind != SlotUse::Kind::kLock || std::ranges::none_of(use.slots, yields);
+  if (use.kind != SlotUse::Kind::kLock) return true;
+  // One waiter can be first in many lines, and to judge it is to walk over all its slots.
+  std::set<Ticket> passed;
+  return std::ranges::none_of(use.slots, [&](std::uint16_t slot) {
+    const auto line = lines_.find(slot);
+    const bool again = line != lines_.end() && !passed.insert(line->second.first()).second;
+    return again ? gaps_.contains(slot) : must_yield(now, slot, ticket);
+  });
 }
 
 std::unique_ptr<Responder> LockQueue::push(Instant now, Write write) {
@@ -116,15 +122,18 @@ void LockQueue::take_accesses(const Slots& slots, std::vector<Write>& due) {
 void LockQueue::take_locks(Instant now, const Slots& slots, std::vector<Write>& due) {
   Slots promised;  // they count as locked only once their prepares are proposed
   const auto is_promised = [&promised](std::uint16_t slot) { return promised.contains(slot); };
+  std::set<Ticket> judged;  // a waiter is in the line of each of its slots
   for (const std::uint16_t slot : slots) {
     const auto line = lines_.find(slot);
     if (line == lines_.end() || locked_.contains(slot) || is_promised(slot)) continue;
     for (const Ticket ticket : line->second.locks) {
+      if (!judged.insert(ticket).second) continue;
       if (must_yield(now, slot, ticket)) break;
       const SlotUse& use = waiters_.at(ticket).write.use;
       if (!may_go(now, use, ticket) || std::ranges::any_of(use.slots, is_promised)) continue;
       promised.insert(use.slots.begin(), use.slots.end());
       due.push_back(take(ticket));
+      judged.clear();  // others may be first in their lines now
       break;
     }
   }

@@ -1,7 +1,9 @@
 // Who waits for a lock at a leader, and who goes next.
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <initializer_list>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -145,6 +147,20 @@ TEST_F(LockQueueTest, TwoLocksOfOneSlotNeverGoTogether) {
   lock(2, {7, 9});
   lock(3, {8, 9});
   EXPECT_EQ(unlock(1), Numbers{2});
+}
+
+TEST_F(LockQueueTest, WaitersForThousandsOfSlotsAreJudgedQuickly) {
+  Slots many(1000);
+  std::iota(many.begin(), many.end(), 0);
+  const std::clock_t began = std::clock();
+  lock(1, many);
+  lock(2, {5000});
+  lock(3, {many.back(), 5000});
+  for (const int client : {4, 5, 6}) lock(client, many);
+  EXPECT_EQ(unlock(1), Numbers{});
+  EXPECT_EQ(unlock(2), Numbers{3});
+  EXPECT_EQ(unlock(3), Numbers{4});
+  EXPECT_LT(std::clock() - began, 2 * CLOCKS_PER_SEC) << "in cubic time it takes a minute";
 }
 
 TEST_F(LockQueueTest, ALockThatTheStateMachineDidNotGrantIsForgotten) {
