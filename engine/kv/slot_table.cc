@@ -50,6 +50,24 @@ std::size_t skip_smaller(const std::vector<Cell>& cells, std::size_t home, std::
          static_cast<std::size_t>(std::ranges::partition_point(rest, is_smaller) - rest.begin());
 }
 
+// Who erases keys in their order asks for the first one again and again, and the table does not
+// shrink meanwhile. So in a large table an empty first cell keeps, in place of a hash, how many
+// cells at the front are known to be empty. Smaller ones are spared the cache miss.
+template <class Cell>
+bool counts_empty_front(const std::vector<Cell>& cells, std::size_t homes) {
+  return homes >= 4096 && !cells.front().record;
+}
+
+// A few at a time, or a key that comes and goes at the front would cost a walk each time.
+template <class Cell>
+void extend_empty_front(std::vector<Cell>& cells, std::size_t erased) {
+  constexpr std::size_t kMostSteps = 64;
+  std::size_t empty = erased == 0 ? 0 : cells.front().hash;
+  const std::size_t most = std::min(empty + kMostSteps, cells.size());
+  while (empty < most && !cells[empty].record) ++empty;
+  cells.front().hash = empty;
+}
+
 }  // namespace
 
 std::size_t SlotTable::place(std::uint64_t hash, std::string_view key) const {
@@ -118,6 +136,9 @@ Record* SlotTable::insert(std::uint64_t hash, std::unique_ptr<Record> record) {
                      cells_.begin() + static_cast<std::ptrdiff_t>(gap) + 1);
   Record* result = record.get();
   cells_[at] = Cell{hash, std::move(record)};
+  if (counts_empty_front(cells_, homes_)) {
+    cells_.front().hash = std::min<std::uint64_t>(cells_.front().hash, at);
+  }
   ++count_;
   if (is_crowded(gap - at, count_, homes_)) resize(std::size_t{homes_} * 3 / 2);
   return result;
@@ -135,6 +156,7 @@ std::unique_ptr<Record> SlotTable::erase(std::uint64_t hash, std::string_view ke
     cells_[at] = std::move(cells_[next]);
   }
   --count_;
+  if (counts_empty_front(cells_, homes_)) extend_empty_front(cells_, erased);
   // Long before it would grow again.
   if (count_ == 0) {
     cells_ = std::vector<Cell>();
@@ -184,7 +206,8 @@ void SlotTable::resize(std::size_t keys) {
 }
 
 std::size_t SlotTable::lower_bound(std::uint64_t hash) const {
-  return next(skip_smaller(cells_, home(hash), hash));
+  const std::size_t empty = counts_empty_front(cells_, homes_) ? cells_.front().hash : 0;
+  return next(std::max(empty, skip_smaller(cells_, home(hash), hash)));
 }
 
 std::size_t SlotTable::next(std::size_t position) const {

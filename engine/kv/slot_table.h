@@ -61,7 +61,7 @@ class SlotTable {
 
  private:
   struct Cell {
-    std::uint64_t hash = 0;
+    std::uint64_t hash = 0;          // if the first cell is empty, see counts_empty_front()
     std::unique_ptr<Record> record;  // null: the cell is empty
   };
 

@@ -107,6 +107,40 @@ TEST(SlotTable, KeysInHashOrderCostLittleMoreThanInAnyOrder) {
   EXPECT_LT(seconds_to_fill_and_empty(hashes), 10 * in_any_order);
 }
 
+// As the purge after a move.
+TEST(SlotTable, FindsItsFirstKeyQuicklyWhileKeysGoInOrder) {
+  std::vector<std::uint64_t> hashes(400'000);
+  for (std::size_t i = 0; i < hashes.size(); ++i) hashes[i] = KeyRef(std::to_string(i)).hash;
+  const double usual = seconds_to_fill_and_empty(hashes);
+  SlotTable table;
+  for (const std::uint64_t hash : hashes) table.insert(hash, Record::make("k"));
+  std::ranges::sort(hashes);
+  const std::clock_t began = std::clock();
+  for (std::size_t i = 0; i < hashes.size(); ++i) {
+    if (i % 10 == 0) {
+      ASSERT_EQ(table.hash_at(table.lower_bound(0)), hashes[i]);
+    }
+    table.erase(hashes[i], "k");
+  }
+  EXPECT_LT(static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC, 10 * usual);
+}
+
+TEST(SlotTable, FindsKeysThatComeAndGoInItsEmptiedFront) {
+  SlotTable table;
+  std::set<std::uint64_t> hashes;
+  std::uint64_t drawn = 0;
+  const auto add = [&](int shift) {
+    const std::uint64_t hash = KeyRef(std::to_string(++drawn)).hash >> shift;
+    if (hashes.insert(hash).second) table.insert(hash, Record::make("k"));
+  };
+  while (hashes.size() < 20'000) add(0);
+  for (int step = 0; !hashes.empty(); ++step) {
+    if (step % 7 == 0) add(step % 31);
+    ASSERT_EQ(table.hash_at(table.lower_bound(0)), *hashes.begin()) << step;
+    table.erase(hashes.extract(hashes.begin()).value(), "k");
+  }
+}
+
 // What the keyspace's digest must equal, computed from scratch: a keyspace filled in another order.
 std::uint64_t digest_from_scratch(const Keyspace& keys) {
   std::vector<const Record*> records;
