@@ -3,10 +3,10 @@
 import socket
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 
-from shards_support import IN_1, IN_2, IN_3, connect, move, settle
+from shards_support import IN_1, IN_2, IN_3, connect, move, settle, slot_counts
 from wire import resp_request
 
 ALSO_IN_1 = "f"  # another slot than IN_1's
@@ -75,6 +75,25 @@ def slowest_write_after_a_waiters_death(cluster_of):
 def test_a_dead_nodes_waiting_transactions_take_no_lock(cluster_of):
     # Such a lock would stay for more than a second in every try; a busy machine stalls only some.
     assert any(slowest_write_after_a_waiters_death(cluster_of) < 0.9 for _ in range(3))
+
+
+def test_writes_that_wait_for_a_lock_leave_room_for_other_slots(cluster_of):
+    limit = 64
+    with ThreadPoolExecutor(limit + 1) as pool, cluster_of(3, groups=3, max_pending_requests=limit) as cluster:
+        settle(cluster)
+        node, decider = cluster.nodes[cluster.leader_of(1)], cluster.leader_of(3)
+        client, *others = (connect(node) for _ in range(limit + 1))
+        client.call("MSET", IN_1, 0, IN_3, 0)
+        cluster.cut(node.id, decider)  # so the transaction locks its slot in group 1, and gets no further
+        cluster.cut(decider, node.id)
+        pool.submit(connect(node).call, "MSET", IN_1, 1, IN_3, 1)
+        time.sleep(0.1)
+        waiters = [pool.submit(other.call, "INCR", IN_1) for other in others]
+        time.sleep(0.1)
+        assert [client.call("INCR", ALSO_IN_1) for _ in range(20)] == list(range(1, 21))
+        assert not all(waiter.done() for waiter in waiters), "the slot was not locked"
+        cluster.heal()
+        wait(waiters)
 
 
 def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
