@@ -13,7 +13,8 @@ constexpr std::string_view kCutMagic = "SDGS";
 constexpr std::size_t kCutNumberBytes = 8;
 
 constexpr int kCutAttempts = 5;
-// Clients wait meanwhile, and the resolver ends a lock that is much older.
+// For this node's own work under the lock. Clients wait meanwhile, and the resolver ends a lock
+// that is much older.
 constexpr Duration kLongestHold = milliseconds(800);
 constexpr Duration kCatchUpPatience = seconds(5);
 
@@ -103,7 +104,6 @@ class Cutting {
   void pause() { sleep_until(env_.fibers, env_.clock.now() + milliseconds(1)); }
 
   Result<> catch_up(std::uint64_t groups, Duration patience) {
-    const Instant deadline = env_.clock.now() + patience;
     parts_.clear();
     for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
       const Outcome fresh = client_.read_index(id);
@@ -111,6 +111,7 @@ class Cutting {
       parts_.push_back({host_.replica(id), fresh.index});
       if (parts_.back().replica == nullptr) return failure(id, "has not started at this node");
     }
+    const Instant deadline = env_.clock.now() + patience;
     for (const Part& part : parts_) {
       if (part.replica->protocol().status().commit < part.first) hasten(part.replica->group());
       if (await_applied(env_, *part.replica, part.first, deadline - env_.clock.now())) continue;
@@ -137,13 +138,14 @@ class Cutting {
   // lock, then all were locked at that moment, and none has changed since.
   Result<> begin_snapshots(const TransactionId& lock, std::uint64_t groups) {
     const Duration hold = patience_with_all(host_, kLongestHold);
-    const Instant deadline = env_.clock.now() + hold;
     if (Result<> level = catch_up(groups, hold); !level) return level;
+    // Round trips do not count: another attempt would take as many.
+    const Instant deadline = env_.clock.now() + hold;
     for (Part& part : parts_) {
       const Replica& replica = *part.replica;
       if (!begin_snapshot(part, deadline)) return failure(replica.group(), "began no snapshot");
       if (replica.state_machine().shards().transactions.find_lock(lock) == nullptr) {
-        return failure(replica.group(), "was unlocked too early");
+        return failure(replica.group(), "was unlocked too early (see lock-patience-ms)");
       }
       part.last = replica.state_machine().applied();
     }

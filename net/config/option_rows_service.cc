@@ -51,6 +51,15 @@ constexpr std::array kRows{
                .help = "time for a command to be decided. A read that takes longer is answered "
                        "with an error; a write whose outcome is then unknown closes the "
                        "connection, because an error would say that it was not applied"},
+    OptionSpec{.name = "lock-patience-ms",
+               .group = kRequests,
+               .domain = integer(1'000, 60'000),
+               .field = at<&S::requests, &RequestSettings::lock_patience_ms>,
+               .unit = "ms",
+               .example = "4000",
+               .help = "with several groups, a transaction, flush or backup is aborted once it has "
+                       "held a lock for one to two of these. Raise it on every node of a slow "
+                       "network; the locks of a node that dies then last longer"},
     OptionSpec{.name = "notify-keyspace-events",
                .group = kRequests,
                .domain = kText,

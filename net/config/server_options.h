@@ -99,6 +99,7 @@ struct RequestSettings {
   FollowerMode follower_mode = FollowerMode::kForward;
   PipelineOrder pipeline_order = PipelineOrder::kStrict;
   std::int64_t command_timeout_ms = 5'000;
+  std::int64_t lock_patience_ms = 1'000;
   EventChoice notify_keyspace_events;
 
   bool operator==(const RequestSettings&) const = default;

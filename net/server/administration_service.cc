@@ -91,6 +91,7 @@ Client AdministrationService::make_client(Duration patience,
   options.group = kFirstGroup;
   options.call_timeout = patience;
   options.attempt_timeout = of_an_attempt.value_or(options.attempt_timeout);
+  options.patience_growth = 2;  // or a slow network fails every attempt
   return Client(parts_.clock, parts_.loop, parts_.transport, parts_.random, options,
                 {parts_.identity.node});
 }

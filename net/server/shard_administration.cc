@@ -145,7 +145,10 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
 }
 
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
-  Client client(parts.clock, parts.loop, parts.transport, parts.random, {}, {parts.identity.node});
+  ClientOptions options;
+  options.patience_growth = 2;  // or a slow network fails every attempt
+  Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
+                {parts.identity.node});
   const Outcome outcome = client.run_step(kFirstGroup, std::move(step));
   if (outcome.kind == Outcome::Kind::kUnknown) {
     return Error{ErrorCode::kTimeout,

@@ -96,6 +96,18 @@ def test_writes_that_wait_for_a_lock_leave_room_for_other_slots(cluster_of):
         wait(waiters)
 
 
+def test_backups_and_moves_work_over_a_slow_network_with_more_lock_patience(cluster_of, tmp_path):
+    with cluster_of(3, groups=3, election_timeout_ms=2000, lock_patience_ms=5000) as cluster:
+        settle(cluster)
+        follower = cluster.nodes[cluster.leader_of(2)]
+        for node in cluster.nodes:
+            cluster.fault(node, "link", "all", "--delay", 150)
+        follower.cli("cluster", "backup", tmp_path / "backup")
+        follower.cli("cluster", "move", 0, 2, "--no-wait")
+        cluster.heal()
+        cluster.wait(lambda: slot_counts(cluster) == [5461, 5462, 5461], "the slot has moved")
+
+
 def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
     def increment(number):
         client = connect(sharded.nodes[number % 3 + 1])

@@ -197,6 +197,7 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
                      .snapshot_chunk_kb = 17,
                      .compaction_tail = 9};
   options.limits.max_pending_requests = 13;
+  options.requests.lock_patience_ms = 4000;
   const NodeOptions node = node_options(options);
   EXPECT_EQ(node.raft.heartbeat_interval, milliseconds(11));
   EXPECT_EQ(node.raft.election_timeout, milliseconds(222));
@@ -222,6 +223,7 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.replica.snapshot.policy.every_bytes, 3U << 20);
   EXPECT_EQ(node.replica.snapshot.policy.growth_percent, 15U);
   EXPECT_EQ(node.replica.max_pending_requests, 13U);
+  EXPECT_EQ(node.steward.lock_patience, seconds(4));
   EXPECT_TRUE(node.replica.repeated_writes_wait);
 }
 
