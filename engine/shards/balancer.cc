@@ -15,6 +15,18 @@ constexpr Duration kBetweenLooks = milliseconds(100);
 // A handover holds up the group's clients, and the other nodes must hear of it before the next.
 constexpr Duration kBetweenHandovers = milliseconds(500);
 constexpr Duration kLongestBetweenHandovers = seconds(30);
+// While a group is written to, a learner with a slow link or disk always trails by some time.
+constexpr Duration kLongestLearnerLag = seconds(1);
+
+// Whether a learner that is to vote answers and has a part of the log, but not yet `entry`.
+bool learner_trails(const Replica& replica, const Configuration& wanted, Index entry) {
+  const Configuration& own = replica.protocol().configuration();
+  if (own.learners.empty()) return false;
+  return std::ranges::any_of(replica.protocol().peers(), [&](const PeerStatus& peer) {
+    const bool is_to_vote = !own.is_voter(peer.node) && wanted.is_voter(peer.node);
+    return is_to_vote && peer.active && peer.match && peer.match < entry;
+  });
+}
 
 // `own` must have a voter that `wanted` lacks. One that does not answer goes first: the others are
 // needed for the changes to come.
@@ -72,8 +84,16 @@ Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
 void Balancer::look() {
   if (env_.clock.now() < next_look_) return;
   next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
+  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Instant deadline = env_.clock.now() + kLongestLearnerLag;
   for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
-    if (host_.summary(i).leads) follow_first_group(*host_.replicas()[i]);
+    if (!host_.summary(i).leads) continue;
+    const Replica& replica = *host_.replicas()[i];
+    while (i < committed_.size() && env_.clock.now() < deadline &&
+           learner_trails(replica, first.configuration(), committed_[i])) {
+      sleep_until(env_.fibers, env_.clock.now() + kBetweenLooks);
+    }
+    if (leads(replica)) follow_first_group(replica);
   }
   share_leadership();
   committed_.resize(host_.replicas().size());

@@ -67,6 +67,23 @@ def test_all_groups_follow_a_change_of_members(sharded, seed):
     print(load.verify())
 
 
+def test_a_distant_node_gets_its_vote_in_a_busy_group(sharded):
+    fourth, client = sharded.new_node(4, via=1), connect(sharded.nodes[sharded.leader_of(2)])
+    # A node knows of a link, and can delay it, only once it has heard of the peer.
+    sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc, "--learner")
+    sharded.wait(lambda: len(layout(fourth)["groups"]) == 3, "it has all groups")
+    for near in 1, 2, 3:
+        sharded.link(near, 4, delay_ms=100)
+        sharded.link(4, near, delay_ms=100)
+    with ThreadPoolExecutor() as pool:
+        added = pool.submit(sharded.nodes[1].cli, "cluster", "add", 4, fourth.rpc, "--timeout", 20)
+        while not added.done():
+            client.call("SET", IN_2, "busy")
+            time.sleep(0.005)
+        added.result()
+    assert [group["voters"] for group in layout(sharded.nodes[1])["groups"]] == [[1, 2, 3, 4]] * 3
+
+
 def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(sharded):
     node, stop = sharded.nodes[1], threading.Event()
     client = connect(node)
