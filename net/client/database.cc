@@ -51,6 +51,7 @@ struct Call {
   Reason reason = Reason::kNone;
   std::size_t too_old = 0;  // answers of nodes whose release does not have the operation
   bool seek_upgraded_node = true;
+  kj::Duration patience = 0 * kj::SECONDS;  // for the next attempt, if more than the usual
 
   // What there is to say when there will be no other attempt.
   Answer given_up() const {
@@ -223,7 +224,8 @@ kj::Promise<A> Database::State::pursue(kj::Own<Call<A>> call) {
 template <class A>
 kj::Promise<A> Database::State::attempt(kj::Own<Call<A>> call,
                                         kj::Own<NodeLink::Connection> connection) {
-  const kj::TimePoint until = std::min(call->deadline, now() + options.attempt_timeout);
+  call->patience = std::max(call->patience, options.attempt_timeout);
+  const kj::TimePoint until = std::min(call->deadline, now() + call->patience);
   const WriteName name = call->name != nullptr ? *call->name : WriteName();
   auto sent = dialer.timer().timeoutAt(until, call->send(connection->database, name));
   auto held = std::make_shared<kj::Own<Call<A>>>(kj::mv(call));
@@ -232,9 +234,11 @@ kj::Promise<A> Database::State::attempt(kj::Own<Call<A>> call,
       [this, held, line](Attempted<A>&& attempted) {
         return take<A>(kj::mv(*held), std::move(attempted), **line);
       },
-      [this, held, line](kj::Exception&& exception) -> kj::Promise<A> {
+      [this, held, line, until](kj::Exception&& exception) -> kj::Promise<A> {
         Call<A>& pending = **held;
         pending.why = error_of(exception).message;
+        // Or a slow network would fail every attempt.
+        if (now() >= until) pending.patience = pending.patience * 2;
         if (exception.getType() == kj::Exception::Type::UNIMPLEMENTED) {
           pending.reason = Reason::kUpgrading;
           if (!pending.seek_upgraded_node || ++pending.too_old >= nodes.size()) {

@@ -40,7 +40,7 @@ struct DatabaseOptions {
   std::string password;  // the server's `requirepass`
   // Until a call is answered, or given up.
   kj::Duration call_timeout = 10 * kj::SECONDS;
-  // Until a node that says nothing is given up for another.
+  // Until a node that says nothing is given up for another. Doubles after each timeout.
   kj::Duration attempt_timeout = 3 * kj::SECONDS;
   // Between attempts, while there is no leader.
   kj::Duration pause = 20 * kj::MILLISECONDS;

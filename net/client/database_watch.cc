@@ -57,6 +57,7 @@ class WatchClient final : public DatabaseWatch {
   std::uint64_t next_;  // the first group's first entry that was not told of; 0: from now on
   Position position_;   // that was told last; empty: none yet
   Position begun_after_;
+  kj::Duration patience_ = 0 * kj::SECONDS;  // for a node to begin the watch
   bool started_ = false;
   kj::Own<kj::PromiseFulfiller<std::uint64_t>> begin_;
   kj::ForkedPromise<std::uint64_t> begun_ = nullptr;
@@ -196,7 +197,9 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
   auto gate = std::make_shared<kj::Own<kj::PromiseFulfiller<void>>>(kj::mv(subscribed.fulfiller));
   auto line = std::make_shared<kj::Own<NodeLink::Connection>>(kj::mv(connection));
   auto over = std::make_shared<kj::Promise<void>>(kj::mv(paf.promise));
-  return timer_.timeoutAfter(options_.attempt_timeout, request.send())
+  patience_ = std::max(std::min(patience_, options_.call_timeout), options_.attempt_timeout);
+  const kj::TimePoint until = timer_.now() + patience_;
+  return timer_.timeoutAt(until, request.send())
       .then(
           [this, line, over, gate](auto&& response) -> kj::Promise<void> {
             const Attempt attempt = read_outcome(response.getOutcome());
@@ -205,6 +208,7 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
               link_.give_up(**line);
               return again();
             }
+            patience_ = options_.attempt_timeout;
             const std::uint64_t begin = response.getBegin();
             reach(response.getPosition(), begin - 1);
             if (!response.getComplete()) {
@@ -224,7 +228,9 @@ kj::Promise<void> WatchClient::subscribe(kj::Own<NodeLink::Connection> connectio
                 .then([this, line] { link_.give_up(**line); })
                 .then([this] { return again(); });
           },
-          [this, line](kj::Exception&& exception) {
+          [this, line, until](kj::Exception&& exception) {
+            // The node asks all groups in turn, which a slow network may never allow in time.
+            if (timer_.now() >= until) patience_ = patience_ * 2;
             link_.give_up(**line);
             return link_.worth_another_attempt(exception) ? again() : fail(error_of(exception));
           });

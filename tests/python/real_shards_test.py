@@ -1,5 +1,7 @@
 """LocalCluster, and tests on it, with several groups."""
 
+import itertools
+
 import pytest
 import synchrodb as sdb
 from synchrodb.placement import leaderships, tenures
@@ -38,6 +40,19 @@ def cluster():
 def test_the_groups_have_their_slots_once_it_has_started(cluster):
     sizes = [sum(last - first + 1 for first, last in each["slots"]) for each in cluster.groups()]
     assert sorted(sizes) == [5461, 5461, 5462]
+
+
+def test_calls_and_watches_outlast_their_first_attempt_on_a_slow_network(cluster):
+    wait_until_leaders_are_spread(cluster)
+    with sdb.Client(cluster.nodes[1].rpc, timeout=30, attempt_timeout=0.1) as client:
+        client.put("a", "old")
+        for source, target in itertools.permutations(cluster.nodes, 2):
+            cluster.link(source, target, delay_ms=40)
+        assert [record.key for record in client.scan("a")] == [b"a"]
+        watched = client.watch(timeout=30)
+        for key in KEY_OF_GROUP.values():
+            client.put(key, "new")
+            assert next(watched)[:3] == ("put", key.encode(), b"new")
 
 
 def test_a_key_of_any_master_counts_as_data():

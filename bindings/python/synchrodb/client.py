@@ -267,9 +267,10 @@ class Client:
 
     `addresses`: `"host:port"` of some nodes' RPC ports, one or several. `password`: the servers'
     `requirepass`. `timeout`: seconds until a call is answered or given up; `attempt_timeout`: until
-    a node that says nothing is given up for another. `tls`, `ca_file` (PEM; empty: the system's),
-    `certificate_file` with `key_file` (for servers that ask for the client's), `server_name` (what
-    the server's certificate must name; empty: the host). It connects when it is first asked.
+    a node that says nothing is given up for another; it doubles each time a call exceeds it.
+    `tls`, `ca_file` (PEM; empty: the system's), `certificate_file` with `key_file` (for servers
+    that ask for the client's), `server_name` (what the server's certificate must name; empty: the
+    host). It connects when it is first asked.
 
     >>> from synchrodb import LocalCluster
     >>> with LocalCluster(1) as cluster, Client(cluster.nodes[1].rpc) as client:
