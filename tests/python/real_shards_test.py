@@ -47,7 +47,7 @@ def test_calls_and_watches_outlast_their_first_attempt_on_a_slow_network(cluster
     with sdb.Client(cluster.nodes[1].rpc, timeout=30, attempt_timeout=0.1) as client:
         client.put("a", "old")
         for source, target in itertools.permutations(cluster.nodes, 2):
-            cluster.link(source, target, delay_ms=40)
+            cluster.link(source, target, delay_ms=60)  # one round trip exceeds an attempt
         assert [record.key for record in client.scan("a")] == [b"a"]
         watched = client.watch(timeout=30)
         for key in KEY_OF_GROUP.values():
