@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""The CPU time that it takes this machine to supply a fresh page of memory. No program can pause in the
-middle of that, so the longest one is a lower bound for the longest turn of a node that allocates.
+"""The CPU time that it takes this machine to supply a fresh page of memory. No program can pause in
+the middle of that, so the longest one is a lower bound for the longest turn of a node that
+allocates.
 
 usage: page_faults.py [PAGES]    a million by default, which takes 4 GB
 """
@@ -28,8 +29,8 @@ def main() -> None:
     if pages < 1:
         parser.error("pages must be at least 1")
     times = touch(pages)
-    print(f"{pages:,} pages: median {times[pages // 2] / 1e3:.1f} µs, longest {times[-1] / 1e6:.1f} ms, "
-          f"{sum(ns >= 5e6 for ns in times)} took 5 ms or more")
+    print(f"{pages:,} pages: median {times[pages // 2] / 1e3:.1f} µs, longest "
+          f"{times[-1] / 1e6:.1f} ms, {sum(ns >= 5e6 for ns in times)} took 5 ms or more")
 
 
 if __name__ == "__main__":

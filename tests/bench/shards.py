@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What several groups cost on three nodes of this machine: a move, a backup, a move under load, a
-transaction and a read over two groups, transactions on the same keys, the throughput of plain and of cluster clients
-beside one group, and many idle groups.
+transaction and a read over two groups, transactions on the same keys, the throughput of plain and
+of cluster clients beside one group, and many idle groups.
 
 usage: shards.py [--megabytes 300] [--value-bytes 16000] [--runs 5] [--seconds 3] [--only idle]
 """
@@ -25,7 +25,8 @@ from local_cluster import Binaries, LocalCluster  # noqa: E402
 
 
 def start(options, groups):
-    return LocalCluster(3, Binaries(options.server), options={"groups": groups}, fault_injection=False)
+    return LocalCluster(3, Binaries(options.server), options={"groups": groups},
+                        fault_injection=False)
 
 
 def pin_log_threads(cluster, core):
@@ -38,7 +39,8 @@ def pin_log_threads(cluster, core):
 def settle(cluster, groups):
     def settled():
         seen = json.loads(cluster.nodes[1].cli("cluster", "groups", "--json"))
-        return seen["slots_to_move"] == 0 and len({one["leader"] for one in seen["groups"]} - {0}) == groups
+        leaders = {one["leader"] for one in seen["groups"]} - {0}
+        return seen["slots_to_move"] == 0 and len(leaders) == groups
     cluster.wait(settled, "each group is led by another node", 60)
 
 
@@ -94,19 +96,22 @@ def measure_move(options, value_bytes):
             pin_log_threads(cluster, options.log_core)
         node = cluster.nodes[1]
         node.cli("cluster", "move", "0-16383", 1)
-        benchmark(node, "-t", "set", "-d", value_bytes, "-r", 10**9, "-P", max(32_000 // value_bytes, 1),
+        benchmark(node, "-t", "set", "-d", value_bytes, "-r", 10**9,
+                  "-P", max(32_000 // value_bytes, 1),
                   "-n", options.megabytes * 10**6 // value_bytes)
         time.sleep(options.seconds)
         megabytes = node.call("DBSIZE") * value_bytes / 1e6
         write = lambda i: ("SET", f"probe{i}", i)  # noqa: E731
         before = latencies(node, write, for_seconds(options.seconds))
-        mover = threading.Thread(target=node.cli, args=("cluster", "move", "0-16383", 2), kwargs={"timeout": 600})
+        mover = threading.Thread(target=node.cli, args=("cluster", "move", "0-16383", 2),
+                                 kwargs={"timeout": 600})
         began = time.monotonic()
         mover.start()
         during = latencies(node, write, mover.is_alive)
         rate = megabytes / (time.monotonic() - began)
-        print(f"a move of {megabytes:.0f} MB in strings of {value_bytes / 1000:g} kB: {rate:.0f} MB/s; p99 of a "
-              f"write {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+        print(f"a move of {megabytes:.0f} MB in strings of {value_bytes / 1000:g} kB: {rate:.0f} "
+              f"MB/s; p99 of a write {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, "
+              f"{max(during):.0f} ms at most")
         measure_backup(cluster, write)
     return rate, p99(during) - p99(before)
 
@@ -118,8 +123,8 @@ def measure_backup(cluster, write):
     began = time.monotonic()
     saver.start()
     during = latencies(cluster.nodes[1], write, saver.is_alive)
-    print(f"a backup of {file.stat().st_size / 1e6:.0f} MB: {time.monotonic() - began:.1f} s; p99 of a "
-          f"write {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+    print(f"a backup of {file.stat().st_size / 1e6:.0f} MB: {time.monotonic() - began:.1f} s; p99 "
+          f"of a write {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
 
 
 def measure_busy_move(options):
@@ -127,7 +132,8 @@ def measure_busy_move(options):
     with start(options, 2) as cluster:
         settle(cluster, 2)
         node = cluster.nodes[1]
-        load = ["-r", "200000", "-P", "16", "SET", "{b}:__rand_int__", "x" * 100]  # in the first group
+        # In the first group.
+        load = ["-r", "200000", "-P", "16", "SET", "{b}:__rand_int__", "x" * 100]
         benchmark(node, "-n", 600_000, *load)
         slot = node.call("CLUSTER", "KEYSLOT", "b")
         with subprocess.Popen(["redis-benchmark", "-p", str(node.port), "-n", "30000000", *load],
@@ -135,7 +141,8 @@ def measure_busy_move(options):
             try:
                 write = lambda i: ("SET", "{b}:probe", i)  # noqa: E731
                 before = latencies(node, write, for_seconds(options.seconds))
-                mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2), kwargs={"timeout": 120})
+                mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2),
+                                         kwargs={"timeout": 120})
                 began, sets = time.monotonic(), sets_at(node)
                 mover.start()
                 during = latencies(node, write, mover.is_alive)
@@ -143,14 +150,16 @@ def measure_busy_move(options):
                 rate = (sets_at(node) - sets) / took
             finally:
                 writers.kill()
-        print(f"a move of one slot under {rate:,.0f} writes a second to it: {took:.1f} s; p99 of a write "
-              f"{p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+        print(f"a move of one slot under {rate:,.0f} writes a second to it: {took:.1f} s; p99 of a "
+              f"write {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, "
+              f"{max(during):.0f} ms at most")
 
 
 def measure_busy_collections(options):
     """One key of a million elements, which 50 clients write to, one command at a time."""
     element = "x" * 88 + "__rand_int__"
-    loads = {"hash": ["HSET", "b", "__rand_int__", element], "sorted set": ["ZADD", "b", "__rand_int__", element],
+    loads = {"hash": ["HSET", "b", "__rand_int__", element],
+             "sorted set": ["ZADD", "b", "__rand_int__", element],
              "list": ["LPUSH", "b", element], "stream": ["XADD", "b", "*", "field", element]}
     for kind, command in loads.items():
         with start(options, 2) as cluster:
@@ -159,20 +168,23 @@ def measure_busy_collections(options):
             load = ["-r", str(10**9), *command]
             benchmark(node, "-n", 1_000_000, "-P", 64, *load)
             write = lambda i: ("SET", "{b}:probe", i)  # noqa: E731
-            with subprocess.Popen(["redis-benchmark", "-p", str(node.port), "-n", "30000000", *load],
+            with subprocess.Popen(["redis-benchmark", "-p", str(node.port), "-n", "30000000",
+                                   *load],
                                   stdout=subprocess.DEVNULL) as writers:
                 try:
                     before = latencies(node, write, for_seconds(options.seconds))
                     slot = node.call("CLUSTER", "KEYSLOT", "b")
-                    mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2), kwargs={"timeout": 300})
+                    mover = threading.Thread(target=node.cli, args=("cluster", "move", slot, 2),
+                                             kwargs={"timeout": 300})
                     began = time.monotonic()
                     mover.start()
                     during = latencies(node, write, mover.is_alive)
                     took = time.monotonic() - began
                 finally:
                     writers.kill()
-        print(f"a move of a busy {kind} of a million elements: {took:.1f} s; p99 of a write to its slot "
-              f"{p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, {max(during):.0f} ms at most")
+        print(f"a move of a busy {kind} of a million elements: {took:.1f} s; p99 of a write to its "
+              f"slot {p99(before):.1f} ms before, {p99(during):.1f} ms meanwhile, "
+              f"{max(during):.0f} ms at most")
 
 
 def sets_at(node):
@@ -180,12 +192,14 @@ def sets_at(node):
 
 
 def measure_transaction(options):
-    """Through every node. Without a pause a transaction also waits for the last one to release its lock."""
+    """Through every node. Without a pause a transaction also waits for the last one to release its
+    lock."""
     with start(options, 2) as cluster:
         settle(cluster, 2)
         for pace, pause in (("2 ms apart", 0.002), ("back to back", 0)):
             one, two = [], []
-            for node in cluster.running():  # "b" and "c" are in the first group, "a" and "d" in the second
+            # "b" and "c" are in the first group, "a" and "d" in the second.
+            for node in cluster.running():
                 for taken, keys in ((one, "bc"), (two, "ba"), (one, "ad"), (two, "cd")):
                     taken += latencies(node, lambda i, keys=keys: ("MSET", keys[0], i, keys[1], i),
                                        for_seconds(options.seconds / 6), pause)
@@ -199,10 +213,12 @@ def measure_contention(options):
     with start(options, 3) as cluster:
         settle(cluster, 3)
         for clients in (1, 8, 50):
-            row = benchmark_row(cluster.nodes[1], "-c", clients, "-n", 1000, "MSET", "a", 1, "b", 1, "c", 1)
-            rate, median, most = (float(row[name]) for name in ("rps", "p50_latency_ms", "max_latency_ms"))
-            print(f"MSET of the same keys in three groups, {clients} at a time: {rate:.0f} a second; "
-                  f"median {median:.0f} ms, slowest {most:.0f} ms")
+            row = benchmark_row(cluster.nodes[1], "-c", clients, "-n", 1000, "MSET", "a", 1, "b", 1,
+                                "c", 1)
+            rate, median, most = (float(row[name])
+                                  for name in ("rps", "p50_latency_ms", "max_latency_ms"))
+            print(f"MSET of the same keys in three groups, {clients} at a time: {rate:.0f} a "
+                  f"second; median {median:.0f} ms, slowest {most:.0f} ms")
 
 
 def measure_reads(options):
@@ -213,9 +229,11 @@ def measure_reads(options):
         one, two = [], []
         for node in cluster.running():
             for taken, keys in ((one, "bc"), (two, "ba"), (one, "ad"), (two, "cd")):
-                taken += latencies(node, lambda _, keys=keys: ("MGET", *keys), for_seconds(options.seconds / 6))
+                taken += latencies(node, lambda _, keys=keys: ("MGET", *keys),
+                                   for_seconds(options.seconds / 6))
         within, over = statistics.median(one), statistics.median(two)
-        print(f"MGET, median: {within:.2f} ms in one group, {over:.2f} ms over two: {over / within:.1f} times")
+        print(f"MGET, median: {within:.2f} ms in one group, {over:.2f} ms over two: "
+              f"{over / within:.1f} times")
 
 
 def measure_throughput(options):
@@ -229,8 +247,8 @@ def measure_throughput(options):
                 settle(cluster, groups)
                 for node in cluster.running():
                     node.call("CONFIG", "SET", *option)
-                rates.append(benchmark(cluster.nodes[cluster.leader()], *flags, "-t", "set", "-r", 100_000,
-                                       "-P", pipeline, "-n", requests))
+                rates.append(benchmark(cluster.nodes[cluster.leader()], *flags, "-t", "set",
+                                       "-r", 100_000, "-P", pipeline, "-n", requests))
         print(f"SET, pipeline {pipeline}: {rates[0]:,.0f} a second with one group; with three, "
               f"{rates[1] / rates[0]:.2f} times for plain clients, {rates[2] / rates[0]:.2f} with "
               f"pipeline-order per-slot, and {rates[3] / rates[0]:.2f} for cluster clients")
@@ -246,7 +264,8 @@ def cpu_seconds(node):
 
 
 def resident_mib(node):
-    return int(Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+    pages = int(Path(f"/proc/{node.process.pid}/statm").read_text().split()[1])
+    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
 def await_rest(cluster, groups):
@@ -255,7 +274,8 @@ def await_rest(cluster, groups):
         seen = groups_at(cluster.nodes[1])
         leaders = [one["leader"] for one in seen["groups"]]
         shares = [leaders.count(node) for node in cluster.nodes]
-        return not seen["slots_to_move"] and sum(shares) == groups and max(shares) - min(shares) <= 1
+        return (not seen["slots_to_move"] and sum(shares) == groups
+                and max(shares) - min(shares) <= 1)
     while not even():
         time.sleep(1)
     time.sleep(15)
@@ -278,25 +298,30 @@ def measure_idle(options):
             await_rest(cluster, groups)
             before = [cpu_seconds(node) for node in cluster.running()]
             time.sleep(options.seconds)
-            cpu = max(cpu_seconds(node) - then for node, then in zip(cluster.running(), before)) / options.seconds
+            cpu = max(cpu_seconds(node) - then
+                      for node, then in zip(cluster.running(), before)) / options.seconds
             memory = max(map(resident_mib, cluster.running()))
-            print(f"idle, {groups} group{'s' * (groups > 1)}: {cpu:.1%} of a core and {memory:.0f} MiB a node; "
-                  f"all led again {fail_over(cluster):.2f} s after a node's death", flush=True)
+            print(f"idle, {groups} group{'s' * (groups > 1)}: {cpu:.1%} of a core and {memory:.0f} "
+                  f"MiB a node; all led again {fail_over(cluster):.2f} s after a node's death",
+                  flush=True)
 
 
 MEASUREMENTS = {"move": measure_moves, "busy-move": measure_busy_move,
                 "busy-collections": measure_busy_collections, "transaction": measure_transaction,
-                "contention": measure_contention, "read": measure_reads, "throughput": measure_throughput,
-                "idle": measure_idle}
+                "contention": measure_contention, "read": measure_reads,
+                "throughput": measure_throughput, "idle": measure_idle}
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--megabytes", type=int, default=300, help="that are moved")
-    parser.add_argument("--value-bytes", type=int, nargs="+", default=[16_000, 1_000], help="of the moved strings")
+    parser.add_argument("--value-bytes", type=int, nargs="+", default=[16_000, 1_000],
+                        help="of the moved strings")
     parser.add_argument("--runs", type=int, default=1, help="of each move, each on a new cluster")
-    parser.add_argument("--log-core", type=int, help="in a move, each node's thread disk-log runs on this core")
-    parser.add_argument("--seconds", type=float, default=3, help="of each measurement of latency or idle time")
+    parser.add_argument("--log-core", type=int,
+                        help="in a move, each node's thread disk-log runs on this core")
+    parser.add_argument("--seconds", type=float, default=3,
+                        help="of each measurement of latency or idle time")
     parser.add_argument("--groups", type=int, default=1000, help="that are idle")
     parser.add_argument("--only", choices=MEASUREMENTS)
     parser.add_argument("--server", help="another synchrodb-server")

@@ -31,7 +31,8 @@ class Balancer:
     def wait_until_moved_on(self, seconds: float) -> None:
         """Until every connection to the first node has been closed."""
         with self._changed:
-            if not self._changed.wait_for(lambda: self._ports[0] not in self._open.values(), seconds):
+            if not self._changed.wait_for(lambda: self._ports[0] not in self._open.values(),
+                                          seconds):
                 raise TimeoutError("connections to the first node are still open")
 
     def _accept(self) -> None:

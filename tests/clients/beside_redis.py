@@ -18,8 +18,9 @@ from wire import resp_request  # noqa: E402
 class Connection:
     """Replies as the text in which tests/data keeps them.
 
-    That text is the same for some types. With `strict`, no two types read alike: a set is ~[…], a push >[…], a
-    verbatim string ="txt:…", and RESP3's null is _, while nil and nil-array are those of RESP2.
+    That text is the same for some types. With `strict`, no two types read alike: a set is ~[…], a
+    push >[…], a verbatim string ="txt:…", and RESP3's null is _, while nil and nil-array are those
+    of RESP2.
     """
 
     def __init__(self, port, strict=False):

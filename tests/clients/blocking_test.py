@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Commands that wait: beside those of Debian's redis-server, and by workers on three nodes whose leader
-dies.
+"""Commands that wait: beside those of Debian's redis-server, and by workers on three nodes whose
+leader dies.
 
 usage: blocking_test.py SERVER
 """
@@ -18,7 +18,8 @@ from beside_redis import BesideRedis, Connection
 from support import FAIL_OVER_SECONDS, ClusterTest, main
 from wire import resp_request
 
-# What waits, what others do then, and what all keys hold in the end. A word with @ is its client's id.
+# What waits, what others do then, and what all keys hold in the end. A word with @ is its client's
+# id.
 CASES = [
     ("BLPOP q 0", ["RPUSH q a b c"]),
     ("BRPOP none q 0", ["RPUSH q a b c"]),
@@ -55,7 +56,8 @@ READERS = [
     ("XREAD BLOCK 0 STREAMS q $", ["XADD q 2-1 b 2"]),
     ("XREAD BLOCK 0 STREAMS s 5", ["XADD s 2-1 b 2", "XADD s 6-1 c 3"]),
     ("XREAD BLOCK 0 STREAMS s $", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "EXEC"]),
-    ("XREAD COUNT 2 BLOCK 0 STREAMS s $", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "XADD s 4-1 d 4", "EXEC"]),
+    ("XREAD COUNT 2 BLOCK 0 STREAMS s $",
+     ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "XADD s 4-1 d 4", "EXEC"]),
     ("XREAD BLOCK 0 STREAMS s $", ["DEL s", "XADD s 1-0 b 2", "XADD s 2-1 c 3"]),
     ("XREAD BLOCK 0 STREAMS s $", ["SET s text", "DEL s", "XADD s 2-1 b 2"]),
     ("XREAD BLOCK 0 STREAMS q $", ["RENAME s q"]),
@@ -63,7 +65,8 @@ READERS = [
     ("XREAD BLOCK 0 STREAMS s $", ["CLIENT UNBLOCK @ ERROR"]),
     ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["XADD s 2-1 b 2"]),
     ("XREADGROUP GROUP g c BLOCK 60000 NOACK STREAMS s t > >", ["XADD t 2-1 b 2"]),
-    ("XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "EXEC"]),
+    ("XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >",
+     ["MULTI", "XADD s 2-1 b 2", "XADD s 3-1 c 3", "EXEC"]),
     ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >",
      ["MULTI", "XADD s 2-1 b 2", "XREADGROUP GROUP g other STREAMS s >", "EXEC", "XADD s 3-1 c 3"]),
     ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", ["XGROUP DELCONSUMER s g c", "XADD s 2-1 b 2"]),
@@ -76,12 +79,14 @@ READERS = [
 ]
 # These are answered at once, or soon.
 AT_ONCE = [
-    "BLPOP q 0.01", "BRPOP q r 0.01", "BLMOVE q r LEFT LEFT 0.01", "BRPOPLPUSH q r 0.01", "BLMPOP 0.01 1 q LEFT",
-    "BZPOPMIN z 0.01", "BZPOPMAX z 0.01", "BZMPOP 0.01 1 z MIN", "BLPOP full 0", "BLPOP q full 0", "BLPOP text full 0",
-    "BLPOP full text 0", "BZPOPMIN full 0", "BLMOVE full text LEFT LEFT 0", "BLPOP q -1", "BLPOP q x", "BLPOP q inf",
-    "BLPOP q nan", "BLPOP q 1e300", "BLPOP q 1e16", "BLMPOP x 1 q LEFT", "BLMPOP x 0 q LEFT", "BLMPOP 0 1 q UP",
-    "BLMPOP 0 1 full LEFT COUNT 0", "BLMOVE q r UP LEFT x", "BLMOVE text r LEFT LEFT x", "BZMPOP 0 1 z UP", "BLPOP q",
-    "BLMOVE q r LEFT LEFT", "BZMPOP 0 2 z MIN", "MULTI", "BLPOP q 0", "BLMOVE q r LEFT LEFT 0", "BLMPOP 0 1 q LEFT",
+    "BLPOP q 0.01", "BRPOP q r 0.01", "BLMOVE q r LEFT LEFT 0.01", "BRPOPLPUSH q r 0.01",
+    "BLMPOP 0.01 1 q LEFT", "BZPOPMIN z 0.01", "BZPOPMAX z 0.01", "BZMPOP 0.01 1 z MIN",
+    "BLPOP full 0", "BLPOP q full 0", "BLPOP text full 0", "BLPOP full text 0", "BZPOPMIN full 0",
+    "BLMOVE full text LEFT LEFT 0", "BLPOP q -1", "BLPOP q x", "BLPOP q inf", "BLPOP q nan",
+    "BLPOP q 1e300", "BLPOP q 1e16", "BLMPOP x 1 q LEFT", "BLMPOP x 0 q LEFT", "BLMPOP 0 1 q UP",
+    "BLMPOP 0 1 full LEFT COUNT 0", "BLMOVE q r UP LEFT x", "BLMOVE text r LEFT LEFT x",
+    "BZMPOP 0 1 z UP", "BLPOP q", "BLMOVE q r LEFT LEFT", "BZMPOP 0 2 z MIN", "MULTI", "BLPOP q 0",
+    "BLMOVE q r LEFT LEFT 0", "BLMPOP 0 1 q LEFT",
     "BZPOPMIN z 0", "BLPOP full 0", "BRPOPLPUSH q r 0", "EXEC",
     "XREAD BLOCK 10 STREAMS s $", "XREAD BLOCK 0 STREAMS s t 0 0", "XREAD BLOCK 0 STREAMS text $",
     "XREAD BLOCK -1 STREAMS s $", "XREAD BLOCK 0.5 STREAMS s $", "XREAD BLOCK 0 STREAMS s >",
@@ -93,7 +98,8 @@ AT_ONCE = [
 LOOKS = [
     *(look for key in ("q", "r", "z", "other", "full")
       for look in (f"LRANGE {key} 0 -1", f"ZRANGE {key} 0 -1 WITHSCORES")),
-    *(look for key in ("s", "t") for look in (f"XRANGE {key} - +", f"XINFO GROUPS {key}", f"XPENDING {key} g")),
+    *(look for key in ("s", "t")
+      for look in (f"XRANGE {key} - +", f"XINFO GROUPS {key}", f"XPENDING {key} g")),
 ]
 
 
@@ -105,7 +111,8 @@ class BesideRedisTest(BesideRedis):
     def setUp(self):
         for port in (self.port, self.redis_port):
             self.connect(port).call([b"FLUSHALL"])
-        self.connect(self.redis_port).call(words("CONFIG SET hz 500"))  # or it ends a wait 100 ms late
+        # Otherwise Redis ends a wait 100 ms late.
+        self.connect(self.redis_port).call(words("CONFIG SET hz 500"))
 
     def wait_until_blocked(self, connection, clients):
         """Until so many wait; a command that waits is not answered with that."""
@@ -142,7 +149,8 @@ class BesideRedisTest(BesideRedis):
                 connection = self.connect(port, strict=True)
                 connection.call([b"HELLO", protocol])
                 connection.calls([words(call) for call in
-                                  ("FLUSHALL", "SET text x", "RPUSH full a b c d e f g h i j", *STREAMS)])
+                                  ("FLUSHALL", "SET text x", "RPUSH full a b c d e f g h i j",
+                                   *STREAMS)])
                 answers.append([connection.call(words(call)) for call in AT_ONCE])
             for call, theirs, ours in zip(AT_ONCE, *answers):
                 with self.subTest(call=call, protocol=protocol):
@@ -160,7 +168,8 @@ class BesideRedisTest(BesideRedis):
             other.call([b"CLIENT", b"KILL", b"ID", waiters[3].id.encode()])
             self.wait_until_blocked(other, 3)
             other.call([b"RPUSH", b"q", b"a", b"b", b"c", b"d"])
-            self.assertEqual([waiters[i].read() for i in (0, 2, 4)], ['["q", "a"]', '["q", "b"]', '["q", "c"]'])
+            self.assertEqual([waiters[i].read() for i in (0, 2, 4)],
+                             ['["q", "a"]', '["q", "b"]', '["q", "c"]'])
             self.assertEqual(other.call([b"LRANGE", b"q", b"0", b"-1"]), '["d"]')
 
 
@@ -176,7 +185,8 @@ class Workers(ClusterTest):
         self.failures = []
 
     def connect(self, node):
-        return redis.Redis(port=self.ports[node], decode_responses=True, socket_timeout=2 * FAIL_OVER_SECONDS)
+        return redis.Redis(port=self.ports[node], decode_responses=True,
+                           socket_timeout=2 * FAIL_OVER_SECONDS)
 
     def finish(self, job):
         with self.lock:
@@ -232,8 +242,10 @@ class Workers(ClusterTest):
         leader = self.cluster.leader()
         alive = [node for node in range(3) if node != leader]
         takers = [self.start(self.take, node) for node in alive * 2]
-        movers = [self.start(self.take_safely, number, node) for number, node in enumerate([leader, leader, *alive])]
-        pushers = [self.start(self.push, node, [f"{node}-{i}" for i in range(self.JOBS // 2)]) for node in alive]
+        movers = [self.start(self.take_safely, number, node)
+                  for number, node in enumerate([leader, leader, *alive])]
+        pushers = [self.start(self.push, node, [f"{node}-{i}" for i in range(self.JOBS // 2)])
+                   for node in alive]
         while self.count() < self.JOBS / 4 and not self.failures:
             time.sleep(0.002)
         self.cluster.kill_leader()
@@ -256,7 +268,8 @@ class Workers(ClusterTest):
 
     def test_a_leader_that_stops_sends_its_clients_away_and_the_others_wait_on(self):
         leader = self.cluster.leader()
-        waiting = [socket.create_connection(("127.0.0.1", port), FAIL_OVER_SECONDS) for port in self.ports]
+        waiting = [socket.create_connection(("127.0.0.1", port), FAIL_OVER_SECONDS)
+                   for port in self.ports]
         for node, one in enumerate(waiting):
             self.addCleanup(one.close)
             one.sendall(resp_request(b"BLPOP", b"q", b"0"))
@@ -286,7 +299,8 @@ class Workers(ClusterTest):
         return waiters
 
     def let_waiters_reach_the_leader(self, nodes, seconds):
-        """No node shows the leader's queue. Writes go the same way, and are slow when the machine or a disk is."""
+        """No node shows the leader's queue. Writes go the same way, and are slow when the machine
+        or a disk is."""
         clients = [self.connect(node) for node in nodes]
         for _ in range(4):
             for client in clients:
@@ -299,7 +313,8 @@ class Workers(ClusterTest):
         client.rpush("q", 0)
         client.rpush("q", 1)
         client.rpush("q", *range(2, len(waiters)), "left")
-        self.assertEqual([waiter.read() for waiter in waiters], [f'["q", "{i}"]' for i in range(len(waiters))])
+        self.assertEqual([waiter.read() for waiter in waiters],
+                         [f'["q", "{i}"]' for i in range(len(waiters))])
         self.assertEqual(client.lrange("q", 0, -1), ["left"])
 
     def test_who_has_waited_longest_goes_first_at_whichever_node(self):
@@ -310,7 +325,8 @@ class Workers(ClusterTest):
     def test_who_has_waited_longest_goes_first_under_the_next_leader(self):
         leader = self.cluster.leader()
         one, other = (leader + 1) % 3, (leader + 2) % 3
-        # Whichever of the two leads next, its own waiters are back first, and some have waited less.
+        # Whichever of the two leads next, its own waiters are back first, and some have waited
+        # less.
         waiters = self.line_up([one, other, leader, other, one, other, one])
         self.cluster.kill(leader)
         del waiters[2]  # it went with its node, and takes nothing
@@ -321,7 +337,8 @@ class Workers(ClusterTest):
         count = 2000
         _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-        sockets = [socket.create_connection(("127.0.0.1", self.ports[i % 3]), 30) for i in range(count)]
+        sockets = [socket.create_connection(("127.0.0.1", self.ports[i % 3]), 30)
+                   for i in range(count)]
         for one in sockets:
             self.addCleanup(one.close)
             one.sendall(resp_request(b"BLPOP", b"q", b"0"))
@@ -336,7 +353,9 @@ class Workers(ClusterTest):
             selector.register(one, selectors.EVENT_READ)
         replies = {}
         while len(replies) < count:
-            for key, _ in selector.select(FAIL_OVER_SECONDS) or self.fail(f"only {len(replies)} were served"):
+            ready = selector.select(FAIL_OVER_SECONDS)
+            self.assertTrue(ready, f"only {len(replies)} were served")
+            for key, _ in ready:
                 replies[key.fileobj] = key.fileobj.recv(100)
                 selector.unregister(key.fileobj)
         elements = {int(reply.split(b"\r\n")[4]) for reply in replies.values()}

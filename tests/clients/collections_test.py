@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Hashes, sets, lists and sorted sets of redis-py on three nodes: at every node, after a fail-over, and
-after all nodes have started again from their snapshots.
+"""Hashes, sets, lists and sorted sets of redis-py on three nodes: at every node, after a fail-over,
+and after all nodes have started again from their snapshots.
 
 usage: collections_test.py SERVER
 """
@@ -30,14 +30,18 @@ class Collections(RedisPyTest):
         self.assertEqual(client.hgetall("user:1"), {"name": "Ann", "visits": "3"})
         self.assertEqual(client.smembers("tags"), {"a", "b", "c"})
         self.assertEqual(client.lrange("jobs", 0, -1), ["one", "two", "three"])
-        self.assertEqual(client.zrange("scores", 0, -1, withscores=True), [("bob", 1), ("cem", 2), ("ann", 3.5)])
+        self.assertEqual(client.zrange("scores", 0, -1, withscores=True),
+                         [("bob", 1), ("cem", 2), ("ann", 3.5)])
         self.assertEqual(client.hgetall("large"), {f"field{i}": str(i) for i in range(LARGE)})
         self.assertEqual(client.hmget("copy", "field7", "field8"), ["other", "8"])
-        self.assertEqual(client.zrevrange("ranking", 0, 1), [f"player{LARGE - 1}", f"player{LARGE - 2}"])
-        self.assertEqual(client.lrange("queue", LARGE - 3, -1), [str(i) for i in range(LARGE - 3, LARGE)])
+        self.assertEqual(client.zrevrange("ranking", 0, 1),
+                         [f"player{LARGE - 1}", f"player{LARGE - 2}"])
+        self.assertEqual(client.lrange("queue", LARGE - 3, -1),
+                         [str(i) for i in range(LARGE - 3, LARGE)])
         self.assertEqual([client.type(key) for key in ("large", "tags", "queue", "ranking")],
                          ["hash", "set", "list", "zset"])
-        self.assertEqual([client.object("encoding", key) for key in ("user:1", "large", "queue", "ranking")],
+        self.assertEqual([client.object("encoding", key)
+                          for key in ("user:1", "large", "queue", "ranking")],
                          ["listpack", "hashtable", "quicklist", "skiplist"])
 
     def test_they_outlive_the_leader_and_restarts(self):
@@ -73,7 +77,8 @@ class Collections(RedisPyTest):
         gone = set(client.spop("lots", 300))
         self.assertEqual(len(gone), 300)
         for node in range(3):
-            self.assertEqual(self.connect(node).smembers("lots"), {str(i) for i in range(1000)} - gone)
+            self.assertEqual(self.connect(node).smembers("lots"),
+                             {str(i) for i in range(1000)} - gone)
 
     def test_a_watched_hash_that_changes_ends_the_transaction(self):
         client, other = self.connect(0), self.connect(1)

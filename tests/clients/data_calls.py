@@ -1,14 +1,15 @@
-"""Calls of every command that reads or writes keys, made up from the syntax that Redis itself tells (COMMAND DOCS),
-and the keys that they are asked of.
+"""Calls of every command that reads or writes keys, made up from the syntax that Redis itself tells
+(COMMAND DOCS), and the keys that they are asked of.
 
-A sound call has arguments that suit the command, the keys and each other. A wild one has anything that suits an
-argument's name, and is an error more often than not.
+A sound call has arguments that suit the command, the keys and each other. A wild one has anything
+that suits an argument's name, and is an error more often than not.
 """
 
 import json
 import subprocess
 
-GROUPS = ("string", "generic", "hash", "set", "list", "sorted-set", "bitmap", "stream", "hyperloglog", "geo")
+GROUPS = ("string", "generic", "hash", "set", "list", "sorted-set", "bitmap", "stream",
+          "hyperloglog", "geo")
 # They tell of what is each server's own: its bytes, cursors and replicas.
 LEFT_OUT = {"object", "wait", "dump", "restore", "restore-asking", "scan"}
 # All that Redis has in these groups and our server lacks.
@@ -16,8 +17,8 @@ MISSING = {"migrate", "pfdebug", "pfselftest"}
 
 # What every case begins with: each type, small and large.
 SETUP = [
-    ["MSET", "text", "hello", "number", "10", "other", "yellow", "w:a", "3", "w:b", "1", "w:c", "2", "w:1", "9",
-     "w:2", "8", "w:3", "7"],
+    ["MSET", "text", "hello", "number", "10", "other", "yellow", "w:a", "3", "w:b", "1", "w:c", "2",
+     "w:1", "9", "w:2", "8", "w:3", "7"],
     ["HSET", "hash", "a", "1", "b", "2.5", "c", "x"],
     ["HSET", "longhash", "a", "x" * 65, "b", "7"],
     ["SADD", "set", "1", "2", "3"],
@@ -28,7 +29,8 @@ SETUP = [
     ["ZADD", "names", "0", "a", "0", "b", "0", "c", "0", "x" * 65],
     ["EXPIRE", "hash", "5000"],
     ["EXPIRE", "other", "5000"],
-    ["GEOADD", "places", "13.36", "38.11", "a", "15.08", "37.5", "b", "-179.99", "5", "c", "179.99", "5.01", "d"],
+    ["GEOADD", "places", "13.36", "38.11", "a", "15.08", "37.5", "b", "-179.99", "5", "c", "179.99",
+     "5.01", "d"],
     ["PFADD", "counted", "a", "b", "c"],
     *[["XADD", "stream", f"{i}-1", "a", str(i), "b", "x"] for i in range(1, 8)],
     ["XGROUP", "CREATE", "stream", "g", "0"],
@@ -38,11 +40,13 @@ SETUP = [
     ["XADD", "events", "3-1", "c", "y"],
     ["XGROUP", "CREATE", "events", "g", "0"],
 ]
-KEYS = ["text", "number", "other", "hash", "longhash", "set", "words", "list", "longlist", "zset", "names", "places",
-        "counted", "stream", "events", "none"]
-OF_GROUP = {"string": ["text", "number", "other"], "bitmap": ["text", "number", "other"], "hash": ["hash", "longhash"],
+KEYS = ["text", "number", "other", "hash", "longhash", "set", "words", "list", "longlist", "zset",
+        "names", "places", "counted", "stream", "events", "none"]
+OF_GROUP = {"string": ["text", "number", "other"], "bitmap": ["text", "number", "other"],
+            "hash": ["hash", "longhash"],
             "set": ["set", "words"], "list": ["list", "longlist"], "sorted-set": ["zset", "names"],
-            "stream": ["stream", "stream", "stream", "events"], "hyperloglog": ["counted"], "geo": ["places"]}
+            "stream": ["stream", "stream", "stream", "events"], "hyperloglog": ["counted"],
+            "geo": ["places"]}
 COMBINE_SETS = ("zunion", "zinter", "zdiff")  # they take plain sets too
 
 MEMBERS = ["a", "b", "c", "d", "1", "2", "", "new", "x" * 65]
@@ -51,57 +55,71 @@ NUMBERS = ["0", "1", "2", "2.5", "-1", "3.0e3", "inf", "-inf", "(1", "(2", "nan"
 STREAM_IDS = ["0", "1-1", "2-1", "5", "7-1", "9-*", "8-0", "-", "+", "(3-1", "$", ">", "x"]
 SCORES = ["-inf", "+inf", "0", "1", "2", "(1", "(2", "3.5", "x"]
 NAMES = ["-", "+", "[a", "(a", "[b", "(c", "[zz", "b"]
-ENTRIES = ["1-1", "2-1", "3-1", "4-1", "5-1", "9-1"]  # pending, deleted, not delivered yet, never added
+# Pending, deleted, not delivered yet, never added.
+ENTRIES = ["1-1", "2-1", "3-1", "4-1", "5-1", "9-1"]
 PLACES = ["a", "b", "c", "d"]
 LENGTHS = ["5", "200", "400", "20000", "700000"]
 
 # Values by an argument's name, or by "command name" where that command means something else by it.
 SOUND = {
-    "cursor": ["0"], "count": ["1", "2", "3", "10"], "limit": ["0", "1", "2"], "offset": ["0", "1", "2", "7"],
-    "score": ["0", "1", "2", "2.5", "-1", "3.0e3", "inf"], "weight": ["1", "2", "0.5", "-1", "0", "inf"],
-    "field": MEMBERS, "member": MEMBERS, "element": MEMBERS, "pivot": MEMBERS[:3], "value": [*MEMBERS, "3", "4.5"],
+    "cursor": ["0"], "count": ["1", "2", "3", "10"], "limit": ["0", "1", "2"],
+    "offset": ["0", "1", "2", "7"], "score": ["0", "1", "2", "2.5", "-1", "3.0e3", "inf"],
+    "weight": ["1", "2", "0.5", "-1", "0", "inf"], "field": MEMBERS, "member": MEMBERS,
+    "element": MEMBERS, "pivot": MEMBERS[:3], "value": [*MEMBERS, "3", "4.5"],
     "pattern": ["*", "a*", "[ab]", "?"], "keys pattern": ["*", "l*", "[hs]*", "w:?"],
     "sort pattern": ["w:*", "w:*", "#", "nosort", "h*sh->a"], "destination-db": ["0", "1"],
-    "db": ["1", "15"], "rank": ["1", "2", "-1", "-2"], "num-matches": ["0", "1", "2"], "len": ["0", "1", "2", "4"],
-    "index": ["0", "1", "-1", "4"], "lrem count": ["0", "1", "-1", "2"], "hrandfield count": ["1", "2", "10", "-5"],
+    "db": ["1", "15"], "rank": ["1", "2", "-1", "-2"], "num-matches": ["0", "1", "2"],
+    "len": ["0", "1", "2", "4"], "index": ["0", "1", "-1", "4"],
+    "lrem count": ["0", "1", "-1", "2"], "hrandfield count": ["1", "2", "10", "-5"],
     "srandmember count": ["1", "2", "10", "-5"], "zrandmember count": ["1", "2", "10", "-5"],
     "seconds": ["500000", "300"], "milliseconds": ["500000", "50000000"], "timeout": ["0.001"],
-    "unix-time-seconds": ["4102444800", "4102444800", "1"], "unix-time-milliseconds": ["4102444800000", "100000"],
-    "increment": ["1", "-5", "200"], "decrement": ["1", "-5"], "incrbyfloat increment": ["1", "2.5", "-0.25"],
+    "unix-time-seconds": ["4102444800", "4102444800", "1"],
+    "unix-time-milliseconds": ["4102444800000", "100000"], "increment": ["1", "-5", "200"],
+    "decrement": ["1", "-5"], "incrbyfloat increment": ["1", "2.5", "-0.25"],
     "hincrbyfloat increment": ["1", "2.5", "-0.25"], "zincrby increment": ["1", "2.5", "-inf"],
-    "bit": ["0", "1"], "setbit value": ["0", "1"], "encoding": ["u1", "u4", "u8", "i5", "i8", "i16", "u63", "i64"],
+    "bit": ["0", "1"], "setbit value": ["0", "1"],
+    "encoding": ["u1", "u4", "u8", "i5", "i8", "i16", "u63", "i64"],
     "bitfield offset": ["0", "3", "13", "#1", "#2", "100"],
-    "bitfield value": ["0", "1", "-1", "200", "-129", "70000", "9223372036854775807", "-9223372036854775808"],
+    "bitfield value": ["0", "1", "-1", "200", "-129", "70000", "9223372036854775807",
+                       "-9223372036854775808"],
     "bitfield increment": ["1", "-1", "200", "-300", "9223372036854775807", "-9223372036854775808"],
     "longitude": ["13", "15", "14.2", "179.99", "-180"], "latitude": ["38", "37.5", "5"],
     "radius": LENGTHS, "width": LENGTHS, "height": LENGTHS, "member1": PLACES, "member2": PLACES,
     "georadiusbymember member": PLACES, "geosearch member": PLACES, "geosearchstore member": PLACES,
-    "group": ["g"], "groupname": ["g"], "xgroup|create groupname": ["new"], "consumer": ["ann", "bob", "new"],
-    "consumername": ["ann", "bob", "new"], "id": ENTRIES, "xadd id": ["8-0", "9-*", "7-*", "12"],
-    "xread id": ["0", "3-1", "5", "$"], "xreadgroup id": [">", ">", "0", "1-1"], "last-id": ["7-1", "9-0", "20"],
-    "xread milliseconds": ["1"], "xreadgroup milliseconds": ["1"], "threshold": ["0", "3", "5", "9"],
+    "group": ["g"], "groupname": ["g"], "xgroup|create groupname": ["new"],
+    "consumer": ["ann", "bob", "new"], "consumername": ["ann", "bob", "new"], "id": ENTRIES,
+    "xadd id": ["8-0", "9-*", "7-*", "12"], "xread id": ["0", "3-1", "5", "$"],
+    "xreadgroup id": [">", ">", "0", "1-1"], "last-id": ["7-1", "9-0", "20"],
+    "xread milliseconds": ["1"], "xreadgroup milliseconds": ["1"],
+    "threshold": ["0", "3", "5", "9"],
     "xtrim count": ["0", "3", "10"], "xadd count": ["0", "3", "10"],
-    "entries_read": ["0", "3", "-1"], "entries_added": ["7", "10"], "max_deleted_entry_id": ["0-0", "2-1", "5-0"],
+    "entries_read": ["0", "3", "-1"], "entries_added": ["7", "10"],
+    "max_deleted_entry_id": ["0-0", "2-1", "5-0"],
     "min-idle-time": ["0", "0", "0", "100000"], "ms": ["0", "500000"],
 }
 WILD = {
-    "cursor": ["0", "0", "0", "x"], "count": ["1", "2", "3", "10", "0", "-1", "-3"], "numkeys": ["1", "2", "3", "0"],
-    "limit": ["0", "1", "2", "-1"], "score": NUMBERS, "weight": ["1", "2", "0.5", "-1", "inf", "x"],
-    "field": MEMBERS, "member": MEMBERS, "element": MEMBERS, "pivot": MEMBERS, "value": [*MEMBERS, "3", "4.5"],
+    "cursor": ["0", "0", "0", "x"], "count": ["1", "2", "3", "10", "0", "-1", "-3"],
+    "numkeys": ["1", "2", "3", "0"], "limit": ["0", "1", "2", "-1"], "score": NUMBERS,
+    "weight": ["1", "2", "0.5", "-1", "inf", "x"], "field": MEMBERS, "member": MEMBERS,
+    "element": MEMBERS, "pivot": MEMBERS, "value": [*MEMBERS, "3", "4.5"],
     "pattern": ["*", "a*", "[ab]", "?", "x"], "destination-db": ["0", "0", "1", "16"],
     "rank": ["1", "2", "-1", "-2", "0"], "offset": ["0", "1", "2", "-1", "7"],
-    "seconds": ["500000", "0", "-1", "x"], "milliseconds": ["500000", "0", "-1", "9223372036854775807"],
+    "seconds": ["500000", "0", "-1", "x"],
+    "milliseconds": ["500000", "0", "-1", "9223372036854775807"],
     "unix-time-seconds": ["4102444800", "4102444800000", "1", "x"],
     "unix-time-milliseconds": ["100000", "4102444800000"],
     "timeout": ["0.001", "0.001", "0.0001", "-1", "x", "nan", "inf", "1e300"],
-    "increment": ["1", "-5", "2.5", "9223372036854775807", "x"], "encoding": ["u8", "I8", "i64", "u64", "i0", "8"],
-    "longitude": ["13", "15", "179.99", "-180", "181", "x"], "latitude": ["38", "5", "-85", "86", "0"],
-    "radius": ["200", "1000", "5", "0", "-1", "x"], "width": ["400", "20000", "-1"], "height": ["400", "5", "0"],
-    "member1": ["a", "b", "none"], "member2": ["a", "c"], "group": ["g", "g", "new", "none"],
-    "groupname": ["g", "g", "new"], "consumer": ["ann", "bob", "new"], "consumername": ["ann", "new", ""],
-    "id": STREAM_IDS, "last-id": STREAM_IDS, "threshold": ["3", "0", "4-1", "x"], "entries_read": ["3", "-1", "-2"],
+    "increment": ["1", "-5", "2.5", "9223372036854775807", "x"],
+    "encoding": ["u8", "I8", "i64", "u64", "i0", "8"],
+    "longitude": ["13", "15", "179.99", "-180", "181", "x"],
+    "latitude": ["38", "5", "-85", "86", "0"], "radius": ["200", "1000", "5", "0", "-1", "x"],
+    "width": ["400", "20000", "-1"], "height": ["400", "5", "0"], "member1": ["a", "b", "none"],
+    "member2": ["a", "c"], "group": ["g", "g", "new", "none"], "groupname": ["g", "g", "new"],
+    "consumer": ["ann", "bob", "new"], "consumername": ["ann", "new", ""], "id": STREAM_IDS,
+    "last-id": STREAM_IDS, "threshold": ["3", "0", "4-1", "x"], "entries_read": ["3", "-1", "-2"],
     "entries_added": ["3", "10", "-2"], "max_deleted_entry_id": STREAM_IDS,
-    "xread milliseconds": ["1", "-1", "0.5", "x"], "xreadgroup milliseconds": ["1", "-1", "0.5", "x"],
+    "xread milliseconds": ["1", "-1", "0.5", "x"],
+    "xreadgroup milliseconds": ["1", "-1", "0.5", "x"],
     "min-idle-time": ["0", "0", "100000", "x"], "ms": ["1000", "x"],
 }
 # The ends of a range, by what it is of: sound lower ones, sound upper ones, wild ones.
@@ -122,7 +140,8 @@ def documented(redis_port):
         docs |= container.get("subcommands", {})
     # Of this choice it tells only that it is a string.
     docs["bitop"]["arguments"][0] = {"name": "operation", "type": "oneof", "arguments": [
-        {"name": token, "type": "pure-token", "token": token} for token in ("AND", "OR", "XOR", "NOT")]}
+        {"name": token, "type": "pure-token", "token": token}
+        for token in ("AND", "OR", "XOR", "NOT")]}
     return {name: described for name, described in docs.items() if described["group"] in GROUPS}
 
 
@@ -164,15 +183,18 @@ class Caller:
         self.sound, self.wanted = sound, wanted
         self.key_count = self.rng.choice([1, 2, 2, 3])
         # First the shape: what an argument means can depend on a token behind it.
-        parts = [part for argument in self.docs.get("arguments", []) for part in self.argument(argument)]
+        parts = [part for argument in self.docs.get("arguments", [])
+                 for part in self.argument(argument)]
         self.tokens = {part for part in parts if isinstance(part, str)}
         return self.name.split("|") + [
-            self.rng.choice([part, part.lower()] if isinstance(part, str) else self.values(part)) for part in parts]
+            self.rng.choice([part, part.lower()] if isinstance(part, str) else self.values(part))
+            for part in parts]
 
     def argument(self, argument):
         """Tokens, and the syntax of each value between them."""
         flags = argument.get("flags", [])
-        if "optional" in flags and not self.wanted & tokens_of(argument) and self.rng.random() < 0.6:
+        if ("optional" in flags and not self.wanted & tokens_of(argument)
+                and self.rng.random() < 0.6):
             return []
         token = [argument["token"]] if "token" in argument else []
         out = []
@@ -202,7 +224,8 @@ class Caller:
         if name in ("min", "max", "start", "stop", "end"):
             return self.ends(name)
         if name == "count" and self.name.endswith("scan"):
-            return ["100", "1000"] if self.sound else ["100", "0", "x"]  # all at once: cursors differ
+            # All at once: cursors differ.
+            return ["100", "1000"] if self.sound else ["100", "0", "x"]
         if name == "numkeys" and self.sound:
             return [str(self.key_count)]
         table = SOUND if self.sound else WILD

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Every command that reads or writes keys, with every option that Redis documents, asked of Debian's
-redis-server and of ours: the same replies, of the same types in RESP2 and RESP3, and the same keys afterwards.
+"""Every command that reads or writes keys, with every option that Redis documents, asked of
+Debian's redis-server and of ours: the same replies, of the same types in RESP2 and RESP3, and the
+same keys afterwards.
 
-data_calls.py makes up the calls. Errors are compared as well, but do not suffice: each command and each of its
-options must be in a call to which Redis answers with something.
+data_calls.py makes up the calls. Errors are compared as well, but do not suffice: each command and
+each of its options must be in a call to which Redis answers with something.
 
 usage: data_survey_test.py SERVER
 """
@@ -24,21 +25,27 @@ TRIES_PER_OPTION = 100  # for one that those cases have missed
 
 # Their answer is up to chance or to Redis' hash function.
 RANDOM = {"hrandfield", "srandmember", "zrandmember", "spop", "randomkey"}
-UNORDERED = {"keys", "sscan", "smembers", "sinter", "sunion", "sdiff", "hgetall", "hkeys", "hvals", "hscan", "zscan"}
+UNORDERED = {"keys", "sscan", "smembers", "sinter", "sunion", "sdiff", "hgetall", "hkeys", "hvals",
+             "hscan", "zscan"}
 HASH_TABLES = {"words", "longhash", "names"}
 
 # Too rare to be left to chance.
 CORNERS = [
-    "zinter 2 zset names WEIGHTS 2 inf WITHSCORES", "zinter 2 words names WEIGHTS inf inf WITHSCORES",
-    "zinter 2 words names WEIGHTS 2 inf AGGREGATE MIN WITHSCORES", "zunion 2 zset names WEIGHTS 2 inf WITHSCORES",
-    "zinterstore none 2 zset names WEIGHTS -1 inf AGGREGATE MAX", "geosearch places FROMLONLAT 13 38 BYBOX -1 x M",
-    "xgroup create stream new $ MKSTREAM MKSTREAM ENTRIESREAD 3", "xgroup setid stream g $ ENTRIESREAD 3 ENTRIESREAD 3",
+    "zinter 2 zset names WEIGHTS 2 inf WITHSCORES",
+    "zinter 2 words names WEIGHTS inf inf WITHSCORES",
+    "zinter 2 words names WEIGHTS 2 inf AGGREGATE MIN WITHSCORES",
+    "zunion 2 zset names WEIGHTS 2 inf WITHSCORES",
+    "zinterstore none 2 zset names WEIGHTS -1 inf AGGREGATE MAX",
+    "geosearch places FROMLONLAT 13 38 BYBOX -1 x M",
+    "xgroup create stream new $ MKSTREAM MKSTREAM ENTRIESREAD 3",
+    "xgroup setid stream g $ ENTRIESREAD 3 ENTRIESREAD 3",
 ]
 
 # What tells all about the keys.
 STATE = [call for key in [*KEYS, "a", "b", "c"] for call in (
-    ["type", key], ["object", "encoding", key], ["ttl", key], ["get", key], ["hgetall", key], ["smembers", key],
-    ["lrange", key, "0", "-1"], ["zrange", key, "0", "-1", "withscores"], ["xinfo", "stream", key, "full"])]
+    ["type", key], ["object", "encoding", key], ["ttl", key], ["get", key], ["hgetall", key],
+    ["smembers", key], ["lrange", key, "0", "-1"], ["zrange", key, "0", "-1", "withscores"],
+    ["xinfo", "stream", key, "full"])]
 STATE.append(["xpending", "stream", "g", "idle", "400000", "-", "+", "10"])
 
 
@@ -51,7 +58,8 @@ BEFORE, AFTER = requests([["FLUSHALL"], *SETUP]), requests(STATE)
 
 def says_something(reply):
     """It is no error, and has more in it than nulls, zeros and what is empty."""
-    return not reply.startswith("-") and bool(re.sub(r'nil-array|nil|:0\b|"0?"|[][{}~_, ]', "", reply))
+    return (not reply.startswith("-")
+            and bool(re.sub(r'nil-array|nil|:0\b|"0?"|[][{}~_, ]', "", reply)))
 
 
 def elements_of(reply):
@@ -72,7 +80,8 @@ def in_any_order(command, reply):
         return reply
     elements = elements_of(reply)
     if command.endswith("scan"):
-        return elements[0], in_any_order("smembers" if command == "sscan" else "hgetall", elements[1])
+        return elements[0], in_any_order("smembers" if command == "sscan" else "hgetall",
+                                         elements[1])
     if command == "hgetall" and reply.endswith("]"):
         elements = zip(elements[::2], elements[1::2], strict=True)
     return reply[0], sorted(elements)
@@ -89,7 +98,8 @@ def coordinates_as_doubles(reply):
 
 
 def comparable(call, reply):
-    """Without what may differ: chance, an order that is not promised, the time at which a server was asked."""
+    """Without what may differ: chance, an order that is not promised, the time at which a server
+    was asked."""
     command = call[0]
     if reply.startswith("-"):
         return reply
@@ -98,7 +108,8 @@ def comparable(call, reply):
     if command in ("ttl", "pttl", "expiretime", "pexpiretime"):
         return reply if reply.startswith(":-") else len(reply)
     if command == "object":
-        return re.sub('"(int|embstr|raw)"', "string", reply)  # by the value here, by its history there
+        # By the value here, by its history there.
+        return re.sub('"(int|embstr|raw)"', "string", reply)
     if command in RANDOM:
         return shape_of(reply)
     if command.endswith("scan") and call[1] in HASH_TABLES and call[2] != "0":
@@ -125,7 +136,8 @@ def has(argv, *tokens):
 
 
 def has_ties(argv):
-    """It is a SORT that leaves an order open: of a hash table as it is, or of texts that may be equal."""
+    """It is a SORT that leaves an order open: of a hash table as it is, or of texts that may be
+    equal."""
     patterns = [word for before, word in itertools.pairwise(argv) if before.upper() == "BY"]
     if not argv[0].startswith("sort") or not patterns:
         return False
@@ -133,10 +145,12 @@ def has_ties(argv):
 
 
 def same_distances(theirs, ours):
-    """Redis takes its sines from the C library. Ours are the same on all machines, and differ in the last bits."""
+    """Redis takes its sines from the C library. Ours are the same on all machines, and differ in
+    the last bits."""
     pieces = [re.split(r"(\d+\.\d+(?:e-\d+)?)", reply) for reply in (theirs, ours)]
     return pieces[0][::2] == pieces[1][::2] and all(
-        math.isclose(float(a), float(b), rel_tol=1e-12) for a, b in zip(pieces[0][1::2], pieces[1][1::2], strict=True))
+        math.isclose(float(a), float(b), rel_tol=1e-12)
+        for a, b in zip(pieces[0][1::2], pieces[1][1::2], strict=True))
 
 
 def same_afterwards(argv, look, theirs, ours):
@@ -155,8 +169,10 @@ def same_afterwards(argv, look, theirs, ours):
 
 class DataSurvey(BesideRedis):
     def test_every_command_with_every_option(self):
-        self.ours, self.theirs = (self.connect(port, strict=True) for port in (self.port, self.redis_port))
-        self.theirs.call([b"CONFIG", b"SET", b"hz", b"500"])  # or a wait of a millisecond takes a hundred
+        self.ours, self.theirs = (self.connect(port, strict=True)
+                                  for port in (self.port, self.redis_port))
+        # Otherwise a wait of a millisecond takes a hundred.
+        self.theirs.call([b"CONFIG", b"SET", b"hz", b"500"])
         docs = documented(self.redis_port)
         known = set(re.findall(r'"([^"]+)"', self.ours.call([b"COMMAND", b"LIST"])))
         self.assertEqual({name.split("|")[0] for name in docs} - known, MISSING)
@@ -172,11 +188,13 @@ class DataSurvey(BesideRedis):
             for name in names:
                 caller = Caller(random.Random(f"{SEED} {protocol} {name}"), name, docs[name])
                 missed += [f"RESP{protocol} {name} {word}" for word in self.survey(caller)]
-        self.assertFalse(self.differences[:1], f"{len(self.differences)}:\n" + "\n".join(self.differences[:60]))
+        self.assertFalse(self.differences[:1],
+                         f"{len(self.differences)}:\n" + "\n".join(self.differences[:60]))
         self.assertEqual(missed, [], "Redis has answered these with errors or with nothing")
 
     def survey(self, caller):
-        """Compares calls of a command; returns the words, of its name and its options, that no good one had."""
+        """Compares calls of a command; returns the words, of its name and its options, that no good
+        one had."""
         missed = set() if "subcommands" in caller.docs else {caller.name.split("|")[-1].upper()}
         missed |= tokens_of(caller.docs)
 
@@ -193,16 +211,20 @@ class DataSurvey(BesideRedis):
         return sorted(missed)
 
     def compare(self, argv):
-        """Notes a difference in the reply, or in what the keys hold afterwards. Returns the reply of Redis."""
+        """Notes a difference in the reply, or in what the keys hold afterwards. Returns the reply
+        of Redis."""
         calls = [argv, *STATE]
         sides = (self.theirs, self.ours)
         for side in sides:
             side.socket.sendall(BEFORE + requests([argv]) + AFTER)
-        replies = [[side.read() for _ in range(1 + len(SETUP) + len(calls))][-len(calls):] for side in sides]
+        replies = [[side.read() for _ in range(1 + len(SETUP) + len(calls))][-len(calls):]
+                   for side in sides]
         for call, theirs, ours in zip(calls, *replies, strict=True):
-            if theirs != ours and not (comparable(argv, theirs) == comparable(argv, ours) if call is argv
+            if theirs != ours and not (comparable(argv, theirs) == comparable(argv, ours)
+                                       if call is argv
                                        else same_afterwards(argv, call, theirs, ours)):
-                self.differences.append(f"{argv}: {' '.join(call)[:80]}\n  redis {theirs[:900]}\n  ours  {ours[:900]}")
+                self.differences.append(
+                    f"{argv}: {' '.join(call)[:80]}\n  redis {theirs[:900]}\n  ours  {ours[:900]}")
                 break
         return replies[0][0]
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Libraries of functions, asked of Debian's redis-server and of ours: the same replies; and dumps of both move to the
-other. And on three nodes, whoever leads.
+"""Libraries of functions, asked of Debian's redis-server and of ours: the same replies; and dumps
+of both move to the other. And on three nodes, whoever leads.
 
 usage: functions_test.py SERVER
 """
@@ -21,7 +21,8 @@ class Functions(BesideRedis):
         connections = [self.connect(port) for port in (self.redis_port, self.port)]
         found = []
         for call in [["HELLO", protocol], *SETUP, *calls]:
-            theirs, ours = [connection.call([word.encode() for word in call]) for connection in connections]
+            theirs, ours = [connection.call([word.encode() for word in call])
+                            for connection in connections]
             if theirs != ours and call[0] != "HELLO":
                 found.append(f"{call}\n  redis {theirs}\n  ours  {ours}")
         return found
@@ -35,7 +36,8 @@ class Functions(BesideRedis):
         loads = [["FUNCTION", "LOAD", "REPLACE", "#!lua name=lib\n" + body] for body in BODIES]
         loads += [["FUNCTION", "LOAD", "REPLACE", header + "\n" + REGISTERS] for header in HEADERS]
         loads += [["FUNCTION", "LOAD", header] for header in HEADERS]
-        self.assert_same([call for load in loads for call in (load, ["FUNCTION", "LIST", "WITHCODE"])])
+        self.assert_same([call for load in loads
+                          for call in (load, ["FUNCTION", "LIST", "WITHCODE"])])
 
     def test_calling(self):
         calls = [["FCALL", name, "1", "number", "5", "x"] for name in FUNCTIONS]
@@ -51,7 +53,8 @@ class Functions(BesideRedis):
                 server.function_flush()
             source.function_load(LIBRARY)
             source.function_load("#!lua name=other\n" + REGISTERS)
-            target.function_load("#!lua name=mine\nredis.register_function('mine', function() return 1 end)")
+            target.function_load(
+                "#!lua name=mine\nredis.register_function('mine', function() return 1 end)")
             target.function_restore(source.function_dump())
             self.assertEqual(target.fcall("own", 0, "x")[0], b"x")
             self.assertEqual(target.fcall("f", 0, "x"), [b"x"])
@@ -60,7 +63,8 @@ class Functions(BesideRedis):
     def test_restoring_by_each_policy(self):
         def library(name, *functions):
             return f"#!lua name={name}\n" + "".join(
-                f"redis.register_function('{function}', function() return '{name} of {len(functions)}' end)\n"
+                f"redis.register_function('{function}', "
+                f"function() return '{name} of {len(functions)}' end)\n"
                 for function in functions)
 
         dumped = [library("lib", "f"), library("other", "g")]
@@ -83,9 +87,11 @@ class Functions(BesideRedis):
         def restore(server, connection, libraries, *arguments):
             load(server, libraries)
             reply = connection.call([b"FUNCTION", b"RESTORE", *arguments])
-            listed = [connection.call([b"FUNCTION", b"LIST", b"LIBRARYNAME", name]).count("library_name")
-                      for name in (b"lib", b"other", b"mine")]
-            return reply, listed, connection.calls([[b"FCALL", name, b"0"] for name in (b"f", b"g", b"h", b"old")])
+            listed = [
+                connection.call([b"FUNCTION", b"LIST", b"LIBRARYNAME", name]).count("library_name")
+                for name in (b"lib", b"other", b"mine")]
+            return reply, listed, connection.calls([[b"FCALL", name, b"0"]
+                                                    for name in (b"f", b"g", b"h", b"old")])
 
         payloads = {}
         for source, server in zip(("redis", "ours"), servers, strict=True):
@@ -94,7 +100,8 @@ class Functions(BesideRedis):
         load(servers[0], [])
         payloads["empty"] = servers[0].function_dump()
         payloads["damaged"] = payloads["redis"].replace(b"lua", b"LUA")
-        policies = ([], [b"APPEND"], [b"REPLACE"], [b"FLUSH"], [b"replace"], [b"MERGE"], [b"FLUSH", b"APPEND"])
+        policies = ([], [b"APPEND"], [b"REPLACE"], [b"FLUSH"], [b"replace"], [b"MERGE"],
+                    [b"FLUSH", b"APPEND"])
         for there, payload, policy in itertools.product(present, payloads, policies):
             with self.subTest(there=there, payload=payload, policy=policy):
                 theirs, ours = (restore(*side, present[there], payloads[payload], *policy)
@@ -106,8 +113,10 @@ class OnThreeNodes(RedisPyTest):
     def test_what_one_node_was_told_all_know(self):
         self.connect(0).function_load(
             "#!lua name=lib\n"
-            "redis.register_function('add', function(keys, args) return redis.call('incrby', keys[1], args[1]) end)\n"
-            "redis.register_function{function_name = 'look', flags = {'no-writes'}, callback = function(keys)\n"
+            "redis.register_function('add', function(keys, args) "
+            "return redis.call('incrby', keys[1], args[1]) end)\n"
+            "redis.register_function{function_name = 'look', flags = {'no-writes'}, "
+            "callback = function(keys)\n"
             "  return redis.call('get', keys[1]) end}")
         for node in range(3):
             self.assertEqual(self.connect(node).fcall("add", 1, "n", 5), 5 * (node + 1))

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Job queues of Debian, unchanged: rq, Celery and Sidekiq forget no job when the leader is killed, whether
-they are connected to another node or to the leader itself. Some jobs fail once, and are retried.
+"""Job queues of Debian, unchanged: rq, Celery and Sidekiq forget no job when the leader is killed,
+whether they are connected to another node or to the leader itself. Some jobs fail once, and are
+retried.
 
 usage: job_queues_test.py SERVER
 """
@@ -64,10 +65,12 @@ class Rq(Library):
 
     def push(self, number: int) -> None:
         queue = rq.Queue("jobs", connection=self.connection)
-        self.jobs.append(queue.enqueue("rq_jobs.double", number, number in FAIL_ONCE, retry=rq.Retry(max=1)))
+        self.jobs.append(queue.enqueue("rq_jobs.double", number, number in FAIL_ONCE,
+                                       retry=rq.Retry(max=1)))
 
     def results(self) -> list[int | None]:
-        return [job.result if job.get_status(refresh=True) == "finished" else None for job in self.jobs]
+        return [job.result if job.get_status(refresh=True) == "finished" else None
+                for job in self.jobs]
 
 
 class Celery(Library):
@@ -78,7 +81,8 @@ class Celery(Library):
     def __init__(self, port: int) -> None:
         super().__init__(port)
         os.environ["REDIS_URL"] = self.url(port)
-        self.tasks = runpy.run_path(str(HERE / "celery_tasks.py"))  # an app of its own for each test
+        # An app of its own for each test.
+        self.tasks = runpy.run_path(str(HERE / "celery_tasks.py"))
 
     def push(self, number: int) -> None:
         self.jobs.append(self.tasks["app"].send_task("double", (number, number in FAIL_ONCE)))
@@ -110,7 +114,8 @@ class Sidekiq(Library):
         # Sidekiq puts a retry off by 15 seconds or more: make it due now.
         for job in self.connection.zrangebyscore("retry", 1, "+inf"):
             self.connection.zadd("retry", {job: 0}, xx=True)
-        return [None if done is None else int(done) for done in self.connection.hmget("done", self.jobs)]
+        return [None if done is None else int(done)
+                for done in self.connection.hmget("done", self.jobs)]
 
 
 class JobQueues(ClusterTest):
@@ -126,7 +131,8 @@ class JobQueues(ClusterTest):
     def start_worker(self, library: Library, port: int) -> None:
         log = tempfile.TemporaryFile("w+")
         environment = os.environ | {"REDIS_URL": library.url(port), "PYTHONDONTWRITEBYTECODE": "1"}
-        worker = subprocess.Popen(library.worker, cwd=HERE, stdout=log, stderr=subprocess.STDOUT, env=environment)
+        worker = subprocess.Popen(library.worker, cwd=HERE, stdout=log, stderr=subprocess.STDOUT,
+                                  env=environment)
 
         def stop() -> None:
             worker.kill()
@@ -152,22 +158,26 @@ class JobQueues(ClusterTest):
     def wait_until_idle(self, node: int) -> None:
         """Until every thread of every worker is in a blocking pop at this node."""
         def idle() -> bool:
-            blocked = [int(client["db"]) for client in observer.client_list() if "b" in client["flags"]]
-            return all(blocked.count(library.database) == library.threads for library in self.libraries)
+            blocked = [int(client["db"])
+                       for client in observer.client_list() if "b" in client["flags"]]
+            return all(blocked.count(library.database) == library.threads
+                       for library in self.libraries)
 
         with redis.Redis("127.0.0.1", self.ports[node]) as observer:
             self.wait_for(idle, "the workers wait for jobs")
 
     def wait_until_done(self) -> None:
         for library in self.libraries:
-            self.wait_for(lambda: None not in library.results(), f"{type(library).__name__}'s jobs are done")
+            self.wait_for(lambda: None not in library.results(),
+                          f"{type(library).__name__}'s jobs are done")
 
     def assert_each_job_succeeded_once(self) -> None:
         self.wait_until_done()
         for library in self.libraries:
             with self.subTest(type(library).__name__):
                 self.assertEqual(library.results(), [2 * number for number in range(JOBS)])
-                self.assertEqual(library.attempts(), [2 if number in FAIL_ONCE else 1 for number in range(JOBS)])
+                self.assertEqual(library.attempts(),
+                                 [2 if number in FAIL_ONCE else 1 for number in range(JOBS)])
 
     def test_connected_to_followers(self) -> None:
         """The leader dies amid the work, and no connection breaks."""
@@ -183,8 +193,8 @@ class JobQueues(ClusterTest):
     def test_connected_to_the_leader(self) -> None:
         """Every connection breaks, and the next jobs come while there is no leader.
 
-        The workers are idle at that moment. These libraries pop a job before they note that they have
-        it, so with Redis, too, they lose one whose reply is under way when the server dies."""
+        The workers are idle at that moment. These libraries pop a job before they note that they
+        have it, so with Redis, too, they lose one whose reply is under way when the server dies."""
         leader = self.cluster.leader()
         balancer = Balancer(self.ports, first=leader)
         self.addCleanup(balancer.close)
@@ -193,7 +203,8 @@ class JobQueues(ClusterTest):
         self.wait_until_done()
         self.wait_until_idle(leader)
         self.cluster.kill(leader)
-        # redis-py replaces a connection that is closed, but does not repeat a command that it has sent.
+        # redis-py replaces a connection that is closed, but does not repeat a command that it has
+        # sent.
         balancer.wait_until_moved_on(FAIL_OVER_SECONDS)
         self.push(range(JOBS // 2, JOBS))
         self.assert_each_job_succeeded_once()

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Keyspace notifications and client-side caching: the same events and the same conversations with Debian's
-redis-server and with ours; then on three nodes, where the write is asked of one node and another one tells.
+"""Keyspace notifications and client-side caching: the same events and the same conversations with
+Debian's redis-server and with ours; then on three nodes, where the write is asked of one node and
+another one tells.
 
 usage: key_news_test.py SERVER
 """
@@ -22,27 +23,32 @@ END = "__key-end"  # a channel that the listener's pattern matches
 # (connection, command), or (connection, number of messages that come then), as in pubsub_test.py.
 # Connection 0 keeps, 1 writes, 2 listens for 0.
 KEEPS = [
-    (1, "MSET a 1 b 2 c 3"), (0, "HELLO 3"), (0, "CLIENT TRACKING ON"), (0, "GET a"), (0, "MGET b none"),
-    (1, "SET a 2"), (0, 1), (1, "SET a 3"), (1, "DEL b"), (0, 1), (1, "SET none 1"), (0, 1), (0, "CLIENT TRACKINGINFO"),
-    (0, "GET a"), (0, "INCR a"), (0, 1), (0, "MULTI"), (0, "GET c"), (0, "SET c 4"), (0, "EXEC"), (0, 1),
+    (1, "MSET a 1 b 2 c 3"), (0, "HELLO 3"), (0, "CLIENT TRACKING ON"), (0, "GET a"),
+    (0, "MGET b none"), (1, "SET a 2"), (0, 1), (1, "SET a 3"), (1, "DEL b"), (0, 1),
+    (1, "SET none 1"), (0, 1), (0, "CLIENT TRACKINGINFO"), (0, "GET a"), (0, "INCR a"), (0, 1),
+    (0, "MULTI"), (0, "GET c"), (0, "SET c 4"), (0, "EXEC"), (0, 1),
     (0, "GET a"), (1, "FLUSHALL"), (0, 1), (0, "SET p 1 PX 20"), (0, "GET p"), (0, 1),
     (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKINGINFO"),
     (0, "CLIENT TRACKING ON NOLOOP"), (0, "MGET a b"), (0, "SET a 5"), (1, "SET b 5"), (0, 1),
-    (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON OPTIN"), (0, "GET a"), (0, "CLIENT CACHING YES"), (0, "GET b"),
-    (1, "MSET a 6 b 6"), (0, 1), (0, "CLIENT CACHING YES"), (0, "MULTI"), (0, "GET a"), (0, "EXEC"), (1, "SET a 7"),
-    (0, 1), (0, "CLIENT CACHING NO"), (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON OPTOUT"),
-    (0, "CLIENT CACHING NO"), (0, "GET a"), (0, "GET b"), (1, "MSET a 8 b 8"), (0, 1), (0, "CLIENT TRACKING OFF"),
-    (0, "CLIENT TRACKING ON BCAST PREFIX user: PREFIX x"), (1, "MSET user:1 1 other 1 user:2 1"), (0, 1),
-    (0, "CLIENT TRACKING ON BCAST PREFIX y"), (0, "CLIENT TRACKINGINFO"), (1, "SET y1 1"), (0, 1),
-    (0, "CLIENT TRACKING ON BCAST PREFIX use"), (0, "CLIENT TRACKING ON"), (0, "CLIENT TRACKING ON BCAST OPTIN"),
-    (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON PREFIX a"), (0, "CLIENT TRACKING ON OPTIN OPTOUT"),
-    (0, "CLIENT TRACKING ON NONE"), (0, "CLIENT TRACKING MAYBE"), (0, "CLIENT TRACKING"), (0, "CLIENT CACHING YES"),
+    (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON OPTIN"), (0, "GET a"),
+    (0, "CLIENT CACHING YES"), (0, "GET b"), (1, "MSET a 6 b 6"), (0, 1), (0, "CLIENT CACHING YES"),
+    (0, "MULTI"), (0, "GET a"), (0, "EXEC"), (1, "SET a 7"), (0, 1), (0, "CLIENT CACHING NO"),
+    (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON OPTOUT"), (0, "CLIENT CACHING NO"),
+    (0, "GET a"), (0, "GET b"), (1, "MSET a 8 b 8"), (0, 1), (0, "CLIENT TRACKING OFF"),
+    (0, "CLIENT TRACKING ON BCAST PREFIX user: PREFIX x"), (1, "MSET user:1 1 other 1 user:2 1"),
+    (0, 1), (0, "CLIENT TRACKING ON BCAST PREFIX y"), (0, "CLIENT TRACKINGINFO"), (1, "SET y1 1"),
+    (0, 1), (0, "CLIENT TRACKING ON BCAST PREFIX use"), (0, "CLIENT TRACKING ON"),
+    (0, "CLIENT TRACKING ON BCAST OPTIN"), (0, "CLIENT TRACKING OFF"),
+    (0, "CLIENT TRACKING ON PREFIX a"), (0, "CLIENT TRACKING ON OPTIN OPTOUT"),
+    (0, "CLIENT TRACKING ON NONE"), (0, "CLIENT TRACKING MAYBE"), (0, "CLIENT TRACKING"),
+    (0, "CLIENT CACHING YES"),
     (0, "CLIENT TRACKING ON REDIRECT 999999"), (0, "CLIENT TRACKING ON REDIRECT x"),
 ]
 REDIRECTS = [
-    (2, "SUBSCRIBE __redis__:invalidate"), (0, "CLIENT TRACKING ON REDIRECT {2}"), (1, "MSET a 1 b 2"), (0, "MGET a b"),
-    (1, "SET b 3"), (2, 1), (0, "GET b"), (1, "FLUSHDB"), (2, 1), (0, "CLIENT TRACKING OFF"),
-    (0, "CLIENT TRACKING ON BCAST REDIRECT {2}"), (1, "SET k v"), (2, 1), (2, "UNSUBSCRIBE"), (1, "SET k w"), (2, "PING"),
+    (2, "SUBSCRIBE __redis__:invalidate"), (0, "CLIENT TRACKING ON REDIRECT {2}"),
+    (1, "MSET a 1 b 2"), (0, "MGET a b"), (1, "SET b 3"), (2, 1), (0, "GET b"), (1, "FLUSHDB"),
+    (2, 1), (0, "CLIENT TRACKING OFF"), (0, "CLIENT TRACKING ON BCAST REDIRECT {2}"),
+    (1, "SET k v"), (2, 1), (2, "UNSUBSCRIBE"), (1, "SET k w"), (2, "PING"),
 ]
 
 
@@ -51,7 +57,8 @@ class SameAsRedis(BesideRedis):
         docs = {name: described for name, described in documented(self.redis_port).items()
                 if name.split("|")[0] not in LEFT_OUT | MISSING}
         sides = [self.listen(self.redis_port), self.listen(self.port)]
-        sides[0][0].call([b"CONFIG", b"SET", b"hz", b"500"])  # or a wait of a millisecond takes a hundred
+        # Otherwise a wait of a millisecond takes a hundred.
+        sides[0][0].call([b"CONFIG", b"SET", b"hz", b"500"])
         differences = []
         told = 0
         for name in sorted(docs):
@@ -104,7 +111,8 @@ class SameAsRedis(BesideRedis):
             client, listener = self.listen(port)
             client.call([b"CONFIG", b"SET", b"notify-keyspace-events", b"Em"])
             client.calls([[b"SET", b"there", b"1"], [b"MGET", b"there", b"gone"]])
-            self.assertEqual(listener.read(), '["pmessage", "__key*", "__keyevent@0__:keymiss", "gone"]')
+            self.assertEqual(listener.read(),
+                             '["pmessage", "__key*", "__keyevent@0__:keymiss", "gone"]')
 
 
 class Keeper(Connection):

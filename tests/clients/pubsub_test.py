@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Pub/sub: the same conversation with Debian's redis-server and with ours; then redis-py on three nodes.
+"""Pub/sub: the same conversation with Debian's redis-server and with ours; then redis-py on three
+nodes.
 
 usage: pubsub_test.py SERVER
 """
@@ -12,14 +13,17 @@ from support import FAIL_OVER_SECONDS, RedisPyTest, main
 
 # (connection, command) or (connection, number of messages that it must have got by now).
 CONVERSATION = [
-    (0, "SUBSCRIBE news other"), (0, 1), (0, "PSUBSCRIBE n* ?ews"), (0, 1), (1, "PUBLISH news first"), (0, 3),
-    (1, "PUBLISH other second"), (0, 1), (1, "PUBLISH nobody third"), (0, 1), (1, "PUBLISH silence x"),
+    (0, "SUBSCRIBE news other"), (0, 1), (0, "PSUBSCRIBE n* ?ews"), (0, 1),
+    (1, "PUBLISH news first"), (0, 3), (1, "PUBLISH other second"), (0, 1),
+    (1, "PUBLISH nobody third"), (0, 1), (1, "PUBLISH silence x"),
     (0, "SSUBSCRIBE shard"), (1, "SPUBLISH shard fourth"), (0, 1), (1, "PUBLISH shard x"),
     (1, "PUBSUB NUMSUB news other none"), (1, "PUBSUB NUMPAT"), (1, "PUBSUB CHANNELS o*"),
-    (1, "PUBSUB SHARDCHANNELS"), (1, "PUBSUB SHARDNUMSUB shard"), (1, "PUBSUB NUMSUB"), (1, "PUBSUB NONE"),
+    (1, "PUBSUB SHARDCHANNELS"), (1, "PUBSUB SHARDNUMSUB shard"), (1, "PUBSUB NUMSUB"),
+    (1, "PUBSUB NONE"),
     (0, "PING"), (0, "PING text"), (0, "GET k"), (0, "SUBSCRIBE"), (0, "NONE"),
     (0, "UNSUBSCRIBE news"), (0, "UNSUBSCRIBE other"), (0, "UNSUBSCRIBE"), (0, "PUNSUBSCRIBE n*"),
-    (0, "PUNSUBSCRIBE ?ews"), (0, "SUNSUBSCRIBE shard"), (0, "SUNSUBSCRIBE"), (0, "GET k"), (0, "SUBSCRIBE again"),
+    (0, "PUNSUBSCRIBE ?ews"), (0, "SUNSUBSCRIBE shard"), (0, "SUNSUBSCRIBE"), (0, "GET k"),
+    (0, "SUBSCRIBE again"),
     (0, "RESET"), (1, "PUBLISH again x"), (0, "GET k"),
 ]
 
@@ -37,7 +41,8 @@ class SameAsRedis(BesideRedis):
 
     def test_one_conversation_in_both_protocols(self):
         for hello in (False, True):
-            for ours, theirs in zip(self.converse(self.port, hello), self.converse(self.redis_port, hello)):
+            for ours, theirs in zip(self.converse(self.port, hello),
+                                    self.converse(self.redis_port, hello)):
                 self.assertEqual(ours, theirs)
 
 
@@ -77,7 +82,8 @@ class ThreeNodes(RedisPyTest):
         self.assertEqual(heard[1], heard[0])
         self.assertEqual(heard[2], heard[0])
         for node in range(3):
-            self.assertEqual([m for m in heard[0] if m.startswith(f"{node}:")], [f"{node}:{i}" for i in range(100)])
+            self.assertEqual([m for m in heard[0] if m.startswith(f"{node}:")],
+                             [f"{node}:{i}" for i in range(100)])
 
     def test_a_new_leader_loses_no_message(self):
         leader = self.cluster.leader()

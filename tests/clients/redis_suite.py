@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Runs the test suite of Redis 7.0 against a node of ours, each unit against a fresh one.
 
-The suite comes with the sources of Debian's redis, which apt downloads into build/redis-suite/. Its tests
-that need a server of their own (tag external:skip) are left out by the suite itself.
+The suite comes with the sources of Debian's redis, which apt downloads into build/redis-suite/. Its
+tests that need a server of their own (tag external:skip) are left out by the suite itself.
 
 Exit codes: 0 every unit ran (whatever its tests say), 1 one did not, 2 usage or no suite.
 """
@@ -23,12 +23,13 @@ from servers import synchrodb_command  # noqa: E402
 from wire import ServerError, resp_call  # noqa: E402
 
 # Without those that start servers of their own: replication, persistence, clusters.
-BASIC = ("type/string type/incr type/list type/list-2 type/list-3 type/set type/zset type/hash keyspace expire "
-         "scan sort").split()
-OTHERS = ("type/stream type/stream-cgroups bitops bitfield geo hyperloglog multi scripting functions pubsub "
-          "pubsubshard tracking dump protocol quit auth acl acl-v2 introspection introspection-2 slowlog "
-          "latency-monitor info info-command other wait pause querybuf networking limits obuf-limits maxmemory "
-          "memefficiency lazyfree client-eviction violations replybufsize aofrw").split()
+BASIC = ("type/string type/incr type/list type/list-2 type/list-3 type/set type/zset type/hash "
+         "keyspace expire scan sort").split()
+OTHERS = ("type/stream type/stream-cgroups bitops bitfield geo hyperloglog multi scripting "
+          "functions pubsub pubsubshard tracking dump protocol quit auth acl acl-v2 introspection "
+          "introspection-2 slowlog latency-monitor info info-command other wait pause querybuf "
+          "networking limits obuf-limits maxmemory memefficiency lazyfree client-eviction "
+          "violations replybufsize aofrw").split()
 
 
 def sources(folder: Path) -> Path:
@@ -56,7 +57,8 @@ def download(folder: Path) -> None:
     options = [f"-oDir::Etc::sourcelist={folder}/sources.list", "-oDir::Etc::sourceparts=/dev/null",
                f"-oDir::State::lists={folder}/lists"]
     subprocess.run(["apt-get", *options, "-qq", "update"], check=True)
-    subprocess.run(["apt-get", *options, "-qq", "--download-only", "source", "redis"], cwd=folder, check=True)
+    subprocess.run(["apt-get", *options, "-qq", "--download-only", "source", "redis"], cwd=folder,
+                   check=True)
 
 
 class Node:
@@ -93,7 +95,8 @@ def run_unit(suite: Path, unit: str, server: str, seconds: float,
     """(tests that passed, the others' names, whether the unit came to its end)."""
     with Node(server) as node:
         command = ["./runtest", "--host", "127.0.0.1", "--port", str(node.port), "--clients", "1",
-                   "--durable", "--no-latency", "--ignore-encoding", "--single", f"unit/{unit}", *tags]
+                   "--durable", "--no-latency", "--ignore-encoding", "--single", f"unit/{unit}",
+                   *tags]
         log = suite.parent / f"{unit.replace('/', '-')}.log"
         with log.open("w") as output:
             # In a session of its own: what it leaves behind ends with it.
@@ -126,7 +129,8 @@ def main() -> int:
     parser.add_argument("--basic", action="store_true", help=f"only {' '.join(BASIC)}")
     parser.add_argument("--no-internals", dest="tags", action="store_const", default=[],
                         const=["--tags", "-needs:repl -needs:debug"],
-                        help="skip tests that the suite marks as needing Redis' replication stream or DEBUG")
+                        help="skip tests that the suite marks as needing Redis' replication stream "
+                             "or DEBUG")
     parser.add_argument("--names", action="store_true", help="name the tests that fail")
     parser.add_argument("--seconds", type=float, default=600, help="a unit may take (%(default)g)")
     parser.add_argument("--server", default=str(ROOT / "build/release/bin/synchrodb-server"))
@@ -137,7 +141,8 @@ def main() -> int:
             raise PeerError("tclsh: no such program; Debian's package tcl has it")
         suite = sources(ROOT / "build/redis-suite")
     except (PeerError, subprocess.CalledProcessError, StopIteration) as error:
-        print(f"redis-suite: {error or 'the sources of redis could not be downloaded'}", file=sys.stderr)
+        print(f"redis-suite: {error or 'the sources of redis could not be downloaded'}",
+              file=sys.stderr)
         return 2
     passed = failed = 0
     every = True

@@ -1,4 +1,5 @@
-"""Scripts, and what they are called with: (text, keys, arguments). Their replies do not depend on the server.
+"""Scripts, and what they are called with: (text, keys, arguments). Their replies do not depend on
+the server.
 
 Those of applications are theirs to the letter, but for what they need of streams.
 """
@@ -14,7 +15,8 @@ SETUP = [
     ["ZADD", "zset", "1", "a", "2", "b", "2", "c", "3.5", "d"],
 ]
 
-ONE_LINERS = [(line, [], []) for line in Path(__file__).with_name("scripts.txt").read_text("utf-8").splitlines()
+ONE_LINERS = [(line, [], [])
+              for line in Path(__file__).with_name("scripts.txt").read_text("utf-8").splitlines()
               if line and not line.startswith("--")]
 
 LONGER = [
@@ -22,11 +24,13 @@ LONGER = [
     ("local function f() error('inner', 2) end\nf()", [], []),
     ("""
         local c = coroutine.create(function(a) local b = coroutine.yield(a + 1) return b * 2 end)
-        return {select(2, coroutine.resume(c, 1)), select(2, coroutine.resume(c, 10)), coroutine.status(c)}
+        return {select(2, coroutine.resume(c, 1)), select(2, coroutine.resume(c, 10)),
+                coroutine.status(c)}
     """, [], []),
 ]
 
-UNLOCK = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end"
+UNLOCK = ("if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) "
+          "else return 0 end")
 
 LOCKS = [
     (UNLOCK, ["text"], ["hello"]),
@@ -81,8 +85,8 @@ LOCKS = [
 
 APPLICATIONS = [
     # rate-limiter-flexible
-    ("redis.call('set', KEYS[1], 0, 'EX', ARGV[2], 'NX') local consumed = redis.call('incrby', KEYS[1], ARGV[1]) "
-     "local ttl = redis.call('pttl', KEYS[1]) "
+    ("redis.call('set', KEYS[1], 0, 'EX', ARGV[2], 'NX') local consumed = redis.call('incrby', "
+     "KEYS[1], ARGV[1]) local ttl = redis.call('pttl', KEYS[1]) "
      "if ttl == -1 then redis.call('expire', KEYS[1], ARGV[2]) ttl = 1000 * ARGV[2] end "
      "return {consumed, ttl > 0}", ["rlflx:1"], ["2", "100"]),
     # Sidekiq: the next of the scheduled jobs
@@ -115,7 +119,8 @@ APPLICATIONS = [
         local jobIdKey = args[1] .. jobId
         if rcall("EXISTS", jobIdKey) == 1 then return jobId .. "" end
         local jsonOpts = cjson.encode(opts)
-        rcall("HMSET", jobIdKey, "name", args[3], "data", ARGV[2], "opts", jsonOpts, "timestamp", args[4],
+        rcall("HMSET", jobIdKey, "name", args[3], "data", ARGV[2], "opts", jsonOpts, \
+"timestamp", args[4],
               "delay", opts['delay'] or 0, "priority", opts['priority'] or 0)
         rcall("LPUSH", KEYS[2], jobId)
         local pushed = rcall("RPOPLPUSH", KEYS[2], KEYS[3])

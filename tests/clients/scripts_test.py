@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Lua scripts, asked of Debian's redis-server and of ours: the same replies, and the same keys afterwards.
-And on three nodes, as applications send them.
+"""Lua scripts, asked of Debian's redis-server and of ours: the same replies, and the same keys
+afterwards. And on three nodes, as applications send them.
 
 usage: scripts_test.py SERVER
 """
@@ -14,31 +14,38 @@ from beside_redis import BesideRedis
 from script_cases import ALL, SETUP
 from support import RedisPyTest, main
 
-KEYS = ["text", "number", "hash", "list", "zset", "set", "k", "window", "lock1", "rlflx:1", "bull:id", "bull:active"]
+KEYS = ["text", "number", "hash", "list", "zset", "set", "k", "window", "lock1", "rlflx:1",
+        "bull:id", "bull:active"]
 
 SHA = hashlib.sha1(b"return 'known'").hexdigest()
 # What is no script, or not quite; and those who only read.
 COMMANDS = [
-    ["EVAL", "return 1"], ["EVAL", "return 1", "x"], ["EVAL", "return 1", "-1"], ["EVAL", "return 1", "1"],
-    ["EVAL", "return KEYS[1]", "1", "a", "b"], ["EVAL", "", "0"], ["EVALSHA", SHA, "0"], ["EVALSHA", "x", "0"],
-    ["EVALSHA_RO", SHA, "0"], ["SCRIPT", "EXISTS", SHA, "x"], ["SCRIPT", "LOAD", "return 'known'"],
-    ["SCRIPT", "EXISTS", SHA, SHA.upper(), "x"], ["EVALSHA", SHA, "0"], ["EVALSHA", SHA.upper(), "0"],
-    ["EVALSHA_RO", SHA, "0"], ["SCRIPT", "LOAD", "return ("], ["SCRIPT", "LOAD"], ["SCRIPT", "EXISTS"], ["SCRIPT"],
-    ["SCRIPT", "KILL"], ["SCRIPT", "NOSUCH"], ["SCRIPT", "FLUSH", "x"], ["SCRIPT", "FLUSH", "ASYNC"],
+    ["EVAL", "return 1"], ["EVAL", "return 1", "x"], ["EVAL", "return 1", "-1"],
+    ["EVAL", "return 1", "1"], ["EVAL", "return KEYS[1]", "1", "a", "b"], ["EVAL", "", "0"],
+    ["EVALSHA", SHA, "0"], ["EVALSHA", "x", "0"], ["EVALSHA_RO", SHA, "0"],
+    ["SCRIPT", "EXISTS", SHA, "x"], ["SCRIPT", "LOAD", "return 'known'"],
+    ["SCRIPT", "EXISTS", SHA, SHA.upper(), "x"], ["EVALSHA", SHA, "0"],
+    ["EVALSHA", SHA.upper(), "0"],
+    ["EVALSHA_RO", SHA, "0"], ["SCRIPT", "LOAD", "return ("], ["SCRIPT", "LOAD"],
+    ["SCRIPT", "EXISTS"], ["SCRIPT"], ["SCRIPT", "KILL"], ["SCRIPT", "NOSUCH"],
+    ["SCRIPT", "FLUSH", "x"], ["SCRIPT", "FLUSH", "ASYNC"],
     ["EVALSHA", SHA, "0"], ["SCRIPT", "FLUSH", "SYNC"], ["SCRIPT", "FLUSH"],
-    ["EVAL_RO", "return redis.call('get', 'text')", "0"], ["EVAL_RO", "return redis.call('set', 'text', 1)", "0"],
+    ["EVAL_RO", "return redis.call('get', 'text')", "0"],
+    ["EVAL_RO", "return redis.call('set', 'text', 1)", "0"],
     ["EVAL_RO", "return redis.pcall('del', 'text')", "0"], ["EVAL", "#!lua\nreturn 1", "0"],
     ["EVAL", "#!lua flags=no-writes\nreturn redis.call('set', 'text', 1)", "0"],
     ["EVAL", "#!lua flags=no-writes,allow-oom\nreturn redis.call('get', 'text')", "0"],
     ["EVAL", "#!lua flags=nosuch\nreturn 1", "0"], ["EVAL", "#!lua nosuch=1\nreturn 1", "0"],
-    ["EVAL", "#!python\nreturn 1", "0"], ["EVAL", "#!lua", "0"], ["EVAL", "#!lua\n\nerror('third')", "0"],
+    ["EVAL", "#!python\nreturn 1", "0"], ["EVAL", "#!lua", "0"],
+    ["EVAL", "#!lua\n\nerror('third')", "0"],
 ]
 
 
 def state():
     """What tells what the keys hold."""
     return [call for key in KEYS for call in (
-        ["TYPE", key], ["GET", key], ["HGETALL", key], ["LRANGE", key, "0", "-1"], ["ZRANGE", key, "0", "-1"])]
+        ["TYPE", key], ["GET", key], ["HGETALL", key], ["LRANGE", key, "0", "-1"],
+        ["ZRANGE", key, "0", "-1"])]
 
 
 def encoded(call):
@@ -48,7 +55,8 @@ def encoded(call):
 class Scripts(BesideRedis):
     def ask(self, connection, script, keys, arguments):
         # What a script does to cjson's options stays in Redis until its interpreter is made anew.
-        case = [["FLUSHALL"], ["SCRIPT", "FLUSH"], *SETUP, ["EVAL", script, len(keys), *keys, *arguments], *state()]
+        case = [["FLUSHALL"], ["SCRIPT", "FLUSH"], *SETUP,
+                ["EVAL", script, len(keys), *keys, *arguments], *state()]
         replies = connection.calls([encoded(call) for call in case])[2 + len(SETUP):]
         return [re.sub(r"(table|function|thread): 0x[0-9a-f]+", r"\1", replies[0]), *replies[1:]]
 
@@ -59,7 +67,8 @@ class Scripts(BesideRedis):
             for connection in (ours, theirs):
                 connection.call([b"HELLO", protocol])
             for script, keys, arguments in ALL:
-                answers = [self.ask(connection, script, keys, arguments) for connection in (theirs, ours)]
+                answers = [self.ask(connection, script, keys, arguments)
+                           for connection in (theirs, ours)]
                 if answers[0] == answers[1]:
                     continue
                 own, redis_ = next(pair for pair in zip(*reversed(answers)) if pair[0] != pair[1])

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Streams of redis-py on three nodes: who waits hears of entries at any node, and a group of workers loses
-none while the leader dies.
+"""Streams of redis-py on three nodes: who waits hears of entries at any node, and a group of
+workers loses none while the leader dies.
 
 usage: streams_test.py SERVER
 """
@@ -18,20 +18,23 @@ class Streams(RedisPyTest):
         heard = {}
 
         def read(node):
-            heard[node] = self.connect(node).xread({"other": "$", "s": "$"}, block=FAIL_OVER_SECONDS * 1000)
+            heard[node] = self.connect(node).xread({"other": "$", "s": "$"},
+                                                   block=FAIL_OVER_SECONDS * 1000)
 
         writer = self.connect(0)
         writer.xadd("s", {"old": 1})
         threads = [threading.Thread(target=read, args=(node,)) for node in range(3)]
         for thread in threads:
             thread.start()
-        while len([one for node in range(3) for one in self.connect(node).client_list() if "b" in one["flags"]]) < 3:
+        while len([one for node in range(3)
+                   for one in self.connect(node).client_list() if "b" in one["flags"]]) < 3:
             time.sleep(0.02)
         begin = time.monotonic()
         entry = writer.xadd("s", {"new": 2})
         for thread in threads:
             thread.join()
-        self.assertLess(time.monotonic() - begin, FAIL_OVER_SECONDS / 2, "they were told, and did not look by chance")
+        self.assertLess(time.monotonic() - begin, FAIL_OVER_SECONDS / 2,
+                        "they were told, and did not look by chance")
         self.assertEqual(heard, {node: [["s", [(entry, {"new": "2"})]]] for node in range(3)})
 
     def test_a_reader_that_is_shown_as_blocked_gets_the_next_entry(self):
@@ -41,7 +44,8 @@ class Streams(RedisPyTest):
         writer, observer = self.connect(self.cluster.leader()), self.connect(node)
         heard = []
         reader = threading.Thread(
-            target=lambda: heard.extend(self.connect(node).xread(dict.fromkeys(keys, "$"), block=10_000)))
+            target=lambda: heard.extend(self.connect(node).xread(dict.fromkeys(keys, "$"),
+                                                                 block=10_000)))
         reader.start()
         while reader.is_alive() and not observer.info("clients")["blocked_clients"]:
             pass
@@ -57,13 +61,15 @@ class Streams(RedisPyTest):
         got = {}
 
         def read(place):
-            reply = self.connect(nodes[place]).xreadgroup("g", f"c{place}", {"s": ">"}, count=1, block=0)
+            reply = self.connect(nodes[place]).xreadgroup("g", f"c{place}", {"s": ">"}, count=1,
+                                                          block=0)
             got[place] = reply[0][1][0][0]
 
         threads = [threading.Thread(target=read, args=(place,)) for place in range(len(nodes))]
         for place, thread in enumerate(threads):
             thread.start()
-            while sum(self.connect(node).info("clients")["blocked_clients"] for node in range(3)) <= place:
+            while sum(self.connect(node).info("clients")["blocked_clients"]
+                      for node in range(3)) <= place:
                 time.sleep(0.01)
             self.settled_offset(writer)  # it has reached the leader's queue
         added = [writer.xadd("s", {"n": number}) for number in range(len(nodes))]
@@ -110,7 +116,8 @@ class Streams(RedisPyTest):
             begin = "0"  # first what it was given before
             while len(done) < count:
                 try:
-                    found = client.xreadgroup("workers", f"w{node}", {"jobs": begin}, count=5, block=200)
+                    found = client.xreadgroup("workers", f"w{node}", {"jobs": begin}, count=5,
+                                              block=200)
                     entries = found[0][1] if found else []
                     for entry, fields in entries:
                         done.add(int(fields["job"]))
@@ -119,7 +126,8 @@ class Streams(RedisPyTest):
                 except redis.ConnectionError:
                     begin = "0"  # whatever was on its way
 
-        threads = [threading.Thread(target=work, args=(node,)) for node in range(3) if node != leader]
+        threads = [threading.Thread(target=work, args=(node,))
+                   for node in range(3) if node != leader]
         for thread in threads:
             thread.start()
         for job in range(count):

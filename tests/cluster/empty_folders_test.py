@@ -1,6 +1,6 @@
-"""Nodes that come back with empty folders, because a volume was not mounted, say. As long as anybody
-remembers them they found no second cluster, serve nobody and say why; an honest founding is none the
-slower."""
+"""Nodes that come back with empty folders, because a volume was not mounted, say. As long as
+anybody remembers them they found no second cluster, serve nobody and say why; an honest founding is
+none the slower."""
 
 import time
 import urllib.error
@@ -16,7 +16,8 @@ from wire import ServerError
 def readiness(node):
     """The status and the text of /readyz; (0, …): nobody answers."""
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/readyz", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/readyz",
+                                    timeout=5) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
@@ -43,7 +44,7 @@ def mount(cluster, *node_ids):
 def await_refusal(cluster, *node_ids):
     for node_id in node_ids:
         node = cluster.nodes[node_id]
-        cluster.wait(lambda: readiness(node)[0] == 503 and "volume" in readiness(node)[1],  # noqa: B023
+        cluster.wait(lambda node=node: readiness(node)[0] == 503 and "volume" in readiness(node)[1],
                      f"node {node_id} says that its folder is not the one that it had")
 
 
@@ -63,7 +64,8 @@ def stand_aside(cluster, *node_ids):
     while time.monotonic() < end:
         for node_id in node_ids:
             refuses_clients(cluster.nodes[node_id])
-            assert cluster.nodes[node_id].status().get("leader", 0) == 0 or time.monotonic() < end - 1
+            leader = cluster.nodes[node_id].status().get("leader", 0)
+            assert leader == 0 or time.monotonic() < end - 1
     assert "neither votes nor serves" in cluster.nodes[node_ids[0]].log()
 
 

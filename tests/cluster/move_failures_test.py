@@ -53,7 +53,8 @@ def test_a_terminal_shows_the_time_left_and_ctrl_c_stops_no_move(filled, binarie
         filled.disk(one, sync_delay_ms=50)
     screen, terminal = pty.openpty()
     command = [binaries.cli, "--rpc-port", str(node.rpc_port), "cluster", "move", "0-4095", "3"]
-    with subprocess.Popen(command, stderr=terminal) as cli, open(screen, "rb", buffering=0) as shown:
+    with (subprocess.Popen(command, stderr=terminal) as cli,
+          open(screen, "rb", buffering=0) as shown):
         os.close(terminal)  # so that reading fails once the program has ended
         text = b""
         while not re.search(rb"\d+ of 4096 slots, [\d.]+ ?m?s left", text):
@@ -80,4 +81,5 @@ def test_a_command_without_an_answer_says_whether_slots_move(sharded):
 def test_a_node_that_is_cut_off_does_not_claim_that_the_moves_have_stalled(sharded):
     with slow_move(sharded, "0-4095", 3, "--timeout", 6, until_left=3584) as moved:
         sharded.isolate(1)
-    assert moved.result().returncode == 3 and "cannot tell whether slots move" in moved.result().stderr
+    assert moved.result().returncode == 3
+    assert "cannot tell whether slots move" in moved.result().stderr

@@ -33,12 +33,14 @@ def test_a_sole_founder_in_memory_does_not_found_its_groups_again(cluster_of):
         for node_id in (2, 3):
             founder.cli("cluster", "add", node_id, cluster.new_node(node_id, via=1).rpc)
         cluster.terminate(1)
-        cluster.wait(lambda: {cluster.leader_of(group) for group in (1, 2, 3)} == {2, 3}, "both lead")
+        cluster.wait(lambda: {cluster.leader_of(group) for group in (1, 2, 3)} == {2, 3},
+                     "both lead")
         first = cluster.leader()
         cluster.cut(5 - first, 1)
         founder.arguments = ["--join", cluster.nodes[first].rpc]
         cluster.launch(1)
-        cluster.wait(lambda: founder.log().count("storage/3: recovered") == 2, "it hosts the groups again")
+        cluster.wait(lambda: founder.log().count("storage/3: recovered") == 2,
+                     "it hosts the groups again")
         time.sleep(1.5)  # more than its election timeout
         before, since = founder.log().split("joined a cluster")
         assert "became-leader term=1 " in before and "became-leader term=1 " not in since

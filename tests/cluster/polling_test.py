@@ -10,12 +10,14 @@ pytestmark = pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="nobody
 
 
 def seconds_polled(node):
-    return float(re.search(r"^synchrodb_loop_polling_seconds_total (\S+)", node.cli("cluster", "metrics"), re.M)[1])
+    return float(re.search(r"^synchrodb_loop_polling_seconds_total (\S+)",
+                           node.cli("cluster", "metrics"), re.M)[1])
 
 
 def polls_under(node, command, clients):
     before = seconds_polled(node)
-    subprocess.run(["redis-benchmark", "-p", str(node.port), "-t", command, "-c", str(clients), "-n", "3000"],
+    subprocess.run(["redis-benchmark", "-p", str(node.port), "-t", command, "-c", str(clients),
+                    "-n", "3000"],
                    check=True, capture_output=True, timeout=120)
     return seconds_polled(node) > before
 

@@ -1,5 +1,5 @@
-"""Members that come back: with a list of members that has changed meanwhile, or under an id that was
-used before. Nothing that they are advised to do costs data."""
+"""Members that come back: with a list of members that has changed meanwhile, or under an id that
+was used before. Nothing that they are advised to do costs data."""
 
 import json
 import shutil
@@ -52,7 +52,8 @@ def test_a_cluster_that_has_moved_is_told_how_to_go_on(cluster_of):
             done = subprocess.run(node.command(), cwd=node.folder, capture_output=True, text=True,
                                   timeout=30, check=False)
             assert done.returncode == 1
-            assert "leave --initial-cluster out" in done.stderr and "--join HOST:RPCPORT" in done.stderr
+            assert "leave --initial-cluster out" in done.stderr
+            assert "--join HOST:RPCPORT" in done.stderr
             assert "empty" not in done.stderr
         for node in cluster.nodes.values():
             node.arguments = ["--join", cluster.nodes[node.id % 3 + 1].rpc]
@@ -82,8 +83,9 @@ def test_an_id_that_had_another_folder_is_refused(cluster_of, runs):
             for other in others:
                 said, took = refusal(other, "add", 1, node.rpc)
                 assert took < 5
-                assert "id 1 was a member with another data folder: take an id that was never used" \
-                    in said and "nothing was changed" in said
+                assert ("id 1 was a member with another data folder: "
+                        "take an id that was never used") in said
+                assert "nothing was changed" in said
                 assert 1 not in members(other)
             return
         asked = subprocess.Popen(
@@ -104,9 +106,8 @@ def test_a_node_that_was_removed_says_so(cluster_of):
         leader = cluster.leader()
         cluster.nodes[leader].cli("cluster", "remove", leader)
         removed = cluster.nodes[leader]
-        cluster.wait(lambda: readiness(removed) ==
-                     (503, "this node is not a member of the cluster: `synchrodb-cli cluster add` makes "
-                           "it one\n"), "it says that it is not a member")
+        why = "this node is not a member of the cluster: `synchrodb-cli cluster add` makes it one\n"
+        cluster.wait(lambda: readiness(removed) == (503, why), "it says that it is not a member")
 
 
 def test_whoever_kept_its_folder_may_come_back(cluster_of):

@@ -22,8 +22,8 @@ from synchrodb import InvalidInput
 
 def at_terminal(node, *words, rpc_port=None):
     screen, terminal = pty.openpty()
-    command = [node.cluster.binaries.cli, "-p", str(node.port), "--rpc-port", str(rpc_port or node.rpc_port),
-               *words]
+    command = [node.cluster.binaries.cli, "-p", str(node.port),
+               "--rpc-port", str(rpc_port or node.rpc_port), *words]
     with open(screen, "rb", buffering=0) as shown:
         subprocess.run(command, stdin=terminal, stdout=terminal, timeout=30, check=True)
         text = shown.read(65536).decode()
@@ -34,7 +34,8 @@ def at_terminal(node, *words, rpc_port=None):
 def test_cluster_shards_is_a_table_for_people_and_redis_command_for_programs(sharded):
     node = sharded.nodes[1]
     assert at_terminal(node, "cluster", "shards").split()[:3] == ["GROUP", "LEADER", "VOTERS"]
-    for words in ["CLUSTER", "SHARDS"], *([flag, "cluster", "shards"] for flag in ("--raw", "--no-raw", "--json")):
+    for words in ["CLUSTER", "SHARDS"], *([flag, "cluster", "shards"]
+                                          for flag in ("--raw", "--no-raw", "--json")):
         assert "slots" in at_terminal(node, *words), words
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
@@ -56,10 +57,12 @@ def test_all_groups_follow_a_change_of_members(sharded, seed):
         fourth = sharded.new_node(4, via=1)
         sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc)
         sharded.wait_until_serving(4)
-        leaver = next(group["leader"] for group in layout(fourth)["groups"][1:] if group["leader"] != 4)
+        leaver = next(group["leader"] for group in layout(fourth)["groups"][1:]
+                      if group["leader"] != 4)
         fourth.cli("cluster", "remove", leaver)
         sharded.forget(leaver)
-        assert [group["voters"] for group in layout(fourth)["groups"]] == [sorted(sharded.nodes)] * 3
+        voters = [group["voters"] for group in layout(fourth)["groups"]]
+        assert voters == [sorted(sharded.nodes)] * 3
         victim = next(i for i in sharded.nodes if i != 4)
         sharded.kill(victim)
         load.run_for(writes=100)
@@ -117,7 +120,8 @@ def test_moves_leave_no_sessions_behind(cluster_of):
 
 
 def test_metrics_have_one_family_for_all_groups(sharded):
-    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics", timeout=5) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics",
+                                timeout=5) as answer:
         page = answer.read().decode()
     assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
     assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
@@ -131,7 +135,8 @@ def test_info_and_the_log_name_each_group(sharded):
     assert (info["synchrodb_groups"], info["synchrodb_groups_led"]) == (3, 1)
     told = [info[f"group{number}"] for number in (1, 2, 3)]
     assert [(one["leader"], one["slots"], one["keys"]) for one in told] == [
-        (one["leader"], slots, one["keys"]) for one, slots in zip(layout(node)["groups"], slot_counts(sharded))]
+        (one["leader"], slots, one["keys"])
+        for one, slots in zip(layout(node)["groups"], slot_counts(sharded))]
     assert all(one["term"] > 0 and one["applied_index"] > 0 for one in told)
     assert all(f"raft/{number}" in node.log() for number in (2, 3))
 
@@ -168,17 +173,20 @@ def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
     assert not layout(sharded.nodes[1])["may_be_stale"]
     assert "out of date" not in sharded.nodes[1].cli("cluster", "groups")
     stranger = sharded.new_node(4, via=1)
-    sharded.wait(lambda: stranger.cli("cluster", "groups", check=False).returncode == 0, "node 4 answers")
+    sharded.wait(lambda: stranger.cli("cluster", "groups", check=False).returncode == 0,
+                 "node 4 answers")
     assert "out of date" in stranger.cli("cluster", "groups")
     sharded.forget(4)
 
     cut_off, removed = sharded.followers()
     sharded.isolate(cut_off)
-    sharded.wait(lambda: layout(sharded.nodes[cut_off])["may_be_stale"], "the node misses its leader", 10)
+    sharded.wait(lambda: layout(sharded.nodes[cut_off])["may_be_stale"],
+                 "the node misses its leader", 10)
     sharded.heal()
     settle(sharded)
     sharded.remove(removed, via=cut_off)
-    sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"], "the removed node has no leader", 10)
+    sharded.wait(lambda: layout(sharded.nodes[removed])["may_be_stale"],
+                 "the removed node has no leader", 10)
 
 
 def test_a_wrong_argument_is_an_error_in_json_too(sharded):
@@ -192,7 +200,8 @@ def test_a_plan_does_not_undo_one_that_ends_while_it_is_on_its_way(sharded):
     sharded.link(leader.id, lagging.id, delay_ms=250)
     leader.call("SET", IN_1, "to catch up with")
     with ThreadPoolExecutor() as pool:
-        late = pool.submit(lagging.cli, "cluster", "move", "0-9", 1, "--no-wait", "--json", check=False)
+        late = pool.submit(lagging.cli, "cluster", "move", "0-9", 1, "--no-wait", "--json",
+                           check=False)
         time.sleep(0.06)  # so that it has caught up before it hears of the other plan
         leader.cli("cluster", "move", "0-9", 3)
     told = json.loads(late.result().stdout).get("moves", [])
@@ -202,7 +211,8 @@ def test_a_plan_does_not_undo_one_that_ends_while_it_is_on_its_way(sharded):
 
 
 def test_numbers_with_leading_zeros_are_decimal(sharded):
-    for words, said in ((["move", 0, "010"], "no group 10"), (["transfer-leader", "010"], "node 10 ")):
+    for words, said in ((["move", 0, "010"], "no group 10"),
+                        (["transfer-leader", "010"], "node 10 ")):
         assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr
     assert "10" in sharded.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
 
@@ -237,7 +247,8 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
     client = connect(node)
     client.call("MULTI")
     client.call("DBSIZE")
-    with pytest.raises(Refused, match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
+    with pytest.raises(Refused,
+                       match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
         client.call("EXEC")
     assert [group["slots"] for group in layout(node)["groups"]] == before
 
@@ -246,5 +257,6 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
     node.cli("cluster", "move", "0-16383", 2, "--no-wait")
     assert "are being moved" in node.cli("cluster", "move", "0-16383", 1, check=False).stderr
     node.cli("cluster", "cancel-moves")
-    owned = [sum(last - first + 1 for first, last in group["slots"]) for group in layout(node)["groups"]]
+    owned = [sum(last - first + 1 for first, last in group["slots"])
+             for group in layout(node)["groups"]]
     assert sum(owned) == 16384 and owned[2] > 0

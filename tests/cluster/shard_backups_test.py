@@ -120,7 +120,8 @@ def test_the_survivor_of_several_groups_is_recovered_to_a_backup(cluster_of, tmp
         survivor = old.nodes[3]
         survivor.cli("cluster", "backup", tmp_path / "earlier")  # it has caught up, and snapshots
         assert survivor.call("SET", "a", "in the log") == b"OK"
-        old.wait(lambda: old.groups(via=3) == old.groups(via=1) == old.groups(via=2), "all are level")
+        old.wait(lambda: old.groups(via=3) == old.groups(via=1) == old.groups(via=2),
+                 "all are level")
         old.kill(1, 2)
         refused = survivor.cli("cluster", "backup", file, check=False)
         assert "has no leader" in refused.stderr and "recover --help" in refused.stderr

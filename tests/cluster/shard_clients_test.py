@@ -15,7 +15,8 @@ from shards_support import IN_1, answer, connect, layout, settle, slot_counts
 
 
 def run(*words, check=True):
-    return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=check, timeout=60).stdout
+    return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=check,
+                          timeout=60).stdout
 
 
 def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
@@ -37,7 +38,8 @@ def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
         settle(cluster)
         assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
         assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
-        assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
+        assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check",
+                                                f"127.0.0.1:{node.port}")
 
 
 @pytest.fixture
@@ -54,7 +56,8 @@ def listens(node):
 
 
 def shows_no_map(node):
-    return all(str(answer(node, ["CLUSTER", view])).startswith("LOADING") for view in ("SLOTS", "SHARDS", "NODES"))
+    return all(str(answer(node, ["CLUSTER", view])).startswith("LOADING")
+               for view in ("SLOTS", "SHARDS", "NODES"))
 
 
 def test_a_node_does_not_guess_the_master_of_slots(cluster_of):
@@ -67,7 +70,8 @@ def test_a_node_does_not_guess_the_master_of_slots(cluster_of):
         cluster.launch(replica)
         cluster.wait(lambda: listens(cluster.nodes[replica]), "it listens")
         status = cluster.nodes[replica].status
-        cluster.wait(lambda: len(status()["groups"]) == 3 and status()["leader"], "it hears of group 1")
+        cluster.wait(lambda: len(status()["groups"]) == 3 and status()["leader"],
+                     "it hears of group 1")
         assert shows_no_map(cluster.nodes[replica])
         cluster.heal()
         cluster.wait(lambda: not shows_no_map(cluster.nodes[replica]), "it knows all masters")
@@ -84,7 +88,8 @@ def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting
     node = redirecting.nodes[1]
 
     def benchmark():
-        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 2000, "-t", "set", "-q")
+        assert "SET" in run("redis-benchmark", "--cluster", "-p", node.port, "-n", 2000, "-t",
+                            "set", "-q")
 
     redirecting.move_slots(0, 4999, 3, wait=False)
     benchmark()
@@ -98,13 +103,15 @@ def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting
 def test_only_the_master_of_a_slot_lists_its_keys(redirecting):
     client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", redirecting.nodes[1].port)])
     client.set("{a}key", 1)
-    counts = [node.call("CLUSTER", "COUNTKEYSINSLOT", client.keyslot("a")) for node in redirecting.running()]
+    counts = [node.call("CLUSTER", "COUNTKEYSINSLOT", client.keyslot("a"))
+              for node in redirecting.running()]
     assert sorted(counts) == [0, 0, 1]
 
 
 def counter_of_redis_py(node):
     # Release 4.3.4 trips over its own lock when it asks a dead node for the map.
-    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)], dynamic_startup_nodes=False)
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", node.port)],
+                          dynamic_startup_nodes=False)
 
     def increment(key):
         with contextlib.suppress(RedisError):
@@ -140,7 +147,8 @@ def test_a_cluster_client_counts_on_through_a_move_and_a_fail_over(redirecting, 
     redirecting.restart(2)
     settle(redirecting)
     count(increment)
-    assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check", f"127.0.0.1:{node.port}")
+    assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check",
+                                            f"127.0.0.1:{node.port}")
 
 
 def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
@@ -158,7 +166,8 @@ def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
         plain.flushall()
         cluster.move_slots(2000, 9000, 3, wait=False)
         for turn in range(2):
-            assert [(routing.incr(key), plain.incr(key)) for key in keys] == [(2 * turn + 1, 2 * turn + 2)] * 100
+            counts = [(routing.incr(key), plain.incr(key)) for key in keys]
+            assert counts == [(2 * turn + 1, 2 * turn + 2)] * 100
         settle(cluster)
         assert plain.mget(keys) == [b"4"] * len(keys)
         assert plain.dbsize() == routing.dbsize(target_nodes="primaries") == len(keys)
@@ -178,10 +187,12 @@ def cli(request, binaries):
 
 def test_redis_cli_reshards_and_rebalances(cli, sharded):
     node = sharded.nodes[1]
-    assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]  # valkey-cli asks
+    # valkey-cli asks for this.
+    assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]
     keys = [f"key{i}" for i in range(5000)]
     connect(node).call("MSET", *(word for key in keys for word in (key, key)))
-    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode() for group in sharded.groups()]
+    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode()
+             for group in sharded.groups()]
 
     def manage(word, *flags):
         done = subprocess.run([cli, "--cluster", word, f"127.0.0.1:{node.port}", *flags],
@@ -195,7 +206,8 @@ def test_redis_cli_reshards_and_rebalances(cli, sharded):
     assert sorted(slot_counts(sharded)) == [5461, 5461, 5462]
     manage("check")
     assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
-    for words, said in [([16384, "STABLE"], "out of range slot"), ([1, "NODE", "f" * 40], "Unknown node"),
+    for words, said in [([16384, "STABLE"], "out of range slot"),
+                        ([1, "NODE", "f" * 40], "Unknown node"),
                         ([1, "NODE"], "number of arguments"), ([1, "OTHER", names[0]], "action")]:
         assert said in answer(node, ["CLUSTER", "SETSLOT", *words])
 

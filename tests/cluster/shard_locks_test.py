@@ -79,12 +79,14 @@ def test_a_dead_nodes_waiting_transactions_take_no_lock(cluster_of):
 
 def test_writes_that_wait_for_a_lock_leave_room_for_other_slots(cluster_of):
     limit = 64
-    with ThreadPoolExecutor(limit + 1) as pool, cluster_of(3, groups=3, max_pending_requests=limit) as cluster:
+    with (ThreadPoolExecutor(limit + 1) as pool,
+          cluster_of(3, groups=3, max_pending_requests=limit) as cluster):
         settle(cluster)
         node, decider = cluster.nodes[cluster.leader_of(1)], cluster.leader_of(3)
         client, *others = (connect(node) for _ in range(limit + 1))
         client.call("MSET", IN_1, 0, IN_3, 0)
-        cluster.cut(node.id, decider)  # so the transaction locks its slot in group 1, and gets no further
+        # The transaction locks its slot in group 1, and gets no further.
+        cluster.cut(node.id, decider)
         cluster.cut(decider, node.id)
         pool.submit(connect(node).call, "MSET", IN_1, 1, IN_3, 1)
         time.sleep(0.1)
@@ -130,8 +132,9 @@ def test_blocking_pops_keep_their_order_between_turns(sharded):
         pops = []
         for _ in range(count):
             pops.append(pool.submit(connect(node).call, "BLPOP", queue, 0))
-            sharded.wait(lambda: f"blocked_clients:{len(pops)}".encode() in node.call("INFO", "clients"),
-                         "one more client waits")
+            sharded.wait(
+                lambda: f"blocked_clients:{len(pops)}".encode() in node.call("INFO", "clients"),
+                "one more client waits")
         with crowd(sharded, 6, IN_1, IN_2, IN_3):
             producer = connect(node)
             for words in ["MULTI"], ["RPUSH", queue, *range(count)], ["SET", IN_3, 1], ["EXEC"]:

@@ -48,7 +48,8 @@ def slot_counts(cluster):
 
 @contextmanager
 def slow_move(cluster, *words, until_left=16384):
-    """The future of `cluster move` at node 1, once it is under way and at most so many slots are left."""
+    """The future of `cluster move` at node 1, once it is under way and at most so many slots are
+    left."""
     node = cluster.nodes[1]
     for one in cluster.nodes:
         cluster.disk(one, sync_delay_ms=50)

@@ -1,4 +1,5 @@
-"""Several Raft groups on real servers: slots move under load and faults, and clients do not notice."""
+"""Several Raft groups on real servers: slots move under load and faults, and clients do not
+notice."""
 
 import hashlib
 import random
@@ -63,7 +64,8 @@ COMMANDS = [
     "APPEND K M", "BITOP XOR K K K", "LCS K K", "SADD K N N N", "SMOVE K K N", "SUNIONSTORE K K K",
     "SINTERCARD 2 K K", "RPUSH K N N", "LMOVE K K LEFT RIGHT", "LMPOP 2 K K LEFT", "SORT K STORE K",
     "ZADD K N M N M", "ZUNIONSTORE K 2 K K", "ZDIFF 2 K K WITHSCORES", "HSET K M N", "PFADD K M",
-    "PFMERGE K K", "PERSIST K", "TYPE K", "DUMP K", "DBSIZE", "SWAPDB 0 3", "EVAL return(#KEYS) 1 K",
+    "PFMERGE K K", "PERSIST K", "TYPE K", "DUMP K", "DBSIZE", "SWAPDB 0 3",
+    "EVAL return(#KEYS) 1 K",
 ]
 
 
@@ -95,10 +97,12 @@ def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed
                 assert sorted(ours.call("KEYS", "*")) == sorted(theirs.call("KEYS", "*"))
 
 
-def test_pipelines_in_per_slot_order_answer_as_one_group_does_while_slots_move(sharded, cluster_of, seed):
+def test_pipelines_in_per_slot_order_answer_as_one_group_does_while_slots_move(
+        sharded, cluster_of, seed):
     draw = random.Random(seed)
     keys = [f"k{i}" for i in range(12)]
-    patterns = ["INCR K", "APPEND K 1", "GET K", "GETDEL K", "SET K 7 GET", "STRLEN K"] * 4 + ["MGET K K", "DEL K K"]
+    patterns = ["INCR K", "APPEND K 1", "GET K", "GETDEL K", "SET K 7 GET", "STRLEN K"] * 4
+    patterns += ["MGET K K", "DEL K K"]
     sharded.nodes[2].call("CONFIG", "SET", "pipeline-order", "per-slot")
 
     def replies(node, commands):
@@ -109,9 +113,11 @@ def test_pipelines_in_per_slot_order_answer_as_one_group_does_while_slots_move(s
 
     with cluster_of(1) as single:
         for _ in range(15):
-            commands = [[draw.choice(keys) if word == "K" else word for word in draw.choice(patterns).split()]
+            commands = [[draw.choice(keys) if word == "K" else word
+                         for word in draw.choice(patterns).split()]
                         for _ in range(500)]
-            mover = threading.Thread(target=move, args=(sharded.nodes[1], draw.choice(keys), draw.randint(1, 3)))
+            mover = threading.Thread(target=move,
+                                     args=(sharded.nodes[1], draw.choice(keys), draw.randint(1, 3)))
             mover.start()
             ours = replies(sharded.nodes[2], commands)
             mover.join()
@@ -144,7 +150,8 @@ def test_reads_over_groups_write_no_entry_and_move_no_value(sharded):
     before = client.info("replication")["master_repl_offset"]
     for _ in range(20):
         assert client.exists(IN_3, IN_2, IN_1, IN_3) == 3
-        assert client.pipeline().strlen(IN_1).mget(IN_3, IN_2).execute() == [len(large), [b"small", None]]
+        replies = client.pipeline().strlen(IN_1).mget(IN_3, IN_2).execute()
+        assert replies == [len(large), [b"small", None]]
     assert client.mget(IN_3, IN_2, IN_1) == [b"small", None, large]
     assert client.info("replication")["master_repl_offset"] - before < 10  # locks would take 80
 
@@ -154,7 +161,8 @@ def test_a_place_may_be_called_store(sharded):
     client.call("GEOADD", IN_3, 13, 38, "store")
     near = "return redis.call('georadiusbymember', KEYS[1], 'store', 100, 'km')"
     assert answer(client, ["EVAL", near, 1, IN_3]) == [b"store"]
-    assert client.call("COMMAND", "GETKEYS", "GEORADIUSBYMEMBER", IN_3, "store", 100, "km") == [IN_3.encode()]
+    keys = client.call("COMMAND", "GETKEYS", "GEORADIUSBYMEMBER", IN_3, "store", 100, "km")
+    assert keys == [IN_3.encode()]
 
 
 def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
@@ -213,13 +221,15 @@ def key_of(group):
 
 def test_decisions_do_not_pile_up_under_many_clients(cluster_of):
     keys = [f"key{number}" for number in range(400)]
-    lower, upper = ([key for key in keys if (key_slot(key.encode()) < 8192) == low] for low in (True, False))
+    lower, upper = ([key for key in keys if (key_slot(key.encode()) < 8192) == low]
+                    for low in (True, False))
     with cluster_of(3, groups=2, maxmemory="24mb") as cluster, ThreadPoolExecutor(100) as pool:
         settle(cluster, 2)
 
         def write(number):
             client = connect(cluster.nodes[number % 3 + 1])
-            return [answer(client, ["MSET", lower[number], "v" * 20_000, upper[number], 1]) for _ in range(40)]
+            return [answer(client, ["MSET", lower[number], "v" * 20_000, upper[number], 1])
+                    for _ in range(40)]
         # 2 MB of data, and 80 MB of decisions.
         assert {reply for replies in pool.map(write, range(100)) for reply in replies} == {b"OK"}
 
@@ -227,8 +237,9 @@ def test_decisions_do_not_pile_up_under_many_clients(cluster_of):
 def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(cluster_of):
     with cluster_of(3, groups=18) as cluster:
         cluster.wait_for_slots()
-        cluster.wait(lambda: Counter(group["leader"] for group in cluster.groups()) == {1: 6, 2: 6, 3: 6},
-                     "each node leads six groups", 60)
+        cluster.wait(
+            lambda: Counter(group["leader"] for group in cluster.groups()) == {1: 6, 2: 6, 3: 6},
+            "each node leads six groups", 60)
         groups = cluster.groups()
         coordinator = groups[-1]["leader"]
         participant, between = set(cluster.nodes) - {coordinator}
@@ -338,7 +349,8 @@ def test_scripts_that_are_new_amid_a_move_follow_too(sharded):
     scripts = [f"return {number}" for number in range(20)]  # more than are sent after the seal
     client.mset({f"{{{IN_1}}}{i}": "x" * 100_000 for i in range(60)})
     with slow_move(sharded, key_slot(IN_1.encode()), 2) as moved:
-        sharded.wait(lambda: client.info("groups")["group2"]["memory_bytes"] > 200_000, "keys arrive")
+        sharded.wait(lambda: client.info("groups")["group2"]["memory_bytes"] > 200_000,
+                     "keys arrive")
         transaction = client.pipeline()
         for script in scripts:
             transaction.eval(script, 1, IN_1)
@@ -347,7 +359,8 @@ def test_scripts_that_are_new_amid_a_move_follow_too(sharded):
     assert moved.result().returncode == 0
     for node in sharded.nodes:
         sharded.disk(node)
-    assert [client.evalsha(hashlib.sha1(one.encode()).hexdigest(), 1, IN_1) for one in scripts] == list(range(20))
+    shas = [hashlib.sha1(one.encode()).hexdigest() for one in scripts]
+    assert [client.evalsha(sha, 1, IN_1) for sha in shas] == list(range(20))
 
 
 def test_scripts_and_functions_are_known_to_every_group(cluster_of):

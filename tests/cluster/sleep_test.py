@@ -1,27 +1,28 @@
 """Many idle groups on real servers: they fall silent, and still fail over and catch up."""
 
-import json
 import re
 import time
 import urllib.request
 
 import pytest
+from shards_support import layout
 
 GROUPS = 200
 
 
 def leaders(node):
-    return [group["leader"] for group in json.loads(node.cli("cluster", "groups", "--json"))["groups"]]
+    return [group["leader"] for group in layout(node)["groups"]]
 
 
 def keys_at(node):
     """By its own replicas: asking for them wakes no group."""
-    return sum(group["keys"] for group in json.loads(node.cli("cluster", "groups", "--json"))["groups"])
+    return sum(group["keys"] for group in layout(node)["groups"])
 
 
 def messages_sent(node):
     with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=5) as answer:
-        return int(re.search(rb"^synchrodb_peer_messages_sent_total (\d+)$", answer.read(), re.M).group(1))
+        return int(re.search(rb"^synchrodb_peer_messages_sent_total (\d+)$", answer.read(),
+                             re.M).group(1))
 
 
 def await_sleep(cluster):
@@ -29,7 +30,8 @@ def await_sleep(cluster):
     def quiet():
         before = [messages_sent(node) for node in cluster.running()]
         time.sleep(1)
-        return all(messages_sent(node) - sent < GROUPS for node, sent in zip(cluster.running(), before))
+        return all(messages_sent(node) - sent < GROUPS
+                   for node, sent in zip(cluster.running(), before))
     cluster.wait(quiet, "the groups sleep", 60)
 
 
@@ -37,7 +39,7 @@ def await_sleep(cluster):
 def sleeping(cluster_of):
     with cluster_of(3, groups=GROUPS) as cluster:
         def spread():
-            seen = json.loads(cluster.nodes[1].cli("cluster", "groups", "--json"))
+            seen = layout(cluster.nodes[1])
             return len(seen["groups"]) == GROUPS and seen["slots_to_move"] == 0
         cluster.wait(spread, "the slots are spread", 120)
         await_sleep(cluster)
@@ -60,7 +62,8 @@ def test_sleeping_groups_outlive_a_node_and_bring_it_up_to_date(sleeping):
     sleeping.kill(3)
     sleeping.restart(3)
     sleeping.wait(lambda: 0 not in leaders(sleeping.nodes[3]), "every group is led again", 60)
-    assert [survivor.call("GET", f"key{number}") for number in range(300)] == [b"%d" % n for n in range(300)]
+    values = [survivor.call("GET", f"key{number}") for number in range(300)]
+    assert values == [b"%d" % n for n in range(300)]
 
 
 def test_keys_expire_and_are_flushed_in_groups_that_slept(sleeping):
@@ -69,7 +72,8 @@ def test_keys_expire_and_are_flushed_in_groups_that_slept(sleeping):
     for number in range(20):
         node.call("SET", f"brief{number}", 1, "PX", 1500)
         assert 500 < node.call("PTTL", f"brief{number}") <= 1500
-    sleeping.wait(lambda: all(keys_at(one) == before for one in sleeping.running()), "the keys have expired")
+    sleeping.wait(lambda: all(keys_at(one) == before for one in sleeping.running()),
+                  "the keys have expired")
     node.call("MSET", *[word for number in range(50) for word in (f"key{number}", 1)])
     await_sleep(sleeping)
     assert node.call("FLUSHALL", timeout=30) == b"OK"

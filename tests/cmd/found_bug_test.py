@@ -29,7 +29,8 @@ class FoundBug(unittest.TestCase):
     def test_the_page_quotes_what_the_command_prints(self):
         quoted = re.search(r"```\n\$ \S+synchrodb-sim (explain .*)\n([^`]*)```",
                            (DOCS / "simulator.md").read_text())
-        printed = run(SIM_WITH_DEFECTS, *quoted[1].replace("docs/found_bug.json", str(PLAN)).split())
+        printed = run(SIM_WITH_DEFECTS,
+                      *quoted[1].replace("docs/found_bug.json", str(PLAN)).split())
         told = untimed(printed.stdout)
         at = 0
         for line in untimed(quoted[2]).splitlines():

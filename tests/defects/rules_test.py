@@ -23,9 +23,10 @@ BREACHES = {
 
 def sim(command, *arguments):
     done = subprocess.run(
-        [SIM, command, "--seed", "1", "--faults", "none", "--nodes", "3", "--time", "10s", "--rate", "100",
-         "--workload", "register", "--option", "lease=0", "--option", "audit-bytes-per-second=2000000",
-         "--option", "segment-bytes=16384", "--json", *arguments],
+        [SIM, command, "--seed", "1", "--faults", "none", "--nodes", "3", "--time", "10s",
+         "--rate", "100", "--workload", "register", "--option", "lease=0",
+         "--option", "audit-bytes-per-second=2000000", "--option", "segment-bytes=16384",
+         "--json", *arguments],
         capture_output=True, text=True, timeout=120)
     return json.loads(done.stdout)
 
@@ -49,8 +50,8 @@ class Rules(unittest.TestCase):
         for defect, words in (("conflict-restarts-log", "asks again for what follows index 0"),
                               ("conflict-hint-ignored", "whose log agrees up to index")):
             with self.subTest(defect):
-                campaign = rows([SIM, "campaign", "--json", "--quiet", "--seeds", "0..12", "--jobs", "1",
-                                 "--time", "15s", "--defect", defect])
+                campaign = rows([SIM, "campaign", "--json", "--quiet", "--seeds", "0..12",
+                                 "--jobs", "1", "--time", "15s", "--defect", defect])
                 self.assertTrue(any(words in row.get("detail", "") for row in campaign))
 
     def test_the_story_ends_at_the_breach(self):

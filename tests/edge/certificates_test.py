@@ -1,5 +1,5 @@
-"""Certificates as they come: some out of date, some for servers alone, renewed under way. And how TLS
-connections end."""
+"""Certificates as they come: some out of date, some for servers alone, renewed under way. And how
+TLS connections end."""
 
 import shutil
 import signal
@@ -83,7 +83,8 @@ class Certificates(Case):
         old.expire()
         ports = free_ports(4)
         self.assertIn("every certificate in it is out of date",
-                      Server(self, "--tls-port", ports[3], *self.files(authorities=self.bundle(old)),
+                      Server(self, "--tls-port", ports[3],
+                             *self.files(authorities=self.bundle(old)),
                              ports=ports).refuses())
 
     def test_a_certificate_for_servers_alone_founds_no_cluster(self):
@@ -102,7 +103,8 @@ class Certificates(Case):
 
     def test_a_certificate_for_both_sides_founds_one(self):
         pair = self.authority.issue("both", "localhost", PEER_NAME, usage="serverAuth,clientAuth")
-        nodes = self.cluster(2, "--tls-peers", "yes", "--tls-peer-name", PEER_NAME, *self.files(pair))
+        nodes = self.cluster(2, "--tls-peers", "yes", "--tls-peer-name", PEER_NAME,
+                             *self.files(pair))
         self.assertNotIn("extended key usage", nodes[0].log())
         self.assert_serves(nodes[1])
 
@@ -121,7 +123,8 @@ class Certificates(Case):
         """By close_notify: without it, a client cannot know that it has read all that there was."""
         server = self.tls_server()
         context = self.authority.context(self.authority.issue("client"))
-        for last_words in (b"QUIT\r\n", b"CLIENT KILL TYPE normal SKIPME no\r\n", b"*1\r\nPING\r\n"):
+        for last_words in (b"QUIT\r\n", b"CLIENT KILL TYPE normal SKIPME no\r\n",
+                           b"*1\r\nPING\r\n"):
             client = Client(server.tls)
             self.addCleanup(client.close)
             client.socket = context.wrap_socket(client.socket, server_hostname="localhost",
@@ -142,7 +145,8 @@ class Certificates(Case):
             client.send(encode("GET", "big"))
             if i % 2:
                 client.more()
-            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", i % 4 > 1, 0))
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
+                                     struct.pack("ii", i % 4 > 1, 0))
             client.close()
             self.assertEqual(good.call("PING"), "PONG")
         self.eventually(lambda: server.metric("clients") == 1, server.log)

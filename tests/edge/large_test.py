@@ -1,5 +1,5 @@
-"""Commands that are large or take long: others are served meanwhile, no leader is lost over them, and
-what is too large is refused before it has been sent."""
+"""Commands that are large or take long: others are served meanwhile, no leader is lost over them,
+and what is too large is refused before it has been sent."""
 
 import select
 import socket
@@ -34,7 +34,8 @@ class TooLarge(ClientCase):
             client = server.client()
             for size in (LIMIT + 1, 3 * LIMIT):
                 self.refused(client, b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$%d\r\n" % size,
-                             b"x" * size + b"\r\n", f"invalid bulk length: {size} bytes of at most {LIMIT}")
+                             b"x" * size + b"\r\n",
+                             f"invalid bulk length: {size} bytes of at most {LIMIT}")
             # Together with its key it is too large.
             size = LIMIT - 3
             self.refused(client, b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$%d\r\n" % size,
@@ -146,7 +147,8 @@ class LongWork(ClientCase):
                 self.assertEqual(client.call("STRLEN", "large"), size * MIB)
             for begin in range(0, 300_000, 100_000):
                 keys = range(begin, begin + 100_000)
-                self.assertEqual(call(client, "MSET", *(w for n in keys for w in (f"k{n}", n))), "OK")
+                self.assertEqual(call(client, "MSET", *(w for n in keys for w in (f"k{n}", n))),
+                                 "OK")
             self.assertGreaterEqual(len(client.call("KEYS", "*")), 300_000)
             self.assertEqual(call(client, "DEL", *(f"k{n}" for n in range(300_000))), 300_000)
             self.assertEqual(client.call("FLUSHALL"), "OK")
@@ -166,7 +168,8 @@ class LongWork(ClientCase):
         self.assertEqual(client.call("EXEC"), [40_002, elements])
         self.assertEqual(client.call("LPOP", "list", 20_000), elements[:20_000])
         self.assertEqual(writer.call("LLEN", "list"), 20_002)
-        self.assertEqual(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 30_000), [b"list", elements[20_000:]])
+        self.assertEqual(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 30_000),
+                         [b"list", elements[20_000:]])
 
     def test_a_blocking_pop_at_a_follower_gets_more_than_fits_a_frame(self):
         nodes = self.cluster(3, "--command-timeout-ms", "60000")
@@ -175,7 +178,8 @@ class LongWork(ClientCase):
         elements = [bytes([n]) * MIB for n in range(70)]
         for element in elements:
             client.call("RPUSH", "list", element)
-        self.assertTrue(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 99) == [b"list", elements])
+        popped = client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 99)
+        self.assertTrue(popped == [b"list", elements])
 
     def test_messages_between_nodes_reuse_their_memory(self):
         nodes = self.cluster(3)
@@ -207,7 +211,8 @@ class LongWork(ClientCase):
         server = self.server()
         slow, producer, worker = (server.client(timeout=120) for _ in range(3))
         slow.send(encode("EVAL_RO", "for i = 1, 1e8 do end", 0))
-        enqueue = "redis.call('publish', 'news', ARGV[1]) return redis.call('rpush', 'jobs', ARGV[1])"
+        enqueue = ("redis.call('publish', 'news', ARGV[1]) "
+                   "return redis.call('rpush', 'jobs', ARGV[1])")
         served = 0
         while not select.select([slow.socket], [], [], 0)[0]:
             served += 1
@@ -234,9 +239,11 @@ class LongWork(ClientCase):
         nodes = self.cluster(3)
         leader = self.leader_of(nodes)
         follower = next(node for node in nodes if node is not leader)
-        slow, publisher, subscriber = (node.client(timeout=120) for node in (leader, follower, follower))
+        slow, publisher, subscriber = (node.client(timeout=120)
+                                       for node in (leader, follower, follower))
         for part in range(3):
-            slow.call("EVAL", "for i = 1, 1e5 do redis.call('zadd', 'big', i, ARGV[1] .. i) end", 0, f"{part}:")
+            slow.call("EVAL", "for i = 1, 1e5 do redis.call('zadd', 'big', i, ARGV[1] .. i) end", 0,
+                      f"{part}:")
         slow.send(encode("ZUNIONSTORE", "copy", 2, "big", "big"))
         over = False
         while not over:
@@ -250,7 +257,8 @@ class LongWork(ClientCase):
         nodes = self.cluster(3, "--command-timeout-ms", "100000")
         leader = self.leader_of(nodes)
         client = next(node for node in nodes if node is not leader).client(timeout=120)
-        client.call("EVAL_RO", "redis.call('get', 'absent') local n = 0 for i = 1, 1.1e8 do n = n % 7 end", 0)
+        client.call("EVAL_RO",
+                    "redis.call('get', 'absent') local n = 0 for i = 1, 1.1e8 do n = n % 7 end", 0)
         self.assertIn(b"keyspace_misses:1\r", leader.client().call("INFO", "stats"))
 
     def test_watch_takes_time_in_proportion_to_its_keys(self):
@@ -356,7 +364,7 @@ class Memory(ClientCase):
         before = server.resident_kib()
         for begin in range(0, 400_000, 50_000):
             call(client, "MSET", *(word for n in range(begin, begin + 50_000)
-                                  for word in (f"key:{n}", "x" * 100)))
+                                   for word in (f"key:{n}", "x" * 100)))
         full = server.resident_kib()
         client.call("FLUSHALL")
         self.eventually(lambda: server.resident_kib() < (before + full) / 2,  # the log stays

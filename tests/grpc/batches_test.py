@@ -12,7 +12,7 @@ import grpc_support
 from grpc_support import DEADLINE, ROOT, Case, GrpcServer, edge_support, v1
 
 sys.path.insert(0, str(ROOT / "tests/upgrades"))
-from released import released_server
+from released import released_server  # noqa: E402
 
 KEYS = [b"key %d" % i for i in range(40)]
 
@@ -28,7 +28,8 @@ class Batches(Case):
         self.node.process.send_signal(signal.SIGSTOP)
         try:
             calls = [method.future(request, timeout=DEADLINE) for request in requests]
-            self.eventually(lambda: self.gateway.metric("grpc_calls") == len(calls), self.gateway.log)
+            self.eventually(lambda: self.gateway.metric("grpc_calls") == len(calls),
+                            self.gateway.log)
         finally:
             self.node.process.send_signal(signal.SIGCONT)
         return [call.result() for call in calls]

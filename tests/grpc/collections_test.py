@@ -58,8 +58,9 @@ class Collections(GrpcCase):
         self.assertEqual(got.record.version, done.record.version)
         self.assertEqual(pairs(self.write(b"h", hash_increment={"name": b"born", "by": 37}).fields),
                          [(b"born", b"1852")])
-        self.assertEqual(pairs(self.write(b"h", hash_increment={"name": b"x", "by_real": 0.1}).fields),
-                         [(b"x", b"0.1")])
+        self.assertEqual(
+            pairs(self.write(b"h", hash_increment={"name": b"x", "by_real": 0.1}).fields),
+            [(b"x", b"0.1")])
         self.assertEqual(self.write(b"h", hash_delete={"names": [b"x", b"y"]}).changed, 1)
         self.assertEqual(dict(pairs(self.read(b"h", hash_page={}).fields)),
                          {b"name": b"Ada", b"born": b"1852"})
@@ -69,7 +70,8 @@ class Collections(GrpcCase):
         self.assertEqual(self.write(b"l", list_push={"elements": [b"a"], "at_head": True}).size, 4)
         self.assertEqual(self.read(b"l", list_get={"start": -2, "limit": 9}).elements, [b"c", b"d"])
         self.assertEqual(self.write(b"l", list_pop={}).elements, [b"a"])
-        self.assertEqual(self.write(b"l", list_move={"to": b"m", "from_tail": True}).elements, [b"d"])
+        self.assertEqual(self.write(b"l", list_move={"to": b"m", "from_tail": True}).elements,
+                         [b"d"])
         self.assertEqual(self.write(b"l", list_remove={"element": b"b"}).changed, 1)
         self.assertEqual(self.write(b"l", list_trim={"start": 0, "keep": 5}).size, 1)
         last = self.write(b"l", list_pop={"count": 5})
@@ -94,15 +96,19 @@ class Collections(GrpcCase):
         higher = v1.Operation.SortedSetAdd.ONLY_HIGHER
         worse = {"members": [{"name": b"a", "score": 0}], "only": higher}
         self.assertEqual(self.write(b"z", sorted_set_add=worse).changed, 0)
-        self.assertEqual(scores(self.write(b"z", sorted_set_increment={"member": b"a", "by": 3}).members),
-                         [(b"a", 4)])
+        self.assertEqual(
+            scores(self.write(b"z", sorted_set_increment={"member": b"a", "by": 3}).members),
+            [(b"a", 4)])
         best = self.read(b"z", sorted_set_range={"descending": True, "limit": 2})
         self.assertEqual(scores(best.members), [(b"c", math.inf), (b"a", 4)])
-        middle = self.read(b"z", sorted_set_range={"scores": {"min": 2.5, "max": 4, "above_min": True}})
+        middle = self.read(b"z",
+                           sorted_set_range={"scores": {"min": 2.5, "max": 4, "above_min": True}})
         self.assertEqual(scores(middle.members), [(b"a", 4)])
-        rank = self.read(b"z", sorted_set_get={"members": [b"a", b"none"], "descending": True}).members
+        rank = self.read(b"z",
+                         sorted_set_get={"members": [b"a", b"none"], "descending": True}).members
         self.assertEqual([(member.name, member.rank) for member in rank], [(b"a", 1)])
-        self.assertEqual(self.write(b"z", sorted_set_remove_range={"scores": {"max": 3}}).changed, 1)
+        self.assertEqual(self.write(b"z", sorted_set_remove_range={"scores": {"max": 3}}).changed,
+                         1)
         self.assertEqual(scores(self.write(b"z", sorted_set_pop={"highest": True}).members),
                          [(b"c", math.inf)])
         self.assertEqual(self.write(b"z", sorted_set_remove={"members": [b"a"]}).size, 0)
@@ -127,7 +133,8 @@ class Collections(GrpcCase):
         self.assertTrue(self.write(b"l", expire={"expiry": {"after_ms": 60_000}}).found)
         self.assertGreater(self.database.Get(v1.GetRequest(key=b"l")).record.expires_at_ms, 0)
         self.assertTrue(self.write(b"l", expire={}).found)
-        self.assertFalse(self.database.Get(v1.GetRequest(key=b"l")).record.HasField("expires_at_ms"))
+        self.assertFalse(
+            self.database.Get(v1.GetRequest(key=b"l")).record.HasField("expires_at_ms"))
         self.assertTrue(self.write(b"l", expire={"expiry": {"at_ms": 1}}).found)
         self.assertFalse(self.database.Get(v1.GetRequest(key=b"l")).HasField("record"))
 
@@ -212,7 +219,8 @@ class WhatCannotBeDone(GrpcCase):
 
 
 class Cluster(grpc_support.Case):
-    """Workers move jobs from list to list while leaders are killed: none is lost, none is done twice."""
+    """Workers move jobs from list to list while leaders are killed: none is lost, none is done
+    twice."""
 
     JOBS = 600
 
@@ -256,7 +264,7 @@ class Cluster(grpc_support.Case):
             for sequence in itertools.count(1):
                 take = v1.TransactRequest(
                     operations=operations, id=v1.WriteId(session=session, sequence=sequence))
-                moved, _ = self.again(lambda: database.Transact(take, timeout=5)).results  # noqa: B023
+                moved, _ = self.again(lambda take=take: database.Transact(take, timeout=5)).results
                 if not moved.elements:
                     return
         except Exception as failure:  # noqa: BLE001: the test raises it

@@ -33,7 +33,8 @@ class Keys(GrpcCase):
         self.assertTrue(put.applied)
         for consistency in v1.Consistency.values():
             got = self.database.Get(v1.GetRequest(key=every_byte, consistency=consistency)).record
-            self.assertEqual((got.key, got.value, got.version), (every_byte, every_byte, put.version))
+            self.assertEqual((got.key, got.value, got.version),
+                             (every_byte, every_byte, put.version))
             self.assertFalse(got.HasField("expires_at_ms"))
         self.assertEqual(self.database.Delete(v1.DeleteRequest(key=every_byte)),
                          v1.DeleteResponse(applied=True, existed=True))
@@ -49,7 +50,8 @@ class Keys(GrpcCase):
             self.assertEqual(self.put(b"k", b"x", condition=v1.Condition(**condition)),
                              v1.PutResponse(), condition)
             self.assertEqual(
-                self.database.Delete(v1.DeleteRequest(key=b"k", condition=v1.Condition(**condition))),
+                self.database.Delete(v1.DeleteRequest(key=b"k",
+                                                      condition=v1.Condition(**condition))),
                 v1.DeleteResponse(), condition)
         for condition in holds:
             transaction = v1.TransactRequest(
@@ -134,7 +136,8 @@ class BadInput(GrpcCase):
             (self.database.Put, v1.PutRequest(key=b"k", value=b"v" * (8 << 20)), "more than"),
             (self.database.Put, v1.PutRequest(key=b"k", id=half), "sequence"),
             (self.database.Put, v1.PutRequest(key=b"k", expiry=v1.Expiry(after_ms=0)), "expiry"),
-            (self.database.Transact, v1.TransactRequest(operations=[v1.Operation(key=b"k")]), "get"),
+            (self.database.Transact, v1.TransactRequest(operations=[v1.Operation(key=b"k")]),
+             "get"),
             (self.database.CloseSession, v1.CloseSessionRequest(), "session"),
             (self.database.Scan, v1.ScanRequest(consistency=7), "consistency"),
         ]:
@@ -143,7 +146,8 @@ class BadInput(GrpcCase):
             self.assertIn(words, said)
 
     def test_a_message_that_is_too_large_ends_that_call_alone(self) -> None:
-        code, _, said = self.failure(self.database.Put, v1.PutRequest(key=b"k", value=b"v" * (10 << 20)))
+        code, _, said = self.failure(self.database.Put,
+                                     v1.PutRequest(key=b"k", value=b"v" * (10 << 20)))
         self.assertEqual(code, Code.RESOURCE_EXHAUSTED, said)
         self.assertFalse(self.database.Get(v1.GetRequest(key=b"k")).HasField("record"))
 
@@ -190,7 +194,8 @@ class Scans(GrpcCase):
         self.assertGreater(len(pages), 1)
         self.assertFalse(pages[-1].HasField("next"))
         between = v1.KeyRange(between=v1.KeyRange.Between(**{"from": b"user:0", "to": b"user:1"}))
-        found = [record for page in self.database.Scan(v1.ScanRequest(range=between, keys_only=True))
+        found = [record
+                 for page in self.database.Scan(v1.ScanRequest(range=between, keys_only=True))
                  for record in page.records]
         self.assertEqual([(record.key, record.value) for record in found], [(b"user:0", b"")])
 
@@ -236,7 +241,8 @@ class Watches(GrpcCase):
         version = self.database.Put(v1.PutRequest(key=b"w1", value=b"1")).version
         self.database.Put(v1.PutRequest(key=b"x", value=b"1"))
         changes, position = next_changes(watch)
-        self.assertEqual([(c.put.key, c.put.value, c.version) for c in changes], [(b"w1", b"1", version)])
+        self.assertEqual([(c.put.key, c.put.value, c.version) for c in changes],
+                         [(b"w1", b"1", version)])
         watch.cancel()
         self.database.Delete(v1.DeleteRequest(key=b"w1"))
         self.database.Put(v1.PutRequest(key=b"w2", value=b"2" * (2 << 20)))
@@ -246,7 +252,8 @@ class Watches(GrpcCase):
         while len(told) < 2:
             told += next_changes(again)[0]
         self.assertEqual(told[0].deleted, b"w1")
-        self.assertEqual((told[1].put.key, told[1].put.value, told[1].value_omitted), (b"w2", b"", True))
+        self.assertEqual((told[1].put.key, told[1].put.value, told[1].value_omitted),
+                         (b"w2", b"", True))
         again.cancel()
 
     def test_a_quiet_one_gives_signs_of_life_whose_positions_grow(self) -> None:
@@ -322,11 +329,13 @@ class Unreachable(GrpcCase):
         self.database.Put(v1.PutRequest(key=b"k", value=b"0"))
         self.node.process.send_signal(19)
         try:
-            calls = [self.database.Put.future(v1.PutRequest(key=b"k", value=b"1")) for _ in range(50)]
+            calls = [self.database.Put.future(v1.PutRequest(key=b"k", value=b"1"))
+                     for _ in range(50)]
             self.eventually(lambda: self.server.metric("grpc_calls") == 50, self.server.log)
             for call in calls:
                 call.cancel()
-            self.eventually(lambda: self.server.metric("grpc_calls") == 0, self.server.log, timeout=5)
+            self.eventually(lambda: self.server.metric("grpc_calls") == 0, self.server.log,
+                            timeout=5)
         finally:
             self.node.process.send_signal(18)
         self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"2"), timeout=30).applied)

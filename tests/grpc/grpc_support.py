@@ -64,7 +64,8 @@ class GrpcServer:
 
     def start(self):
         with open(self.log_file, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, env=self.environment)
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log,
+                                            env=self.environment)
         return self
 
     def started(self):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Registers read and written through two gRPC servers while leaders and gRPC servers are killed; the history
-is judged.
+"""Registers read and written through two gRPC servers while leaders and gRPC servers are killed;
+the history is judged.
 
 usage: kills_test.py SYNCHRODB_GRPC SERVER CLI SIM
 """
@@ -29,8 +29,9 @@ REPEATS = 5
 
 
 class Client(threading.Thread):
-    """Reads, writes and compare-and-sets, one after the other. Every second client repeats what is unknown
-    under its name until there is an answer, at any server; the others record that they do not know."""
+    """Reads, writes and compare-and-sets, one after the other. Every second client repeats what is
+    unknown under its name until there is an answer, at any server; the others record that they do
+    not know."""
 
     def __init__(self, number, databases, history, stopping, counts):
         super().__init__(daemon=True)
@@ -85,7 +86,8 @@ class Client(threading.Thread):
             found = int(answer.record.value) if answer.HasField("record") else None
             self.history.ok(self.process, kind, [key, found])
         elif outcome == "ok":
-            (self.history.ok if answer.applied else self.history.fail)(self.process, kind, [key, value])
+            record = self.history.ok if answer.applied else self.history.fail
+            record(self.process, kind, [key, value])
         elif outcome == "not-executed" or kind == "read":
             self.history.refused(self.process, kind, [key, value])
         else:

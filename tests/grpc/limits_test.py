@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Clients that ask for too much, or read too slowly: memory stays bounded, others are served, and what is
-refused is told so.
+"""Clients that ask for too much, or read too slowly: memory stays bounded, others are served, and
+what is refused is told so.
 
 usage: limits_test.py SYNCHRODB_GRPC SERVER CLI
 """
@@ -44,14 +44,16 @@ class Limits(GrpcCase):
         self.assertEqual({(error.code(), outcome_of(error)) for error in refused},
                          {(grpc.StatusCode.RESOURCE_EXHAUSTED, "not-executed")})
         self.assertGreaterEqual(len(refused), 300)
-        there = [i for i in range(400) if database.Get(v1.GetRequest(key=b"k%d" % i)).HasField("record")]
+        there = [i for i in range(400)
+                 if database.Get(v1.GetRequest(key=b"k%d" % i)).HasField("record")]
         self.assertEqual(there, [i for i, error in enumerate(ends) if error is None])
 
     def test_cancelled_calls_are_released_and_do_not_delay_a_shutdown(self) -> None:
         server, database = self.limited("--call-timeout-ms", 60000)
 
         def cancel_calls_under_way():
-            calls = [database.Put.future(v1.PutRequest(key=b"k%d" % i), timeout=60) for i in range(100)]
+            calls = [database.Put.future(v1.PutRequest(key=b"k%d" % i), timeout=60)
+                     for i in range(100)]
             calls += [database.Scan(v1.ScanRequest(), timeout=60) for _ in range(20)]
             calls += [database.Watch(v1.WatchRequest(), timeout=60) for _ in range(20)]
             self.eventually(lambda: server.metric("grpc_calls") == len(calls), server.log)
@@ -89,11 +91,13 @@ class Limits(GrpcCase):
             codes = {call.code() for call in calls if call.done()}
             grown = server.resident_kib() - before
         # gRPC sheds what it cannot buffer: it resets streams, or closes their connection.
-        self.assertLessEqual(codes, {grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE})
+        self.assertLessEqual(codes,
+                             {grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE})
         # A request under way is there up to four times: in both protocols, read and written.
         self.assertLess(grown, 4 * 32 * 1024 + 64 * 1024)
         self.eventually(lambda: all(call.done() for call in calls), server.log)
-        self.assertTrue(server.database().Put(v1.PutRequest(key=b"k", value=b"1"), timeout=30).applied)
+        self.assertTrue(server.database().Put(v1.PutRequest(key=b"k", value=b"1"),
+                                              timeout=30).applied)
 
     def test_scans_and_watches_that_nobody_reads_hold_little(self) -> None:
         server, database = self.limited()
@@ -139,7 +143,8 @@ class Limits(GrpcCase):
                 one.sendall(bytes(range(256)) * 8)
             connections.append(one)
         for _ in range(20):
-            self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"1"), timeout=5).applied)
+            self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"1"),
+                                              timeout=5).applied)
         self.assertLess(self.server.resident_kib() - before, 200 * 1024)
         self.assertIsNone(self.server.process.poll())
 

@@ -53,7 +53,8 @@ class Programs(GrpcCase):
 
     def test_what_the_page_adds_to_it(self) -> None:
         path = self.written(self.folder, "jobs.py", program("python")[0] + program("py")[0])
-        protoc = next(line for line in program("python")[1].splitlines() if line.startswith("protoc"))
+        protoc = next(line for line in program("python")[1].splitlines()
+                      if line.startswith("protoc"))
         self.run_in(self.folder, "bash", "-c", protoc)
         self.assertEqual(self.run_in(self.folder, "/usr/bin/python3", path),
                          SAID + "sweep is job 1 and 1 is left\nAda 12.0\nAlan 7.5\n")
@@ -74,7 +75,8 @@ class Programs(GrpcCase):
         shutil.move(path, package)
         shutil.move(self.folder / "synchrodbv1", package)
         environment = {"GO111MODULE": "off", "GOPATH": f"{self.folder}/go:{GO_LIBRARIES}",
-                       "GOCACHE": f"{self.folder}/cache", "PATH": "/usr/bin:/bin", "HOME": str(self.folder)}
+                       "GOCACHE": f"{self.folder}/cache", "PATH": "/usr/bin:/bin",
+                       "HOME": str(self.folder)}
         self.assertEqual(self.run_in(package, GO, "run", "greet.go", **environment), SAID)
 
     def test_a_client_that_asks_the_server_for_the_schema(self) -> None:

@@ -45,7 +45,8 @@ class Security(Case):
         node = self.server("--requirepass", "open sesame")
         server = GrpcServer(self, [node.rpc], "--requirepass", "wrong").start()
         self.eventually(lambda: "does not answer" in server.log(), server.log)
-        self.assertEqual(self.code(server.database().Get, metadata=bearer("wrong")), Code.UNAVAILABLE)
+        self.assertEqual(self.code(server.database().Get, metadata=bearer("wrong")),
+                         Code.UNAVAILABLE)
 
     def test_tls_shows_and_asks_for_certificates(self) -> None:
         authority = Authority(self.folder)
@@ -62,7 +63,8 @@ class Security(Case):
         other = [path.read_bytes() for path in stranger.issue("other")]
         for bad in (grpc.ssl_channel_credentials(believed),
                     grpc.ssl_channel_credentials(believed, other[1], other[0]),
-                    grpc.ssl_channel_credentials(stranger.certificate.read_bytes(), shown[1], shown[0]),
+                    grpc.ssl_channel_credentials(stranger.certificate.read_bytes(), shown[1],
+                                                 shown[0]),
                     None):
             self.assertEqual(self.code(server.database(bad).Get), Code.UNAVAILABLE)
 
@@ -70,8 +72,8 @@ class Security(Case):
         """A node whose RPC port speaks TLS, and its files by the gRPC server's options."""
         authority = Authority(self.folder)
         certificate, key = authority.issue("node", NODE_NAME)
-        node = self.server("--tls-peers", "yes", "--tls-cert-file", certificate, "--tls-key-file", key,
-                           "--tls-ca-cert-file", authority.certificate)
+        node = self.server("--tls-peers", "yes", "--tls-cert-file", certificate,
+                           "--tls-key-file", key, "--tls-ca-cert-file", authority.certificate)
         return node, {"--cluster-cert-file": certificate, "--cluster-key-file": key,
                       "--cluster-ca-cert-file": authority.certificate}
 
@@ -87,8 +89,8 @@ class Security(Case):
         node, files = self.tls_node()
         server = self.tls_gateway(node, files).started()
         other = Authority(self.folder, "other")
-        for new, old in zip((*other.issue("new-node", NODE_NAME), other.certificate), files.values(),
-                            strict=True):
+        for new, old in zip((*other.issue("new-node", NODE_NAME), other.certificate),
+                            files.values(), strict=True):
             shutil.copy(new, old)
         server.process.send_signal(signal.SIGHUP)
         self.eventually(lambda: server.ready() and "certificates were read again" in server.log(),
@@ -129,7 +131,8 @@ class Security(Case):
             (["--tls-auth-clients"], "--tls-ca-cert-file"),
             (["--cluster-cert-file", missing], "--cluster-tls"),
             (["--cluster-tls", "--cluster-ca-cert-file", missing], "--cluster-ca-cert-file"),
-            (["--cluster-tls", "--cluster-key-file", missing], "--cluster-cert-file, --cluster-key-file"),
+            (["--cluster-tls", "--cluster-key-file", missing],
+             "--cluster-cert-file, --cluster-key-file"),
             (["--max-calls", "0"], "--max-calls"),
             (["--nodes", "nowhere"], "HOST:PORT"),
             (["--config", self.folder / "missing.toml"], "missing.toml"),

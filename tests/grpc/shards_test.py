@@ -209,7 +209,8 @@ class Shards(Case):
         request = v1.TransactRequest(operations=map(increment, KEYS))
         self.assertEqual(self.counts(self.database, request), [1, 1, 1])
         self.databases[1].Delete(v1.DeleteRequest(key=b"b"), timeout=DEADLINE)
-        self.eventually(lambda: self.memory_bytes() < 1 << 20, lambda: f"{self.memory_bytes()} bytes")
+        self.eventually(lambda: self.memory_bytes() < 1 << 20,
+                        lambda: f"{self.memory_bytes()} bytes")
 
     def test_a_write_that_is_too_large_is_unknown_while_an_earlier_attempt_is_on_its_way(self):
         self.split()

@@ -116,7 +116,8 @@ def test_a_simulated_run_is_ok_until_a_lost_write_is_planted(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["lists", "sorted-sets", "streams"])
 def test_blocking_commands_wait_in_the_simulator(name: str) -> None:
-    run = sdb.Test(nodes=3, time_limit=5, workload=workloads.ALL[name](block_ms=300)).simulate(seed=1)
+    run = sdb.Test(nodes=3, time_limit=5,
+                   workload=workloads.ALL[name](block_ms=300)).simulate(seed=1)
     assert run.verdict == "ok", run.detail
     begun, waited = {}, {True: [], False: []}
     for event in run.history:

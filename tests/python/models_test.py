@@ -189,7 +189,8 @@ class Raising(Model):
 
 
 @pytest.mark.parametrize("model, error, words", [
-    (Unhashable, TypeError, r"model: a state of Unhashable is \[1\], which is not hashable; .*tuple"),
+    (Unhashable, TypeError,
+     r"model: a state of Unhashable is \[1\], which is not hashable; .*tuple"),
     (Forgetful, TypeError, "model: Forgetful.step returned None .*return forgotten"),
     (Raising, KeyError, "mine"),
 ])

@@ -55,4 +55,5 @@ def test_the_diagram_leaves_out_the_appends_of_every_group(run):
 
 
 def test_the_accused_node_is_found_behind_its_group():
-    assert anomaly(sdb.Run(verdict="violation", violated="mine", detail="group 2: n3 lies")).node == 2
+    assert anomaly(sdb.Run(verdict="violation", violated="mine",
+                           detail="group 2: n3 lies")).node == 2

@@ -11,7 +11,7 @@ OTHERS = {"docs/grpc.md"}  # tests/grpc/programs_test.py runs them
 BLOCK = re.compile(r"^```python\n(.*?)^```", re.MULTILINE | re.DOTALL)
 FOUND = [(path.relative_to(ROOT), number, code)
          for path in sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"),
-                         *ROOT.glob("[a-z]*/**/README.md")])
+                             *ROOT.glob("[a-z]*/**/README.md")])
          if "build" not in path.relative_to(ROOT).parts
          and str(path.relative_to(ROOT)) not in OTHERS
          for number, code in enumerate(BLOCK.findall(path.read_text()), 1)]

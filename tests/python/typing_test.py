@@ -1,4 +1,5 @@
-"""What mypy makes of small programs that use the package: those with a mistake fail, at its line."""
+"""What mypy makes of small programs that use the package: those with a mistake fail, at its
+line."""
 
 import os
 import shutil

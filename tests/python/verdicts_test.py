@@ -217,7 +217,8 @@ def test_operations_that_are_none():
         def check(self, history):
             return Verdict("wrong", False, "", {}, [10**9])
 
-    with pytest.raises(TypeError, match="operations: 1000000000 is not an operation of the history"):
+    with pytest.raises(TypeError,
+                       match="operations: 1000000000 is not an operation of the history"):
         TEST.replace(checker=Wrong()).simulate(1)
 
 

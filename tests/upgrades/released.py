@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The server of the last release: from the folder in SYNCHRODB_RELEASED, or built from git's history.
+"""The server of the last release: from the folder in SYNCHRODB_RELEASED, or built from git's
+history.
 
 usage: released.py    builds it, says where it is and how long that took
 """

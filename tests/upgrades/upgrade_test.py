@@ -1,4 +1,5 @@
-"""A loaded cluster of the last release is upgraded node by node, and back again as long as that may be."""
+"""A loaded cluster of the last release is upgraded node by node, and back again as long as that may
+be."""
 
 import subprocess
 
@@ -104,7 +105,8 @@ def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(cluster, bin
                 if cluster.leader() != leader:
                     cluster.transfer_leadership(leader)
                 done = cluster.nodes[1].cli("cluster", "split", 3, check=False)
-                assert done.returncode != 0 and "UPGRADING 'groups'" in done.stderr, (leader, done.stderr)
+                assert done.returncode != 0 and "UPGRADING 'groups'" in done.stderr, (
+                    leader, done.stderr)
             cluster.change_version(3, binaries.server)
             cluster.wait(lambda: takes_delex(cluster.nodes[1]), "every node runs this version")
             cluster.nodes[1].cli("cluster", "split", 3)
@@ -114,7 +116,8 @@ def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(cluster, bin
 
 
 def check_no_way_back(cluster, released):
-    """The old release would misunderstand the log: it refuses the folder, and is refused as a peer."""
+    """The old release would misunderstand the log: it refuses the folder, and is refused as a
+    peer."""
     cluster.terminate(3)
     old = cluster.nodes[3]
     old.program = released

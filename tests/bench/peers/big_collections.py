@@ -1,5 +1,5 @@
-"""The longest wait for a PING while one node works on a large collection, beside redis. A node that does
-not answer PING sends no heartbeat either.
+"""The longest wait for a PING while one node works on a large collection, beside redis. A node that
+does not answer PING sends no heartbeat either.
 
 Usage: peers.py --collections [--only redis,synchrodb] [--dir DIR] [--server PATH] [--quick]
 """
@@ -25,29 +25,37 @@ def nth_consumer(n):
     return "XGROUP", "CREATECONSUMER", "big", "group", f"consumer:{n}"
 
 
-# `element(n)` gives the arguments of `add`, or a whole command where there is no `add` that takes many.
+# `element(n)` gives the arguments of `add`, or a whole command where there is no `add` that takes
+# many.
 # The commands run in order, on `big` and on its copy `copy`.
 Kind = namedtuple("Kind", "count add element commands")
 KINDS = {
     "hash": Kind(MILLION, "HSET", lambda n: (f"field:{n}", n), [
         "HGETALL big", "HSCAN big 0 COUNT 1000000", "HRANDFIELD big 200000 WITHVALUES"]),
     "list": Kind(MILLION, "RPUSH", lambda n: (f"element:{n}",), [
-        "LRANGE big 0 -1", "SORT big ALPHA", "LREM big 0 absent", "BLMPOP 0 1 copy LEFT COUNT 1000000"]),
+        "LRANGE big 0 -1", "SORT big ALPHA", "LREM big 0 absent",
+        "BLMPOP 0 1 copy LEFT COUNT 1000000"]),
     "set": Kind(MILLION, "SADD", lambda n: (f"member:{n}",), [
         "SMEMBERS big", "SINTER big copy", "SUNIONSTORE result big copy", "SPOP copy 1000000"]),
     "sorted set": Kind(MILLION, "ZADD", lambda n: (n, f"member:{n}"), [
-        "ZRANGE big 0 -1", "ZUNION 2 big copy WITHSCORES", "ZINTERCARD 1 big", "ZRANGESTORE result big 0 -1",
-        "GEOSEARCH big FROMMEMBER member:0 BYRADIUS 1000 km ASC WITHDIST", "ZMPOP 1 copy MIN COUNT 1000000"]),
+        "ZRANGE big 0 -1", "ZUNION 2 big copy WITHSCORES", "ZINTERCARD 1 big",
+        "ZRANGESTORE result big 0 -1",
+        "GEOSEARCH big FROMMEMBER member:0 BYRADIUS 1000 km ASC WITHDIST",
+        "ZMPOP 1 copy MIN COUNT 1000000"]),
     "stream": Kind(MILLION, None, lambda n: ("XADD", "big", "*", "field", n), [
-        "XREAD STREAMS big 0", "XGROUP CREATE copy group 0", "XREADGROUP GROUP group one STREAMS copy >",
+        "XREAD STREAMS big 0", "XGROUP CREATE copy group 0",
+        "XREADGROUP GROUP group one STREAMS copy >",
         "XPENDING copy group - + 1000000", "XINFO STREAM copy FULL COUNT 0",
-        "XAUTOCLAIM copy group other 0 0 COUNT 1000000", "XGROUP DESTROY copy group", "XTRIM copy MAXLEN 1"]),
+        "XAUTOCLAIM copy group other 0 0 COUNT 1000000", "XGROUP DESTROY copy group",
+        "XTRIM copy MAXLEN 1"]),
     "consumers": Kind(200_000, None, nth_consumer, [
         "XINFO CONSUMERS big group", "XINFO STREAM big FULL", "XPENDING big group",
         "XGROUP DELCONSUMER copy group consumer:1", "XGROUP DESTROY copy group"]),
-    "groups, 1 kB": Kind(10_000, None, lambda n: ("XGROUP", "CREATE", "big", f"{n:01000}", 0, "MKSTREAM"), [
-        "XINFO GROUPS big", "XINFO STREAM big FULL", "XADD copy * field 1"]),
-    "hash, 10 kB": Kind(10_000, "HSET", lambda n: (n, WIDE), ["HGETALL big", "HDEL copy 1 2 3 4 5 6 7 8"]),
+    "groups, 1 kB": Kind(
+        10_000, None, lambda n: ("XGROUP", "CREATE", "big", f"{n:01000}", 0, "MKSTREAM"),
+        ["XINFO GROUPS big", "XINFO STREAM big FULL", "XADD copy * field 1"]),
+    "hash, 10 kB": Kind(10_000, "HSET", lambda n: (n, WIDE),
+                        ["HGETALL big", "HDEL copy 1 2 3 4 5 6 7 8"]),
     "list, 10 kB": Kind(10_000, "RPUSH", lambda n: (WIDE,), ["LRANGE big 0 -1", "LPOP copy 10000"]),
 }
 FIRST = ["COPY big copy", "BGSAVE", "DUMP big"]
@@ -104,7 +112,8 @@ def run(systems, folder, quick, say):
                 system.start()
                 for name, kind in KINDS.items():
                     waits = {}
-                    for step, ms in measure(system.ports[0], kind, kind.count // (10 if quick else 1)):
+                    for step, ms in measure(system.ports[0], kind,
+                                            kind.count // (10 if quick else 1)):
                         waits[step] = ms
                         say(f"{name:<14}{system.name:<12}{ms:>16.1f}  {step}")
                     rows.append({"type": name, "system": system.name, "longest_wait_ms": waits})

@@ -1,5 +1,5 @@
-"""Ten times the usual sizes, beside redis: what they take of memory, how long they hold others up, and
-how long a restart takes afterwards.
+"""Ten times the usual sizes, beside redis: what they take of memory, how long they hold others up,
+and how long a restart takes afterwards.
 
 Usage: peers.py --large [--only redis,synchrodb] [--dir DIR] [--server PATH] [--quick]
 """

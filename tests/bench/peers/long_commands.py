@@ -1,5 +1,5 @@
-"""Commands that take long, beside redis: how long everybody else waits meanwhile, whether the leader
-keeps its place, and what they leave in memory.
+"""Commands that take long, beside redis: how long everybody else waits meanwhile, whether the
+leader keeps its place, and what they leave in memory.
 
 Usage: peers.py --large, after the sizes; --long alone (both with --only, --dir, --server, --quick)
 """
@@ -15,7 +15,8 @@ KEYS = 3_000_000
 AT_ONCE = 10_000  # keys of an MSET while they are made
 END = b"the end of all replies"
 # What another client does meanwhile, in turn.
-OTHERS = [("SET", "other", 1), ("GET", "other"), ("EVAL", "return redis.call('rpush', KEYS[1], 1)", 1, "jobs"),
+OTHERS = [("SET", "other", 1), ("GET", "other"),
+          ("EVAL", "return redis.call('rpush', KEYS[1], 1)", 1, "jobs"),
           ("BLPOP", "jobs", 0.001), ("PUBLISH", "news", 1)]
 SETTLE_SECONDS = 15  # until unused memory has gone back to the system
 

@@ -1,7 +1,7 @@
 """The CPU time of the longest turn of each node's loop while a cluster of three works on a large
-collection. The client talks to a follower, so requests and replies are forwarded, too. CPU time, because
-three nodes and their client share one core. At the end the cluster is split, and each kind of collection
-moves to the new group.
+collection. The client talks to a follower, so requests and replies are forwarded, too. CPU time,
+because three nodes and their client share one core. At the end the cluster is split, and each kind
+of collection moves to the new group.
 
 Usage: peers.py --turns [--dir DIR] [--server PATH] [--quick]
 """
@@ -46,9 +46,9 @@ class PatientCluster(SynchroDb):
 
 @contextlib.contextmanager
 def one_core() -> Iterator[None]:
-    """For this process and those that it starts. A host stops a virtual machine that has used up its CPU
-    quota, and is slow to resume a halted core that another waits for. Both count as the CPU time of
-    whichever thread was running. A single core exhausts no quota and waits for no other."""
+    """For this process and those that it starts. A host stops a virtual machine that has used up
+    its CPU quota, and is slow to resume a halted core that another waits for. Both count as the CPU
+    time of whichever thread was running. A single core exhausts no quota and waits for no other."""
     cores = os.sched_getaffinity(0)
     os.sched_setaffinity(0, {max(cores)})
     try:
@@ -119,7 +119,8 @@ def measure_all(system: PatientCluster, quick: bool) -> Iterator[dict]:
 
 
 def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
-    """The rows, each told to `say` as soon as it is known. Quick: one round, a tenth of the elements."""
+    """The rows, each told to `say` as soon as it is known. Quick: one round, a tenth of the
+    elements."""
     rows = []
     machine = Path("/proc/stat")
     before = machine.read_text()
@@ -130,12 +131,14 @@ def run(folder: str, quick: bool, say: Callable[[str], None]) -> list[dict]:
             system.start()
             for row in measure_all(system, quick):
                 rows.append(row)
-                say(f"{row['type']:<14}{spaced(row['leader_ms']):>12}{spaced(row['followers_ms']):>16}  "
+                say(f"{row['type']:<14}{spaced(row['leader_ms']):>12}"
+                    f"{spaced(row['followers_ms']):>16}  "
                     f"{row['step']}")
         finally:
             system.stop()
     if not any(any(row["leader_ms"] + row["followers_ms"]) for row in rows):
-        raise PeerError("no node reported a turn of a millisecond: does this server know event-loop-cpu?")
+        raise PeerError(
+            "no node reported a turn of a millisecond: does this server know event-loop-cpu?")
     say(summary(rows))
     say(f"Steal time: {stolen_share(before, machine.read_text()):.1%} of the busy time. "
         "A turn that waits for a withheld core counts the wait as CPU time.")
@@ -150,5 +153,5 @@ def summary(rows: list[dict]) -> str:
     longest = [list(map(max, row["leader_ms"], row["followers_ms"])) for row in rows]
     usually = sum(statistics.median(rounds) < BOUND_MS for rounds in longest)
     always = sum(max(rounds) < BOUND_MS for rounds in longest)
-    return (f"\nOf {len(rows)} steps, {usually} stay below {BOUND_MS} ms in the median round and {always} in "
-            f"every round. The longest turn of all: {max(map(max, longest))} ms.")
+    return (f"\nOf {len(rows)} steps, {usually} stay below {BOUND_MS} ms in the median round and "
+            f"{always} in every round. The longest turn of all: {max(map(max, longest))} ms.")

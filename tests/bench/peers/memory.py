@@ -1,5 +1,5 @@
-"""Resident memory of a node with a million small keys of each type, beside redis: right after the last
-write, when a node still holds the log since its last snapshot, and at rest.
+"""Resident memory of a node with a million small keys of each type, beside redis: right after the
+last write, when a node still holds the log since its last snapshot, and at rest.
 
 Usage: peers.py --memory [--only redis,synchrodb] [--dir DIR] [--server PATH] [--quick]
 """
@@ -43,10 +43,12 @@ def run(systems, folder, quick, say):
                 system.start()
                 fill(system, KEYS // 10 if quick else KEYS, *command)
                 started.append(system)
-                rows.append({"values": what, "system": system.name, "written_mib": resident_mib(system)})
+                rows.append({"values": what, "system": system.name,
+                             "written_mib": resident_mib(system)})
         time.sleep(REST_SECONDS)
         say(f"\n{'':<28}{'system':<12}{'MiB when written':>18}{'MiB at rest':>13}")
         for row, system in zip(rows, started):
             row["rested_mib"] = resident_mib(system)
-            say(f"{row['values']:<28}{row['system']:<12}{row['written_mib']:>18.0f}{row['rested_mib']:>13.0f}")
+            say(f"{row['values']:<28}{row['system']:<12}"
+                f"{row['written_mib']:>18.0f}{row['rested_mib']:>13.0f}")
     return rows

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """The load whose profile guides `make tuned-server`, on three nodes of the given server.
 
-It has all types, pipelines, forwarded commands, a recovery and a move, so that the build is not fitted to
-one benchmark. Code that it does not reach is optimized as in any other build.
+It has all types, pipelines, forwarded commands, a recovery and a move, so that the build is not
+fitted to one benchmark. Code that it does not reach is optimized as in any other build.
 """
 
 import argparse
@@ -51,28 +51,33 @@ class Training:
 
     def shards(self) -> None:
         self._load(self.requests * 2, "-P", 16, "-t", "set", "-d", 2000)
-        _run(self.cli, "-p", self.system.ports[0], "--rpc-port", self.system.rpc_ports[0], "cluster", "split", 2)
+        _run(self.cli, "-p", self.system.ports[0], "--rpc-port", self.system.rpc_ports[0],
+             "cluster", "split", 2)
         self._load(self.requests, "-t", "set,get", "-d", 64, node=0)
-        self._load(self.requests // 20, "-c", 4, "MSET", "a:__rand_int__", 1, "b:__rand_int__", 2, node=0)
+        self._load(self.requests // 20, "-c", 4, "MSET", "a:__rand_int__", 1, "b:__rand_int__", 2,
+                   node=0)
 
     def _load(self, requests: int, *words: object, node: int | None = None) -> None:
         port = self.system.ports[self.system.leader() if node is None else node]
-        _run(drive.REDIS_BENCHMARK, "-p", port, "-q", "-n", max(requests, 1), "-r", 50_000, "-c", 40, *words)
+        _run(drive.REDIS_BENCHMARK, "-p", port, "-q", "-n", max(requests, 1), "-r", 50_000,
+             "-c", 40, *words)
 
 
 PARTS: list[Callable[[Training], None]] = [
-    Training.strings, Training.other_types, Training.forwarded_commands, Training.recovery, Training.shards]
+    Training.strings, Training.other_types, Training.forwarded_commands, Training.recovery,
+    Training.shards]
 
 
 def _run(*words: object) -> None:
     command = [str(word) for word in words]
     try:
-        done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=STEP_SECONDS,
-                              check=False)
+        done = subprocess.run(command, capture_output=True, text=True, errors="replace",
+                              timeout=STEP_SECONDS, check=False)
     except subprocess.TimeoutExpired as error:
         raise PeerError(f"{' '.join(command)}: not done within {STEP_SECONDS} s") from error
     if done.returncode != 0:
-        raise PeerError(f"{' '.join(command)}: exit code {done.returncode}\n{(done.stdout + done.stderr)[-1000:]}")
+        raise PeerError(f"{' '.join(command)}: exit code {done.returncode}\n"
+                        f"{(done.stdout + done.stderr)[-1000:]}")
 
 
 def train(server: str, cli: str, requests: int) -> None:
@@ -84,7 +89,8 @@ def train(server: str, cli: str, requests: int) -> None:
             system.start()
             training = Training(system, cli, requests)
             for number, part in enumerate(PARTS, 1):
-                print(f"load {number} of {len(PARTS)}: {part.__name__.replace('_', ' ')}", flush=True)
+                print(f"load {number} of {len(PARTS)}: {part.__name__.replace('_', ' ')}",
+                      flush=True)
                 part(training)
             for process in system.processes:
                 process.check_alive()
@@ -96,7 +102,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("server", help="the absolute path of a synchrodb-server")
     parser.add_argument("cli", help="synchrodb-cli")
-    parser.add_argument("--requests", type=int, default=20_000, help="of an ordinary step (%(default)s)")
+    parser.add_argument("--requests", type=int, default=20_000,
+                        help="of an ordinary step (%(default)s)")
     options = parser.parse_args()
     try:
         train(options.server, options.cli, options.requests)
