@@ -2,6 +2,7 @@
 // (Raft thesis chapter 4).
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,10 @@
 #include "consensus/types.h"
 
 namespace synchrodb {
+
+inline bool contains(const std::vector<NodeId>& nodes, NodeId node) {
+  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+}
 
 struct Configuration {
   std::vector<NodeId> voters;    // sorted, unique; C_new while joint

@@ -3,16 +3,11 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
+#include "consensus/quorum.h"
 #include "consensus/raft.h"
 
 namespace synchrodb {
-namespace {
-
-bool contains(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-}
-
-}  // namespace
+namespace {}  // namespace
 
 // A node whose own latest configuration leaves it out may still be needed until that configuration
 // is committed: nobody else may have a log that is long enough (thesis 4.2.2).

@@ -20,10 +20,6 @@ bool erase_sorted(std::vector<NodeId>& nodes, NodeId node) {
   return true;
 }
 
-bool contains(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-}
-
 // What `change` makes of the simple configuration `old`; nothing if it makes no sense or no
 // difference.
 std::optional<Configuration> apply_change(const Configuration& old,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
+#include "consensus/quorum.h"
 
 namespace synchrodb {
 
@@ -259,6 +260,10 @@ Instant Raft::deadline(const Now& now) const {
     return std::min(election_deadline_, candidate->resend);
   }
   return election_deadline_;
+}
+
+Quorums Raft::quorums() const {
+  return {configuration(), rule_};
 }
 
 }  // namespace synchrodb

@@ -16,10 +16,12 @@
 #include "consensus/options.h"
 #include "consensus/progress.h"
 #include "consensus/protocol.h"
-#include "consensus/quorum.h"
+#include "consensus/quorum_rule.h"
 #include "consensus/random_stream.h"
 
 namespace synchrodb {
+
+class Quorums;
 
 // The roles. What only a leader or a candidate knows dies with the role; term and vote live
 // outside.
@@ -288,7 +290,7 @@ class Raft final : public Protocol {
   void trace(TraceKind kind, Index index = {}, NodeId peer = {}, std::uint64_t a = 0) {
     out_.trace.push_back({kind, hard_state_.term, index, peer, a});
   }
-  Quorums quorums() const { return {configuration(), rule_}; }
+  Quorums quorums() const;
   Instant deadline(const Now& now) const;
   void compact_log();
   Index tail_before(Index index) const;

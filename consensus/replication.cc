@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
+#include "consensus/quorum.h"
 #include "consensus/raft.h"
 
 namespace synchrodb {

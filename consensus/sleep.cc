@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/quorum.h"
 #include "consensus/raft.h"
 
 namespace synchrodb {

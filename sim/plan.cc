@@ -6,8 +6,8 @@
 #include <set>
 
 #include "consensus/assert.h"
-#include "consensus/defects.h"
 #include "sim/buggify_sites.h"
+#include "sim/defect_table.h"
 #include "sim/duration_text.h"
 #include "sim/fault_table.h"
 #include "sim/nearest_word.h"
@@ -73,12 +73,12 @@ Result<> check_strategy(const std::string& strategy) {
 
 Result<> check_defect(const std::string& name) {
   if (name.empty()) return {};
-  const bool known = std::any_of(kDefectNames.begin(), kDefectNames.end(),
+  const bool known = std::any_of(defect_table().begin(), defect_table().end(),
                                  [&](const DefectName& defect) { return defect.name == name; });
   if (!known) {
-    return invalid("defect", unknown("defect", name, kDefectNames));
+    return invalid("defect", unknown("defect", name, defect_table()));
   }
-  if (!kDefectsCompiledIn) {
+  if (!defects_compiled_in()) {
     return invalid("defect",
                    "this build contains no defects; build one that does with "
                    "`cmake --preset defects && cmake --build --preset defects` and use "

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cmd/sim/shared.h"
-#include "consensus/defects.h"
+#include "sim/defect_table.h"
 #include "sim/fault_table.h"
 #include "sim/marks.h"
 #include "sim/options.h"
@@ -80,15 +80,15 @@ Listing list_workloads() {
 
 Listing list_defects() {
   Listing list;
-  for (const DefectName& defect : kDefectNames) {
+  for (const DefectName& defect : defect_table()) {
     list.json.push_back({{"name", defect.name},
                          {"description", defect.description},
                          {"source", defect.source},
-                         {"compiled_in", kDefectsCompiledIn}});
+                         {"compiled_in", defects_compiled_in()}});
     list.text += padded(defect.name, 36) + std::string(defect.description) + " (" +
                  std::string(defect.source) + ")\n";
   }
-  if (!kDefectsCompiledIn) {
+  if (!defects_compiled_in()) {
     list.text +=
         "\nThis build contains none of them; `cmake --preset defects && cmake --build "
         "--preset defects` makes one that does.\n";

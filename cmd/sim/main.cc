@@ -13,8 +13,8 @@
 #include "cmd/sim/search_command.h"
 #include "cmd/sim/shared.h"
 #include "cmd/sim/shrink_command.h"
-#include "consensus/defects.h"
 #include "sim/check/printable.h"
+#include "sim/defect_table.h"
 #include "sim/plan.h"
 
 namespace synchrodb::sim {
@@ -30,9 +30,9 @@ int version_command(bool json) {
   const nlohmann::ordered_json version = {{"version", kVersion},
                                           {"plan_version", kPlanVersion},
                                           {"compiler", kCompiler},
-                                          {"defects", kDefectsCompiledIn}};
+                                          {"defects", defects_compiled_in()}};
   const std::string text = std::string("synchrodb-sim ") + kVersion + " (" + kCompiler +
-                           (kDefectsCompiledIn ? ", with deliberate defects)" : ")");
+                           (defects_compiled_in() ? ", with deliberate defects)" : ")");
   Result<> printed = print((json ? version.dump() : text) + "\n");
   return printed ? kExitOk : refuse(printed.error().message, false);
 }

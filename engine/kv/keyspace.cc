@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
+#include "consensus/defects.h"
 #include "consensus/hash.h"
 #include "engine/kv/keyspace_snapshot.h"
 #include "engine/kv/memory.h"
@@ -415,6 +416,10 @@ const Record& Keyspace::at_rank(std::size_t rank) const {
   }
   SYNCHRODB_ASSERT(false, "the counts of keys do not add up");
   __builtin_unreachable();
+}
+
+std::uint64_t Keyspace::hash_after_empty_page(std::uint64_t from) {
+  return defect(Defect::kScanSkipsAfterEmptied) ? from : 0;
 }
 
 }  // namespace synchrodb

@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "consensus/defects.h"
 #include "engine/kv/changes.h"
 #include "engine/kv/hash_slot.h"
 #include "engine/kv/leftovers.h"
@@ -178,6 +177,9 @@ class Keyspace {
   static constexpr std::uint32_t kSlotsPerPage = kHashSlots / kPages;
   static constexpr int kCursorHashBits = 49;
 
+  // Where scan() resumes in the next page: at its start. Out of line, as the site of a defect.
+  static std::uint64_t hash_after_empty_page(std::uint64_t from);
+
   struct Page {
     std::array<SlotTable, kSlotsPerPage> slots;
     std::size_t keys = 0;
@@ -255,7 +257,7 @@ ScanCursor Keyspace::scan(ScanCursor cursor, Visit&& visit, int coarse_bits) con
     const Page* page = pages_[slot / kSlotsPerPage].get();
     if (page == nullptr || page->keys == 0) {
       slot |= kSlotsPerPage - 1;  // on to the next page
-      if (!defect(Defect::kScanSkipsAfterEmptied)) from = 0;
+      from = hash_after_empty_page(from);
       continue;
     }
     const SlotTable& table = page->slots[slot % kSlotsPerPage];

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "consensus/defects.h"
+#include "sim/defect_table.h"
 #include "sim/fault_table.h"
 #include "sim/options.h"
 #include "sim/swarm/draw.h"
@@ -35,8 +36,8 @@ bool names_moves(const PlanShape& shape) {
 }
 
 bool has_defect_of_shards(const PlanShape& shape) {
-  const auto* named = std::ranges::find(kDefectNames, shape.defect, &DefectName::name);
-  return named != kDefectNames.end() && named->defect >= Defect::kReadIgnoresOwnership;
+  const auto named = std::ranges::find(defect_table(), shape.defect, &DefectName::name);
+  return named != defect_table().end() && named->defect >= Defect::kReadIgnoresOwnership;
 }
 
 bool allows_moves(const PlanShape& shape) {

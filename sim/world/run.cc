@@ -4,6 +4,7 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
+#include "sim/defect_table.h"
 #include "sim/marks.h"
 #include "sim/world/world.h"
 
@@ -16,7 +17,7 @@ class DefectSwitch {
   explicit DefectSwitch([[maybe_unused]] const std::string& name) {
 #ifdef SYNCHRODB_DEFECTS
     active_defect.reset();
-    for (const DefectName& known : kDefectNames) {
+    for (const DefectName& known : defect_table()) {
       if (known.name == name) active_defect = known.defect;
     }
 #endif

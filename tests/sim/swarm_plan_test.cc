@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "consensus/defects.h"
+#include "sim/defect_table.h"
 #include "sim/fault_table.h"
 #include "sim/options.h"
 #include "sim/plan.h"
@@ -16,6 +16,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace swarm_plan_test {
 
 constexpr std::uint64_t kSeeds = 1'000;
 
@@ -399,12 +400,13 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(ShapeDefect, NeedsABuildThatContainsIt) {
   PlanShape shape;
-  shape.defect = kDefectNames.front().name;
+  shape.defect = defect_table().front().name;
   const Result<> result = validate(shape);
-  EXPECT_EQ(result.ok(), kDefectsCompiledIn);
+  EXPECT_EQ(result.ok(), defects_compiled_in());
   if (result) return;
   EXPECT_NE(result.error().message.find("cmake --preset defects"), std::string::npos);
 }
 
+}  // namespace swarm_plan_test
 }  // namespace
 }  // namespace synchrodb::sim

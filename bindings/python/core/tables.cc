@@ -1,13 +1,11 @@
 // The fault table, the options, the workloads and the properties, as lists of dicts.
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
+#include "sim/defect_table.h"
 #include "sim/fault_table.h"
 #include "sim/options.h"
 #include "sim/oracle/property_table.h"
 #include "sim/workload/workload_table.h"
-#ifdef SYNCHRODB_DEFECTS
-#include "consensus/defects.h"
-#endif
 
 namespace synchrodb::python {
 namespace {
@@ -85,9 +83,8 @@ py::list property_table() {
 
 py::list defect_table() {
   py::list table;
-#ifdef SYNCHRODB_DEFECTS
-  for (const DefectName& defect : kDefectNames) table.append(text(defect.name));
-#endif
+  if (!sim::defects_compiled_in()) return table;
+  for (const sim::DefectName& defect : sim::defect_table()) table.append(text(defect.name));
   return table;
 }
 
