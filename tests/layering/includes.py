@@ -37,7 +37,7 @@ _STANDARD = re.compile(
 )
 
 _BOOST_VALUES = ("boost/smart_ptr/", "boost/intrusive/", "boost/container/")
-_ENGINE_LIBRARIES = (*_BOOST_VALUES, "absl/", "nmmintrin.h", "xxhash.h")
+_ENGINE_LIBRARIES = (*_BOOST_VALUES, "absl/", "arm_acle.h", "nmmintrin.h", "xxhash.h")
 _WIRE = (
     "capnp/message.h", "capnp/serialize.h", "capnp/serialize-packed.h", "capnp/common.h",
     "capnp/generated-header-support.h", "kj/array.h", "kj/common.h", "kj/exception.h", "kj/io.h",
@@ -63,7 +63,7 @@ LAYERS = {
     # Lua, and what makes it the same on every node: its memory, its stack, its numbers.
     "engine/kv/scripts": Layer(
         ["engine", "consensus"],
-        [*_ENGINE_LIBRARIES, "lua.hpp", "boost/context/", "boost/multiprecision/", "boost/uuid/",
+        [*_ENGINE_LIBRARIES, "lua.hpp", "boost/context/", "boost/multiprecision/", "openssl/sha.h",
          "locale.h", "strings.h", "sys/mman.h"],
         WORLDLY_STANDARD_HEADERS,
     ),

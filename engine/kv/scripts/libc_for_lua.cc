@@ -10,6 +10,7 @@
 #include <locale.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdarg>
 #include <cstddef>
 #include <cstdint>
@@ -37,6 +38,16 @@ locale_t plain_locale() {
   return locale;
 }
 
+// A table of the "C" locale, from the function that returns the current locale's. These functions
+// are part of the Linux Standard Base.
+template <class Entry>
+const Entry* plain_table(const Entry** (*current)()) {
+  const locale_t before = uselocale(plain_locale());
+  const Entry* const table = *current();
+  uselocale(before);
+  return table;
+}
+
 }  // namespace
 
 double scripts::read_number(const char* text, char** end) {
@@ -53,6 +64,7 @@ double scripts::read_number(const char* text, char** end) {
 using synchrodb::count_bytes;
 using synchrodb::count_steps;
 using synchrodb::plain_locale;
+using synchrodb::plain_table;
 
 // NOLINTBEGIN(readability-identifier-naming): names in Lua's object
 #pragma GCC diagnostic ignored "-Wmissing-declarations"
@@ -101,15 +113,15 @@ int synchrodb_lua_sprintf(char* out, int, std::size_t size, const char* format, 
 
 // The tables behind isalpha(), tolower() ...
 const unsigned short** synchrodb_lua_ctype() {
-  static const unsigned short* table = plain_locale()->__ctype_b;
+  static const unsigned short* table = plain_table(&__ctype_b_loc);
   return &table;
 }
 const int** synchrodb_lua_to_lower() {
-  static const int* table = plain_locale()->__ctype_tolower;
+  static const int* table = plain_table(&__ctype_tolower_loc);
   return &table;
 }
 const int** synchrodb_lua_to_upper() {
-  static const int* table = plain_locale()->__ctype_toupper;
+  static const int* table = plain_table(&__ctype_toupper_loc);
   return &table;
 }
 
