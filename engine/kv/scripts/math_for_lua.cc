@@ -36,6 +36,50 @@ double rounded(Function function, double (*standard)(double), double x) {
   return static_cast<double>(function(Wide(x)));
 }
 
+// Boost's reduction of angles differs between its versions, in the last digits from about 1e15 on.
+// Replicas must agree whatever they were built with, so angles are reduced here. The results are
+// those of Boost 1.74, which earlier releases have: they take an angle above kHugeAngle for 0.
+constexpr double kHugeAngle = 0x1p112;
+
+// An angle without its sign and its whole half turns, mirrored into the first quadrant.
+struct ReducedAngle {
+  explicit ReducedAngle(const Wide& x) {
+    static const Wide pi = acos(Wide(-1));
+    half_turns = trunc(fabs(x) / pi);
+    whole = half_turns * pi;
+    odd = fmod(half_turns, Wide(2)) != 0;
+    angle = fabs(x) - whole;
+    mirrored = angle > pi / 2;
+    if (mirrored) angle = pi - angle;
+    complement = pi / 2 - angle;
+  }
+
+  Wide half_turns;
+  Wide whole;  // the angle of these
+  Wide angle;
+  Wide complement;
+  bool odd;
+  bool mirrored;
+};
+
+Wide wide_sine(const Wide& x) {
+  const ReducedAngle reduced(x);
+  if (reduced.whole > kHugeAngle) return 0;
+  const Wide value = sin(reduced.angle);
+  return reduced.odd != (x < 0) ? -value : value;
+}
+
+Wide wide_cosine(const Wide& x) {
+  const ReducedAngle reduced(x);
+  if (reduced.half_turns > kHugeAngle) return 1;
+  const Wide value = reduced.angle < 0.1 ? cos(reduced.angle) : sin(reduced.complement);
+  return reduced.odd != reduced.mirrored ? -value : value;
+}
+
+Wide wide_tangent(const Wide& x) {
+  return wide_sine(x) / wide_cosine(x);
+}
+
 // Powers that take no rounding, or one. Nothing: neither.
 bool simple_power(double x, double y, double& power) {
   constexpr double kExact = 9007199254740992.0;  // whole numbers have all their digits up to here
@@ -64,24 +108,25 @@ bool simple_power(double x, double y, double& power) {
 
 #define SYNCHRODB_FOR_LUA extern "C" __attribute__((visibility("hidden")))
 
-#define SYNCHRODB_ROUNDED(name)                                                                 \
+#define SYNCHRODB_ROUNDED(name, function)                                                       \
   SYNCHRODB_FOR_LUA double synchrodb_lua_##name(double x);                                      \
   double synchrodb_lua_##name(double x) {                                                       \
     return synchrodb::rounded(                                                                  \
-        [](const synchrodb::Wide& wide) -> synchrodb::Wide { return name(wide); }, &(name), x); \
+        [](const synchrodb::Wide& wide) -> synchrodb::Wide { return function(wide); }, &(name), \
+        x);                                                                                     \
   }
-SYNCHRODB_ROUNDED(acos)
-SYNCHRODB_ROUNDED(asin)
-SYNCHRODB_ROUNDED(atan)
-SYNCHRODB_ROUNDED(cos)
-SYNCHRODB_ROUNDED(cosh)
-SYNCHRODB_ROUNDED(exp)
-SYNCHRODB_ROUNDED(log)
-SYNCHRODB_ROUNDED(log10)
-SYNCHRODB_ROUNDED(sin)
-SYNCHRODB_ROUNDED(sinh)
-SYNCHRODB_ROUNDED(tan)
-SYNCHRODB_ROUNDED(tanh)
+SYNCHRODB_ROUNDED(acos, acos)
+SYNCHRODB_ROUNDED(asin, asin)
+SYNCHRODB_ROUNDED(atan, atan)
+SYNCHRODB_ROUNDED(cos, synchrodb::wide_cosine)
+SYNCHRODB_ROUNDED(cosh, cosh)
+SYNCHRODB_ROUNDED(exp, exp)
+SYNCHRODB_ROUNDED(log, log)
+SYNCHRODB_ROUNDED(log10, log10)
+SYNCHRODB_ROUNDED(sin, synchrodb::wide_sine)
+SYNCHRODB_ROUNDED(sinh, sinh)
+SYNCHRODB_ROUNDED(tan, synchrodb::wide_tangent)
+SYNCHRODB_ROUNDED(tanh, tanh)
 
 SYNCHRODB_FOR_LUA double synchrodb_lua_atan2(double y, double x);
 double synchrodb_lua_atan2(double y, double x) {
