@@ -5,6 +5,7 @@
 
 #include "consensus/defects.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/extended.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 
@@ -72,7 +73,7 @@ Reply incrbyfloat(WriteContext& context, Args args) {
   const auto old = record != nullptr ? parse_long_double(record->value.text()) : 0.0L;
   const auto increment = parse_long_double(args[2]);
   if (!old || !increment) return errors::not_float();
-  const long double sum = *old + *increment;
+  const long double sum = extended::add(*old, *increment);
   if (std::isnan(sum) || std::isinf(sum)) {
     return Reply::error("ERR increment would produce NaN or Infinity");
   }

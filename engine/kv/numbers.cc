@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "engine/kv/extended.h"
+
 namespace synchrodb {
 namespace {
 
@@ -50,7 +52,7 @@ std::optional<std::int64_t> parse_integer(std::string_view text) {
 }
 
 std::optional<long double> parse_long_double(std::string_view text) {
-  return parse_with(&std::strtold, text);
+  return parse_with(&extended::parse, text);
 }
 
 std::optional<double> parse_double(std::string_view text) {

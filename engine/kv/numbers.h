@@ -13,7 +13,7 @@ namespace synchrodb {
 std::optional<std::int64_t> parse_integer(std::string_view text);
 
 // Whatever strtold takes in full: decimal, hexadecimal, "inf"; but no NaN, no leading space, no
-// overflow or underflow (Redis' string2ld).
+// overflow or underflow (Redis' string2ld). Compute with it through extended.h.
 std::optional<long double> parse_long_double(std::string_view text);
 
 // The same for a double, as Redis reads scores.
@@ -26,7 +26,7 @@ std::optional<double> parse_score_bound(std::string_view text);
 // "%.17g", as Redis 7.0 writes scores.
 std::string format_double(double value);
 
-// "%.17Lf" without trailing zeros (Redis' LD_STR_HUMAN), so that every node of a build writes the
+// "%.17Lf" without trailing zeros (Redis' LD_STR_HUMAN), so that every node writes the
 // same bytes. The value must be finite.
 std::string format_long_double(long double value);
 

@@ -3,7 +3,11 @@
 // as a shared library, which every installation would then need.
 #include "engine/storage/crc32c.h"
 
+#ifdef __aarch64__
+#include <arm_acle.h>
+#else
 #include <nmmintrin.h>
+#endif
 
 #include <array>
 #include <cstring>
@@ -36,7 +40,19 @@ std::uint64_t skip_stream(std::uint64_t crc) {
 std::uint64_t add_word(std::uint64_t crc, const char* bytes) {
   std::uint64_t word = 0;
   std::memcpy(&word, bytes, sizeof word);
+#ifdef __aarch64__
+  return __crc32cd(static_cast<std::uint32_t>(crc), word);
+#else
   return _mm_crc32_u64(crc, word);
+#endif
+}
+
+std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
+#ifdef __aarch64__
+  return __crc32cb(crc, byte);
+#else
+  return _mm_crc32_u8(crc, byte);
+#endif
 }
 
 std::uint64_t add_three_streams(std::uint64_t first, const char* bytes) {
@@ -60,7 +76,7 @@ std::uint32_t crc32c(std::uint32_t state, const char* bytes, std::size_t length)
   for (; length >= 8; bytes += 8, length -= 8) crc = add_word(crc, bytes);
   auto narrow = static_cast<std::uint32_t>(crc);
   for (; length > 0; ++bytes, --length) {
-    narrow = _mm_crc32_u8(narrow, static_cast<unsigned char>(*bytes));
+    narrow = add_byte(narrow, static_cast<unsigned char>(*bytes));
   }
   return ~narrow;
 }

@@ -147,9 +147,11 @@ void Play::changing_majorities() {
           {{"ppm", draw_.doubling(10'000, 500'000)}});
     }
     if (draw_.chance(3, 4)) {
+      // Drawn first: the order in which arguments are evaluated differs between compilers.
+      const std::int64_t down = draw_.doubling(1, election_);
+      const std::int64_t while_writing = draw_.pick({0, 100});
       add(FaultKind::kCrash, at - draw_.between(0, 20), 0, {{}, {common}},
-          {{"down-ms", draw_.doubling(1, election_)},
-           {"while-writing-percent", draw_.pick({0, 100})}});
+          {{"down-ms", down}, {"while-writing-percent", while_writing}});
     }
     std::reverse(order.begin(), order.end());
     if (draw_.chance(1, 4)) order = shuffled_nodes();

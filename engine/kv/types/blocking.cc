@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "engine/kv/ascii.h"
+#include "engine/kv/extended.h"
 #include "engine/kv/numbers.h"
 
 namespace synchrodb {
@@ -13,11 +14,11 @@ std::optional<Reply> parse_timeout(std::string_view text, Duration& timeout) {
   if (!seconds) return Reply::error("ERR timeout is not a float or out of range");
   // Redis casts to an integer, in which what is too large becomes negative.
   constexpr long double kTooLarge = 9223372036854775808.0L;
-  const long double milliseconds = std::ceil(*seconds * 1000);
+  const long double milliseconds = std::ceil(extended::multiply(*seconds, 1000));
   if (milliseconds < 0 || milliseconds >= kTooLarge) {
     return Reply::error("ERR timeout is negative");
   }
-  const long double nanoseconds = milliseconds * 1'000'000;
+  const long double nanoseconds = extended::multiply(milliseconds, 1'000'000);
   timeout = nanoseconds < static_cast<long double>(kLongestWait.ns)
                 ? Duration{static_cast<std::int64_t>(nanoseconds)}
                 : kLongestWait;

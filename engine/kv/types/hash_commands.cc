@@ -7,6 +7,7 @@
 #include "consensus/defects.h"
 #include "engine/kv/ascii.h"
 #include "engine/kv/errors.h"
+#include "engine/kv/extended.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
 #include "engine/kv/reply_limit.h"
@@ -167,7 +168,7 @@ Reply hincrbyfloat(WriteContext& context, Args args) {
   const auto text = edit.value() != nullptr ? hash::find(*edit.value(), args[2]) : std::nullopt;
   const auto old = parse_long_double(text.value_or("0"));
   if (!old) return Reply::error("ERR hash value is not a float");
-  const long double sum = *old + *increment;
+  const long double sum = extended::add(*old, *increment);
   if (std::isnan(sum) || std::isinf(sum)) {
     return Reply::error("ERR increment would produce NaN or Infinity");
   }
