@@ -43,6 +43,8 @@ struct Hello {
   # by now (engine/kv/feature_level.h): whoever knows less than is in use is refused.
   featureLevel @8 :UInt32;
   featureLevelInUse @9 :UInt32;
+  # A node of another one is refused (net/disk/architecture.h).
+  architecture @10 :Text = "x86-64";
 }
 
 # Where a node can be reached. The one with the higher version is right.

@@ -10,6 +10,7 @@
 #include "consensus/assert.h"
 #include "engine/kv/feature_level.h"
 #include "engine/storage/format.h"
+#include "net/disk/architecture.h"
 #include "net/disk/file_name.h"
 #include "net/disk/hex.h"
 #include "net/disk/replace_file.h"
@@ -48,6 +49,14 @@ Error damaged(std::string_view folder, std::string_view what) {
                                    "keep this one until then"};
 }
 
+Error of_other_architecture(std::string_view folder, std::string_view architecture) {
+  return {ErrorCode::kUnsupported,
+          "the data in " + std::string(folder) + " was written on " + std::string(architecture) +
+              ", and this is " + std::string(kArchitecture) +
+              ", where the Lua scripts in its log can have other results: take a backup there and "
+              "restore it here"};
+}
+
 Error not_empty(std::string_view folder, const std::string& name) {
   return {ErrorCode::kInvalid, "the folder " + std::string(folder) + " is not empty (" + name +
                                    ") but has no node-identity: if it is a node's, restore that "
@@ -78,6 +87,9 @@ std::string encode(const NodeIdentity& identity) {
   text += "storage-format " + std::to_string(identity.storage_format) + "\n";
   text += "created-by " + identity.created_by + "\n";
   if (identity.named) text += "named " + identity.named->hex() + "\n";
+  if (kArchitecture != kDefaultArchitecture) {
+    text += "architecture " + std::string(kArchitecture) + "\n";
+  }
   return text + "crc32c " + checksum_of(text) + "\n";
 }
 
@@ -123,7 +135,9 @@ Result<NodeIdentity> decode(std::string_view text, std::string_view folder) {
     identity.named = ClusterId::from_hex(*named);
     if (!identity.named) return damaged(folder, "named");
   }
-  if (!text.empty()) return damaged(folder, "its lines");
+  const auto architecture = take_line(text, "architecture ").value_or(kDefaultArchitecture);
+  if (!text.empty() || !printable(architecture)) return damaged(folder, "its lines");
+  if (architecture != kArchitecture) return of_other_architecture(folder, architecture);
   return identity;
 }
 

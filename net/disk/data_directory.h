@@ -8,6 +8,7 @@
 //   storage-format 1      that of the first release, and 1 more for each feature level
 //   created-by synchrodb 0.1.0
 //   named 8d61c3ec29bf27a6ad0e23c1c0c5a7f5    only if the cluster's id is not that of its founders
+//   architecture arm64    unless it is x86-64
 //   crc32c 5b1f09aa       of all lines above
 //
 // The functions below are called from fibers, before the storage is opened. `folder` is only for
@@ -63,8 +64,8 @@ struct ExpectedIdentity {
 };
 
 // kNotFound: the folder belongs to nobody yet (it may hold other files: see create_identity).
-// kCorrupt: the file is damaged. kUnsupported: a later version wrote it or the files beside it.
-// Anything else: it cannot be read.
+// kCorrupt: the file is damaged. kUnsupported: a later version wrote it or the files beside it,
+// or another architecture did. Anything else: it cannot be read.
 Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder);
 
 // Makes the folder that of `identity`, durably when it returns ok. kInvalid when it has an identity

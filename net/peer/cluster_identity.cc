@@ -3,6 +3,7 @@
 #include "engine/kv/feature_level.h"
 #include "engine/wire/frame.h"
 #include "net/config/host_port.h"
+#include "net/disk/architecture.h"
 #include "net/disk/folder_id.h"
 #include "net/disk/hex.h"
 
@@ -11,10 +12,6 @@ namespace {
 
 // As kOtherFolder.
 constexpr std::string_view kOtherCluster = "it belongs to cluster ";
-
-std::string_view as_view(capnp::Data::Reader data) {
-  return {reinterpret_cast<const char*>(data.begin()), data.size()};
-}
 
 capnp::Data::Reader as_data(std::string_view bytes) {
   return {reinterpret_cast<const kj::byte*>(bytes.data()), bytes.size()};
@@ -65,6 +62,16 @@ Result<> check_feature_level(wire::Hello::Reader hello, const ClusterIdentity& s
   return {};
 }
 
+Result<> check_architecture(wire::Hello::Reader hello, const ClusterIdentity& self) {
+  constexpr std::size_t kMaxShown = 32;
+  const std::string_view theirs = hello.getArchitecture().cStr();
+  if (theirs == kArchitecture) return {};
+  return refused(name_of(NodeId{hello.getNode()}) + " runs on " +
+                 std::string(theirs.substr(0, kMaxShown)) + " and " + name_of(self.node) + " on " +
+                 std::string(kArchitecture) +
+                 ", where Lua scripts can have other results: run all nodes on one architecture");
+}
+
 // More than any cluster has; a hello is hostile until it has been checked.
 constexpr unsigned kMostAddresses = 1024;
 
@@ -90,6 +97,7 @@ void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId e
   out.setFolder(as_data(self.folder));
   out.setFeatureLevel(kFeatureLevel);
   out.setFeatureLevelInUse(level_in_use(self));
+  out.setArchitecture(std::string(kArchitecture));
   const std::vector<NodeAddress> known = book.all();
   auto addresses = out.initAddresses(static_cast<unsigned>(known.size()));
   for (unsigned i = 0; i < addresses.size(); ++i) {
@@ -134,6 +142,7 @@ Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, Nod
                    ": the address of one of them is wrong");
   }
   if (hello.getAddresses().size() > kMostAddresses) return refused("too many addresses");
+  if (Result<> same = check_architecture(hello, self); !same) return same;
   if (Result<> known = check_feature_level(hello, self); !known) return known;
   return check_folder(hello, book);
 }

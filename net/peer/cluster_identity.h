@@ -23,6 +23,10 @@ struct ClusterIdentity {
   std::function<std::uint32_t()> feature_level_in_use = {};
 };
 
+inline std::string_view as_view(capnp::Data::Reader data) {
+  return {reinterpret_cast<const char*>(data.begin()), data.size()};
+}
+
 // What a node says of itself and knows of others.
 void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId expected,
                  const AddressBook& book);
@@ -30,7 +34,7 @@ void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId e
 // Whether whoever sent `hello` may be a peer of `self`; the error says, for the other side's log,
 // what is wrong and what to do. `expected`: whom we take it for; 0: anybody but ourselves. A node
 // that comes with another data folder than `book` knows of it is refused, and so is one of a
-// release that does not know what the cluster's log may hold.
+// release that does not know what the cluster's log may hold, or of another architecture.
 Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, NodeId expected,
                      const AddressBook& book);
 

@@ -10,10 +10,6 @@
 namespace synchrodb::net {
 namespace {
 
-std::string_view as_view(capnp::Data::Reader data) {
-  return {reinterpret_cast<const char*>(data.begin()), data.size()};
-}
-
 // Answers a forwarded request with a frame. A request that is dropped unanswered breaks the
 // promise.
 class RemoteResponder final : public Responder {

@@ -3,6 +3,7 @@
 
 #include "engine/storage/crc32c.h"
 #include "engine/storage/format.h"
+#include "net/disk/architecture.h"
 #include "net/disk/data_directory.h"
 #include "net/disk/faulty_disk.h"
 #include "net/disk/memory_disk.h"
@@ -10,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_identity_test {
 
 using testing::contents;
 using testing::on_loop;
@@ -37,8 +39,11 @@ void expect_error(const Result<T>& result, ErrorCode code, const std::vector<std
   }
 }
 
-// `lines` with the checksum that belongs to them.
-std::string sealed(const std::string& lines) {
+// `lines` with the architecture and the checksum that belong to them.
+std::string sealed(std::string lines, std::string_view architecture = kArchitecture) {
+  if (architecture != kDefaultArchitecture) {
+    lines += "architecture " + std::string(architecture) + "\n";
+  }
   char line[32];
   std::snprintf(line, sizeof line, "crc32c %08x\n", crc32c(0, lines));
   return lines + line;
@@ -56,6 +61,16 @@ TEST(DataDirectory, IsReadAsItWasMade) {
   ASSERT_TRUE(identity) << identity.error().message;
   EXPECT_EQ(identity.value(), sample());
   EXPECT_EQ(disk.list().value(), (std::vector<std::string>{"node-identity"}));
+}
+
+TEST(DataDirectory, OfAnotherArchitectureIsRefusedWithAdvice) {
+  MemoryDisk disk;
+  put(disk, "node-identity",
+      sealed("synchrodb-node-identity 1\ncluster 03132333435363738393a3b3c3d3e3f3\nnode 2\n"
+             "storage-format 1\ncreated-by synchrodb 0.1.0\n",
+             "riscv64"));
+  expect_error(read_identity(disk, "/data"), ErrorCode::kUnsupported,
+               {"/data was written on riscv64", "take a backup"});
 }
 
 TEST(DataDirectory, AnEmptyFolderBelongsToNobody) {
@@ -226,5 +241,6 @@ TEST(DataDirectory, IsDurableWhenMade) {
   });
 }
 
+}  // namespace disk_identity_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -3,11 +3,13 @@
 #include <gtest/gtest.h>
 
 #include "engine/kv/feature_level.h"
+#include "net/disk/architecture.h"
 #include "net/peer/address_book.h"
 #include "net/peer/cluster_identity.h"
 
 namespace synchrodb::net {
 namespace {
+namespace hello_test {
 
 const std::string kFolder(16, '\x01');
 const std::string kOther(16, '\xfe');
@@ -84,6 +86,19 @@ TEST(Hello, OfAClusterThatUsesMoreThanThisReleaseKnowsIsRefused) {
   const Result<> checked = check_hello(hello.asReader(), identity(kSelf), kPeer, AddressBook());
   ASSERT_FALSE(checked);
   EXPECT_NE(checked.error().message.find("node 1 runs test"), std::string::npos);
+}
+
+TEST(Hello, OfAnotherArchitectureIsRefused) {
+  capnp::MallocMessageBuilder message;
+  auto hello = message.initRoot<wire::Hello>();
+  EXPECT_EQ(hello.asReader().getArchitecture().cStr(), kDefaultArchitecture);  // of older releases
+  write_hello(hello, identity(kPeer), kSelf, AddressBook());
+  hello.setArchitecture("riscv64");
+  const Result<> checked = check_hello(hello.asReader(), identity(kSelf), kPeer, AddressBook());
+  ASSERT_FALSE(checked);
+  EXPECT_TRUE(checked.error().message.starts_with("node 2 runs on riscv64 and node 1 on " +
+                                                  std::string(kArchitecture)))
+      << checked.error().message;
 }
 
 TEST(Hello, AFolderIdHas16Bytes) {
@@ -179,5 +194,6 @@ TEST(AddressBook, AMalformedFolderIsDamage) {
   }
 }
 
+}  // namespace hello_test
 }  // namespace
 }  // namespace synchrodb::net
