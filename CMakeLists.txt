@@ -11,7 +11,7 @@ option(SYNCHRODB_FUZZ "Build the fuzz targets, and nothing else; needs clang" OF
 set(SYNCHRODB_TESTS AUTO CACHE STRING
     "Build tests and benchmarks: ON, OFF, or AUTO, where their libraries are installed")
 option(SYNCHRODB_PYTHON "Build the Python package: python/ of the build folder" ON)
-option(SYNCHRODB_UNITY "Compile the sources of a library in batches, which takes a third of the time" ON)
+option(SYNCHRODB_UNITY "Compile the sources of a folder in batches (.ci/cmake/batches.cmake)" ON)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -46,18 +46,17 @@ if(CCACHE)
       ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
 
+include(.ci/cmake/platform.cmake)
 include(.ci/cmake/dependencies.cmake)
+include(.ci/cmake/batches.cmake)
 include(.ci/cmake/lua.cmake)
 include(.ci/cmake/test_libraries.cmake)
 include(.ci/cmake/grpc.cmake)
 
 add_library(synchrodb_options INTERFACE)
 target_include_directories(synchrodb_options INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
-# x86-64-v2 is what every server since 2009 offers; SSE4.2 brings the CRC32C instruction. Nothing
-# above it: the same binary, hence the same digest, runs everywhere.
-target_compile_options(synchrodb_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
-                                                   -Werror -march=x86-64-v2
-                                                   -fno-semantic-interposition)
+target_compile_options(synchrodb_options INTERFACE ${SYNCHRODB_WARNING_FLAGS}
+                       ${SYNCHRODB_PLATFORM_FLAGS} -fno-semantic-interposition)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ 12 sees overlaps in `"literal" + string` that are not there (GCC bug 105651).
   target_compile_options(synchrodb_options INTERFACE -Wno-restrict)
@@ -86,11 +85,6 @@ if(SYNCHRODB_FUZZ)
 endif()
 
 enable_testing()
-# Sources of a library are compiled in batches, which takes a fifth of the time, since they share most
-# headers. Names in unnamed namespaces then meet: where two clash, rename one, or let its file stand apart
-# (SKIP_UNITY_BUILD_INCLUSION in the CMakeLists.txt of its library).
-set(CMAKE_UNITY_BUILD ${SYNCHRODB_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
 add_subdirectory(consensus)
 add_subdirectory(engine)
 if(SYNCHRODB_FUZZ)
@@ -102,7 +96,7 @@ else()
   if(SYNCHRODB_PYTHON)
     add_subdirectory(bindings/python)
   endif()
-  if(NOT SYNCHRODB_DEFECTS AND NOT SYNCHRODB_SANITIZE)
+  if(NOT SYNCHRODB_DEFECTS AND NOT SYNCHRODB_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
     add_subdirectory(packaging)
   endif()
   if(SYNCHRODB_BUILD_TESTS)

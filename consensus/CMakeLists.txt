@@ -1,3 +1,4 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_library(synchrodb_consensus STATIC ${sources})
 target_link_libraries(synchrodb_consensus PUBLIC synchrodb_options)
+synchrodb_batch_with_client(synchrodb_consensus)

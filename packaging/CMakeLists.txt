@@ -36,19 +36,16 @@ if(TARGET synchrodb-grpc)  # what clients of other languages are made from
 endif()
 
 # ---- development
-# The client alone, without the server around it: the same objects, in an archive of their own. So they
-# are compiled one by one, and not in a batch with others.
-execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sources_of.py
-                        ${CMAKE_SOURCE_DIR} net/client/database.cc
-                OUTPUT_VARIABLE client_sources COMMAND_ERROR_IS_FATAL ANY)
+# The client alone, without the server around it: the same objects, in an archive of their own.
 set(client_objects $<TARGET_OBJECTS:synchrodb_wire_schema>)
-foreach(source ${client_sources})
-  string(REGEX MATCH "^([a-z]+)/(.*)$" matched ${source})
-  set(library synchrodb_${CMAKE_MATCH_1})
-  set(object "/${CMAKE_MATCH_2}.o")
-  set_source_files_properties(${CMAKE_SOURCE_DIR}/${source} TARGET_DIRECTORY ${library}
-                              PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  list(APPEND client_objects "$<FILTER:$<TARGET_OBJECTS:${library}>,INCLUDE,${object}>")
+set(objects "unity_client_cxx")
+foreach(source ${SYNCHRODB_CLIENT_SOURCES})  # in a build without batches
+  file(RELATIVE_PATH object ${CMAKE_SOURCE_DIR} ${source})
+  string(REGEX MATCH "/.*" object ${object})
+  string(APPEND objects "|\\.dir${object}")
+endforeach()
+foreach(library synchrodb_consensus synchrodb_engine synchrodb_net)
+  list(APPEND client_objects "$<FILTER:$<TARGET_OBJECTS:${library}>,INCLUDE,${objects}>")
 endforeach()
 add_library(synchrodb_client STATIC ${client_objects})
 set_target_properties(synchrodb_client PROPERTIES LINKER_LANGUAGE CXX EXPORT_NAME client)

@@ -11,28 +11,12 @@ set(page ${CMAKE_CURRENT_SOURCE_DIR}/explain/page/spacetime.html)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
 file(READ ${page} spacetime_page)
 configure_file(explain/page/embedded.cc.in ${CMAKE_CURRENT_BINARY_DIR}/spacetime_page.cc @ONLY)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/spacetime_page.cc
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(synchrodb_sim STATIC ${sources} ${CMAKE_CURRENT_BINARY_DIR}/spacetime_page.cc)
 target_link_libraries(synchrodb_sim PUBLIC synchrodb_engine synchrodb_check synchrodb_stacks
                                            nlohmann_json::nlohmann_json)
 
-# Names in their unnamed namespaces clash with others.
-set_source_files_properties(
-  campaign/progress.cc
-  check/encoding.cc
-  check/event_order.cc
-  check/events.cc
-  check/guess.cc
-  check/json_forms.cc
-  check/log_forms.cc
-  check/printable.cc
-  clock/sim_clock.cc
-  explain/anomaly.cc
-  nearest_word.cc
-  plan.cc
-  plan_text.cc
-  protocol/protocol_storage.cc
-  workload/expiry_watch.cc
-  world/service_watch.cc
-  world/world.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+synchrodb_batch(synchrodb_check)
+synchrodb_batch(synchrodb_sim)

@@ -201,7 +201,7 @@ Duration ms_option(const Plan& plan, std::string_view name) {
   return milliseconds(option_value(plan, name));
 }
 
-Error invalid(std::string_view name, const std::string& why) {
+Error invalid_option(std::string_view name, const std::string& why) {
   return {ErrorCode::kInvalid, "options." + std::string(name) + ": " + why};
 }
 
@@ -209,18 +209,19 @@ Result<> check_combinations(const OptionMap& options) {
   const std::int64_t heartbeat = value_in(options, "heartbeat-ms");
   const std::int64_t election = value_in(options, "election-timeout-ms");
   if (heartbeat * 2 > election) {
-    return invalid("heartbeat-ms", std::to_string(heartbeat) +
-                                       " is more than half of election-timeout-ms (" +
-                                       std::to_string(election) + "): no leader would last");
+    return invalid_option("heartbeat-ms", std::to_string(heartbeat) +
+                                              " is more than half of election-timeout-ms (" +
+                                              std::to_string(election) + "): no leader would last");
   }
   const std::int64_t lease = value_in(options, "lease-duration-ms");
   if (value_in(options, "lease") == 2 && lease > election) {
-    return invalid("lease-duration-ms", std::to_string(lease) + " exceeds election-timeout-ms (" +
-                                            std::to_string(election) +
-                                            "), which the classical lease cannot survive");
+    return invalid_option("lease-duration-ms", std::to_string(lease) +
+                                                   " exceeds election-timeout-ms (" +
+                                                   std::to_string(election) +
+                                                   "), which the classical lease cannot survive");
   }
   if (value_in(options, "client-backoff-min-ms") > value_in(options, "client-backoff-max-ms")) {
-    return invalid("client-backoff-min-ms", "exceeds client-backoff-max-ms");
+    return invalid_option("client-backoff-min-ms", "exceeds client-backoff-max-ms");
   }
   return {};
 }
@@ -308,11 +309,12 @@ Result<> validate_options(const OptionMap& options) {
   for (const auto& [name, value] : options) {
     const OptionSpec* spec = find_option(name);
     if (spec == nullptr) {
-      return invalid(name, "unknown option" + did_you_mean(name, names_in(kOptions)));
+      return invalid_option(name, "unknown option" + did_you_mean(name, names_in(kOptions)));
     }
     if (value < spec->low || value > spec->high) {
-      return invalid(name, std::to_string(value) + " is outside " + std::to_string(spec->low) +
-                               " to " + std::to_string(spec->high));
+      return invalid_option(name, std::to_string(value) + " is outside " +
+                                      std::to_string(spec->low) + " to " +
+                                      std::to_string(spec->high));
     }
   }
   return check_combinations(options);

@@ -1,8 +1,14 @@
-set(CMAKE_UNITY_BUILD OFF)
-
 find_package(GTest CONFIG REQUIRED)
 find_package(benchmark REQUIRED)
 include(GoogleTest)
+
+# A test file keeps its helpers in a namespace of its own name, so that any two can share a batch. Those
+# with a path in them are compiled again in each checkout, and stand apart.
+function(synchrodb_batch_tests target)
+  synchrodb_batch(${target} SIZE 14 APART "SYNCHRODB_(TEST_DATA|SERVER)")
+  # They take longer to compile than to run.
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+endfunction()
 
 # One binary for each folder of tests, so that a wing builds without its neighbours.
 function(synchrodb_test folder)
@@ -13,8 +19,7 @@ function(synchrodb_test folder)
                                                  rapidcheck)
     target_compile_definitions(test_${folder} PRIVATE
       SYNCHRODB_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")
-    # They take longer to compile than to run.
-    target_compile_options(test_${folder} PRIVATE $<$<CONFIG:Release>:-O1>)
+    synchrodb_batch_tests(test_${folder})
     gtest_discover_tests(test_${folder} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 LABELS unit)
   endif()
 endfunction()
@@ -130,8 +135,8 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
 
   python_test(determinism.two_builds determinism/determinism.py ${sim} ${sim_dev} --count 40)
 
-  # The names in consensus/defects.h: Defect::kVoteNotPersisted, "vote-not-persisted".
-  set(defects_header ${CMAKE_SOURCE_DIR}/consensus/defects.h)
+  # The names in sim/defect_table.cc: Defect::kVoteNotPersisted, "vote-not-persisted".
+  set(defects_header ${CMAKE_SOURCE_DIR}/sim/defect_table.cc)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${defects_header})
   file(READ ${defects_header} text)
   string(REGEX MATCHALL "Defect::k[A-Za-z]+,[ \n]*\"[a-z0-9-]+\"" entries "${text}")

@@ -46,6 +46,7 @@ function(synchrodb_grpc_schema name root file)
     DEPENDS ${CMAKE_SOURCE_DIR}/${root}/${file})
   # Apart from synchrodb_options: generated code has warnings of its own.
   add_library(${name} STATIC ${made})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ${SYNCHRODB_UNITY})
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR} ${CMAKE_BINARY_DIR}/${root})
   target_link_libraries(${name} PUBLIC synchrodb_grpcpp)
   add_custom_target(${name}_sources DEPENDS ${made})

@@ -5,8 +5,8 @@
 # becomes local, so that the object also goes into the Python module.
 find_library(LIBLUA "liblua5.1-c++.a" REQUIRED)
 # Of the GNU binutils, whatever the compiler is: others lack what is asked of them here.
-find_program(GNU_LINKER ld.bfd REQUIRED)
-find_program(GNU_OBJCOPY objcopy PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+find_program(GNU_LINKER NAMES ${CMAKE_LIBRARY_ARCHITECTURE}-ld.bfd ld.bfd REQUIRED)
+find_program(GNU_OBJCOPY NAMES ${CMAKE_LIBRARY_ARCHITECTURE}-objcopy objcopy PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 find_path(LUA_INCLUDE_DIR lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
 
 # Makes the object and names it in the variable `object`. `symbols`: pairs of names, as for objcopy.

@@ -7,8 +7,7 @@ pybind11_add_module(synchrodb_core MODULE NO_EXTRAS ${sources})
 set_target_properties(synchrodb_core PROPERTIES OUTPUT_NAME _core
                                                 LIBRARY_OUTPUT_DIRECTORY ${package})
 target_link_libraries(synchrodb_core PRIVATE synchrodb_sim)
-set_source_files_properties(core/module.cc PROPERTIES
-                            COMPILE_DEFINITIONS SYNCHRODB_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(synchrodb_core PRIVATE SYNCHRODB_VERSION="${PROJECT_VERSION}")
 # The module shows its door alone, and finds its own functions without asking the loader.
 target_link_options(synchrodb_core PRIVATE LINKER:--exclude-libs,ALL)
 
@@ -19,6 +18,10 @@ set_target_properties(synchrodb_net_module PROPERTIES OUTPUT_NAME _net
                                                       LIBRARY_OUTPUT_DIRECTORY ${package})
 target_link_libraries(synchrodb_net_module PRIVATE synchrodb_net)
 target_link_options(synchrodb_net_module PRIVATE LINKER:--exclude-libs,ALL)
+
+set_source_files_properties(core/reply.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # in both
+synchrodb_batch(synchrodb_core)
+synchrodb_batch(synchrodb_net_module)
 
 # The Python files are the sources themselves: an edit needs no build. What a build before linked to
 # and is gone would still be found by imports.
@@ -37,12 +40,3 @@ foreach(entry ${entries})
   endif()
 endforeach()
 add_dependencies(binaries synchrodb_core synchrodb_net_module)
-
-# Names in their unnamed namespaces clash with others.
-set_source_files_properties(
-  core/own_object.cc
-  core/reply.cc
-  net/administration.cc
-  net/database.cc
-  net/resp.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -10,12 +10,6 @@
 namespace synchrodb::cli {
 namespace {
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), to_lower);
-  return out;
-}
-
 std::string upper(std::string_view text) {
   std::string out(text);
   for (char& c : out) {
@@ -150,7 +144,7 @@ void SyntaxBook::learn(const Reply& docs) {
     if (elements[i].kind() != Reply::Kind::kBulk && elements[i].kind() != Reply::Kind::kStatus) {
       continue;
     }
-    std::string name = lower(elements[i].text());
+    std::string name = in_lower_case(elements[i].text());
     std::replace(name.begin(), name.end(), '|', ' ');
     const Reply& told = elements[i + 1];
     Syntax& known = commands_[name];
@@ -174,9 +168,10 @@ std::vector<std::string> SyntaxBook::complete(std::string_view line) const {
   if (words.empty() || line.back() == ' ') words.emplace_back();
   const std::string typed = words.back();
   std::string prefix;
-  for (const std::string& word : words) prefix += (prefix.empty() ? "" : " ") + lower(word);
+  for (const std::string& word : words) prefix += (prefix.empty() ? "" : " ") + in_lower_case(word);
   if (words.size() > 3) return {};
-  const bool loud = typed.empty() ? words[0] != lower(words[0]) : typed != lower(typed);
+  const bool loud =
+      typed.empty() ? words[0] != in_lower_case(words[0]) : typed != in_lower_case(typed);
   std::set<std::string> found;
   for (auto at = commands_.lower_bound(prefix);
        at != commands_.end() && at->first.starts_with(prefix); ++at) {
@@ -194,7 +189,7 @@ std::string SyntaxBook::hint(std::string_view line) const {
   // The longest name that fits: "config set" before "config".
   for (std::size_t length = std::min<std::size_t>(3, words.size()); length > 0; --length) {
     std::string name;
-    for (std::size_t i = 0; i < length; ++i) name += (i == 0 ? "" : " ") + lower(words[i]);
+    for (std::size_t i = 0; i < length; ++i) name += (i == 0 ? "" : " ") + in_lower_case(words[i]);
     const auto found = commands_.find(name);
     if (found == commands_.end()) continue;
     // The word being typed counts once it has begun.
@@ -204,7 +199,7 @@ std::string SyntaxBook::hint(std::string_view line) const {
 }
 
 std::string SyntaxBook::help(std::string_view name) const {
-  const std::string wanted = lower(name);
+  const std::string wanted = in_lower_case(name);
   std::string text;
   for (auto at = commands_.lower_bound(wanted);
        at != commands_.end() && at->first.starts_with(wanted); ++at) {

@@ -48,12 +48,6 @@ bool read_quoted(std::string_view line, std::size_t& at, std::string& word) {
   return false;
 }
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), to_lower);
-  return out;
-}
-
 }  // namespace
 
 Result<std::vector<std::string>> split_words(std::string_view line) {
@@ -83,7 +77,7 @@ Result<std::vector<std::string>> split_words(std::string_view line) {
 }
 
 bool holds_secret(std::string_view line) {
-  const std::string text = lower(line);
+  const std::string text = in_lower_case(line);
   const Result<std::vector<std::string>> split = split_words(text);
   // A line that is not well-formed yet: better to forget too much.
   if (!split) {

@@ -15,7 +15,7 @@
 namespace synchrodb::sim {
 namespace {
 
-struct Arguments {
+struct ExplainArguments {
   ShapeFlags flags;
   std::string seed;
   std::string plan;
@@ -29,7 +29,7 @@ struct Arguments {
   bool json = false;
 };
 
-Result<PlannedRun> planned_from(const Arguments& arguments) {
+Result<PlannedRun> planned_from(const ExplainArguments& arguments) {
   if (!arguments.shrink && !(arguments.max_runs.empty() && arguments.out.empty())) {
     const std::string given = arguments.max_runs.empty() ? "out" : "max-runs";
     return Error{ErrorCode::kInvalid, given + ": belongs to --shrink"};
@@ -38,7 +38,7 @@ Result<PlannedRun> planned_from(const Arguments& arguments) {
 }
 
 // Makes the plan the smallest that fails in the same way. Whether Ctrl-C ended the search.
-Result<bool> shrink_run(const Arguments& arguments, PlannedRun& planned) {
+Result<bool> shrink_run(const ExplainArguments& arguments, PlannedRun& planned) {
   Result<Shrinking> shrunk =
       shrink_for_people(planned.plan, arguments.max_runs, arguments.quiet, "explain");
   if (!shrunk) return shrunk.error();
@@ -55,7 +55,7 @@ Result<bool> shrink_run(const Arguments& arguments, PlannedRun& planned) {
   return shrunk.value().interrupted;
 }
 
-Result<> write_files(const Arguments& arguments, const Explanation& explanation) {
+Result<> write_files(const ExplainArguments& arguments, const Explanation& explanation) {
   struct File {
     const char* flag;
     const std::string& path;
@@ -72,7 +72,7 @@ Result<> write_files(const Arguments& arguments, const Explanation& explanation)
   return {};
 }
 
-int explain_command(const Arguments& arguments) {
+int explain_command(const ExplainArguments& arguments) {
   Result<PlannedRun> planned = planned_from(arguments);
   if (!planned) return refuse(planned.error().message, arguments.json);
   bool interrupted = false;
@@ -96,7 +96,7 @@ int explain_command(const Arguments& arguments) {
 }  // namespace
 
 void add_explain_command(CLI::App& app, int& exit_code) {
-  auto arguments = std::make_shared<Arguments>();
+  auto arguments = std::make_shared<ExplainArguments>();
   CLI::App* command = app.add_subcommand(
       "explain", "how it came to a violation: the plan, the anomaly, the chain of messages");
   command->add_option("--seed", arguments->seed, "generates the failing plan");

@@ -16,7 +16,7 @@
 namespace synchrodb::sim {
 namespace {
 
-struct Arguments {
+struct RunArguments {
   ShapeFlags flags;
   std::string seed;
   std::string plan;
@@ -28,14 +28,14 @@ struct Arguments {
   bool check_determinism = false;
 };
 
-Result<PlannedRun> planned_from_seed(const Arguments& arguments) {
+Result<PlannedRun> planned_from_seed(const RunArguments& arguments) {
   if (!arguments.noise_seed.empty()) {
     return Error{ErrorCode::kInvalid, "noise-seed: belongs to --plan; a seed brings its own noise"};
   }
   return planned_by_seed(arguments.flags, arguments.seed);
 }
 
-Result<PlannedRun> planned_from_plan(const Arguments& arguments) {
+Result<PlannedRun> planned_from_plan(const RunArguments& arguments) {
   Result<PlannedRun> planned = planned_by_file(arguments.flags, arguments.plan);
   if (!planned || arguments.noise_seed.empty()) return planned;
   Result<std::uint64_t> seed = parse_number("noise-seed", arguments.noise_seed);
@@ -46,7 +46,7 @@ Result<PlannedRun> planned_from_plan(const Arguments& arguments) {
 }
 
 // With --seed, --plan names the file to write.
-Result<> write_plans(const Arguments& arguments, const Plan& plan) {
+Result<> write_plans(const RunArguments& arguments, const Plan& plan) {
   const bool plan_is_output = !arguments.seed.empty();
   for (const std::string* path :
        {plan_is_output ? &arguments.plan : nullptr, &arguments.write_plan}) {
@@ -93,7 +93,7 @@ std::string table_of(const RunResult& result, const std::string& reproduce) {
   return out + "reproduce    " + reproduce + "\n";
 }
 
-int report(const Arguments& arguments, const PlannedRun& planned, const RunResult& result) {
+int report(const RunArguments& arguments, const PlannedRun& planned, const RunResult& result) {
   const std::string text = arguments.json ? write_row(Row{result, planned.reproduce}) + "\n"
                                           : table_of(result, planned.reproduce);
   if (Result<> printed = print(text); !printed) return refuse(printed.error().message, false);
@@ -104,7 +104,7 @@ RunResult run_with(const Plan& plan, const RunOptions& options) {
   return run(plan, options);
 }
 
-int check_determinism(const Arguments& arguments, const PlannedRun& planned) {
+int check_determinism(const RunArguments& arguments, const PlannedRun& planned) {
   Result<DoubleRun> both = run_twice(planned.plan, run_with);
   if (!both) return refuse(both.error().message, arguments.json);
   RunResult result = both.value().first;
@@ -118,7 +118,7 @@ int check_determinism(const Arguments& arguments, const PlannedRun& planned) {
   return report(arguments, again, result);
 }
 
-int run_command(const Arguments& arguments) {
+int run_command(const RunArguments& arguments) {
   if (arguments.seed.empty() && arguments.plan.empty()) {
     return refuse("run: needs --seed N or --plan FILE", arguments.json);
   }
@@ -150,7 +150,7 @@ int run_command(const Arguments& arguments) {
 }  // namespace
 
 void add_run_command(CLI::App& app, int& exit_code) {
-  auto arguments = std::make_shared<Arguments>();
+  auto arguments = std::make_shared<RunArguments>();
   CLI::App* command = app.add_subcommand("run", "one simulated run, from a seed or a plan");
   command->add_option("--seed", arguments->seed, "generates the plan");
   command->add_option(

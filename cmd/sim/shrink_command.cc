@@ -12,7 +12,7 @@
 namespace synchrodb::sim {
 namespace {
 
-struct Arguments {
+struct ShrinkArguments {
   ShapeFlags flags;
   std::string seed;
   std::string plan;
@@ -70,7 +70,7 @@ std::string table_of(const Shrinking& shrinking, const std::string& reproduce) {
   return text;
 }
 
-int report(const Arguments& arguments, const Shrinking& shrinking) {
+int report(const ShrinkArguments& arguments, const Shrinking& shrinking) {
   const ShrinkResult& result = shrinking.found;
   std::string reproduce;
   if (!arguments.out.empty()) {
@@ -85,7 +85,7 @@ int report(const Arguments& arguments, const Shrinking& shrinking) {
   return shrinking.interrupted && !result.complete ? kExitUnknown : kExitOk;
 }
 
-int shrink_command(const Arguments& arguments) {
+int shrink_command(const ShrinkArguments& arguments) {
   const Result<PlannedRun> planned =
       planned_run(arguments.flags, arguments.seed, arguments.plan, "shrink");
   if (!planned) return refuse(planned.error().message, arguments.json);
@@ -98,7 +98,7 @@ int shrink_command(const Arguments& arguments) {
 }  // namespace
 
 void add_shrink_command(CLI::App& app, int& exit_code) {
-  auto arguments = std::make_shared<Arguments>();
+  auto arguments = std::make_shared<ShrinkArguments>();
   CLI::App* command =
       app.add_subcommand("shrink", "the smallest plan that violates the same property");
   command->add_option("--seed", arguments->seed, "generates the failing plan");

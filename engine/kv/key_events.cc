@@ -22,8 +22,8 @@ void KeyEvents::shorten(std::size_t size) {
 
 void KeyEvents::reset() {
   constexpr std::size_t kKept = 4096;  // events
-  constexpr std::size_t kOrdinaryKey = 64;
-  if (std::max(text_.capacity() / kOrdinaryKey, places_.capacity()) > kKept) {
+  constexpr std::size_t kTypicalKeyBytes = 64;
+  if (std::max(text_.capacity() / kTypicalKeyBytes, places_.capacity()) > kKept) {
     text_ = std::string();
     places_ = std::vector<Place>();
   }

@@ -14,14 +14,14 @@ constexpr Index kEvermore{std::numeric_limits<std::uint64_t>::max()};
 constexpr std::size_t kMostForgotten = 10'000;
 constexpr std::size_t kForgottenPerKey = 2;
 constexpr std::size_t kFreedAtOnce = 256;
-constexpr std::size_t kOrdinaryKey = 1'024;  // bytes
+constexpr std::size_t kKeyBytesPerWeight = 1'024;
 // Beyond so many keys of which a client hears while it waits for a reply, it forgets all.
 constexpr std::size_t kMostNews = 10'000;
 // With NOLOOP; of one that is forgotten the client hears.
 constexpr std::size_t kMostWritten = 1'024;
 
 std::size_t weight_of(const std::string& key) {
-  return 1 + key.size() / kOrdinaryKey;
+  return 1 + key.size() / kKeyBytesPerWeight;
 }
 
 bool reads_keys(const CommandSpec& spec, const std::vector<std::string>& command) {

@@ -12,7 +12,7 @@ using wire::FieldCheck;
 using wire::words_for;
 
 // Root pointer, the root, and what it always points to; generous.
-constexpr std::size_t kFixedWords = 24;
+constexpr std::size_t kFixedClientWords = 24;
 constexpr std::size_t kReplyWords = 3;
 // As many as a configuration may have.
 constexpr std::size_t kMaxChangedNodes = 1024;  // in all
@@ -292,7 +292,7 @@ ClientReply read_reply(wire::ClientReply::Reader in, FieldCheck& check) {
 
 // False: nests too deep.
 bool measure(const ClientReply& reply, std::size_t& words) {
-  words = kFixedWords + words_for(reply.why.size());
+  words = kFixedClientWords + words_for(reply.why.size());
   return add_content_words(reply.reply, kMaxReplyDepth, words);
 }
 
@@ -300,7 +300,7 @@ bool measure(const ClientReply& reply, std::size_t& words) {
 
 bool fits_frame(const ClientRequest& request) {
   return changed_nodes(request.change) <= kMaxChangedNodes &&
-         wire::words_fit_frame(kFixedWords + content_words(request));
+         wire::words_fit_frame(kFixedClientWords + content_words(request));
 }
 
 bool fits_frame(const ClientReply& reply) {
@@ -310,7 +310,7 @@ bool fits_frame(const ClientReply& reply) {
 
 std::string encode_frame(const ClientRequest& request) {
   SYNCHRODB_ASSERT(fits_frame(request), "a request must fit its frame");
-  wire::FrameBuilder builder(kFixedWords + content_words(request));
+  wire::FrameBuilder builder(kFixedClientWords + content_words(request));
   write(builder.initRoot<wire::ClientRequest>(), request);
   return builder.finish(FrameKind::kClientRequest);
 }

@@ -26,23 +26,23 @@ void write_step(wire::Operation::Builder out, const Transaction::Step& step) {
 }  // namespace
 
 Answer::Reason reason_of(wire::Refusal::Reason reason) {
-  using Reason = wire::Refusal::Reason;
+  using Why = wire::Refusal::Reason;
   switch (reason) {
-    case Reason::INVALID:
+    case Why::INVALID:
       return Answer::Reason::kInvalid;
-    case Reason::NO_LEADER:
+    case Why::NO_LEADER:
       return Answer::Reason::kNoLeader;
-    case Reason::OVERLOADED:
+    case Why::OVERLOADED:
       return Answer::Reason::kOverloaded;
-    case Reason::SESSION_EXPIRED:
+    case Why::SESSION_EXPIRED:
       return Answer::Reason::kSessionExpired;
-    case Reason::STALE_SEQUENCE:
+    case Why::STALE_SEQUENCE:
       return Answer::Reason::kStaleSequence;
-    case Reason::WRONG_TYPE:
+    case Why::WRONG_TYPE:
       return Answer::Reason::kWrongType;
-    case Reason::NOT_A_NUMBER:
+    case Why::NOT_A_NUMBER:
       return Answer::Reason::kNotANumber;
-    case Reason::UPGRADING:
+    case Why::UPGRADING:
       return Answer::Reason::kUpgrading;
   }
   return Answer::Reason::kInvalid;  // one of a newer server
@@ -106,7 +106,7 @@ wire::Consistency consistency_of(Freshness freshness) {
 }
 
 Attempt read_outcome(wire::Outcome::Reader outcome) {
-  using Reason = wire::Refusal::Reason;
+  using Why = wire::Refusal::Reason;
   Attempt attempt;
   switch (outcome.which()) {
     case wire::Outcome::OK:
@@ -120,10 +120,10 @@ Attempt read_outcome(wire::Outcome::Reader outcome) {
       attempt.answer.kind = Answer::Kind::kNotExecuted;
       attempt.answer.why = refusal.getWhy();
       attempt.answer.reason = reason_of(refusal.getReason());
-      attempt.session_expired = refusal.getReason() == Reason::SESSION_EXPIRED;
-      attempt.answer.final = refusal.getReason() != Reason::NO_LEADER &&
-                             refusal.getReason() != Reason::OVERLOADED &&
-                             refusal.getReason() != Reason::UPGRADING && !attempt.session_expired;
+      attempt.session_expired = refusal.getReason() == Why::SESSION_EXPIRED;
+      attempt.answer.final = refusal.getReason() != Why::NO_LEADER &&
+                             refusal.getReason() != Why::OVERLOADED &&
+                             refusal.getReason() != Why::UPGRADING && !attempt.session_expired;
       return attempt;
     }
     case wire::Outcome::UNKNOWN:

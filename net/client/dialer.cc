@@ -10,7 +10,7 @@
 namespace synchrodb::net {
 namespace {
 
-kj::StringPtr view(const std::string& text) {
+kj::StringPtr as_kj_string(const std::string& text) {
   return {text.c_str(), text.size()};
 }
 
@@ -23,7 +23,7 @@ kj::Exception no_connection(const kj::Exception& exception, const DialOptionName
                        names.server_name + " says which name is the right one)"
                  : "";
   return kj::Exception(kj::Exception::Type::DISCONNECTED, exception.getFile(), exception.getLine(),
-                       kj::str(exception.getDescription(), view(hint)));
+                       kj::str(exception.getDescription(), as_kj_string(hint)));
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ Result<> Dialer::prepare_tls() {
 kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect(const Destination& destination) {
   const std::string address = destination.text();
   auto connected = io_.provider->getNetwork()
-                       .parseAddress(view(address), destination.port)
+                       .parseAddress(as_kj_string(address), destination.port)
                        .then([](kj::Own<kj::NetworkAddress> parsed) {
                          auto stream = parsed->connect();
                          return stream.attach(kj::mv(parsed));
@@ -95,7 +95,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect(const Destination& desti
     connected = connected.then(
         [this, host = name.empty() ? destination.host : name](kj::Own<kj::AsyncIoStream> stream) {
           return tls_->now()
-              .wrapClient(kj::mv(stream), view(host))
+              .wrapClient(kj::mv(stream), as_kj_string(host))
               .then([](kj::Own<kj::AsyncIoStream> secured) {
                 return ends_with_notice(kj::mv(secured));
               });

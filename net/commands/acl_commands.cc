@@ -11,8 +11,6 @@ namespace {
 
 using namespace trait;
 
-constexpr std::string_view kDefaultUser = "default";
-
 Reply acl_whoami(Call& call) {
   return bulk(call.client.user);
 }
@@ -67,6 +65,8 @@ Reply acl_cat(Call& call) {
   return Reply::array(std::move(names));
 }
 
+namespace acl_table {
+
 constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
@@ -108,10 +108,11 @@ constexpr ServerCommand kCommands[] = {
     container(kGroup, "acl", "A container for Access List Control commands.", "6.0.0", kAcl, kHelp),
 };
 
+}  // namespace acl_table
 }  // namespace
 
 std::span<const ServerCommand> acl_family() {
-  return kCommands;
+  return acl_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -110,6 +110,8 @@ Reply monitor(Call& call) {
   return Reply::ok();
 }
 
+namespace admin_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kCommands[] = {
@@ -143,10 +145,11 @@ constexpr ServerCommand kCommands[] = {
                    "3.0.0", "O(1)", "request_policy:all_shards response_policy:agg_min"),
 };
 
+}  // namespace admin_table
 }  // namespace
 
 std::span<const ServerCommand> admin_family() {
-  return kCommands;
+  return admin_table::kCommands;
 }
 
 }  // namespace synchrodb::net

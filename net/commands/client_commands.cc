@@ -162,6 +162,8 @@ Reply client_no_touch(Call& call) {
   return on_off(call[2], call.client.no_touch);
 }
 
+namespace client_table {
+
 constexpr std::uint32_t kPlain = kNoScript | kLoading | kStale | kConnectionCategory;
 constexpr std::uint32_t kGoverns = kPlain | kAdmin;
 constexpr CommandGroup kGroup = CommandGroup::kConnection;
@@ -281,10 +283,11 @@ constexpr ServerCommand kCommands[] = {
               kHelp),
 };
 
+}  // namespace client_table
 }  // namespace
 
 std::span<const ServerCommand> client_family() {
-  return kCommands;
+  return client_table::kCommands;
 }
 
 }  // namespace synchrodb::net

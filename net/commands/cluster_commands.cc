@@ -354,6 +354,8 @@ Reply refuse_change(Call& call) {
                         "synchrodb-cli cluster add, remove and transfer-leader");
 }
 
+namespace cluster_table {
+
 constexpr std::uint32_t kGoverns = kAdmin | kStale | kNoAsyncLoading;
 constexpr CommandGroup kGroup = CommandGroup::kCluster;
 
@@ -454,10 +456,11 @@ constexpr ServerCommand kCommands[] = {
     container(kGroup, "cluster", "A container for cluster commands.", "3.0.0", kCluster, kHelp),
 };
 
+}  // namespace cluster_table
 }  // namespace
 
 std::span<const ServerCommand> cluster_family() {
-  return kCommands;
+  return cluster_table::kCommands;
 }
 
 }  // namespace synchrodb::net

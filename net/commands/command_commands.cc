@@ -255,6 +255,8 @@ Reply command_getkeysandflags(Call& call) {
   return Reply::array(std::move(keys));
 }
 
+namespace command_subcommands {
+
 constexpr std::uint32_t kPlain = kLoading | kStale | kConnectionCategory;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
@@ -316,10 +318,11 @@ constexpr ServerCommand kAlone = [] {
 }();
 constexpr ServerCommand kCommands[] = {kAlone};
 
+}  // namespace command_subcommands
 }  // namespace
 
 std::span<const ServerCommand> command_family() {
-  return kCommands;
+  return command_subcommands::kCommands;
 }
 
 }  // namespace synchrodb::net

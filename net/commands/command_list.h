@@ -13,6 +13,8 @@
 
 namespace synchrodb::net {
 
+inline constexpr std::string_view kDefaultUser = "default";
+
 class ServerCommands;
 class ServerContext;
 struct ClientState;

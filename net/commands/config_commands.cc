@@ -38,6 +38,8 @@ Reply config_resetstat(Call& call) {
   return Reply::ok();
 }
 
+namespace config_table {
+
 constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
@@ -74,10 +76,11 @@ constexpr ServerCommand kCommands[] = {
               kHelp),
 };
 
+}  // namespace config_table
 }  // namespace
 
 std::span<const ServerCommand> config_family() {
-  return kCommands;
+  return config_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -12,8 +12,6 @@ namespace {
 
 using namespace trait;
 
-constexpr std::string_view kDefaultUser = "default";
-
 // There is one user. While no password is set, any will do for it.
 bool authenticate(Call& call, std::string_view user, std::string_view password) {
   const std::string secret = call.context.password();
@@ -177,6 +175,8 @@ Reply lolwut(Call& call) {
       call.context.server().version + "\n");
 }
 
+namespace connection_table {
+
 constexpr ServerCommand kCommands[] = {
     server_command(CommandGroup::kConnection, "auth", -2,
                    kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy |
@@ -215,10 +215,11 @@ constexpr ServerCommand kCommands[] = {
                    "Display some computer art and the Redis version.", "5.0.0", ""),
 };
 
+}  // namespace connection_table
 }  // namespace
 
 std::span<const ServerCommand> connection_family() {
-  return kCommands;
+  return connection_table::kCommands;
 }
 
 }  // namespace synchrodb::net

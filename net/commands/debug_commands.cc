@@ -76,6 +76,8 @@ Reply debug(Call& call) {
   return errors::unknown_subcommand_or_arity(call);
 }
 
+namespace debug_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr std::string_view kHelp =
@@ -108,10 +110,11 @@ constexpr ServerCommand kDebug = [] {
 }();
 constexpr ServerCommand kCommands[] = {kDebug};
 
+}  // namespace debug_table
 }  // namespace
 
 std::span<const ServerCommand> debug_family() {
-  return kCommands;
+  return debug_table::kCommands;
 }
 
 }  // namespace synchrodb::net

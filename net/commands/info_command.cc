@@ -29,6 +29,8 @@ Reply info(Call& call) {
   return text_reply(out.text());
 }
 
+namespace info_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kCommands[] = {
@@ -38,10 +40,11 @@ constexpr ServerCommand kCommands[] = {
                    "nondeterministic_output request_policy:all_shards response_policy:special"),
 };
 
+}  // namespace info_table
 }  // namespace
 
 std::span<const ServerCommand> info_family() {
-  return kCommands;
+  return info_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -136,6 +136,8 @@ Reply latency_histogram(Call& call) {
   return all.take();
 }
 
+namespace latency_table {
+
 constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
@@ -186,10 +188,11 @@ constexpr ServerCommand kCommands[] = {
               kLatency, kHelp),
 };
 
+}  // namespace latency_table
 }  // namespace
 
 std::span<const ServerCommand> latency_family() {
-  return kCommands;
+  return latency_table::kCommands;
 }
 
 }  // namespace synchrodb::net

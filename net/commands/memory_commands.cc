@@ -97,6 +97,8 @@ Reply memory_malloc_stats(Call&) {
   return text_reply("Stats not supported for the current allocator");
 }
 
+namespace memory_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kMemory[] = {
@@ -140,10 +142,11 @@ constexpr ServerCommand kCommands[] = {
               kHelp),
 };
 
+}  // namespace memory_table
 }  // namespace
 
 std::span<const ServerCommand> memory_family() {
-  return kCommands;
+  return memory_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -39,6 +39,8 @@ Reply object_freq(Call& call) {
   });
 }
 
+namespace object_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kGeneric;
 
 constexpr ServerCommand kObject[] = {
@@ -81,10 +83,11 @@ constexpr ServerCommand kCommands[] = {
               kHelp),
 };
 
+}  // namespace object_table
 }  // namespace
 
 std::span<const ServerCommand> object_family() {
-  return kCommands;
+  return object_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -108,6 +108,8 @@ Reply patterns(Call& call) {
       static_cast<std::int64_t>(call.context.subscriptions().name_count(Topic::kPattern)));
 }
 
+namespace pubsub_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kPubSub;
 constexpr std::uint32_t kListens = kPubSub | kNoScript | kLoading | kStale | kNoMulti | kMayPark;
 constexpr std::uint32_t kAsks = kPubSub | kLoading | kStale;
@@ -175,10 +177,11 @@ constexpr ServerCommand kCommands[] = {
                    "O(N) where N is the number of channels to leave."),
 };
 
+}  // namespace pubsub_table
 }  // namespace
 
 std::span<const ServerCommand> pubsub_family() {
-  return kCommands;
+  return pubsub_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -18,6 +18,8 @@ Reply failover(Call&) {
   return errors::failed("FAILOVER is not supported: use synchrodb-cli cluster transfer-leader");
 }
 
+namespace refused_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kCommands[] = {
@@ -35,10 +37,11 @@ constexpr ServerCommand kCommands[] = {
                    "6.2.0", "O(1)"),
 };
 
+}  // namespace refused_table
 }  // namespace
 
 std::span<const ServerCommand> refused_family() {
-  return kCommands;
+  return refused_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -90,6 +90,8 @@ constexpr std::string_view kHelp =
     "    Return a list of loaded modules.";
 }  // namespace module_table
 
+namespace scripting_table {
+
 constexpr ServerCommand kCommands[] = {
     container(function_table::kGroup, "function", "A container for function commands.", "7.0.0",
               function_table::kRows, {}),
@@ -99,10 +101,11 @@ constexpr ServerCommand kCommands[] = {
               module_table::kRows, module_table::kHelp),
 };
 
+}  // namespace scripting_table
 }  // namespace
 
 std::span<const ServerCommand> scripting_family() {
-  return kCommands;
+  return scripting_table::kCommands;
 }
 
 }  // namespace synchrodb::net

@@ -44,6 +44,8 @@ Reply slowlog_reset(Call& call) {
   return Reply::ok();
 }
 
+namespace slow_log_table {
+
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kSlowLog[] = {
@@ -77,10 +79,11 @@ constexpr ServerCommand kCommands[] = {
     container(kGroup, "slowlog", "A container for slow log commands.", "2.2.12", kSlowLog, kHelp),
 };
 
+}  // namespace slow_log_table
 }  // namespace
 
 std::span<const ServerCommand> slow_log_family() {
-  return kCommands;
+  return slow_log_table::kCommands;
 }
 
 }  // namespace synchrodb::net

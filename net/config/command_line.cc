@@ -27,18 +27,18 @@ struct Flags {
   bool version = false;
 };
 
-Error invalid(std::string why) {
+Error misuse(std::string why) {
   return {ErrorCode::kInvalid, std::move(why)};
 }
 
 Error unexpected_argument(const std::string& argument) {
   if (!argument.starts_with("--")) {
-    return invalid("'" + argument.substr(0, 100) + "' is not expected here; see --help");
+    return misuse("'" + argument.substr(0, 100) + "' is not expected here; see --help");
   }
   const std::string name = argument.substr(2, argument.find('=') - 2);
   const std::string_view nearest = nearest_option(name);
-  return invalid("--" + name.substr(0, 100) + ": no such option; " +
-                 (nearest.empty() ? "see --help" : "did you mean --" + std::string(nearest) + "?"));
+  return misuse("--" + name.substr(0, 100) + ": no such option; " +
+                (nearest.empty() ? "see --help" : "did you mean --" + std::string(nearest) + "?"));
 }
 
 Result<Flags> read_flags(std::span<const std::string> arguments) {
@@ -65,13 +65,13 @@ Result<Flags> read_flags(std::span<const std::string> arguments) {
   try {
     app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
   } catch (const CLI::Error& error) {
-    return invalid(error.what());
+    return misuse(error.what());
   }
   if (const std::vector<std::string> extras = app.remaining(); !extras.empty()) {
     return unexpected_argument(extras.front());
   }
   // Perhaps of a variable that is not set: with the defaults, it would be another server.
-  if (flags.config && flags.config->empty()) return invalid("--config: must name a file");
+  if (flags.config && flags.config->empty()) return misuse("--config: must name a file");
   return flags;
 }
 
@@ -98,7 +98,7 @@ Result<> apply_variables(std::map<std::string, std::string> variables, Invocatio
       continue;
     }
     if (Result<> set = set_option(invocation.options, spec, found.mapped()); !set) {
-      return invalid("environment variable " + found.key() + ": " + set.error().message);
+      return misuse("environment variable " + found.key() + ": " + set.error().message);
     }
   }
   for (const auto& [name, value] : variables) {
@@ -110,7 +110,7 @@ Result<> apply_variables(std::map<std::string, std::string> variables, Invocatio
 Result<> apply_flags(const Flags& flags, ServerOptions& options) {
   for (const auto& [spec, text] : flags.values) {
     if (Result<> set = set_option(options, *spec, text); !set) {
-      return invalid("--" + std::string(spec->name) + ": " + set.error().message);
+      return misuse("--" + std::string(spec->name) + ": " + set.error().message);
     }
   }
   return {};

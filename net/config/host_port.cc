@@ -9,7 +9,7 @@ namespace synchrodb::net {
 namespace {
 
 constexpr std::size_t kMaxHostBytes = 253;  // RFC 1035
-constexpr std::int64_t kMaxPort = 65'535;
+constexpr std::int64_t kHighestPort = 65'535;
 
 bool is_alphanumeric(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -52,7 +52,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
     return invalid(text, "has no valid host: write host:port");
   }
   const std::optional<std::int64_t> port = parse_integer(port_text);
-  if (!port || *port < 1 || *port > kMaxPort) {
+  if (!port || *port < 1 || *port > kHighestPort) {
     return invalid(text, "has no valid port: it is an integer from 1 to 65535");
   }
   return HostPort{std::string(host), static_cast<std::uint16_t>(*port)};

@@ -6,6 +6,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace access_table {
 
 using namespace option_rows;  // NOLINT: the vocabulary of the table
 using option_field::at;
@@ -282,10 +283,11 @@ constexpr std::array kRows{
                        "numbers, a name is needed"},
 };
 
+}  // namespace access_table
 }  // namespace
 
 std::span<const OptionSpec> access_option_rows() {
-  return kRows;
+  return access_table::kRows;
 }
 
 }  // namespace synchrodb::net

@@ -6,6 +6,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace engine_table {
 
 using namespace option_rows;  // NOLINT: the vocabulary of the table
 using option_field::at;
@@ -207,10 +208,11 @@ constexpr std::array kRows{
                        "tests, never with data that matters"},
 };
 
+}  // namespace engine_table
 }  // namespace
 
 std::span<const OptionSpec> engine_option_rows() {
-  return kRows;
+  return engine_table::kRows;
 }
 
 }  // namespace synchrodb::net

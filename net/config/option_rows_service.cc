@@ -6,6 +6,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace service_table {
 
 using namespace option_rows;  // NOLINT: the vocabulary of the table
 using option_field::at;
@@ -186,10 +187,11 @@ constexpr std::array kRows{
                .help = "events that take at least this long are kept for LATENCY; 0: none"},
 };
 
+}  // namespace service_table
 }  // namespace
 
 std::span<const OptionSpec> service_option_rows() {
-  return kRows;
+  return service_table::kRows;
 }
 
 }  // namespace synchrodb::net

@@ -65,7 +65,7 @@ Result<OptionValue> parse_memory_value(const ValueDomain& domain, std::string_vi
   return OptionValue(*value);
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string result = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\') result.push_back('\\');
@@ -176,12 +176,12 @@ std::string toml_text(const ValueDomain& domain, const OptionValue& value) {
   if (const auto* flag = std::get_if<bool>(&value)) return *flag ? "true" : "false";
   if (const auto* list = std::get_if<std::vector<std::string>>(&value)) {
     std::string result;
-    for (const std::string& part : *list) result += (result.empty() ? "" : ", ") + quoted(part);
+    for (const std::string& part : *list) result += (result.empty() ? "" : ", ") + in_quotes(part);
     return "[" + result + "]";
   }
   const std::string text = readable_text(domain, value);
   const bool number = std::holds_alternative<std::int64_t>(value) && parse_integer(text);
-  return number ? text : quoted(text);
+  return number ? text : in_quotes(text);
 }
 
 std::string describe(const ValueDomain& domain) {

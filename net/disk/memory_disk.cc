@@ -12,9 +12,9 @@ namespace synchrodb::net {
 namespace {
 
 constexpr std::size_t kBlock = 64 * 1024;
-constexpr std::uint64_t kLargest = std::uint64_t{1} << 40;  // of a file
+constexpr std::uint64_t kLargestInMemory = std::uint64_t{1} << 40;  // of a file
 
-Error absent(std::string_view name) {
+Error not_in_memory(std::string_view name) {
   return {ErrorCode::kNotFound, "no file " + std::string(name) + " in memory"};
 }
 
@@ -92,7 +92,7 @@ class MemoryFile final : public File {
       : contents_(std::move(contents)) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes) override {
-    if (offset > kLargest || bytes.size() > kLargest - offset) return too_large();
+    if (offset > kLargestInMemory || bytes.size() > kLargestInMemory - offset) return too_large();
     if (!bytes.empty()) contents_->write(offset, bytes);
     return {};
   }
@@ -101,12 +101,12 @@ class MemoryFile final : public File {
   }
   Result<> sync() override { return {}; }
   Result<> truncate(std::uint64_t size) override {
-    if (size > kLargest) return too_large();
+    if (size > kLargestInMemory) return too_large();
     contents_->resize(size);
     return {};
   }
   Result<> preallocate(std::uint64_t size) override {
-    if (size > kLargest) return too_large();
+    if (size > kLargestInMemory) return too_large();
     contents_->resize(std::max(size, contents_->size()));
     return {};
   }
@@ -124,7 +124,7 @@ Result<std::unique_ptr<File>> MemoryDisk::open(std::string_view name, Mode mode)
   if (Result<> r = check_file_name(name); !r) return r.error();
   auto it = files_.find(name);
   if (it == files_.end()) {
-    if (mode == Mode::kMustExist) return absent(name);
+    if (mode == Mode::kMustExist) return not_in_memory(name);
     it = files_.emplace(std::string(name), std::make_shared<Contents>()).first;
   }
   return std::unique_ptr<File>(std::make_unique<MemoryFile>(it->second));
@@ -140,7 +140,7 @@ Result<> MemoryDisk::rename(std::string_view from, std::string_view to) {
   if (Result<> r = check_file_name(from); !r) return r;
   if (Result<> r = check_file_name(to); !r) return r;
   auto it = files_.find(from);
-  if (it == files_.end()) return absent(from);
+  if (it == files_.end()) return not_in_memory(from);
   std::shared_ptr<Contents> contents = std::move(it->second);
   files_.erase(it);
   files_.insert_or_assign(std::string(to), std::move(contents));
@@ -150,7 +150,7 @@ Result<> MemoryDisk::rename(std::string_view from, std::string_view to) {
 Result<> MemoryDisk::remove(std::string_view name) {
   if (Result<> r = check_file_name(name); !r) return r;
   auto it = files_.find(name);
-  if (it == files_.end()) return absent(name);
+  if (it == files_.end()) return not_in_memory(name);
   files_.erase(it);
   return {};
 }

@@ -23,7 +23,7 @@
 namespace synchrodb::net {
 namespace {
 
-constexpr Duration kLook = milliseconds(5);
+constexpr Duration kContextPollInterval = milliseconds(5);
 
 std::string random_hex(std::size_t bytes) {
   std::string random(bytes, '\0');
@@ -332,7 +332,7 @@ std::optional<std::size_t> CommandContext::wait_for_members(ClientState& client,
   ClientWait wait(parts_.loop, *parts_.resp, client,
                   for_ever ? kPatienceWithoutEnd : kPatienceWhenEnded);
   while (members < sought() && client.unblocked == Unblocked::kNo && monotonic_now() < deadline) {
-    wait.park(std::min(deadline, monotonic_now() + kLook));
+    wait.park(std::min(deadline, monotonic_now() + kContextPollInterval));
     members = members_with(index);
   }
   if (client.unblocked == Unblocked::kWithError) return std::nullopt;

@@ -13,14 +13,14 @@ namespace {
 
 // Who listens accepts at once: the kernel does so for it. A founding waits no longer for a host
 // that is down.
-constexpr GreetingPatience kPatience{milliseconds(500), seconds(1)};
+constexpr GreetingPatience kGreetingTimeouts{milliseconds(500), seconds(1)};
 // For a node that stands still for a moment, which may have all the data.
 constexpr GreetingPatience kPatienceWithTheSilent{milliseconds(500), seconds(30)};
 
 void ask_founder(Loop& loop, const PeerDialer& dialer, const FoundingMember& founder,
                  const ClusterIdentity& self, Objections& objections) {
   const Result<> asked =
-      ask_whether_remembered(loop, dialer, founder, self, 0, kPatience, objections);
+      ask_whether_remembered(loop, dialer, founder, self, 0, kGreetingTimeouts, objections);
   if (asked || asked.error().code != ErrorCode::kTimeout) return;
   log_event(LogLevel::kWarning, "bootstrap",
             "the founding waits: a founder accepts connections and does not answer",

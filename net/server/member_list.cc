@@ -10,7 +10,7 @@
 namespace synchrodb::net {
 namespace {
 
-constexpr kj::Duration kPatience = 2 * kj::SECONDS;
+constexpr kj::Duration kResolveTimeout = 2 * kj::SECONDS;
 
 // Every "address:port" that a name stands for; none where it is unknown.
 std::set<std::string> resolve(Loop& loop, const std::string& address) {
@@ -18,7 +18,7 @@ std::set<std::string> resolve(Loop& loop, const std::string& address) {
   try {
     auto parsed = loop.io().provider->getNetwork().parseAddress(kj::StringPtr(address.c_str()));
     const kj::String text =
-        loop.await(loop.timer().timeoutAfter(kPatience, kj::mv(parsed)))->toString();
+        loop.await(loop.timer().timeoutAfter(kResolveTimeout, kj::mv(parsed)))->toString();
     std::istringstream parts(text.cStr());
     for (std::string part; std::getline(parts, part, ',');) all.insert(part);
   } catch (const kj::Exception&) {

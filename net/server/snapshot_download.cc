@@ -9,7 +9,7 @@ namespace synchrodb::net {
 namespace {
 
 constexpr std::size_t kPieceBytes = 256 * 1024;
-constexpr Duration kLook = milliseconds(10);
+constexpr Duration kSnapshotPollInterval = milliseconds(10);
 
 }  // namespace
 
@@ -17,7 +17,8 @@ void take_snapshot(Loop& loop, Replica& replica) {
   const Index wanted = replica.visible();
   if (replica.snapshot_index() >= wanted) return;
   replica.request_snapshot();
-  while (replica.snapshot_index() < wanted) sleep_until(loop, monotonic_now() + kLook);
+  while (replica.snapshot_index() < wanted)
+    sleep_until(loop, monotonic_now() + kSnapshotPollInterval);
 }
 
 void SnapshotDownload::open(std::uint64_t index) {

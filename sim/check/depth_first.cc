@@ -3,7 +3,7 @@
 namespace synchrodb::check {
 namespace {
 
-std::uint64_t mix(std::uint64_t x) {
+std::uint64_t splitmix(std::uint64_t x) {
   x += 0x9e3779b97f4a7c15U;
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9U;
   x = (x ^ (x >> 27)) * 0x94d049bb133111ebU;
@@ -12,10 +12,10 @@ std::uint64_t mix(std::uint64_t x) {
 
 // Two independent 64-bit values for each number: sets are hashed by adding them up in GF(2).
 std::uint64_t first_hash(std::uint64_t x) {
-  return mix(x);
+  return splitmix(x);
 }
 std::uint64_t second_hash(std::uint64_t x) {
-  return mix(x ^ 0xd6e8feb86659fd93U) ^ mix(~x);
+  return splitmix(x ^ 0xd6e8feb86659fd93U) ^ splitmix(~x);
 }
 
 }  // namespace
@@ -60,8 +60,9 @@ void DepthFirst::unlift(std::uint32_t step) {
 }
 
 DepthFirst::Key DepthFirst::key_with(std::uint32_t step, State state) const {
-  const std::uint64_t mixed = mix(state ^ 0x5851f42d4c957f2dU);
-  Key key{done_.first ^ first_hash(step) ^ mixed, done_.second ^ second_hash(step) ^ mix(mixed)};
+  const std::uint64_t mixed = splitmix(state ^ 0x5851f42d4c957f2dU);
+  Key key{done_.first ^ first_hash(step) ^ mixed,
+          done_.second ^ second_hash(step) ^ splitmix(mixed)};
   if (key.first == 0 && key.second == 0) key.first = 1;  // all zero marks a free place
   return key;
 }

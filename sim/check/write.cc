@@ -27,7 +27,7 @@ struct Syntax {
 std::string form(const History& history, Value value, const Syntax& syntax) {
   if (value.is_integer()) return std::to_string(value.number());
   if (!value.is_text()) return syntax.nil();
-  return quoted(history.bytes(value));
+  return check::quoted(history.bytes(value));
 }
 
 std::string value_of(const History& history, const Operation& operation, bool completion,

@@ -15,14 +15,14 @@ constexpr std::uint64_t kShortest = 256 * 1'024;
 constexpr std::uint64_t kHistoryFactor = 4;
 constexpr std::uint32_t kErasure = ~std::uint32_t{0};
 
-struct Head {
+struct RecordHead {
   std::uint32_t sum = 0;
   std::uint32_t name = 0;   // lengths
   std::uint32_t bytes = 0;  // kErasure: none
 };
 
 std::string record_of(const std::string& name, const std::string* bytes) {
-  Head head;
+  RecordHead head;
   head.name = static_cast<std::uint32_t>(name.size());
   head.bytes = bytes == nullptr ? kErasure : static_cast<std::uint32_t>(bytes->size());
   std::string record(sizeof head, '\0');
@@ -56,7 +56,7 @@ Result<> ProtocolStorage::open() {
 std::size_t ProtocolStorage::replay(const std::string& bytes) {
   const std::string_view all(bytes);
   std::size_t at = 0;
-  Head head;
+  RecordHead head;
   while (all.size() - at >= sizeof head) {
     std::memcpy(&head, all.data() + at, sizeof head);
     const std::uint64_t body = std::uint64_t{head.name} + (head.bytes == kErasure ? 0 : head.bytes);
@@ -79,12 +79,12 @@ std::size_t ProtocolStorage::replay(const std::string& bytes) {
 // Takes a change over into the contents.
 void ProtocolStorage::account(const std::string& name, const std::string* bytes) {
   const auto before = contents_.find(name);
-  if (before != contents_.end()) live_ -= sizeof(Head) + name.size() + before->second.size();
+  if (before != contents_.end()) live_ -= sizeof(RecordHead) + name.size() + before->second.size();
   if (bytes == nullptr) {
     contents_.erase(name);
     return;
   }
-  live_ += sizeof(Head) + name.size() + bytes->size();
+  live_ += sizeof(RecordHead) + name.size() + bytes->size();
   contents_[name] = *bytes;
 }
 

@@ -7,6 +7,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace algorithm_test {
 
 Datum i(std::int64_t number) {
   return Datum::integer(number);
@@ -268,5 +269,6 @@ TEST(CheckTest, WhatAModelDoesNotKnowIsSaid) {
   EXPECT_EQ(check(history, {}).verdict, kUnknown);
 }
 
+}  // namespace algorithm_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -20,6 +20,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace check_command_test {
 
 struct Outcome {
   int code = 0;
@@ -268,5 +269,6 @@ TEST(CheckCommandTest, AVerdictThatCannotBeWrittenIsAnError) {
   EXPECT_NE(said.find("cannot write to standard output"), std::string::npos) << said;
 }
 
+}  // namespace check_command_test
 }  // namespace
 }  // namespace synchrodb::sim

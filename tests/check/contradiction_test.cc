@@ -13,6 +13,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace contradiction_test {
 
 // A delete that found nothing changes nothing.
 bool reads_only(const Draft& draft) {
@@ -221,5 +222,6 @@ TEST(ContradictionWordsTest, EveryPublicConvictionIsShort) {
   }
 }
 
+}  // namespace contradiction_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -17,6 +17,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace input_test {
 
 using std::string_literals::operator""s;
 
@@ -478,5 +479,6 @@ TEST(PrintableTest, NorInTheWordsOfAnyModel) {
   }
 }
 
+}  // namespace input_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -12,6 +12,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace law_test {
 
 struct Subject {
   Shape shape;
@@ -213,5 +214,6 @@ RC_GTEST_PROP(Law, TheOrderGivenIsAProof, ()) {
   RC_ASSERT(static_cast<std::size_t>(listed) == answers);
 }
 
+}  // namespace law_test
 }  // namespace
 }  // namespace synchrodb::check::testing

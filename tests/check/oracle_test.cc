@@ -12,6 +12,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace oracle_test {
 
 struct Tally {
   int valid = 0;
@@ -119,5 +120,6 @@ INSTANTIATE_TEST_SUITE_P(
                                                [](Shape* s) { s->appends = false; })}),
     [](const auto& one) { return std::string(one.param.name); });
 
+}  // namespace oracle_test
 }  // namespace
 }  // namespace synchrodb::check::testing

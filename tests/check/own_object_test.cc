@@ -5,6 +5,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace own_object_test {
 
 // A number that is taken and added to. An operation adds its kind and is told the sum: in its upper
 // half, 0 for an operation that was never answered.
@@ -63,5 +64,6 @@ TEST(OwnObject, LimitsEndInUnknown) {
   EXPECT_STREQ(judgement.exhausted, "steps");
 }
 
+}  // namespace own_object_test
 }  // namespace
 }  // namespace synchrodb::check::testing

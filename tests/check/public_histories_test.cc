@@ -13,6 +13,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace public_histories_test {
 
 TEST(PublicHistoriesTest, EachGetsItsListedVerdict) {
   SYNCHRODB_NEEDS_HISTORIES();
@@ -141,5 +142,6 @@ TEST(PublicHistoriesTest, AThousandMutatedExcerptsAreJudgedAsByBruteForce) {
   EXPECT_LT(valid, 800);
 }
 
+}  // namespace public_histories_test
 }  // namespace
 }  // namespace synchrodb::check::testing

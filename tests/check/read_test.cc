@@ -12,6 +12,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace read_test {
 
 TEST(EdnTest, ReadsWhatClojurePrints) {
   EdnReader reader(R"([nil 1 -2 +3 7N :key :ns/key "a\"b\n\u00e9" sym 1.5 \a \] #{1 2} #tag {:a 1}
@@ -313,5 +314,6 @@ TEST(ReadTest, DamagedFilesNeverCrash) {
   EXPECT_GT(refused, 1'000);
 }
 
+}  // namespace read_test
 }  // namespace
 }  // namespace synchrodb::check::testing

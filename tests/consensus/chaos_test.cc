@@ -8,6 +8,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace chaos_test {
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   const char* text = std::getenv(variable);
@@ -51,5 +52,6 @@ TEST(Chaos, NoSeedViolatesSafetyOrLiveness) {
   EXPECT_GT(sum.configurations, seeds / 2);
 }
 
+}  // namespace chaos_test
 }  // namespace
 }  // namespace synchrodb::test

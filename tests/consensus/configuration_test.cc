@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace configuration_test {
 
 std::vector<NodeId> nodes(std::initializer_list<std::uint64_t> ids) {
   std::vector<NodeId> list;
@@ -123,5 +124,6 @@ TEST(ConfigurationHistory, VotesSince) {
   EXPECT_FALSE(history.votes_since(Index{0}, NodeId{3}));
 }
 
+}  // namespace configuration_test
 }  // namespace
 }  // namespace synchrodb

@@ -5,6 +5,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace feature_level_test {
 
 constexpr NodeId kLeader{1};
 
@@ -77,5 +78,6 @@ TEST(FeatureLevel, WhoHasNotAnsweredKnowsNothingAndLearnersCount) {
   EXPECT_EQ(leader.common_feature_level(), 2U);
 }
 
+}  // namespace feature_level_test
 }  // namespace
 }  // namespace synchrodb::test

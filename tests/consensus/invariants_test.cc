@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace invariants_test {
 
 class Deceived {
  public:
@@ -114,5 +115,6 @@ TEST(NodeInvariants, SeesWhatFallsBetweenTwoLooks) {
   EXPECT_EQ(property(node.check(c.raft())), "commit-monotone");
 }
 
+}  // namespace invariants_test
 }  // namespace
 }  // namespace synchrodb

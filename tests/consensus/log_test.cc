@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace log_test {
 
 EntryRef entry(std::uint64_t index, std::uint64_t term, std::string payload = "x") {
   return make_entry(Term{term}, Index{index}, EntryKind::kCommand, {}, std::move(payload));
@@ -87,5 +88,6 @@ TEST(Log, KeepsItsTailWhenALargeRingShrinks) {
   for (Index i = log.first(); i <= log.last(); i = i.next()) ASSERT_EQ(log.at(i)->index(), i);
 }
 
+}  // namespace log_test
 }  // namespace
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace message_test {
 
 EntryRef entry(std::uint64_t index, std::uint64_t term, EntryKind kind = EntryKind::kCommand,
                std::string payload = "x") {
@@ -166,5 +167,6 @@ RC_GTEST_PROP(Message, LiesTripNoAssertionAndNoInvariantOfOneNode, ()) {
   }
 }
 
+}  // namespace message_test
 }  // namespace
 }  // namespace synchrodb

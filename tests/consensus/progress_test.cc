@@ -4,6 +4,7 @@
 
 namespace synchrodb {
 namespace {
+namespace progress_test {
 
 TEST(InflightWindow, IsFullByCountOrBytesAndGivesAllBack) {
   InflightWindow window;
@@ -125,5 +126,6 @@ TEST(Progress, ANewStateForgetsTheWindow) {
   EXPECT_EQ(peer.snapshot_offset, 0u);
 }
 
+}  // namespace progress_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace properties_test {
 
 struct Nothing {};
 
@@ -155,5 +156,6 @@ TEST(Properties, HoldWithFlexibleQuorums) {
   hold_over_any_events(options);
 }
 
+}  // namespace properties_test
 }  // namespace
 }  // namespace synchrodb::test

@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace quorum_test {
 
 std::vector<NodeId> nodes(std::initializer_list<std::uint64_t> ids) {
   std::vector<NodeId> list;
@@ -112,5 +113,6 @@ TEST(Quorums, FlexibleCommitWithFew) {
   EXPECT_EQ(committed(c, {{1, 9}}, rule), 0u);
 }
 
+}  // namespace quorum_test
 }  // namespace
 }  // namespace synchrodb

@@ -13,6 +13,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace scenario_test {
 
 const std::filesystem::path kScenarios = SYNCHRODB_TEST_DATA "/../consensus/scenarios";
 
@@ -53,5 +54,6 @@ TEST(Play, NoticesWhatIsNotAsWritten) {
   EXPECT_TRUE(perform_play("elect 1\n"));
 }
 
+}  // namespace scenario_test
 }  // namespace
 }  // namespace synchrodb::test

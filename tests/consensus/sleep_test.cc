@@ -9,6 +9,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace sleep_test {
 
 class Sleep : public testing::Test {
  protected:
@@ -135,5 +136,6 @@ TEST_F(Sleep, WokenFollowersCampaignInTurn) {
   EXPECT_EQ(first.size(), 2U);
 }
 
+}  // namespace sleep_test
 }  // namespace
 }  // namespace synchrodb::test

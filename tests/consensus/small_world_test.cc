@@ -9,6 +9,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace small_world_test {
 
 unsigned number_from(const char* variable, unsigned otherwise) {
   const char* text = std::getenv(variable);
@@ -31,5 +32,6 @@ TEST(SmallWorld, NoOrderOfEventsBreaksAnything) {
   EXPECT_GE(result.commits, 2U + shape.entries);
 }
 
+}  // namespace small_world_test
 }  // namespace
 }  // namespace synchrodb::test

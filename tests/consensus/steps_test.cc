@@ -5,6 +5,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace steps_test {
 
 constexpr NodeId kNode{1};
 
@@ -86,5 +87,6 @@ TEST(Steps, ALogThatIsReadAgainIsAppliedSoManyBytesATurn) {
   for (const std::uint64_t step : steps) EXPECT_EQ(step, 1U);
 }
 
+}  // namespace steps_test
 }  // namespace
 }  // namespace synchrodb::test

@@ -5,6 +5,7 @@
 
 namespace synchrodb::test {
 namespace {
+namespace volatile_log_test {
 
 constexpr NodeId kLeader{1};
 constexpr NodeId kRestarted{3};
@@ -82,5 +83,6 @@ TEST(VolatileLog, ATransferToAFollowerThatCameBackEmptyDeposesNoLeader) {
   EXPECT_EQ(cluster.leader(), kLeader);
 }
 
+}  // namespace volatile_log_test
 }  // namespace
 }  // namespace synchrodb::test

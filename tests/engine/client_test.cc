@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace client_test {
 
 using testing::Status;
 
@@ -245,5 +246,6 @@ TEST_F(WaitingClient, OutlastsATimeWithoutALeaderOnceItWaits) {
   EXPECT_EQ(client_.wait(request_, {}).reply, taken_);
 }
 
+}  // namespace client_test
 }  // namespace
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 
 namespace synchrodb {
 namespace {
+namespace connection_pipeline_test {
 
 using testing::Status;
 
@@ -197,5 +198,6 @@ TEST_F(PipelineTest, AReadThatTimesOutNamesTheTimeout) {
   EXPECT_NE(connection.last_reply().text().find("command-timeout-ms"), std::string::npos);
 }
 
+}  // namespace connection_pipeline_test
 }  // namespace
 }  // namespace synchrodb

@@ -8,6 +8,7 @@
 
 namespace synchrodb {
 namespace {
+namespace crc32c_test {
 
 std::uint32_t by_boost(std::string_view bytes) {
   boost::crc_optimal<32, 0x1edc6f41, 0xffffffff, 0xffffffff, true, true> crc;
@@ -44,5 +45,6 @@ TEST(Crc32c, ContinuesFromAnyPrefix) {
   }
 }
 
+}  // namespace crc32c_test
 }  // namespace
 }  // namespace synchrodb

@@ -16,6 +16,7 @@
 
 namespace synchrodb {
 namespace {
+namespace env_sync_test {
 
 // Every fiber is a thread, of which only the one that holds the baton runs: slow, plain, and no
 // stack is switched by hand. Time is virtual and moves on when no fiber can run.
@@ -426,5 +427,6 @@ TEST(SleepUntil, UnwindsWhenCancelled) {
   EXPECT_TRUE(fibers.unwound(sleeper));
 }
 
+}  // namespace env_sync_test
 }  // namespace
 }  // namespace synchrodb

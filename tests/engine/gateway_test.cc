@@ -13,6 +13,7 @@
 
 namespace synchrodb {
 namespace {
+namespace gateway_test {
 
 using testing::Status;
 
@@ -173,5 +174,6 @@ TEST_F(GatewayTest, ANodeThatWasDownLearnsThatTheClusterWasUpgraded) {
   EXPECT_EQ(gateway.write(later).reply, Reply::integer(7));
 }
 
+}  // namespace gateway_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_bits_test {
 
 RC_GTEST_PROP(Bits, AreARowOfBooleans, ()) {
   Machine machine;
@@ -95,5 +96,6 @@ TEST(Bits, FieldsOfAnyWidthOverflowAsAsked) {
             "1) (integer) 3603440452826562560\n2) (integer) -9223372036854775808");
 }
 
+}  // namespace kv_bits_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_changes_test {
 
 // Tells each entry's changes as "index: key=value, gone!, *cleared*".
 class Storyteller final : public ChangeListener {
@@ -328,5 +329,6 @@ TEST(KvRangeScan, GivesEachKeyOfTheRangeOnceWithItsValueVersionAndExpiry) {
   EXPECT_TRUE(machine.read({"SYNCHRODB.SCAN", "0", "", "", "9", "VALUES"}).is_error());
 }
 
+}  // namespace kv_changes_test
 }  // namespace
 }  // namespace synchrodb::testing

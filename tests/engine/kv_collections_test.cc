@@ -15,6 +15,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_collections_test {
 
 std::vector<std::string> texts(const Reply& reply) {
   std::vector<std::string> found;
@@ -266,5 +267,6 @@ TEST(Set, AUnionOfManyHasEachMemberOnce) {
   EXPECT_EQ(texts(machine.read(command)), members);
 }
 
+}  // namespace kv_collections_test
 }  // namespace
 }  // namespace synchrodb::testing

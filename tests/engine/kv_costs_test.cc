@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_costs_test {
 
 constexpr double kRoom = 6;
 
@@ -145,5 +146,6 @@ TEST_F(Costs, AnIntersectionEndsAtItsLimit) {
             kRoom * cost_of({"ZINTERCARD", "2", "small", "small", "LIMIT", "5"}, 500));
 }
 
+}  // namespace kv_costs_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -7,6 +7,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_databases_test {
 
 class DatabasesTest : public ::testing::Test {
  protected:
@@ -118,5 +119,6 @@ TEST_F(DatabasesTest, BeforeAnUpgradeBothFlushesAreOne) {
   EXPECT_EQ(machine.state().digest(), other.state().digest());
 }
 
+}  // namespace kv_databases_test
 }  // namespace
 }  // namespace synchrodb::testing

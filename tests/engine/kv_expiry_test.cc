@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_expiry_test {
 
 constexpr std::int64_t kHour = 3'600'000;
 
@@ -291,5 +292,6 @@ TEST(Expiry, RandomkeyOfNothingButExpiredKeysIsNil) {
   EXPECT_EQ(machine.read({"RANDOMKEY"}), Reply::nil());
 }
 
+}  // namespace kv_expiry_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_feature_level_test {
 
 void raise(Machine& machine, std::uint32_t level = kFeatureLevel) {
   machine.apply_payload(encode_feature_level(level), EntryKind::kFeatureLevel);
@@ -121,5 +122,6 @@ TEST(Digest, IsThatOfXxh3) {
   EXPECT_EQ(machine.read({"DIGEST", "absent"}), Reply::nil());
 }
 
+}  // namespace kv_feature_level_test
 }  // namespace
 }  // namespace synchrodb::testing

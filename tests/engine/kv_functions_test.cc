@@ -13,6 +13,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_functions_test {
 
 class KvFunctions : public ::testing::Test {
  protected:
@@ -282,5 +283,6 @@ TEST_F(KvFunctions, AreUnknownToOlderMembers) {
   EXPECT_FALSE(older.state().held_back(encode_command({"FUNCTION", "FLUSH"})).empty());
 }
 
+}  // namespace kv_functions_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_hash_test {
 
 using Model = std::map<std::string, std::string>;
 
@@ -172,5 +173,6 @@ TEST(Hash, ALargeOneIsFreedInSteps) {
   }
 }
 
+}  // namespace kv_hash_test
 }  // namespace
 }  // namespace synchrodb::testing

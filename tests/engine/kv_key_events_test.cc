@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace kv_key_events_test {
 
 using testing::Argv;
 
@@ -121,5 +122,6 @@ TEST_F(KvKeyEvents, OfStreamsTellOfGroupsAndNewConsumers) {
   EXPECT_EQ(events_of({"XGROUP", "DELCONSUMER", "x", "g", "a"}), "");
 }
 
+}  // namespace kv_key_events_test
 }  // namespace
 }  // namespace synchrodb

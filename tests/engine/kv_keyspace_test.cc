@@ -21,6 +21,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_keyspace_test {
 
 // A few hashes, so that keys collide in full, and clusters run past the end of the table.
 RC_GTEST_PROP(SlotTable, IsASortedMapUnderCollisions, ()) {
@@ -338,5 +339,6 @@ TEST(Randomkey, ReachesEveryKeyWhileNobodyWrites) {
   }
 }
 
+}  // namespace kv_keyspace_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -10,6 +10,7 @@
 
 namespace synchrodb {
 namespace {
+namespace kv_large_replies_test {
 
 using testing::PauseCount;
 
@@ -80,5 +81,6 @@ TEST(LargeReplies, ACachedOneIsSavedInPiecesWhileItsSessionGoesOn) {
   EXPECT_EQ(sessions.memory_bytes(), memory);
 }
 
+}  // namespace kv_large_replies_test
 }  // namespace
 }  // namespace synchrodb

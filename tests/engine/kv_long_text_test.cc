@@ -7,6 +7,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_long_text_test {
 
 constexpr std::size_t kLong = 2'500'001;
 
@@ -86,5 +87,6 @@ TEST(LongText, IsCopiedAndRenamed) {
   expect_sound(machine, "k", text + "!");
 }
 
+}  // namespace kv_long_text_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -16,6 +16,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_model_test {
 
 // What the commands below do, said as plainly as possible; time is explicit.
 class Model {
@@ -371,5 +372,6 @@ RC_GTEST_PROP(StateMachineModel, RetriesApplyExactlyOnce, ()) {
   if (total > 0) RC_ASSERT(machine.read({"GET", "n"}) == Reply::bulk(std::to_string(total)));
 }
 
+}  // namespace kv_model_test
 }  // namespace
 }  // namespace synchrodb::testing

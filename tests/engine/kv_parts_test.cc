@@ -19,6 +19,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_parts_test {
 
 TEST(Numbers, IntegersHaveOneForm) {
   EXPECT_EQ(parse_integer("0"), 0);
@@ -342,5 +343,6 @@ TEST(CommandTable, KnowsWhereTheKeysAre) {
   EXPECT_EQ(keys("sintercard", 4), Positions({2, 3}));
 }
 
+}  // namespace kv_parts_test
 }  // namespace
 }  // namespace synchrodb::testing

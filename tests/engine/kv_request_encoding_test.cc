@@ -8,6 +8,7 @@
 
 namespace synchrodb {
 namespace {
+namespace kv_request_encoding_test {
 
 constexpr std::uint64_t kLongestNumber = std::numeric_limits<std::uint64_t>::max();
 
@@ -33,5 +34,6 @@ TEST(RequestEncoding, IsTheSameForSmallAndLargeRequests) {
   }
 }
 
+}  // namespace kv_request_encoding_test
 }  // namespace
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_request_parts_test {
 
 class PartsInTheLog : public ::testing::Test {
  protected:
@@ -135,5 +136,6 @@ TEST(RequestParts, WhatASnapshotHasTakenOutlivesTheRequest) {
   EXPECT_EQ(taken[1], "c");
 }
 
+}  // namespace kv_request_parts_test
 }  // namespace
 }  // namespace synchrodb::testing

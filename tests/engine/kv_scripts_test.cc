@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_scripts_test {
 
 Machine upgraded() {
   Machine machine;
@@ -540,5 +541,6 @@ TEST(KvScripts, AreUnknownToOlderMembers) {
   EXPECT_FALSE(machine.state().held_back(encode_command({"EVAL", "return 1", "0"})).empty());
 }
 
+}  // namespace kv_scripts_test
 }  // namespace
 }  // namespace synchrodb::testing

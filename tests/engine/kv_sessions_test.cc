@@ -9,6 +9,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_sessions_test {
 
 TEST(Sessions, ARetryIsAnsweredFromTheCache) {
   Machine machine;
@@ -114,5 +115,6 @@ TEST(Sessions, TheDefectAppliesARetryTwice) {
 }
 #endif
 
+}  // namespace kv_sessions_test
 }  // namespace
 }  // namespace synchrodb::testing

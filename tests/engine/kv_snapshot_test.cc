@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_snapshot_test {
 
 std::string serialized(const StateMachine& state) {
   std::string bytes;
@@ -331,5 +332,6 @@ TEST(KvMemory, ARepetitionNeedsNone) {
   EXPECT_TRUE(machine.state().may_need_memory(encode(request)));
 }
 
+}  // namespace kv_snapshot_test
 }  // namespace
 }  // namespace synchrodb::testing

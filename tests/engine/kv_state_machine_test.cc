@@ -9,6 +9,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_state_machine_test {
 
 Request stamp_request() {
   Request request;
@@ -223,5 +224,6 @@ TEST(StateMachineDeathTest, EntriesComeInOrder) {
   EXPECT_DEATH(machine.apply(*entry), "one after the other");
 }
 
+}  // namespace kv_state_machine_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -10,6 +10,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_statistics_test {
 
 std::string counted(Machine& machine) {
   const KeyStatistics& statistics = machine.state().key_statistics();
@@ -92,5 +93,6 @@ TEST(KeyStatistics, AreNoPartOfTheStateAndOutliveItsReplacement) {
   EXPECT_EQ(counted(machine), expected);
 }
 
+}  // namespace kv_statistics_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -13,6 +13,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_stream_test {
 
 class Streams : public ::testing::Test {
  protected:
@@ -211,5 +212,6 @@ TEST_F(Streams, IdsFollowTheStampAndNeverTurnBack) {
   EXPECT_EQ(ask({"XADD", "s", "*", "a", "1"}), quote(std::to_string(kToday + 1000) + "-8"));
 }
 
+}  // namespace kv_stream_test
 }  // namespace
 }  // namespace synchrodb::testing

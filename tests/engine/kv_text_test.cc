@@ -13,6 +13,7 @@
 
 namespace synchrodb {
 namespace {
+namespace kv_text_test {
 
 // Around the sizes at which it moves, too.
 std::string some_bytes() {
@@ -98,5 +99,6 @@ TEST(Value, HoldsOneOfThreeAndMoves) {
   }
 }
 
+}  // namespace kv_text_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_transcript_test {
 
 int hex_digit(char c) {
   return c >= 'a' ? c - 'a' + 10 : c - '0';
@@ -83,5 +84,6 @@ INSTANTIATE_TEST_SUITE_P(Redis7, Transcript, ::testing::Values("explicit.txt", "
                                               std::string(param_info.param).find('.'));
                          });
 
+}  // namespace kv_transcript_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -9,6 +9,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_turns_test {
 
 constexpr std::size_t kMany = 50'000;
 
@@ -113,5 +114,6 @@ TEST(KvTurns, ManyEntriesThatRemoveExpiredKeysPause) {
   EXPECT_GE(pauses, 5);
 }
 
+}  // namespace kv_turns_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -10,6 +10,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_undo_test {
 
 // Runs the commands, whatever they answer, and then asks for too much memory.
 Reply run_and_exceed(Machine& machine, const std::vector<Argv>& commands) {
@@ -115,5 +116,6 @@ RC_GTEST_PROP(Undo, BringsAStreamBack, ()) {
                     {{"XINFO", "STREAM", "k", "FULL"}});
 }
 
+}  // namespace kv_undo_test
 }  // namespace
 }  // namespace synchrodb::testing

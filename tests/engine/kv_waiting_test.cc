@@ -8,6 +8,7 @@
 
 namespace synchrodb {
 namespace {
+namespace kv_waiting_test {
 
 using testing::Argv;
 using testing::line_of;
@@ -165,5 +166,6 @@ TEST(WaitingCommand, ReadsTimeoutsAsRedisDoes) {
   EXPECT_TRUE(parse_timeout("1e300", timeout));
 }
 
+}  // namespace kv_waiting_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace kv_wide_elements_test {
 
 constexpr std::size_t kWideBytes = 20'000;
 
@@ -101,5 +102,6 @@ TEST(WideElements, ReadingThemTakesATurnForEachMegabyteOrTwo) {
   }
 }
 
+}  // namespace kv_wide_elements_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -10,6 +10,7 @@
 
 namespace synchrodb {
 namespace {
+namespace node_offline_test {
 
 using testing::MemoryDisk;
 using testing::save_snapshot;
@@ -301,5 +302,6 @@ TEST(FirstStateOfAGroup, IsTheSameOnAllMembers) {
   EXPECT_TRUE(founding_snapshot(Index{77}, kFounders).configuration_index <= Index{77});
 }
 
+}  // namespace node_offline_test
 }  // namespace
 }  // namespace synchrodb

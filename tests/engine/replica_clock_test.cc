@@ -8,6 +8,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_clock_test {
 
 constexpr Duration kHour = seconds(3600);
 
@@ -258,5 +259,6 @@ TEST(GroupClock, KnowsNothingOfMembersThatDoNotSay) {
   EXPECT_EQ(clock.ahead(NodeId{2}, Instant{seconds(11).ns}), std::nullopt);
 }
 
+}  // namespace replica_clock_test
 }  // namespace
 }  // namespace synchrodb

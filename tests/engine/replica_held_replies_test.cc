@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_held_replies_test {
 
 class HeldRepliesTest : public ::testing::Test,
                         private Clock,
@@ -75,5 +76,6 @@ TEST_F(HeldRepliesTest, WithoutRoomTransfersGoOnAndOthersAskAgain) {
   EXPECT_TRUE(holds(second));
 }
 
+}  // namespace replica_held_replies_test
 }  // namespace
 }  // namespace synchrodb

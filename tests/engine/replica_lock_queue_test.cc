@@ -13,6 +13,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_lock_queue_test {
 
 using Numbers = std::vector<int>;
 using Slots = std::vector<std::uint16_t>;
@@ -258,5 +259,6 @@ TEST(LockedReads, WaitForTheirSlotOrTheSharedDeadline) {
   EXPECT_EQ(reads.deadline(), kNever);
 }
 
+}  // namespace replica_lock_queue_test
 }  // namespace
 }  // namespace synchrodb

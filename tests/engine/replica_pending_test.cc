@@ -4,6 +4,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_pending_test {
 
 class Recorder final : public Responder {
  public:
@@ -174,5 +175,6 @@ TEST(PendingReads, AreReadyByIndexThenByAge) {
   EXPECT_EQ(ready_at(reads, 9), std::vector<std::string>{"d"});
 }
 
+}  // namespace replica_pending_test
 }  // namespace
 }  // namespace synchrodb

@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_schedule_test {
 
 constexpr Instant kStart{1'000};
 
@@ -99,5 +100,6 @@ TEST(SnapshotSchedule, ASixteenthIsEnoughOnceItIsQuiet) {
   EXPECT_EQ(schedule.quiet_until(), kNever);
 }
 
+}  // namespace replica_schedule_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_snapshot_test {
 
 using testing::Machine;
 
@@ -102,5 +103,6 @@ TEST(SnapshotIntake, RefusesWhatIsDamagedOrNotWhole) {
   EXPECT_FALSE(taken(other + seal_of(other), other.size() + kSealBytes));
 }
 
+}  // namespace replica_snapshot_test
 }  // namespace
 }  // namespace synchrodb

@@ -12,6 +12,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_waits_test {
 
 using testing::Argv;
 using testing::line_of;
@@ -404,5 +405,6 @@ TEST_F(WaitsTest, OneThatHasJustComeLearnsOfAnotherType) {
   EXPECT_EQ(answers_[0].substr(0, 11), "-\"WRONGTYPE");
 }
 
+}  // namespace replica_waits_test
 }  // namespace
 }  // namespace synchrodb

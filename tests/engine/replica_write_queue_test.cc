@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_write_queue_test {
 
 // The `number`th to arrive, with a deadline of as many seconds. Sequence 0: it has no name.
 WriteQueue::Write arrival(int number, std::uint64_t sequence, std::string payload) {
@@ -52,5 +53,6 @@ TEST(WriteQueue, ARetryOfAWriteThatHasLeftGoesLast) {
   EXPECT_EQ(number_of(queue.pop().responder), 3);
 }
 
+}  // namespace replica_write_queue_test
 }  // namespace
 }  // namespace synchrodb

@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace script_export_test {
 
 using ::testing::ElementsAre;
 
@@ -40,5 +41,6 @@ TEST(ScriptExport, OldOnesStayBehindEvenIfTheTargetHasAllRecentOnes) {
   EXPECT_TRUE(ScriptExport().due(source, &target, 9).empty());
 }
 
+}  // namespace script_export_test
 }  // namespace
 }  // namespace synchrodb

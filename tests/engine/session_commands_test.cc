@@ -10,6 +10,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace session_commands_test {
 
 std::string reply_to(Session& session, Argv argv) {
   const Step step = session.handle(std::move(argv));
@@ -162,5 +163,6 @@ TEST(Session, OptimisticLockingEndToEnd) {
   EXPECT_EQ(line_of(serve(mine, machine, {"EXEC"})), "[:2]");
 }
 
+}  // namespace session_commands_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace session_key_news_test {
 
 // Every deadline has passed.
 class NoFibers final : public Fibers {
@@ -70,5 +71,6 @@ TEST_F(BlockedReader, ForgetsTheNewestEntryWhenChangesWereMissed) {
   EXPECT_TRUE(is_woken_by({"XADD", "s", "1", "f", "v"}));
 }
 
+}  // namespace session_key_news_test
 }  // namespace
 }  // namespace synchrodb::testing

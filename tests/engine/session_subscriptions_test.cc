@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace session_subscriptions_test {
 
 class Ear final : public Subscriber {
  public:
@@ -85,5 +86,6 @@ TEST(Subscriptions, MessagesComeWithTheEntriesThatPublishThem) {
   EXPECT_EQ(told.text, "changed k; c:one; changed k; c#two; d:three; ");
 }
 
+}  // namespace session_subscriptions_test
 }  // namespace
 }  // namespace synchrodb

@@ -13,6 +13,7 @@
 
 namespace synchrodb {
 namespace {
+namespace session_tracking_test {
 
 using Words = std::vector<std::string>;
 
@@ -338,5 +339,6 @@ TEST(KeyNotifications, AreMadeOnlyWhereSomebodyListens) {
   subscriptions.leave(ear);
 }
 
+}  // namespace session_tracking_test
 }  // namespace
 }  // namespace synchrodb

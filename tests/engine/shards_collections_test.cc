@@ -10,6 +10,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace shards_collections_test {
 
 // Draws writes to the key "a", which holds a collection of one type.
 class Writes {
@@ -360,5 +361,6 @@ TEST_F(TwoGroups, EditsNeedALargeCollection) {
   }
 }
 
+}  // namespace shards_collections_test
 }  // namespace
 }  // namespace synchrodb::testing

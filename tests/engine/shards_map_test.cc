@@ -12,6 +12,7 @@
 
 namespace synchrodb {
 namespace {
+namespace shards_map_test {
 
 // Each with its own epoch, as the directory gives them out.
 std::vector<SlotMap::Run> draw_moves() {
@@ -167,5 +168,6 @@ TEST(Balancer, RemovesADeadVoterBeforeALivingOne) {
   EXPECT_EQ(next_change(own, {ids({1, 2, 3}), {}, {}}, ids({1, 2, 4}), kJoint)->remove, ids({5}));
 }
 
+}  // namespace shards_map_test
 }  // namespace
 }  // namespace synchrodb

@@ -11,6 +11,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace shards_reads_test {
 
 class ReadsOverGroups : public TwoGroups, private Transport {
  protected:
@@ -187,5 +188,6 @@ TEST_F(ReadsOverGroups, AFingerprintShowsASlotThatHasBeenAway) {
   EXPECT_NE(fingerprint_at(second_.state(), "a"), before);
 }
 
+}  // namespace shards_reads_test
 }  // namespace
 }  // namespace synchrodb::testing

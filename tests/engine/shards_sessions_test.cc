@@ -13,6 +13,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace shards_sessions_test {
 
 class MovingSessions : public TwoGroups, private Transport {
  protected:
@@ -186,5 +187,6 @@ TEST_F(MovingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
   EXPECT_EQ(second_.state().session_count(), 0U);
 }
 
+}  // namespace shards_sessions_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -9,6 +9,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace shards_slot_use_test {
 
 using Slots = std::vector<std::uint16_t>;
 
@@ -56,5 +57,6 @@ TEST_F(SlotUses, AreNoneOfWhatIsCutShortOrLarge) {
   EXPECT_EQ(use_of(encode_command({"SET", "b", std::string(200'000, 'x')})).slots, Slots{});
 }
 
+}  // namespace shards_slot_use_test
 }  // namespace
 }  // namespace synchrodb::testing

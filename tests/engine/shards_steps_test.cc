@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace shards_steps_test {
 
 using Kind = ShardStep::Kind;
 
@@ -510,5 +511,6 @@ TEST_F(TwoGroups, DamagedStepsLeaveAStateThatRestores) {
   }
 }
 
+}  // namespace shards_steps_test
 }  // namespace
 }  // namespace synchrodb::testing

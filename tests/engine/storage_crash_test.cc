@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_crash_test {
 
 using testing::Dice;
 using testing::disagreement;
@@ -144,5 +145,6 @@ TEST(StorageCrash, ManyLivesLoseNothing) {
   }
 }
 
+}  // namespace storage_crash_test
 }  // namespace
 }  // namespace synchrodb

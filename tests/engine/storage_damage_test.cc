@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_damage_test {
 
 using testing::Dice;
 using testing::disagreement;
@@ -485,5 +486,6 @@ TEST(StorageDamage, AHoleConcernsOnlyTheGroupsThatItMayHaveHeld) {
   EXPECT_EQ(torn.fault->lost_term, Term{1});
 }
 
+}  // namespace storage_damage_test
 }  // namespace
 }  // namespace synchrodb

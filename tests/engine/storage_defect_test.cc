@@ -8,6 +8,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_defect_test {
 
 using testing::MemoryDisk;
 using testing::StorageDriver;
@@ -64,5 +65,6 @@ TEST(StorageDefect, TheDefectBelievesATornTail) {
 }
 #endif
 
+}  // namespace storage_defect_test
 }  // namespace
 }  // namespace synchrodb

@@ -6,6 +6,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_failure_test {
 
 using testing::Dice;
 using testing::disagreement;
@@ -109,5 +110,6 @@ TEST(StorageFailure, TheFirstErrorIsHandedOn) {
   EXPECT_EQ(failed.error().code, ErrorCode::kNoSpace);
 }
 
+}  // namespace storage_failure_test
 }  // namespace
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_format_test {
 
 using testing::MemoryDisk;
 using testing::same_entries;
@@ -108,5 +109,6 @@ TEST(StorageFormat, DISABLED_WriteTheFixture) {
   }
 }
 
+}  // namespace storage_format_test
 }  // namespace
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_fuzz_test {
 
 using testing::Dice;
 using testing::MemoryDisk;
@@ -193,5 +194,6 @@ TEST(StorageFuzz, RandomRecords) {
   }
 }
 
+}  // namespace storage_fuzz_test
 }  // namespace
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_log_parts_test {
 
 using testing::test_entry;
 
@@ -87,5 +88,6 @@ TEST(StorageFiller, IsOldInItsPlaceAndMisplacedElsewhere) {
   EXPECT_EQ(storage::judge_sector(sector, 1, 6).verdict, storage::SectorVerdict::kMisplaced);
 }
 
+}  // namespace storage_log_parts_test
 }  // namespace
 }  // namespace synchrodb

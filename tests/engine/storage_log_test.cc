@@ -11,6 +11,7 @@
 
 namespace synchrodb {
 namespace {
+namespace storage_log_test {
 
 using testing::MemoryDisk;
 using testing::snapshot_meta;
@@ -552,5 +553,6 @@ TEST_F(StorageLog, TheParcelsOfAMoveAreWrittenOnce) {
   EXPECT_EQ(reopen().at(kGroup).entries.size(), index);
 }
 
+}  // namespace storage_log_test
 }  // namespace
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace wire_damage_test {
 
 using namespace wire_test;
 
@@ -137,5 +138,6 @@ TEST(WireFuzz, ResealedGarbageNeverEscapesTheGrammar) {
   EXPECT_GT(rejected, 10'000U);
 }
 
+}  // namespace wire_damage_test
 }  // namespace
 }  // namespace synchrodb

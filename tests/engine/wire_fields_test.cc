@@ -14,6 +14,7 @@
 
 namespace synchrodb {
 namespace {
+namespace wire_fields_test {
 
 using namespace wire_test;
 
@@ -340,5 +341,6 @@ TEST(WireEvolution, MissingFieldsReadAsTheirDefaults) {
   EXPECT_TRUE(same(decoded.value(), ClientReply{}));
 }
 
+}  // namespace wire_fields_test
 }  // namespace
 }  // namespace synchrodb

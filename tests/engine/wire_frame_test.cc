@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace wire_frame_test {
 
 using namespace std::string_literals;
 
@@ -141,5 +142,6 @@ TEST(WireFrame, OfAnOlderHeartbeatIsRead) {
   EXPECT_EQ(read.value().sent, WallTime{});
 }
 
+}  // namespace wire_frame_test
 }  // namespace
 }  // namespace synchrodb

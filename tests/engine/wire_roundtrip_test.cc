@@ -9,6 +9,7 @@
 
 namespace synchrodb {
 namespace {
+namespace wire_roundtrip_test {
 
 using namespace wire_test;
 
@@ -148,5 +149,6 @@ TEST(WireRoundTrip, WhatIsTooLargeIsKnownBeforehand) {
   EXPECT_EQ(received.value().payload.size(), request.payload.size());
 }
 
+}  // namespace wire_roundtrip_test
 }  // namespace
 }  // namespace synchrodb

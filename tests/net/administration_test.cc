@@ -6,6 +6,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace administration_test {
 
 using administration::SnapshotPiece;
 
@@ -110,5 +111,6 @@ TEST_F(AdministrationTest, ASnapshotOfAFollowerHoldsWhatWasAcknowledged) {
   }
 }
 
+}  // namespace administration_test
 }  // namespace
 }  // namespace synchrodb::net::testing

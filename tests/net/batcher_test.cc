@@ -12,6 +12,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace batcher_test {
 
 class Batching : public DatabaseTest {
  public:
@@ -294,5 +295,6 @@ TEST_F(BatchingWithGroups, SendsEveryCallAlone) {
   EXPECT_EQ(batcher_.counters().batches, 0);
 }
 
+}  // namespace batcher_test
 }  // namespace
 }  // namespace synchrodb::net::testing

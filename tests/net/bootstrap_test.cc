@@ -10,6 +10,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace bootstrap_test {
 
 using testing::contents;
 using testing::on_loop;
@@ -102,5 +103,6 @@ TEST(Bootstrap, AFolderInMemoryHasNoId) {
   EXPECT_EQ(disk.list().value(), (std::vector<std::string>{"addresses", "node-identity"}));
 }
 
+}  // namespace bootstrap_test
 }  // namespace
 }  // namespace synchrodb::net

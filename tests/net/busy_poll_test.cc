@@ -5,6 +5,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace busy_poll_test {
 
 constexpr Instant kNow{1'000'000'000};
 constexpr Duration kLimit = microseconds(300);
@@ -68,5 +69,6 @@ TEST(BusyPolling, StopsAtOnceWhenTurnedOff) {
   EXPECT_EQ(poll.allowance(kNow), Duration{});
 }
 
+}  // namespace busy_poll_test
 }  // namespace
 }  // namespace synchrodb::net

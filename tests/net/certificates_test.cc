@@ -11,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace certificates_test {
 
 // A certificate that has signed itself, and its key.
 class SelfSigned {
@@ -54,5 +55,6 @@ TEST(Certificates, AreForOneSideOrBoth) {
   EXPECT_EQ(unfit_for(TlsSide::kClient, client.files.certificate), "");
 }
 
+}  // namespace certificates_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -12,6 +12,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace client_socket_test {
 
 struct Keepalive {
   int on = 0, idle = 0, interval = 0, probes = 0;
@@ -51,5 +52,6 @@ TEST(ClientSocket, OneWhoIsGoneIsGivenUpAfterTwiceTheKeepalive) {
   EXPECT_EQ(after_setting(std::int64_t{1} << 30).idle, 32'767);
 }
 
+}  // namespace client_socket_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -11,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace client_test {
 
 TEST(ClientDestination, IsAHostAndAPort) {
   for (const auto& [text, host, port] :
@@ -105,5 +106,6 @@ TEST_F(ClientBackup, AnEmptySnapshotIsOne) {
   EXPECT_TRUE(read_backup(path("b")).ok());
 }
 
+}  // namespace client_test
 }  // namespace
 }  // namespace synchrodb::net

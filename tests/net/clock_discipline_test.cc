@@ -6,6 +6,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace clock_discipline_test {
 
 timex answer(int status, long maxerror, long esterror, long offset = 0) {
   timex out{};
@@ -54,5 +55,6 @@ TEST(RealClock, ItsIntervalContainsWhatItReads) {
   EXPECT_GE(after.earliest - before.earliest, seconds(3599));
 }
 
+}  // namespace clock_discipline_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -5,6 +5,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace cluster_name_test {
 
 ServerOptions founders(std::vector<FoundingMember> members) {
   ServerOptions options;
@@ -47,5 +48,6 @@ TEST(ClusterName, OfARestoredClusterIsAnother) {
   EXPECT_NE(restored, restored_cluster(options, other));
 }
 
+}  // namespace cluster_name_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -11,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace coalescing_stream_test {
 
 // Overwrites what calls that have returned left on the stack: a promise must not refer to it.
 [[gnu::noinline]] void scribble() {
@@ -221,5 +222,6 @@ TEST(CoalescingStream, NothingIsHeldUnlessAskedFor) {
             got.size());
 }
 
+}  // namespace coalescing_stream_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -8,6 +8,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_client_test {
 
 class ClientCommands : public ::testing::Test {
  protected:
@@ -182,5 +183,6 @@ TEST_F(ClientCommands, QuitClosesAfterItsAnswer) {
   EXPECT_TRUE(a.replies.admit());
 }
 
+}  // namespace commands_client_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -11,6 +11,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_cluster_test {
 
 constexpr const char* kName = "3031323334353637383961620000000000000001";
 constexpr const char* kSecond = "3031323334353637383961620000000000000002";
@@ -278,5 +279,6 @@ TEST_F(ClusterCommands, TellsWhatMemoryIsUsedFor) {
   EXPECT_NE(ask({"memory", "doctor"}).find("Fragmentation"), std::string::npos);
 }
 
+}  // namespace commands_cluster_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -12,6 +12,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_dispatch_test {
 
 class Dispatch : public ::testing::Test {
  protected:
@@ -381,5 +382,6 @@ TEST_F(Dispatch, SurvivesOddArguments) {
   }
 }
 
+}  // namespace commands_dispatch_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -15,6 +15,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_parts_test {
 
 TEST(SlowLog, KeepsTheLatestAndCountsOn) {
   SlowLog log;
@@ -230,5 +231,6 @@ TEST(CommandSyntax, SurvivesEveryPrefixOfEveryHint) {
   parse_syntax("]]>>|| ... [ [x ...");
 }
 
+}  // namespace commands_parts_test
 }  // namespace
 }  // namespace synchrodb::net::testing

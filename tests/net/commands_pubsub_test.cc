@@ -7,6 +7,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_pubsub_test {
 
 class PubSubCommands : public ::testing::Test {
  protected:
@@ -78,5 +79,6 @@ TEST_F(PubSubCommands, SubscriptionsAreBounded) {
             R"(-"ERR a connection has at most 100000 subscriptions of a kind")");
 }
 
+}  // namespace commands_pubsub_test
 }  // namespace
 }  // namespace synchrodb::net::testing

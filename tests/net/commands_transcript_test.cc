@@ -12,6 +12,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace commands_transcript_test {
 
 int hex_digit(char c) {
   return c >= 'a' ? c - 'a' + 10 : c - '0';
@@ -104,5 +105,6 @@ INSTANTIATE_TEST_SUITE_P(Redis7, ServerTranscript,
                            return name.substr(0, name.find('.'));
                          });
 
+}  // namespace commands_transcript_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -9,6 +9,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace config_files_test {
 
 using testing::HasSubstr;
 
@@ -73,5 +74,6 @@ TEST(ConfigFile, EndsOfLinesAndMarksOfEncodings) {
   EXPECT_THAT(read(std::string("[network]\nport = 7\0\n", 20)), HasSubstr("node.toml:2: "));
 }
 
+}  // namespace config_files_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -7,6 +7,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace config_options_test {
 
 const OptionSpec& spec_of(std::string_view name) {
   const OptionSpec* spec = find_option(name);
@@ -251,5 +252,6 @@ TEST(ServerOptionsDefaults, NodesFillTheirLogsAheadByDifferentAmounts) {
   EXPECT_LE(*amounts.rbegin(), 1024U << 10);
 }
 
+}  // namespace config_options_test
 }  // namespace
 }  // namespace synchrodb::net

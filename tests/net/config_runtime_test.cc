@@ -11,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace config_runtime_test {
 
 using testing::_;
 using testing::Contains;
@@ -273,5 +274,6 @@ TEST(RedisParameters, DoNotCollideWithOptionsAndHoldTheirDefaults) {
   }
 }
 
+}  // namespace config_runtime_test
 }  // namespace
 }  // namespace synchrodb::net

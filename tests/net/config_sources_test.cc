@@ -14,6 +14,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace config_sources_test {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -324,5 +325,6 @@ TEST(CommandLine, PrintsInsteadOfStarting) {
   EXPECT_EQ(invoke({}).value().print, "");
 }
 
+}  // namespace config_sources_test
 }  // namespace
 }  // namespace synchrodb::net

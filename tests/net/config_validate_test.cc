@@ -9,6 +9,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace config_validate_test {
 
 using testing::ElementsAre;
 using testing::EndsWith;
@@ -141,5 +142,6 @@ TEST(OptionAdvice, WarnsOfWhatIsRarelyMeant) {
               ElementsAre(StartsWith("persistence: "), StartsWith("enable-fault-injection: ")));
 }
 
+}  // namespace config_validate_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -6,6 +6,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace database_cluster_test {
 
 using DatabaseCluster = DatabaseTest;
 
@@ -164,5 +165,6 @@ TEST_F(DatabaseCluster, WithoutAMajorityNothingIsPromised) {
   EXPECT_EQ(none.kind, Answer::Kind::kNotExecuted) << "nobody was there to execute it";
 }
 
+}  // namespace database_cluster_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -7,6 +7,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace database_collections_test {
 
 using DatabaseCollections = DatabaseTest;
 
@@ -100,5 +101,6 @@ TEST_F(DatabaseCollections, KnowAWriteAgainByItsNameAndRefuseWhatDoesNotSuit) {
   EXPECT_EQ(wait(database->read({{"large", ListGet{0, 2}}})).results.at(0).elements.size(), 2u);
 }
 
+}  // namespace database_collections_test
 }  // namespace
 }  // namespace synchrodb::net::testing

@@ -17,6 +17,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace database_operations_test {
 
 using Step = Transaction::Step;
 using Steps = std::vector<Step>;
@@ -419,5 +420,6 @@ RC_GTEST_PROP(DatabaseOperationsProperty, WhatIsAcceptedIsAnswered, ()) {
   }
 }
 
+}  // namespace database_operations_test
 }  // namespace
 }  // namespace synchrodb::net

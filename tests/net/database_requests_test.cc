@@ -13,6 +13,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace database_requests_test {
 
 using wire::Database;
 
@@ -244,5 +245,6 @@ RC_GTEST_PROP(DatabaseRequestsProperty, WhatIsAcceptedIsAnswered, ()) {
   }
 }
 
+}  // namespace database_requests_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -8,6 +8,7 @@
 
 namespace synchrodb::net::testing {
 namespace {
+namespace database_single_test {
 
 class DatabaseSingle : public DatabaseTest {
  protected:
@@ -343,5 +344,6 @@ TEST_F(DatabaseSingle, LetsNobodyInWithoutThePassword) {
   EXPECT_NE(wait(watch->next()).failed, "");
 }
 
+}  // namespace database_single_test
 }  // namespace
 }  // namespace synchrodb::net::testing

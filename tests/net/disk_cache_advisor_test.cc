@@ -13,6 +13,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_cache_advisor_test {
 
 constexpr std::uint64_t kStep = CacheAdvisor::kStep;
 constexpr std::uint64_t kSmall = 2'048;
@@ -158,5 +159,6 @@ TEST(CachedFile, BulkWritesLeaveTheCacheAndReadBackWhole) {
   EXPECT_TRUE(testing::raw_contents(path) == written);
 }
 
+}  // namespace disk_cache_advisor_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -16,6 +16,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_contract_test {
 
 using Mode = Disk::Mode;
 using testing::contents;
@@ -330,5 +331,6 @@ TEST(MemoryDisk, TakesMemoryForWhatIsWrittenOnly) {
   expect_error(file->preallocate(std::uint64_t{1} << 60), ErrorCode::kNoSpace);
 }
 
+}  // namespace disk_contract_test
 }  // namespace
 }  // namespace synchrodb::net

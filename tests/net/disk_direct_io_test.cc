@@ -17,6 +17,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_direct_io_test {
 
 using storage::kSector;
 
@@ -156,5 +157,6 @@ TEST(DirectWrites, MixWithSmallWritesAndReadBackWhole) {
   EXPECT_TRUE(testing::raw_contents(path) == expected) << "on the device";
 }
 
+}  // namespace disk_direct_io_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -21,6 +21,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_directory_test {
 
 using Mode = Disk::Mode;
 using testing::in_child;
@@ -340,5 +341,6 @@ TEST(DirectoryDisk, AFiberThatIsCancelledInASyncLeavesTheFileSound) {
   });
 }
 
+}  // namespace disk_directory_test
 }  // namespace
 }  // namespace synchrodb::net

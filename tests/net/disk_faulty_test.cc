@@ -14,6 +14,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_faulty_test {
 
 using Mode = Disk::Mode;
 using testing::contents;
@@ -291,5 +292,6 @@ TEST(FaultyDisk, AnUnfinishedFileOfADeadProcessIsNotSeen) {
   });
 }
 
+}  // namespace disk_faulty_test
 }  // namespace
 }  // namespace synchrodb::net

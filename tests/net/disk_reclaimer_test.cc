@@ -12,6 +12,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_reclaimer_test {
 
 constexpr std::int64_t kBytes = 9'000'000;
 
@@ -59,5 +60,6 @@ TEST_F(LargeFile, StaysWholeWhileItHasAName) {
   EXPECT_EQ(std::ssize(testing::raw_contents(link)), kBytes);
 }
 
+}  // namespace disk_reclaimer_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -18,6 +18,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace disk_storage_test {
 
 using testing::in_child;
 using testing::on_loop;
@@ -210,5 +211,6 @@ TEST(StorageOnRealDisks, WithoutSyncsPowerLossLosesWhatWasAcknowledged) {
   EXPECT_NE(in_child([&] { live(place.path(), World::kPowerLoss, acknowledged, 1); }), -SIGKILL);
 }
 
+}  // namespace disk_storage_test
 }  // namespace
 }  // namespace synchrodb::net

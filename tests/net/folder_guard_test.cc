@@ -14,6 +14,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace folder_guard_test {
 
 using ::testing::HasSubstr;
 using testing::on_loop;
@@ -176,5 +177,6 @@ TEST(Fence, KeepsEverythingOutWhileItIsClosed) {
   EXPECT_EQ(reply.status, ClientReply::Status::kUnknown);
 }
 
+}  // namespace folder_guard_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -17,6 +17,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace frame_channel_test {
 
 std::string frame_of(std::size_t words, char filling = 'x') {
   std::string frame(kFrameHeaderBytes + 8 * words, filling);
@@ -270,5 +271,6 @@ TEST(FrameChannel, AResetReleasesEveryWriterThatWaits) {
   }
 }
 
+}  // namespace frame_channel_test
 }  // namespace
 }  // namespace synchrodb::net

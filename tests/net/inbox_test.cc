@@ -11,6 +11,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace inbox_test {
 
 TEST(Inbox, RunsTheJobsOfEachThreadInOrder) {
   constexpr int kJobs = 20'000;
@@ -56,5 +57,6 @@ TEST(Inbox, ASenderOutlivesIt) {
   EXPECT_FALSE(ran);
 }
 
+}  // namespace inbox_test
 }  // namespace
 }  // namespace synchrodb::net

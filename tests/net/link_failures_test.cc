@@ -4,6 +4,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace link_failures_test {
 
 TEST(LinkFailures, AreToldWhenTheyAreNewsAndOnceAMinute) {
   LinkFailures failures;
@@ -17,5 +18,6 @@ TEST(LinkFailures, AreToldWhenTheyAreNewsAndOnceAMinute) {
   EXPECT_EQ(failures.level(NodeId{2}, "another folder", begin + seconds(63)), LogLevel::kDebug);
 }
 
+}  // namespace link_failures_test
 }  // namespace
 }  // namespace synchrodb::net

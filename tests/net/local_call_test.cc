@@ -10,6 +10,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace local_call_test {
 
 // Keeps the last request's responder.
 struct Holder final : PeerHandler {
@@ -135,5 +136,6 @@ TEST(LocalCall, OutlastsItsDeadlineAfterALongCommandOfItsGroup) {
   });
 }
 
+}  // namespace local_call_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -15,6 +15,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace loop_test {
 
 Instant after(std::int64_t ms) {
   return monotonic_now() + milliseconds(ms);
@@ -304,5 +305,6 @@ TEST(Loop, ThousandsOfFibersComeAndGo) {
   EXPECT_EQ(ended, 5'000);
 }
 
+}  // namespace loop_test
 }  // namespace
 }  // namespace synchrodb::net

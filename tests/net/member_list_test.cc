@@ -8,6 +8,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace member_list_test {
 
 // Whether node 1, which knows 2, 3 and 4, takes "2=…,3=…" for its cluster.
 bool takes(const std::vector<std::pair<std::uint64_t, std::string>>& listed) {
@@ -38,5 +39,6 @@ TEST(MemberList, MayBeThatOfAnotherCluster) {
   EXPECT_FALSE(takes({{2, "127.0.0.1:7002"}, {5, "127.0.0.1:7005"}, {6, "127.0.0.1:7006"}}));
 }
 
+}  // namespace member_list_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -10,6 +10,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace node_link_test {
 
 // As the other end of a connection says it that shows no certificate to its liking.
 constexpr char kDistrust[] = "OpenSSL error; message = error:0A000418::tlsv1 alert unknown ca";
@@ -92,5 +93,6 @@ TEST_F(NodeLinkTest, APasswordThatOneNodeRefusesIsTheEnd) {
   EXPECT_EQ(attempt(), kGiveUp);
 }
 
+}  // namespace node_link_test
 }  // namespace
 }  // namespace synchrodb::net

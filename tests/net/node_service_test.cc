@@ -14,6 +14,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace node_service_test {
 
 using ::testing::AllOf;
 using ::testing::ElementsAre;
@@ -132,5 +133,6 @@ TEST(NodeService, ProtectedModeIsNoConcernOfNodes) {
   });
 }
 
+}  // namespace node_service_test
 }  // namespace
 }  // namespace synchrodb::net

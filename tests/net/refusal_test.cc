@@ -7,6 +7,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace refusal_test {
 
 template <class Work>
 std::string words_for(Work work) {
@@ -38,5 +39,6 @@ TEST(Refusal, WordsAreWithoutSourceText) {
             "a is more");
 }
 
+}  // namespace refusal_test
 }  // namespace
 }  // namespace synchrodb::net

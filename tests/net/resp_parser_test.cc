@@ -9,6 +9,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace resp_parser_test {
 
 using namespace std::string_literals;
 using testing::Argv;
@@ -417,5 +418,6 @@ RC_GTEST_PROP(RespParser, QuotedArgumentsSurvive, ()) {
   RC_ASSERT(parse(line + "\r\n") == (Parsed{{argv}, "", 0}));
 }
 
+}  // namespace resp_parser_test
 }  // namespace
 }  // namespace synchrodb::net

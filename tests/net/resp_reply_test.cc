@@ -10,6 +10,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace resp_reply_test {
 
 using namespace std::string_literals;
 using Outcome = ReplyParser::Outcome;
@@ -310,5 +311,6 @@ RC_GTEST_PROP(RespReply, HowBytesArriveMakesNoDifference, ()) {
   RC_ASSERT(whole.replies == pieces.replies);
 }
 
+}  // namespace resp_reply_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -20,6 +20,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace rpc_transport_test {
 
 constexpr char kNowhere[] = "127.0.0.1:1";
 
@@ -507,5 +508,6 @@ TEST(RpcTransport, NeitherEndWaitsForWhatIsNeverAcknowledged) {
   });
 }
 
+}  // namespace rpc_transport_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -15,6 +15,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace socket_calls_test {
 
 // Both ends block, so a call that waited would hang the test.
 struct Ends {
@@ -120,5 +121,6 @@ TEST(SocketCalls, AreMadeOnceWhenTheRingRefusesThem) {
   expect_each_its_own(calls, 3);
 }
 
+}  // namespace socket_calls_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -16,6 +16,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace socket_watch_test {
 
 struct Pair {
   Pair() {
@@ -441,5 +442,6 @@ TEST(SocketWatch, ManySocketsAtOnce) {
   });
 }
 
+}  // namespace socket_watch_test
 }  // namespace
 }  // namespace synchrodb::net

@@ -4,6 +4,7 @@
 
 namespace synchrodb::net {
 namespace {
+namespace terminal_test {
 
 TEST(Terminal, NoControlCharacterPasses) {
   EXPECT_EQ(without_controls("a\x1b[31mb\x7f\rc"), "a\\x1b[31mb\\x7f\\x0dc");
@@ -11,5 +12,6 @@ TEST(Terminal, NoControlCharacterPasses) {
   EXPECT_EQ(without_controls("two\r\nlines\tand ü, 漢, \xff"), "two\r\nlines\tand ü, 漢, \xff");
 }
 
+}  // namespace terminal_test
 }  // namespace
 }  // namespace synchrodb::net

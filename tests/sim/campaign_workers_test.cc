@@ -21,6 +21,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace campaign_workers_test {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -449,5 +450,6 @@ TEST(DoubleRunTest, ACrashIsAnError) {
   EXPECT_THAT(both.error().message, HasSubstr("killed by signal 6"));
 }
 
+}  // namespace campaign_workers_test
 }  // namespace
 }  // namespace synchrodb::sim

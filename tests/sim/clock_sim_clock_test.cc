@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace clock_sim_clock_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -233,5 +234,6 @@ TEST_F(ClockTest, DriftBitesALeaseThatIgnoresIt) {
   kernel.shutdown();
 }
 
+}  // namespace clock_sim_clock_test
 }  // namespace
 }  // namespace synchrodb::sim

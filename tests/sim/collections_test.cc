@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace collections_test {
 
 using ::testing::HasSubstr;
 using ::testing::Optional;
@@ -109,5 +110,6 @@ TEST(Audience, HearsEachMessageOnceOrIsToldOfTheGap) {
   EXPECT_THAT(subscriber_hears("1233"), Optional(HasSubstr("heard 3 once too often")));
 }
 
+}  // namespace collections_test
 }  // namespace
 }  // namespace synchrodb::sim

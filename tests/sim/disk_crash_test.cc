@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace disk_crash_test {
 
 struct CrashTest : testing::Test {
   FaultCounters counters;
@@ -277,5 +278,6 @@ TEST_F(CrashTest, ACrashBitesWhoeverAcknowledgesBeforeTheSync) {
   EXPECT_LT(lost, 90);
 }
 
+}  // namespace disk_crash_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -7,6 +7,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace disk_faults_test {
 
 struct FaultyDiskTest : testing::Test {
   FaultCounters counters;
@@ -354,5 +355,6 @@ TEST_F(FaultyDiskTest, WhatWasSyncedIsWhatComesBack) {
   }
 }
 
+}  // namespace disk_faults_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -11,6 +11,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace expiry_watch_test {
 
 constexpr std::int64_t kSecond = 1'000'000'000;
 
@@ -297,5 +298,6 @@ TEST(ExpiryOverGroups, ALeaderOfAnyGroupThatHasJustStartedRecallsWhatClocksWereE
   EXPECT_EQ(violated(1, true), "expiry") << "the worst clock is outvoted";
 }
 
+}  // namespace expiry_watch_test
 }  // namespace
 }  // namespace synchrodb::sim

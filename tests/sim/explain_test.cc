@@ -19,6 +19,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace explain_test {
 
 using ::testing::ElementsAre;
 using ::testing::EndsWith;
@@ -553,5 +554,6 @@ TEST(Explain, ARunThatViolatesNothingHasNoStory) {
   EXPECT_EQ(evidence.error().message, "there is nothing to explain: the run's verdict is ok");
 }
 
+}  // namespace explain_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace fault_table_test {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -70,5 +71,6 @@ TEST(FaultTable, AWordSelectsAFamilyANameOrAFirstWord) {
   EXPECT_THAT(select_faults(""), IsEmpty());
 }
 
+}  // namespace fault_table_test
 }  // namespace
 }  // namespace synchrodb::sim

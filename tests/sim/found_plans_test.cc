@@ -14,6 +14,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace found_plans_test {
 
 std::vector<std::filesystem::path> found_plans() {
   std::vector<std::filesystem::path> plans;
@@ -72,5 +73,6 @@ TEST(FoundPlans, ACutOffLeaderWithLockedSlotsHandsOver) {
                       "a cut-off leader with locked slots handed over"));
 }
 
+}  // namespace found_plans_test
 }  // namespace
 }  // namespace synchrodb::sim

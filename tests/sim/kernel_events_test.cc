@@ -13,6 +13,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace kernel_events_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -259,5 +260,6 @@ TEST(Look, MayAskForTheNextAndWakeFibers) {
   EXPECT_EQ(looks, 3);
 }
 
+}  // namespace kernel_events_test
 }  // namespace
 }  // namespace synchrodb::sim

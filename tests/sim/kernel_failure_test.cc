@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace kernel_failure_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -194,5 +195,6 @@ TEST(FailureDeathTest, ARealSleepAborts) {
       "wait in real time leaked");
 }
 
+}  // namespace kernel_failure_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -14,6 +14,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace kernel_fibers_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -367,5 +368,6 @@ TEST(Fibers, ThousandsOfKernelsInOneThreadLeakNothing) {
 #endif
 }
 
+}  // namespace kernel_fibers_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace kernel_strategy_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -155,5 +156,6 @@ TEST(Strategy, PctChangesPrioritiesDepthMinusOneTimes) {
   EXPECT_LE(*at_depth_three.rbegin(), 2);
 }
 
+}  // namespace kernel_strategy_test
 }  // namespace
 }  // namespace synchrodb::sim

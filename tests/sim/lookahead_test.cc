@@ -12,6 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
+namespace lookahead_test {
 
 constexpr std::size_t kManyElements = 20'000;
 
@@ -253,5 +254,6 @@ TEST_F(LookaheadTest, RandomWritesOfAllTypesGetTheRepliesThatWereForeseen) {
   EXPECT_GT(foreseen, 6'000);
 }
 
+}  // namespace lookahead_test
 }  // namespace
 }  // namespace synchrodb::testing

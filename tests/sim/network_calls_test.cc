@@ -5,6 +5,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace network_calls_test {
 
 struct CallTest : testing::Test {
   ToyNetwork toy{1, 2};
@@ -187,5 +188,6 @@ TEST_F(CallTest, ManyEndpointsAndCallsLeakNothing) {
   EXPECT_EQ(toy.kernel.pending_events(), 0U);
 }
 
+}  // namespace network_calls_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace network_links_test {
 
 TEST(Links, DeliverEverythingAfterTheBaselinesDelay) {
   ToyNetwork toy(1, 3);
@@ -316,5 +317,6 @@ TEST(Links, HealMakesEverythingAsTheBaseline) {
   EXPECT_EQ(toy.nodes[3]->got.size(), 20U);
 }
 
+}  // namespace network_links_test
 }  // namespace
 }  // namespace synchrodb::sim

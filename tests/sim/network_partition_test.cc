@@ -7,6 +7,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace network_partition_test {
 
 std::vector<NodeId> nodes(std::uint64_t count) {
   std::vector<NodeId> all;
@@ -163,5 +164,6 @@ TEST(Partition, BitesWhoeverNeedsItsPeers) {
   EXPECT_LT(toy.nodes[1]->got.size(), 55U);
 }
 
+}  // namespace network_partition_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace node_disk_test {
 
 SnapshotMeta some_snapshot() {
   SnapshotMeta meta;
@@ -99,5 +100,6 @@ TEST_F(NodeDisk, RecoverySucceedsAfterASnapshotHasFilledTheDisk) {
   EXPECT_TRUE(recovered);
 }
 
+}  // namespace node_disk_test
 }  // namespace
 }  // namespace synchrodb::sim

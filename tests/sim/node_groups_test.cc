@@ -15,6 +15,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace node_groups_test {
 
 // Hands each request to the node at once.
 class Loopback final : public Transport {
@@ -340,5 +341,6 @@ TEST_F(NodeWithTwoGroups, ASnapshotThatIsOverdueDoesNotWaitForTheImport) {
   run_client([this] { EXPECT_GT(fill_and_move("b", 26).during_import, Index{}); });
 }
 
+}  // namespace node_groups_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace node_memory_test {
 
 struct NodeMemoryTest : testing::Test, Machine {
   Network network{kernel, streams, counters, {}};
@@ -83,5 +84,6 @@ TEST_F(NodeMemoryTest, WithoutALimitNothingIsRefused) {
   });
 }
 
+}  // namespace node_memory_test
 }  // namespace
 }  // namespace synchrodb::sim

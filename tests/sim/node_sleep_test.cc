@@ -13,6 +13,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace node_sleep_test {
 
 class ThreeNodes : public ::testing::Test, protected Machine {
  protected:
@@ -132,5 +133,6 @@ TEST_F(ThreeNodes, FollowersThatAreStillApplyingKeepTheirIdleLeader) {
   });
 }
 
+}  // namespace node_sleep_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace onlookers_test {
 
 Plan plan_of(std::uint64_t seed, Duration time = seconds(15), const char* workload = "") {
   PlanShape shape;
@@ -146,5 +147,6 @@ TEST(Onlookers, TheHistoryItselfIsThatOfTheFile) {
   EXPECT_NE(lines.find(std::string(name(recorded.model))), std::string::npos);
 }
 
+}  // namespace onlookers_test
 }  // namespace
 }  // namespace synchrodb::sim

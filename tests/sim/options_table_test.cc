@@ -7,6 +7,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace options_table_test {
 
 std::string error_of(const std::map<std::string, std::int64_t>& options) {
   const Result<> result = validate_options(options);
@@ -137,5 +138,6 @@ TEST(OptionTable, ErrorsNameTheOption) {
             std::string::npos);
 }
 
+}  // namespace options_table_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -13,6 +13,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace oracle_states_test {
 
 class OracleStatesTest : public ::testing::Test {
  protected:
@@ -369,5 +370,6 @@ TEST_F(OracleStatesTest, ANodeGoesByTheLastConfigurationOfItsLog) {
       "n1 n2 n3, at index 1, term 1");
 }
 
+}  // namespace oracle_states_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace oracle_test {
 
 class OracleTest : public ::testing::Test {
  protected:
@@ -390,5 +391,6 @@ TEST_F(OracleTest, ARestartForgetsWhatWasVolatile) {
   EXPECT_EQ(property(), "");
 }
 
+}  // namespace oracle_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -15,6 +15,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace own_keys_test {
 
 TEST(OwnKeys, AreAnsweredRightlyWhateverHappensToNodesAndLinks) {
   std::set<std::string> marks;
@@ -72,5 +73,6 @@ TEST(Reference, AnswersWhatRedisDoes) {
   EXPECT_TRUE(reference.keys().empty());
 }
 
+}  // namespace own_keys_test
 }  // namespace
 }  // namespace synchrodb::sim

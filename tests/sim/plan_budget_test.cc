@@ -14,6 +14,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace plan_budget_test {
 
 Plan plan_with(std::vector<FaultAction> faults) {
   Plan plan;
@@ -127,5 +128,6 @@ TEST(BuggifySites, AreThoseInTheSources) {
   EXPECT_EQ(found, expected);
 }
 
+}  // namespace plan_budget_test
 }  // namespace
 }  // namespace synchrodb::sim

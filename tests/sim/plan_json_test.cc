@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace plan_json_test {
 
 using Json = nlohmann::ordered_json;
 
@@ -222,5 +223,6 @@ TEST(PlanJson, AFieldNamedTwiceIsRefused) {
   EXPECT_TRUE(error_of(text).starts_with("nodes: named twice (line ")) << error_of(text);
 }
 
+}  // namespace plan_json_test
 }  // namespace
 }  // namespace synchrodb::sim

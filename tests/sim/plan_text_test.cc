@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace plan_text_test {
 
 constexpr const char* kPlan = R"({
   "version": 1,
@@ -135,5 +136,6 @@ TEST(NearestWord, IsOneThatMayHaveBeenMeant) {
   EXPECT_EQ(nearest_word(std::string(1'000'000, 'c'), words), "");
 }
 
+}  // namespace plan_text_test
 }  // namespace
 }  // namespace synchrodb::sim

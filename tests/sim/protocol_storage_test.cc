@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace protocol_storage_test {
 
 constexpr std::uint64_t kLarge = 512 * 1'024;
 
@@ -153,5 +154,6 @@ TEST(ProtocolStorage, WithoutRoomForANewFileTheOldOneStays) {
   EXPECT_EQ(found_on(disk), storage.contents());
 }
 
+}  // namespace protocol_storage_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -11,6 +11,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace protocol_test {
 
 using Kind = ProtocolEffect::Kind;
 
@@ -397,5 +398,6 @@ TEST(Protocol, DamagedBytesDoNotArrive) {
   EXPECT_FALSE(codec.decode_message(frame.substr(0, 20)).ok());
 }
 
+}  // namespace protocol_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace random_streams_test {
 
 std::vector<std::uint64_t> draws(Stream stream, int count) {
   std::vector<std::uint64_t> values;
@@ -164,5 +165,6 @@ TEST(Future, DependsOnTheKeysAndTheirOrder) {
   EXPECT_EQ(draw({1, 2}), draw({1, 2}));
 }
 
+}  // namespace random_streams_test
 }  // namespace
 }  // namespace synchrodb::sim

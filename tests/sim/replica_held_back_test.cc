@@ -7,6 +7,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace replica_held_back_test {
 
 // After a restart a node is at level 0 until it has applied its log again. Half of the deletions
 // are DELEX, which needs level 1.
@@ -25,5 +26,6 @@ TEST(HeldBack, NotByALeaderThatHasYetToApplyItsLog) {
   EXPECT_THAT(run(plan).marks, refusal);
 }
 
+}  // namespace replica_held_back_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -7,6 +7,7 @@
 
 namespace synchrodb {
 namespace {
+namespace replica_large_writes_test {
 
 // A leader whose log takes everything, while there is room.
 class Log final : public testing::PuppetProtocol {
@@ -150,5 +151,6 @@ TEST_F(LargeWritesTest, ARequestThatIsAskedForAgainGoesOnWhereItWas) {
   EXPECT_EQ(large.size(), 1U);
 }
 
+}  // namespace replica_large_writes_test
 }  // namespace
 }  // namespace synchrodb

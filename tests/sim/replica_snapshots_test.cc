@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace replica_snapshots_test {
 
 constexpr GroupId kGroup{1};
 
@@ -131,5 +132,6 @@ TEST_F(SnapshotsTest, TheSameIsOpenedOnce) {
   EXPECT_EQ(storage.opened, 2);
 }
 
+}  // namespace replica_snapshots_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace replica_writer_test {
 
 constexpr GroupId kGroup{1};
 constexpr int kPieces = 40;
@@ -108,5 +109,6 @@ TEST_F(WriterTest, AnAbandonedSnapshotLeavesNothing) {
   for (const std::string& name : names) EXPECT_FALSE(name.starts_with("saving-")) << name;
 }
 
+}  // namespace replica_writer_test
 }  // namespace
 }  // namespace synchrodb::sim

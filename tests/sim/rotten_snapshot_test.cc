@@ -5,6 +5,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace rotten_snapshot_test {
 
 // n2 is gone and n3 needs n1's snapshot, so nothing commits that would make a newer one due.
 TEST(RottenSnapshot, IsMadeAgainAtTheSameIndex) {
@@ -33,5 +34,6 @@ TEST(RottenSnapshot, IsMadeAgainAtTheSameIndex) {
   EXPECT_TRUE(installed);
 }
 
+}  // namespace rotten_snapshot_test
 }  // namespace
 }  // namespace synchrodb::sim

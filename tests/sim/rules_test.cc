@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace rules_test {
 
 class RequestRulesTest : public ::testing::Test {
  protected:
@@ -90,5 +91,6 @@ TEST(RecoveryAudit, ConvictsADiskThatLacksThePromiseOfAFurtherGroup) {
   EXPECT_TRUE(breach.ends_with("(group 2)")) << breach;
 }
 
+}  // namespace rules_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -11,6 +11,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace script_test {
 
 Plan quiet_plan() {
   PlanShape shape;
@@ -391,5 +392,6 @@ TEST(StopAt, ShowsWhatEveryNodeHasApplied) {
   EXPECT_FALSE(contents[6].view.running);
 }
 
+}  // namespace script_test
 }  // namespace
 }  // namespace synchrodb::sim

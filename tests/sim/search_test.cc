@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace search_test {
 
 std::vector<NodeView> calm_cluster(std::size_t leader, std::uint64_t age) {
   std::vector<NodeView> nodes(3);
@@ -106,5 +107,6 @@ TEST(GuidedSearch, GivesOneResultWithAnyNumberOfWorkers) {
             std::pair(together.coverage, together.plans_kept));
 }
 
+}  // namespace search_test
 }  // namespace
 }  // namespace synchrodb::sim

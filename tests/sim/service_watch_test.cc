@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace service_watch_test {
 
 Plan calm(std::uint32_t nodes) {
   Plan plan;
@@ -283,5 +284,6 @@ TEST(ServiceWatchOverGroups, AGroupThatIsNotFoundedYetNeedsNoLeader) {
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
 }
 
+}  // namespace service_watch_test
 }  // namespace
 }  // namespace synchrodb::sim

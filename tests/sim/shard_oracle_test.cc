@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace shard_oracle_test {
 
 using ::testing::Contains;
 using ::testing::HasSubstr;
@@ -102,5 +103,6 @@ TEST(ClusterMap, AtRestLeadsStraightToTheLeader) {
   EXPECT_NE(flaw_at_rest(map, kOne, always_to(kTwo), {{0, 99}, kTwo}), std::nullopt);
 }
 
+}  // namespace shard_oracle_test
 }  // namespace
 }  // namespace synchrodb::sim

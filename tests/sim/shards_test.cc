@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace shards_test {
 
 PlanShape sharded(std::int64_t groups) {
   PlanShape shape;
@@ -238,5 +239,6 @@ TEST(Shards, ScriptsStayWithinTheirGroupWhileSlotsMove) {
   EXPECT_TRUE(marks.contains("a script was refused an undeclared key"));
 }
 
+}  // namespace shards_test
 }  // namespace
 }  // namespace synchrodb::sim

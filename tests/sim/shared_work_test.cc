@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace shared_work_test {
 
 struct Work {
   const char* workload;
@@ -51,5 +52,6 @@ INSTANTIATE_TEST_SUITE_P(
                       Work{"streams", "a worker took over what another one had left"}),
     [](const auto& work) { return std::string(work.param.workload); });
 
+}  // namespace shared_work_test
 }  // namespace
 }  // namespace synchrodb::sim

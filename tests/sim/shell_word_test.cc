@@ -10,6 +10,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace shell_word_test {
 
 std::string said_by_shell(const std::string& word) {
   const std::string command = "printf '%s|' " + word;
@@ -36,5 +37,6 @@ TEST(ShellWordTest, TheShellGivesTheNameBack) {
   EXPECT_EQ(shell_word("a\n\x1b"), "\"$(printf -- 'a\\012\\033')\"");
 }
 
+}  // namespace shell_word_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace shrink_test {
 
 TEST(Ddmin, FindsTheFewThatAreNeeded) {
   std::vector<int> all(100);
@@ -207,5 +208,6 @@ TEST(Shrink, ARealFailureBecomesAFewFaults) {
   FAIL() << "no seed failed";
 }
 
+}  // namespace shrink_test
 }  // namespace
 }  // namespace synchrodb::sim

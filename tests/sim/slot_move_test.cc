@@ -8,6 +8,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace slot_move_test {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -96,5 +97,6 @@ TEST(SlotMove, BringsGroupsWhereItIsNamed) {
   EXPECT_EQ(groups("all"), 1);
 }
 
+}  // namespace slot_move_test
 }  // namespace
 }  // namespace synchrodb::sim

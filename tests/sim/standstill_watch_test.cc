@@ -11,6 +11,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace standstill_watch_test {
 
 class StandstillWatchTest : public ::testing::Test {
  protected:
@@ -96,5 +97,6 @@ TEST(StandstillOverGroups, ANodeThatCatchesUpInEveryGroupIsNotAccused) {
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
 }
 
+}  // namespace standstill_watch_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -12,6 +12,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace transactions_test {
 
 Plan plan_of_transactions(const std::string& workload) {
   Plan plan = plan_of(workload);
@@ -52,5 +53,6 @@ TEST(Transactions, ShowWhatAClusterForgot) {
   }
 }
 
+}  // namespace transactions_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace work_test {
 
 TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
@@ -106,5 +107,6 @@ TEST(Work, TheLocksOfATransactionAreNeverLongCommands) {
   EXPECT_TRUE(some_are_long(ShardStep::Kind::kImport));
 }
 
+}  // namespace work_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -9,6 +9,7 @@
 
 namespace synchrodb::sim {
 namespace {
+namespace world_test {
 
 PlanShape short_runs() {
   PlanShape shape;
@@ -329,5 +330,6 @@ TEST(World, FewerSessionsThanClients) {
   EXPECT_GT(result.ok, 500U);
 }
 
+}  // namespace world_test
 }  // namespace
 }  // namespace synchrodb::sim

@@ -56,7 +56,7 @@ class AskedTransitions final : public check::Transitions {
   absl::flat_hash_map<std::pair<State, State>, State> known_;
 };
 
-check::OwnOperation to_operation(const py::tuple& told) {
+check::OwnOperation to_own_operation(const py::tuple& told) {
   check::OwnOperation operation;
   operation.invoke = told[0].cast<check::EventOrder>();
   if (!told[1].is_none()) operation.complete = told[1].cast<check::EventOrder>();
@@ -68,7 +68,7 @@ py::tuple check_steps(AskedTransitions& transitions, const py::list& operations,
                       std::uint64_t steps, std::size_t memory_mib,
                       const std::optional<State>& must_end_elsewhere) {
   std::vector<check::OwnOperation> all;
-  for (const py::handle each : operations) all.push_back(to_operation(each.cast<py::tuple>()));
+  for (const py::handle each : operations) all.push_back(to_own_operation(each.cast<py::tuple>()));
   const check::Limits limits{steps, memory_mib << 20};
   const ThrowingAssertions assertions;
   check::OwnJudgement judgement;

@@ -7,7 +7,7 @@
 namespace synchrodb::python {
 namespace {
 
-using Connection = OnLoop<net::RespClient>;
+using RespOnLoop = OnLoop<net::RespClient>;
 
 class Resp {
  public:
@@ -20,12 +20,12 @@ class Resp {
         return kj::heap<net::RespClient>(kj::mv(open));
       });
     });
-    connection_ = std::make_shared<Connection>(loop, kj::mv(stream));
+    connection_ = std::make_shared<RespOnLoop>(loop, kj::mv(stream));
   }
 
   py::object ask(const std::vector<std::string>& argv, double seconds) {
     // Whoever closes it meanwhile leaves it to this call.
-    const std::shared_ptr<Connection> connection = connection_;
+    const std::shared_ptr<RespOnLoop> connection = connection_;
     if (connection == nullptr) {
       throw NetFailure({ErrorCode::kUnavailable, "the connection is closed"});
     }
@@ -40,7 +40,7 @@ class Resp {
  private:
   py::object error_class_;
   std::shared_ptr<OnLoop<net::Dialer>> dialer_;
-  std::shared_ptr<Connection> connection_;
+  std::shared_ptr<RespOnLoop> connection_;
 };
 
 }  // namespace

@@ -8,14 +8,14 @@ namespace {
 
 using Client = net::administration::Client;
 
-struct Arguments {
+struct ChangeArguments {
   std::uint64_t node = 0;
   std::string rpc;
   bool learner = false;
   std::string level;
 };
 
-int add_command(Operator& op, const Arguments& arguments) {
+int add_command(Operator& op, const ChangeArguments& arguments) {
   Result<net::Destination> rpc = net::parse_destination(arguments.rpc);
   if (!rpc) return op.misuse("cluster add: " + rpc.error().message);
   Result<Client*> node = op.node();
@@ -29,7 +29,7 @@ int add_command(Operator& op, const Arguments& arguments) {
                  {{"node", arguments.node}, {"rpc", arguments.rpc}, {"role", role}});
 }
 
-int remove_command(Operator& op, const Arguments& arguments) {
+int remove_command(Operator& op, const ChangeArguments& arguments) {
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
   Result<> removed = op.ask(node.value()->remove(arguments.node));
@@ -39,7 +39,7 @@ int remove_command(Operator& op, const Arguments& arguments) {
                  {{"node", arguments.node}, {"role", "removed"}});
 }
 
-int transfer_command(Operator& op, const Arguments& arguments) {
+int transfer_command(Operator& op, const ChangeArguments& arguments) {
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
   Result<std::uint64_t> leader = op.ask(node.value()->transfer_leader(arguments.node));
@@ -59,7 +59,7 @@ int snapshot_command(Operator& op) {
   return op.done("snapshot at index " + std::to_string(index.value()), {{"index", index.value()}});
 }
 
-int log_level_command(Operator& op, const Arguments& arguments) {
+int log_level_command(Operator& op, const ChangeArguments& arguments) {
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
   Result<> set = op.ask(node.value()->set_log_level(arguments.level));
@@ -68,7 +68,7 @@ int log_level_command(Operator& op, const Arguments& arguments) {
 }
 
 // Ids are never 0: that is "none". (CLI11 by itself takes -1 for a great number.)
-CLI::Option* take_node(CLI::App& word, Arguments& arguments) {
+CLI::Option* take_node(CLI::App& word, ChangeArguments& arguments) {
   const auto check = [](const std::string& text) -> std::string {
     const bool digits = text.find_first_not_of("0123456789") == std::string::npos;
     const bool zero = text.find_first_not_of('0') == std::string::npos;
@@ -82,7 +82,7 @@ CLI::Option* take_node(CLI::App& word, Arguments& arguments) {
 }  // namespace
 
 void add_change_words(CLI::App& cluster, Operator& op, int& exit_code) {
-  const auto arguments = std::make_shared<Arguments>();
+  const auto arguments = std::make_shared<ChangeArguments>();
   CLI::App* add = add_word(cluster, op, "add");
   take_node(*add, *arguments)->required();
   add->add_option("rpc", arguments->rpc, "HOST:PORT of its RPC port")->required();

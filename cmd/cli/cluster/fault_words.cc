@@ -16,7 +16,7 @@ using Client = net::administration::Client;
 
 constexpr std::uint32_t kMaxDelayMs = 3'600'000;
 
-struct Arguments {
+struct FaultArguments {
   std::string peer;
   LinkFault link;
   double loss_percent = 0;
@@ -54,7 +54,7 @@ int inject(Operator& op, const std::string& what, Call call) {
   return op.done(what, {{"done", what}});
 }
 
-int link_command(Operator& op, Arguments& arguments) {
+int link_command(Operator& op, FaultArguments& arguments) {
   std::uint64_t peer = 0;
   if (arguments.peer != "all") {
     const char* const last = arguments.peer.data() + arguments.peer.size();
@@ -71,14 +71,14 @@ int link_command(Operator& op, Arguments& arguments) {
                 [&](Client& node) { return node.set_link(peer, fault); });
 }
 
-int clock_command(Operator& op, const Arguments& arguments) {
+int clock_command(Operator& op, const FaultArguments& arguments) {
   const Result<std::int64_t> wall = parse_offset("--wall", arguments.wall);
   if (!wall) return op.misuse(wall.error().message);
   return inject(op, "wall clock: " + std::to_string(wall.value()) + " ns off",
                 [&](Client& node) { return node.set_clock_offset(wall.value()); });
 }
 
-int disk_command(Operator& op, const Arguments& arguments) {
+int disk_command(Operator& op, const FaultArguments& arguments) {
   const DiskFault& fault = arguments.disk;
   const bool healed = fault.sync_delay_ms == 0 && !fault.full && !fault.fail_syncs && !fault.lie;
   return inject(op, healed ? "disk: as usual" : "disk: disturbed",
@@ -88,7 +88,7 @@ int disk_command(Operator& op, const Arguments& arguments) {
 }  // namespace
 
 void add_fault_words(CLI::App& cluster, Operator& op, int& exit_code) {
-  const auto arguments = std::make_shared<Arguments>();
+  const auto arguments = std::make_shared<FaultArguments>();
   CLI::App* fault =
       cluster.add_subcommand("fault", "faults, for servers started with --enable-fault-injection");
   fault->require_subcommand(1);

@@ -4,8 +4,7 @@ find_package(Threads REQUIRED)
 
 # Never instrumented itself: it runs in the middle of a switch, on half of either stack.
 add_library(synchrodb_fiber_switch OBJECT EXCLUDE_FROM_ALL fiber_switch.cc)
-target_compile_options(synchrodb_fiber_switch PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
-                                                      -Werror -O2)
+target_compile_options(synchrodb_fiber_switch PRIVATE ${SYNCHRODB_WARNING_FLAGS} -O2)
 
 add_library(synchrodb_fibers_annotated INTERFACE)
 target_sources(synchrodb_fibers_annotated INTERFACE $<TARGET_OBJECTS:synchrodb_fiber_switch>)

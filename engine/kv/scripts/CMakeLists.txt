@@ -6,3 +6,4 @@ target_link_libraries(synchrodb_scripts PUBLIC synchrodb_consensus synchrodb_fla
                                                synchrodb_fibers)
 # Boost's numbers, and names that Lua's object asks for.
 set_source_files_properties(libc_for_lua.cc math_for_lua.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+synchrodb_batch(synchrodb_scripts)

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kAlignment = std::size_t{1} << 32;
 // What stays mapped between runs.
-constexpr std::size_t kKept = std::size_t{1} << 20;
+constexpr std::size_t kKeptMapped = std::size_t{1} << 20;
 
 constexpr std::size_t kLarge = std::size_t{64} << 10;
 
@@ -116,8 +116,9 @@ Arena::Image Arena::save() const {
 }
 
 void Arena::load(const Image& image) {
-  if (heap().end > kKept) {
-    const std::size_t kept = std::max(kKept, (image.size() + kKept - 1) / kKept * kKept);
+  if (heap().end > kKeptMapped) {
+    const std::size_t kept =
+        std::max(kKeptMapped, (image.size() + kKeptMapped - 1) / kKeptMapped * kKeptMapped);
     if (heap().end > kept) madvise(static_cast<char*>(base_) + kept, kBytes - kept, MADV_DONTNEED);
   }
   std::memcpy(base_, image.data(), image.size());

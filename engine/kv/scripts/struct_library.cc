@@ -151,7 +151,7 @@ void pack_text(lua_State* lua, int argument, Format::Item& item, Output& out) {
   if (item.kind == 's') out.add('\0');
 }
 
-int pack(lua_State* lua) {
+int struct_pack(lua_State* lua) {
   Format format(lua);
   lua_pushnil(lua);  // what is missing is nil
   Output out(lua);
@@ -222,7 +222,7 @@ std::size_t unpack_text(lua_State* lua, std::string_view data, std::size_t posit
   return size;
 }
 
-int unpack(lua_State* lua) {
+int struct_unpack(lua_State* lua) {
   Format format(lua);
   const std::string_view data = text_argument(lua, 2);
   const lua_Integer start = luaL_optinteger(lua, 3, 1);
@@ -285,7 +285,7 @@ int size(lua_State* lua) {
 
 void open_struct(lua_State* lua) {
   static constexpr luaL_Reg kFunctions[] = {
-      {"pack", &pack}, {"unpack", &unpack}, {"size", &size}, {nullptr, nullptr}};
+      {"pack", &struct_pack}, {"unpack", &struct_unpack}, {"size", &size}, {nullptr, nullptr}};
   luaL_register(lua, "struct", kFunctions);
   lua_pop(lua, 1);
 }

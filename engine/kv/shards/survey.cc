@@ -20,7 +20,7 @@ std::size_t count_served(const ShardState& shards, const Keyspace& keys) {
 
 // `width`: the elements that each key has, itself first.
 template <class Wanted>
-Reply keep_keys(Reply found, std::size_t width, const ReadContext& context, Wanted wanted) {
+Reply keep_keys(Reply&& found, std::size_t width, const ReadContext& context, Wanted wanted) {
   std::vector<Reply> keys = std::move(found).elements();
   std::size_t kept = 0;
   for (std::size_t at = 0; at < keys.size(); at += width) {

@@ -12,7 +12,7 @@ namespace {
 // Numbers and strings are spelled alike in EDN and JSON; JSON has no keywords.
 std::string json_of(const TransactionHistory& history, ValueId value) {
   const std::string text = history.print(value);
-  return text.starts_with(':') ? quoted(text) : text;
+  return text.starts_with(':') ? check::quoted(text) : text;
 }
 
 std::string seen_by(const TransactionHistory& history, const MicroOperation& read) {

@@ -18,6 +18,8 @@ else()
   target_sources(synchrodb_load PRIVATE load/grpc_absent.cc)
 endif()
 
+synchrodb_batch(synchrodb_load)
+
 add_executable(synchrodb-load load/load.cc load/capnp_load.cc)
 target_link_libraries(synchrodb-load PRIVATE synchrodb_load synchrodb_net CLI11::CLI11)
 if(SYNCHRODB_BUILD_GRPC)
@@ -28,6 +30,7 @@ file(GLOB test_sources CONFIGURE_DEPENDS load/*_test.cc)
 add_executable(test_load ${test_sources})
 target_link_libraries(test_load PRIVATE synchrodb_load GTest::gtest GTest::gmock GTest::gtest_main
                                         rapidcheck)
+synchrodb_batch_tests(test_load)
 gtest_discover_tests(test_load DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 120 LABELS unit)
 
 python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>

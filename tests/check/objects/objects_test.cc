@@ -11,6 +11,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace objects_test {
 
 // EDN without the words that repeat: "0 invoke add 1" a line, its process, type, function, value.
 ObjectHistory read(ObjectModel model, const std::string& lines) {
@@ -328,5 +329,6 @@ TEST(ReadObjectsTest, WhatIsWrongIsSaidWithItsLine) {
   }
 }
 
+}  // namespace objects_test
 }  // namespace
 }  // namespace synchrodb::check::testing

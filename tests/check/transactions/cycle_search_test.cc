@@ -12,6 +12,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace cycle_search_test {
 
 using Edge = Subgraph::Edge;
 
@@ -121,5 +122,6 @@ TEST(CycleSearchTest, RulesOutWhatAllCyclesTogetherDo) {
   EXPECT_EQ(found.size(), 15U) << "not all kinds of cycles occurred";
 }
 
+}  // namespace cycle_search_test
 }  // namespace
 }  // namespace synchrodb::check::testing

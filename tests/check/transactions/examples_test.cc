@@ -10,6 +10,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace examples_test {
 
 constexpr TransactionKind kLists = TransactionKind::kListAppend;
 constexpr TransactionKind kRegisters = TransactionKind::kRwRegister;
@@ -182,5 +183,6 @@ INSTANTIATE_TEST_SUITE_P(
                 {"strong-snapshot-isolation"}},
         Example{kLists, "ay1 ; rx | ~ax1ry", {"G2-item-realtime"}, {"strict-serializable"}}));
 
+}  // namespace examples_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -8,6 +8,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace law_test {
 
 TransactionsDraft draft_of(std::uint64_t seed) {
   Dice dice(seed);
@@ -167,5 +168,6 @@ TEST(TransactionLawTest, WhoeverAsksToStopIsHeard) {
   EXPECT_THROW(check_transactions(history, options), Stop);
 }
 
+}  // namespace law_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -13,6 +13,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace oracle_test {
 
 using M = ConsistencyModel;
 
@@ -162,5 +163,6 @@ INSTANTIATE_TEST_SUITE_P(
                         M::kStrongSnapshotIsolation}),
     [](const auto& one) { return std::string(one.param.name); });
 
+}  // namespace oracle_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -9,6 +9,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace public_histories_test {
 
 Verdict judge(const OtherHistory& one) {
   const std::string bytes = read_file(*histories_folder() + one.file);
@@ -60,5 +61,6 @@ TEST(TransactionDialectsTest, GarbageIsConvictedUnlessAskedToLetItPass) {
   EXPECT_EQ(check_transactions(read.history, elle_dialect({})).verdict, Verdict::kValid);
 }
 
+}  // namespace public_histories_test
 }  // namespace
 }  // namespace synchrodb::check::testing

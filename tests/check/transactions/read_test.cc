@@ -12,6 +12,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace read_test {
 
 constexpr TransactionKind kLists = TransactionKind::kListAppend;
 constexpr TransactionKind kRegisters = TransactionKind::kRwRegister;
@@ -140,5 +141,6 @@ TEST(ReadTransactionsTest, SpoiledBytesGiveAnErrorOrAHistoryThatIsJudged) {
   EXPECT_GT(read_well, 100);
 }
 
+}  // namespace read_test
 }  // namespace
 }  // namespace synchrodb::check::testing

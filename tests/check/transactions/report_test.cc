@@ -9,6 +9,7 @@
 
 namespace synchrodb::check::testing {
 namespace {
+namespace report_test {
 
 TransactionHistory lists(std::string_view script) {
   return record(parse_script(TransactionKind::kListAppend, script));
@@ -117,5 +118,6 @@ TEST(TransactionReportTest, CountsAllAndTellsAFew) {
   EXPECT_EQ(many.cases.size(), 2 * TransactionOptions().examples);
 }
 
+}  // namespace report_test
 }  // namespace
 }  // namespace synchrodb::check::testing

@@ -10,6 +10,7 @@
 
 namespace synchrodb::load {
 namespace {
+namespace histogram_test {
 
 Histogram of(const std::vector<std::uint64_t>& values) {
   Histogram histogram;
@@ -81,5 +82,6 @@ RC_GTEST_PROP(Histogram, MergingIsRecordingBoth,
   }
 }
 
+}  // namespace histogram_test
 }  // namespace
 }  // namespace synchrodb::load

@@ -8,6 +8,7 @@
 
 namespace synchrodb::load {
 namespace {
+namespace options_test {
 
 using ::testing::HasSubstr;
 
@@ -54,5 +55,6 @@ TEST(Options, WhatIsOutOfRangeIsNamed) {
   EXPECT_THAT(check(options).error().message, HasSubstr("4 GiB"));
 }
 
+}  // namespace options_test
 }  // namespace
 }  // namespace synchrodb::load

@@ -8,6 +8,7 @@
 
 namespace synchrodb::load {
 namespace {
+namespace resp_test {
 
 using Kind = Reply::Kind;
 using ::testing::HasSubstr;
@@ -74,5 +75,6 @@ TEST(Resp, ALineWithoutEndIsGivenUp) {
   EXPECT_EQ(parse_reply("+" + std::string(64 << 10, 'a')).kind, Kind::kMalformed);
 }
 
+}  // namespace resp_test
 }  // namespace
 }  // namespace synchrodb::load

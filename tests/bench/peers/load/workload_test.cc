@@ -6,6 +6,7 @@
 
 namespace synchrodb::load {
 namespace {
+namespace workload_test {
 
 Options some() {
   Options options;
@@ -64,5 +65,6 @@ TEST(Workload, ThreadsDrawDifferentKeysAndEachTheSameAgain) {
   EXPECT_NE(other.next()->key, key);
 }
 
+}  // namespace workload_test
 }  // namespace
 }  // namespace synchrodb::load
