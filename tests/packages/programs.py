@@ -70,8 +70,8 @@ def listed() -> tuple[set[str], set[str], set[str]]:
     packages, enough, optional = set[str](), set[str](), set[str]()
     for line in (ROOT / ".ci/packages").read_text().splitlines():
         group, package, *command = [*line.split(), ""][:3]
-        if group in GROUPS:
-            packages.add(package)
+        if group.removesuffix("@bookworm") in GROUPS:
+            packages.add(package.split(">=")[0])
             enough |= set(filter(None, command))
         elif group == OPTIONAL:
             optional.add(package)
