@@ -16,12 +16,11 @@ import re
 
 from beside_redis import BesideRedis
 from data_calls import KEYS, LEFT_OUT, MISSING, SETUP, Caller, documented, tokens_of
-from support import main
+from support import long, main
 from wire import resp_request
 
 SEED = 20242
-CASES_PER_COMMAND = 15
-TRIES_PER_OPTION = 100  # for one that those cases have missed
+TRIES_PER_OPTION = 100  # for one that the random cases have missed
 
 # Their answer is up to chance or to Redis' hash function.
 RANDOM = {"hrandfield", "srandmember", "zrandmember", "spop", "randomkey"}
@@ -169,6 +168,13 @@ def same_afterwards(argv, look, theirs, ours):
 
 class DataSurvey(BesideRedis):
     def test_every_command_with_every_option(self):
+        self.survey_all(cases_per_command=2)
+
+    @long
+    def test_every_command_with_many_random_cases(self):
+        self.survey_all(cases_per_command=15)
+
+    def survey_all(self, cases_per_command):
         self.ours, self.theirs = (self.connect(port, strict=True)
                                   for port in (self.port, self.redis_port))
         # Otherwise a wait of a millisecond takes a hundred.
@@ -187,12 +193,13 @@ class DataSurvey(BesideRedis):
                 self.compare(call.split())
             for name in names:
                 caller = Caller(random.Random(f"{SEED} {protocol} {name}"), name, docs[name])
-                missed += [f"RESP{protocol} {name} {word}" for word in self.survey(caller)]
+                missed += [f"RESP{protocol} {name} {word}"
+                           for word in self.survey(caller, cases_per_command)]
         self.assertFalse(self.differences[:1],
                          f"{len(self.differences)}:\n" + "\n".join(self.differences[:60]))
         self.assertEqual(missed, [], "Redis has answered these with errors or with nothing")
 
-    def survey(self, caller):
+    def survey(self, caller, cases):
         """Compares calls of a command; returns the words, of its name and its options, that no good
         one had."""
         missed = set() if "subcommands" in caller.docs else {caller.name.split("|")[-1].upper()}
@@ -202,7 +209,7 @@ class DataSurvey(BesideRedis):
             if says_something(self.compare(argv)):
                 missed.difference_update(map(str.upper, argv))
 
-        for _ in range(CASES_PER_COMMAND):
+        for _ in range(cases):
             ask(caller.call())
         for word in sorted(missed):
             for _ in range(TRIES_PER_OPTION):

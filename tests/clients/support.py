@@ -13,6 +13,9 @@ import redis
 from balancer import Balancer
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+import long_suite  # noqa: E402
+from long_suite import long  # noqa: E402, F401
 from servers import SynchroDb  # noqa: E402
 from wire import ServerError, resp_call  # noqa: E402, F401
 
@@ -30,9 +33,8 @@ class Cluster(SynchroDb):
         super().__init__(self._folder.name)
         self.program = str(Path(server).resolve(strict=True))
 
-    # A machine that does other things meanwhile takes seconds for 16 MiB: what is tested here is
-    # clients, not how long a leader may be silent.
-    options = ["--election-timeout-ms", 2000, "--command-timeout-ms", 30000, "--loglevel", "debug"]
+    # A machine that does other things meanwhile takes seconds for 16 MiB.
+    options = ["--command-timeout-ms", 30000, "--loglevel", "debug"]
 
     def commands(self, binary):
         return [[*command, *self.options] for command in super().commands(self.program)]
@@ -151,4 +153,4 @@ def main(take_arguments=None):
     ClusterTest.server = str(Path(sys.argv.pop(1)).resolve(strict=True))
     if take_arguments:
         take_arguments(sys.argv)
-    unittest.main(module="__main__")
+    long_suite.main()

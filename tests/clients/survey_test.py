@@ -10,11 +10,10 @@ import re
 from pathlib import Path
 
 from beside_redis import BesideRedis
-from support import main
+from support import long, main
 from wire import resp_request
 
 DATA = Path(__file__).resolve().parents[1] / "data"
-CASES_PER_COMMAND = 30
 SEED = 20241
 
 
@@ -97,6 +96,13 @@ class Survey(BesideRedis):
              b"t*", b"async", b"sync", b"9223372036854775807", b"-9223372036854775808", b"IDX", b"withmatchlen", b"\xff\0"]
 
     def test_every_command_that_both_have(self):
+        self.compare_every_command(cases_per_command=6)
+
+    @long
+    def test_every_command_with_many_random_cases(self):
+        self.compare_every_command(cases_per_command=30)
+
+    def compare_every_command(self, cases_per_command):
         ours, theirs = self.connect(self.port), self.connect(self.redis_port)
         names = self.command_names(ours) & self.command_names(theirs) - self.UNLIKE
         self.assertGreater(len(names), 45)
@@ -106,7 +112,7 @@ class Survey(BesideRedis):
             for connection in (ours, theirs):
                 connection.call([b"HELLO", protocol])
             for name in sorted(names):
-                for _ in range(CASES_PER_COMMAND):
+                for _ in range(cases_per_command):
                     argv = [name.encode()] + rng.choices(self.WORDS, k=rng.choice([0, 1, 1, 2, 2, 3, 3, 4, 5]))
                     case = [[b"DISCARD"], [b"UNWATCH"], [b"FLUSHALL"],
                             [b"MSET", b"text", b"hello", b"number", b"10", b"k", b"v"],

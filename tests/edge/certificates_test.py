@@ -1,6 +1,7 @@
 """Certificates as they come: some out of date, some for servers alone, renewed under way. And how
 TLS connections end."""
 
+import functools
 import shutil
 import signal
 import socket
@@ -27,9 +28,12 @@ class Certificates(Case):
         ports = free_ports(4)
         return Server(self, "--tls-port", ports[3], *(files or self.files()), ports=ports).started()
 
+    @functools.cached_property
+    def client_context(self):
+        return self.authority.context(self.authority.issue("client"))
+
     def connect(self, server):
-        context = self.authority.context(self.authority.issue("client"))
-        client = Client(server.tls, tls=context)
+        client = Client(server.tls, tls=self.client_context)
         self.addCleanup(client.close)
         return client
 

@@ -16,7 +16,10 @@ import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
+import long_suite  # noqa: E402
+from long_suite import long  # noqa: E402, F401 (the tests take it from here)
 from processes import free_ports  # noqa: E402, F401 (the tests take it from here)
 
 DEADLINE = 30  # seconds that anything may take
@@ -35,15 +38,15 @@ def main():
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = 30000 if hard == resource.RLIM_INFINITY else min(30000, hard)
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, wanted), hard))
-    unittest.main(module="__main__")
+    long_suite.main()
 
 
 def encode(*words):
-    out = b"*%d\r\n" % len(words)
+    out = [b"*%d\r\n" % len(words)]
     for word in words:
         word = word if isinstance(word, bytes) else str(word).encode()
-        out += b"$%d\r\n%s\r\n" % (len(word), word)
-    return out
+        out.append(b"$%d\r\n%s\r\n" % (len(word), word))
+    return b"".join(out)
 
 
 class ReplyError(Exception):
@@ -57,7 +60,7 @@ class Client:
         self.socket = socket.create_connection((host, port), timeout=timeout)
         if tls is not None:
             self.socket = tls.wrap_socket(self.socket, server_hostname=name)
-        self.buffer = b""
+        self.buffer = bytearray()  # grows and shrinks without being copied
 
     def __enter__(self):
         return self
@@ -90,10 +93,9 @@ class Client:
         self.buffer += got
 
     def line(self):
-        while b"\r\n" not in self.buffer:
+        while (end := self.buffer.find(b"\r\n")) < 0:
             self.more()
-        line, self.buffer = self.buffer.split(b"\r\n", 1)
-        return line
+        return self.bulk(end)
 
     def reply(self):
         line = self.line()
@@ -113,7 +115,8 @@ class Client:
     def bulk(self, size):
         while len(self.buffer) < size + 2:
             self.more()
-        value, self.buffer = self.buffer[:size], self.buffer[size + 2:]
+        value = bytes(self.buffer[:size])
+        del self.buffer[:size + 2]
         return value
 
     def rest(self):
@@ -123,7 +126,7 @@ class Client:
                 self.buffer += got
         except ConnectionResetError:
             pass
-        return self.buffer
+        return bytes(self.buffer)
 
 
 class Server:
@@ -256,10 +259,12 @@ class Case(unittest.TestCase):
 
     def eventually(self, condition, complaint, timeout=DEADLINE):
         deadline = time.monotonic() + timeout
+        pause = 0.005  # most conditions hold within a few milliseconds
         while not condition():
             if time.monotonic() > deadline:
                 self.fail(complaint())
-            time.sleep(0.05)
+            time.sleep(pause)
+            pause = min(1.5 * pause, 0.05)
 
     def assert_serves(self, server):
         """A well-behaved client is served."""

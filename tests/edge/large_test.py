@@ -6,17 +6,10 @@ import socket
 import threading
 import time
 
-from edge_support import Client, ClientCase, ReplyError, Server, encode, free_ports, main
+from edge_support import Client, ClientCase, ReplyError, Server, encode, free_ports, long, main
 
 MIB = 1 << 20
 LIMIT = 32 * MIB  # of a command
-
-
-def call(client, *words):
-    """Of many words: encode() takes quadratic time."""
-    client.send(b"*%d\r\n" % len(words) + b"".join(
-        b"$%d\r\n%s\r\n" % (len(word), word) for word in (str(each).encode() for each in words)))
-    return client.reply()
 
 
 class TooLarge(ClientCase):
@@ -147,10 +140,10 @@ class LongWork(ClientCase):
                 self.assertEqual(client.call("STRLEN", "large"), size * MIB)
             for begin in range(0, 300_000, 100_000):
                 keys = range(begin, begin + 100_000)
-                self.assertEqual(call(client, "MSET", *(w for n in keys for w in (f"k{n}", n))),
+                self.assertEqual(client.call("MSET", *(w for n in keys for w in (f"k{n}", n))),
                                  "OK")
             self.assertGreaterEqual(len(client.call("KEYS", "*")), 300_000)
-            self.assertEqual(call(client, "DEL", *(f"k{n}" for n in range(300_000))), 300_000)
+            self.assertEqual(client.call("DEL", *(f"k{n}" for n in range(300_000))), 300_000)
             self.assertEqual(client.call("FLUSHALL"), "OK")
         self.assertEqual(self.term(nodes), term)
 
@@ -160,7 +153,7 @@ class LongWork(ClientCase):
         writer = leader.client(timeout=60)
         client = next(node for node in nodes if node is not leader).client(timeout=60)
         elements = [b"%d" % n for n in range(40_002)]
-        call(writer, "RPUSH", "list", *range(40_000))
+        writer.call("RPUSH", "list", *range(40_000))
         writer.call("RPUSH", "list", 40_000)
         self.assertEqual(client.call("LRANGE", "list", 0, -1), elements[:-1])
         for command in (["MULTI"], ["RPUSH", "list", 40_001], ["LRANGE", "list", 0, -1]):
@@ -171,6 +164,7 @@ class LongWork(ClientCase):
         self.assertEqual(client.call("BLMPOP", 0, 1, "list", "LEFT", "COUNT", 30_000),
                          [b"list", elements[20_000:]])
 
+    @long
     def test_a_blocking_pop_at_a_follower_gets_more_than_fits_a_frame(self):
         nodes = self.cluster(3, "--command-timeout-ms", "60000")
         leader = self.leader_of(nodes)
@@ -235,6 +229,7 @@ class LongWork(ClientCase):
         publisher.call("PUBLISH", "news", "second")
         self.assertEqual(late.reply(), [b"message", b"news", b"second"])
 
+    @long
     def test_a_follower_delivers_a_message_before_it_ends_a_subscription(self):
         nodes = self.cluster(3)
         leader = self.leader_of(nodes)
@@ -263,7 +258,7 @@ class LongWork(ClientCase):
 
     def test_watch_takes_time_in_proportion_to_its_keys(self):
         client = self.server().client(timeout=30)  # to compare each with each takes minutes
-        self.assertEqual(call(client, "WATCH", *range(400_000)), "OK")
+        self.assertEqual(client.call("WATCH", *range(400_000)), "OK")
         client.call("SET", 399_999, "changed")
         client.call("MULTI")
         self.assertIsNone(client.call("EXEC"))
@@ -323,8 +318,8 @@ class LongWork(ClientCase):
         looking.start()
         try:
             for value in range(4):
-                call(client, "MSET", *(word for key in keys for word in (key, value)))
-            call(client, "DEL", *keys)
+                client.call("MSET", *(word for key in keys for word in (key, value)))
+            client.call("DEL", *keys)
         finally:
             stop.set()
             looking.join()
@@ -363,8 +358,8 @@ class Memory(ClientCase):
         client = server.client(timeout=60)
         before = server.resident_kib()
         for begin in range(0, 400_000, 50_000):
-            call(client, "MSET", *(word for n in range(begin, begin + 50_000)
-                                   for word in (f"key:{n}", "x" * 100)))
+            client.call("MSET", *(word for n in range(begin, begin + 50_000)
+                                  for word in (f"key:{n}", "x" * 100)))
         full = server.resident_kib()
         client.call("FLUSHALL")
         self.eventually(lambda: server.resident_kib() < (before + full) / 2,  # the log stays

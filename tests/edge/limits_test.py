@@ -23,6 +23,21 @@ def kernel_has_io_uring() -> bool:
     return ring >= 0
 
 
+def queues_of(port: int, peer: int) -> tuple[int, int]:
+    """Bytes in the receive and send queues of a TCP socket on the loopback, by sock_diag(7).
+
+    /proc/net/tcp lists every socket of the machine, which is slow after a flood of connections."""
+    netlink_sock_diag, by_family, request = 4, 20, 1
+    loopback = socket.inet_aton("127.0.0.1")
+    query = (struct.pack("=BBxxi", socket.AF_INET, socket.IPPROTO_TCP, -1)  # in any state
+             + struct.pack("!HH16s16sIq", port, peer, loopback, loopback, 0, -1))  # any cookie
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, netlink_sock_diag) as kernel:
+        kernel.send(struct.pack("=IHHII", 16 + len(query), by_family, request, 0, 0) + query)
+        answer = kernel.recv(4096)
+    assert struct.unpack_from("=H", answer, 4) == (by_family,), f"no socket from {port} to {peer}"
+    return struct.unpack_from("=II", answer, 72)  # idiag_rqueue, idiag_wqueue
+
+
 class Floods(ClientCase):
     def test_thousands_opened_and_closed(self):
         server = self.server()
@@ -94,15 +109,9 @@ class Replies(ClientCase):
 
     def held_for(self, server, port):
         """Bytes that the kernel holds for the client at this port, at both ends."""
-        held = 0
-        with open("/proc/net/tcp", encoding="ascii") as table:
-            for line in list(table)[1:]:
-                words = line.split()
-                ends = tuple(int(words[i].split(":")[1], 16) for i in (1, 2))
-                outgoing, incoming = (int(queue, 16) for queue in words[4].split(":"))
-                held += outgoing if ends == (server.port, port) else 0
-                held += incoming if ends == (port, server.port) else 0
-        return held
+        incoming, _ = queues_of(port, server.port)
+        _, outgoing = queues_of(server.port, port)
+        return incoming + outgoing
 
     def stuck_client(self, server):
         """A client, and how many bytes it is owed; the last of them are still the server's."""

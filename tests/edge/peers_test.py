@@ -6,7 +6,7 @@ import struct
 import subprocess
 import time
 
-from edge_support import Case, Server, free_ports, main
+from edge_support import Case, Server, free_ports, long, main
 
 
 def frame(words):
@@ -57,6 +57,7 @@ class RpcPort(Case):
         self.assertLess(server.resident_kib() - before, 16 << 10)
         self.assert_serves(server)
 
+    @long  # the server waits ten seconds
     def test_a_stranger_does_not_stay(self):
         server = self.server()
         begin = time.monotonic()

@@ -7,7 +7,7 @@ import ssl
 import time
 
 from edge_support import (
-    DEADLINE, Authority, Case, Client, Server, encode, free_ports, main, own_address)
+    DEADLINE, Authority, Case, Client, Server, encode, free_ports, long, main, own_address)
 
 PEER_NAME = "node.synchrodb.test"
 
@@ -66,6 +66,7 @@ class Clients(Tls):
         client.close()
         self.eventually(lambda: server.metric("clients") == 1, server.log, timeout=5)
 
+    @long  # clients_test.py has the same without TLS
     def test_who_does_not_read_is_idle_and_who_reads_slowly_is_not(self):
         server = self.tls_server("--timeout", "3")
         context = self.authority.context(self.authority.issue("client"))
@@ -139,6 +140,7 @@ class Clients(Tls):
             "PONG")  # while the stalled ones are in the middle of their handshakes
         self.eventually(lambda: server.metric("tls_failures_total") >= 3, server.log)
 
+    @long  # the server waits ten seconds
     def test_handshakes_that_take_for_ever_count_as_clients_and_end(self):
         server = self.tls_server("--maxclients", "3")
         stalled = [socket.create_connection(("127.0.0.1", server.tls), timeout=20)

@@ -9,7 +9,7 @@ import sys
 from unittest import mock
 
 import grpc_support
-from grpc_support import DEADLINE, ROOT, Case, GrpcServer, edge_support, v1
+from grpc_support import DEADLINE, ROOT, Case, GrpcServer, edge_support, long, v1
 
 sys.path.insert(0, str(ROOT / "tests/upgrades"))
 from released import released_server  # noqa: E402
@@ -49,6 +49,7 @@ class Batches(Case):
         self.assertIn(self.gateway.metric("grpc_batched_calls_total"),
                       range(2 * int(batches), 2 * len(KEYS) + 1))
 
+    @long  # builds the older release
     def test_a_released_node_serves_the_gets_one_by_one(self):
         with mock.patch.object(edge_support.Programs, "server", released_server()):
             self.connect()

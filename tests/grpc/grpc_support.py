@@ -18,7 +18,7 @@ for folder in ("edge", "cluster"):
     sys.path.insert(0, str(ROOT / "tests" / folder))
 
 import edge_support  # noqa: E402
-from edge_support import DEADLINE, Authority, Case, free_ports  # noqa: E402, F401
+from edge_support import DEADLINE, Authority, Case, free_ports, long  # noqa: E402, F401
 
 
 def make_stubs():

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from grpc_support import ROOT, SCHEMA, GrpcCase, main
+from grpc_support import ROOT, SCHEMA, GrpcCase, long, main
 
 PAGE = ROOT / "docs/grpc.md"
 GO = Path("/usr/bin/go")
@@ -64,6 +64,7 @@ class Programs(GrpcCase):
         path = self.written(self.node_folder, "greet.mjs", text)
         self.assertEqual(self.run_in(self.node_folder, "node", path), SAID)
 
+    @long  # compiles Go's gRPC
     def test_the_go_program_of_the_page(self) -> None:
         text, commands = program("go")
         path = self.written(self.folder, "greet.go", text)
