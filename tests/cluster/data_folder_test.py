@@ -8,6 +8,7 @@ import socket
 import subprocess
 import tarfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -156,7 +157,8 @@ def lose_folder(cluster, written):
     shutil.rmtree(second.data)
 
 
-@pytest.mark.parametrize("way", ["--initial-cluster", "--join"])
+@pytest.mark.parametrize("way", ["--initial-cluster",
+                                 pytest.param("--join", marks=pytest.mark.long)])
 def test_a_node_that_lost_its_folder_is_not_taken_back(cluster_of, way):
     """With node 1, which was away, it would be a majority that knows nothing of the write."""
     with cluster_of(3) as cluster:
@@ -169,8 +171,11 @@ def test_a_node_that_lost_its_folder_is_not_taken_back(cluster_of, way):
         refused = "node 2 has another data folder than before"
         cluster.wait(lambda: refused in first.log() and refused in second.log(),
                      "node 2 is refused, and both say so")
-        time.sleep(3)  # several election timeouts
-        assert not cluster.serves(1) and not cluster.serves(2)
+        with ThreadPoolExecutor() as pool:  # each write waits for a leader for seconds
+            end = time.monotonic() + 3  # several election timeouts
+            while time.monotonic() < end:
+                assert not any(pool.map(cluster.serves, (1, 2)))
+                time.sleep(0.05)
         assert first.status()["leader"] == second.status()["leader"] == 0
 
         cluster.restart(3)

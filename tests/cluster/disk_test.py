@@ -45,7 +45,7 @@ def test_when_all_disks_are_full_nothing_acknowledged_is_lost(cluster_of, seed):
         print(load.verify())
 
 
-@pytest.mark.parametrize("delay_ms", [150, 600])
+@pytest.mark.parametrize("delay_ms", [pytest.param(150, marks=pytest.mark.long), 600])
 def test_slow_disks_cost_no_leader(cluster_of, seed, delay_ms):
     """Even when a sync takes longer than an election timeout (400 ms): heartbeats go on beside it."""
     with cluster_of(3) as cluster:

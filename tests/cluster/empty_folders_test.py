@@ -66,10 +66,12 @@ def stand_aside(cluster, *node_ids):
             refuses_clients(cluster.nodes[node_id])
             leader = cluster.nodes[node_id].status().get("leader", 0)
             assert leader == 0 or time.monotonic() < end - 1
+        time.sleep(0.02)
     assert "neither votes nor serves" in cluster.nodes[node_ids[0]].log()
 
 
-@pytest.mark.parametrize(("nodes", "empty"), [(3, (1, 2)), (5, (1, 2, 3))])
+@pytest.mark.parametrize(("nodes", "empty"), [
+    (3, (1, 2)), pytest.param(5, (1, 2, 3), marks=pytest.mark.long)])
 def test_a_majority_with_empty_folders_founds_no_second_cluster(cluster_of, nodes, empty):
     with cluster_of(nodes) as cluster:
         assert cluster.nodes[1].call("SET", "k", "old") == b"OK"

@@ -25,11 +25,18 @@ def start_two_of_three(cluster, groups):
     cluster.wait_until_serving(1, 2)
     assert cluster.leader() == 1
     cluster.wait(lambda: WAITING in cluster.nodes[2].log(), "node 2 says what it waits for")
-    time.sleep(4)  # node 2 has followed for more than five seconds
 
 
 def test_the_first_leader_founds_its_groups_once_the_last_founder_has_started(cluster):
     start_two_of_three(cluster, groups=3)
+    cluster.restart(3)
+    cluster.wait(lambda: len(cluster.groups()) == 3, "there are three groups")
+
+
+@pytest.mark.long
+def test_a_last_founder_that_starts_late_causes_no_warning(cluster):
+    start_two_of_three(cluster, groups=3)
+    time.sleep(4)  # node 2 has followed for more than five seconds
     cluster.restart(3)
     cluster.wait(lambda: len(cluster.groups()) == 3, "there are three groups")
     time.sleep(7)  # a warning would have come by then
@@ -38,6 +45,7 @@ def test_the_first_leader_founds_its_groups_once_the_last_founder_has_started(cl
 
 def test_a_later_leader_does_not_split_a_cluster_that_is_in_use(cluster):
     start_two_of_three(cluster, groups=1)
+    time.sleep(4)  # node 2 has followed for more than five seconds
     cluster.transfer_leadership(2)
     cluster.restart(3)
     cluster.wait(lambda: IGNORED in cluster.nodes[2].log(), "node 2 warns")

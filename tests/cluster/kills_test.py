@@ -10,7 +10,8 @@ from load import Load, Lost, pause_between
 KILLS = 3
 
 
-@pytest.mark.parametrize("nodes, power_loss", [(3, False), (3, True), (5, True)])
+@pytest.mark.parametrize("nodes, power_loss", [
+    (3, False), (3, True), pytest.param(5, True, marks=pytest.mark.long)])
 def test_kills_of_random_nodes_lose_nothing_acknowledged(cluster_of, seed, nodes, power_loss):
     draw = random.Random(seed)
     with cluster_of(nodes, fault_injection=power_loss) as cluster:

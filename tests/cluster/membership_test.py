@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 from load import Load
 from local_cluster import Node
 from synchrodb.processes import quiet_ports
@@ -183,6 +185,7 @@ def test_a_learner_that_is_removed_meanwhile_does_not_come_back(cluster_of):
         assert 4 not in members(leader)
 
 
+@pytest.mark.long  # every sync takes 700 ms
 def test_changes_wait_for_slow_disks(cluster_of):
     with cluster_of(3, election_timeout_ms=3000) as cluster:
         for node in cluster.nodes:
@@ -194,6 +197,7 @@ def test_changes_wait_for_slow_disks(cluster_of):
             assert new not in members(cluster.nodes[cluster.leader()])
 
 
+@pytest.mark.long  # the server waits fifteen seconds for the change
 def test_an_unknown_outcome_is_called_so(cluster_of):
     """Followers that sync nothing: reads go on, and no change is committed."""
     with cluster_of(3) as cluster:

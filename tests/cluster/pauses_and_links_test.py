@@ -27,7 +27,7 @@ def test_a_leader_that_was_stopped_tells_nothing_outdated(cluster_of, seed, read
         print(load.verify())
 
 
-@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize("nodes", [3, pytest.param(5, marks=pytest.mark.long)])
 def test_links_cut_both_ways_and_one_way(cluster_of, seed, nodes):
     draw = random.Random(seed)
     with cluster_of(nodes) as cluster:

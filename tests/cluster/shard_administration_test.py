@@ -31,8 +31,8 @@ def at_terminal(node, *words, rpc_port=None):
     return text
 
 
-def test_cluster_shards_is_a_table_for_people_and_redis_command_for_programs(sharded):
-    node = sharded.nodes[1]
+def test_cluster_shards_is_a_table_for_people_and_redis_command_for_programs(shared):
+    node = shared.nodes[1]
     assert at_terminal(node, "cluster", "shards").split()[:3] == ["GROUP", "LEADER", "VOTERS"]
     for words in ["CLUSTER", "SHARDS"], *([flag, "cluster", "shards"]
                                           for flag in ("--raw", "--no-raw", "--json")):
@@ -87,25 +87,34 @@ def test_a_distant_node_gets_its_vote_in_a_busy_group(sharded):
     assert [group["voters"] for group in layout(sharded.nodes[1])["groups"]] == [[1, 2, 3, 4]] * 3
 
 
-def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(sharded):
-    node, stop = sharded.nodes[1], threading.Event()
+def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(shared, tmp_path):
+    node, stop = shared.nodes[1], threading.Event()
     client = connect(node)
 
     def write():
         while not stop.wait(0.05):
             client.call("MSET", "k{b}", "x", "k{c}", "x", "k{a}", "x")
 
+    def told():
+        return re.findall(rb"^(\d):\d+ put \W?(k\{.\})", out.read_bytes(), re.MULTILINE)
+
+    out, err = tmp_path / "out", tmp_path / "err"
+    with open(out, "wb") as stdout, open(err, "wb") as stderr:
+        watch = subprocess.Popen(
+            [shared.binaries.cli, "-p", str(node.port), "--rpc-port", str(node.rpc_port),
+             "watch", "k", "--from", "1"], stdout=stdout, stderr=stderr)
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        with pytest.raises(subprocess.TimeoutExpired) as ended:
-            node.cli("watch", "k", "--from", 1, timeout=4)
+        shared.wait(lambda: len(told()) >= 30 and len(set(told())) >= 3, "all keys have changed")
+        assert watch.poll() is None
     finally:
+        watch.kill()
+        watch.wait()
         stop.set()
         writer.join()
-    assert b"not remembered" in ended.value.stderr
-    told = re.findall(rb"^(\d):\d+ put \W?(k\{.\})", ended.value.stdout, re.MULTILINE)
-    assert set(told) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
+    assert b"not remembered" in err.read_bytes()
+    assert set(told()) == {(b"1", b"k{b}"), (b"2", b"k{c}"), (b"3", b"k{a}")}
 
 
 def test_moves_leave_no_sessions_behind(cluster_of):
@@ -119,24 +128,24 @@ def test_moves_leave_no_sessions_behind(cluster_of):
         assert move_back_and_forth(15) < before + 1000
 
 
-def test_metrics_have_one_family_for_all_groups(sharded):
-    with urllib.request.urlopen(f"http://127.0.0.1:{sharded.nodes[1].http_port}/metrics",
+def test_metrics_have_one_family_for_all_groups(shared):
+    with urllib.request.urlopen(f"http://127.0.0.1:{shared.nodes[1].http_port}/metrics",
                                 timeout=5) as answer:
         page = answer.read().decode()
     assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
     assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
 
 
-def test_info_and_the_log_name_each_group(sharded):
-    node = sharded.nodes[1]
+def test_info_and_the_log_name_each_group(shared):
+    node = shared.nodes[1]
     connect(node).call("MSET", IN_2, 1, f"{{{IN_2}}}too", 1, IN_3, 1)
-    sharded.wait_until_level()
+    shared.wait_until_level()
     info = Redis(port=node.port).info("groups")
     assert (info["synchrodb_groups"], info["synchrodb_groups_led"]) == (3, 1)
     told = [info[f"group{number}"] for number in (1, 2, 3)]
     assert [(one["leader"], one["slots"], one["keys"]) for one in told] == [
         (one["leader"], slots, one["keys"])
-        for one, slots in zip(layout(node)["groups"], slot_counts(sharded))]
+        for one, slots in zip(layout(node)["groups"], slot_counts(shared))]
     assert all(one["term"] > 0 and one["applied_index"] > 0 for one in told)
     assert all(f"raft/{number}" in node.log() for number in (2, 3))
 
@@ -189,9 +198,9 @@ def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
                  "the removed node has no leader", 10)
 
 
-def test_a_wrong_argument_is_an_error_in_json_too(sharded):
+def test_a_wrong_argument_is_an_error_in_json_too(shared):
     for words in ["move", 5, 0], ["move", "x", 2], ["split"]:
-        done = sharded.nodes[1].cli("cluster", *words, "--json", check=False)
+        done = shared.nodes[1].cli("cluster", *words, "--json", check=False)
         assert done.returncode == 2 and json.loads(done.stdout)["error"], words
 
 
@@ -210,15 +219,15 @@ def test_a_plan_does_not_undo_one_that_ends_while_it_is_on_its_way(sharded):
     assert slot_counts(sharded)[0] == (5462 if told else 5452)
 
 
-def test_numbers_with_leading_zeros_are_decimal(sharded):
+def test_numbers_with_leading_zeros_are_decimal(shared):
     for words, said in ((["move", 0, "010"], "no group 10"),
                         (["transfer-leader", "010"], "node 10 ")):
-        assert said in sharded.nodes[1].cli("cluster", *words, check=False).stderr
-    assert "10" in sharded.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
+        assert said in shared.nodes[1].cli("cluster", *words, check=False).stderr
+    assert "10" in shared.nodes[1].cli("cluster", "split", "010", "--dry-run").split()
 
 
-def test_a_transfer_says_that_it_is_of_group_1_alone(sharded):
-    done = sharded.nodes[1].cli("cluster", "transfer-leader", check=False)
+def test_a_transfer_says_that_it_is_of_group_1_alone(shared):
+    done = shared.nodes[1].cli("cluster", "transfer-leader", check=False)
     assert done.returncode == 0 and done.stdout.startswith("leader: "), done.stderr
     assert "only group 1" in done.stderr
 

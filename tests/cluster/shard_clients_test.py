@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import shutil
-import socket
 import subprocess
 import threading
 from pathlib import Path
@@ -12,6 +11,7 @@ import pytest
 from redis import Redis, RedisError
 from redis.cluster import ClusterNode, RedisCluster
 from shards_support import IN_1, answer, connect, layout, settle, slot_counts
+from synchrodb.processes import quiet_ports
 
 
 def run(*words, check=True):
@@ -100,11 +100,13 @@ def test_redis_benchmark_runs_while_slots_move_and_after_a_fail_over(redirecting
     benchmark()
 
 
-def test_only_the_master_of_a_slot_lists_its_keys(redirecting):
-    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", redirecting.nodes[1].port)])
+def test_only_the_master_of_a_slot_lists_its_keys(shared):
+    for node in shared.running():
+        node.call("CONFIG", "SET", "follower-mode", "moved")
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", shared.nodes[1].port)])
     client.set("{a}key", 1)
     counts = [node.call("CLUSTER", "COUNTKEYSINSLOT", client.keyslot("a"))
-              for node in redirecting.running()]
+              for node in shared.running()]
     assert sorted(counts) == [0, 0, 1]
 
 
@@ -153,8 +155,7 @@ def test_a_cluster_client_counts_on_through_a_move_and_a_fail_over(redirecting, 
 
 def test_plain_and_cluster_clients_use_one_cluster_at_once(cluster_of):
     cluster = cluster_of(3, groups=3)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        forward_port = free.getsockname()[1]
+    forward_port, = quiet_ports(1)
     cluster.nodes[1].own_options["forward-port"] = forward_port
     with cluster:
         settle(cluster)
@@ -185,14 +186,14 @@ def cli(request, binaries):
     return path
 
 
-def test_redis_cli_reshards_and_rebalances(cli, sharded):
-    node = sharded.nodes[1]
+def test_redis_cli_reshards_and_rebalances(cli, shared):
+    node = shared.nodes[1]
     # valkey-cli asks for this.
     assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]
     keys = [f"key{i}" for i in range(5000)]
     connect(node).call("MSET", *(word for key in keys for word in (key, key)))
-    names = [sharded.nodes[group["leader"]].call("CLUSTER", "MYID").decode()
-             for group in sharded.groups()]
+    names = [shared.nodes[group["leader"]].call("CLUSTER", "MYID").decode()
+             for group in shared.groups()]
 
     def manage(word, *flags):
         done = subprocess.run([cli, "--cluster", word, f"127.0.0.1:{node.port}", *flags],
@@ -201,9 +202,9 @@ def test_redis_cli_reshards_and_rebalances(cli, sharded):
 
     manage("reshard", "--cluster-from", names[0], "--cluster-to", names[2], "--cluster-slots", "12",
            "--cluster-yes")
-    assert slot_counts(sharded) == [5450, 5461, 5473]
+    assert slot_counts(shared) == [5450, 5461, 5473]
     manage("rebalance", "--cluster-threshold", "0.01")
-    assert sorted(slot_counts(sharded)) == [5461, 5461, 5462]
+    assert sorted(slot_counts(shared)) == [5461, 5461, 5462]
     manage("check")
     assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
     for words, said in [([16384, "STABLE"], "out of range slot"),
@@ -235,8 +236,8 @@ def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(redirect
         count(how="patiently")
 
 
-def test_reset_ends_a_clients_migration(sharded):
-    master, other = (sharded.nodes[sharded.leader_of(group)] for group in (1, 2))
+def test_reset_ends_a_clients_migration(shared):
+    master, other = (shared.nodes[shared.leader_of(group)] for group in (1, 2))
     client = connect(master)
     client.call("SET", IN_1, 1)
     slot = client.call("CLUSTER", "KEYSLOT", IN_1)
@@ -246,11 +247,11 @@ def test_reset_ends_a_clients_migration(sharded):
     assert client.call("CLUSTER", "GETKEYSINSLOT", slot, 1) == [IN_1.encode()]
 
 
-def test_the_keys_of_a_slot_are_those_of_the_selected_database(sharded):
-    client = connect(sharded.nodes[1])
+def test_the_keys_of_a_slot_are_those_of_the_selected_database(shared):
+    client = connect(shared.nodes[1])
     client.call("SET", "{a}first", 1)
     client.call("SELECT", 1)
     client.call("SET", "{a}second", 1)
     slot = client.call("CLUSTER", "KEYSLOT", "a")
-    sharded.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
+    shared.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
                  "the node has the key", 10)

@@ -6,6 +6,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 
+import pytest
 from shards_support import IN_1, IN_2, IN_3, connect, move, settle, slot_counts
 from wire import resp_request
 
@@ -40,13 +41,13 @@ def crowd(cluster, clients, *keys, nodes=(1, 2, 3), value_bytes=0):
                 writer.result()
 
 
-def test_transactions_on_the_same_keys_take_turns(sharded):
-    with crowd(sharded, 40, IN_1, IN_2, IN_3) as turns:
+def test_transactions_on_the_same_keys_take_turns(shared):
+    with crowd(shared, 40, IN_1, IN_2, IN_3) as turns:
         before = list(turns)
-        await_turns(sharded, turns, sum(before) + 400)
+        await_turns(shared, turns, sum(before) + 400)
         had = [now - then for now, then in zip(turns, before, strict=True)]
     assert min(had) * 2 >= max(had), had
-    assert len(set(sharded.nodes[1].call("MGET", IN_1, IN_2, IN_3))) == 1
+    assert len(set(shared.nodes[1].call("MGET", IN_1, IN_2, IN_3))) == 1
 
 
 def slowest_write_after_a_waiters_death(cluster_of):
@@ -98,6 +99,7 @@ def test_writes_that_wait_for_a_lock_leave_room_for_other_slots(cluster_of):
         wait(waiters)
 
 
+@pytest.mark.long  # every message takes 150 ms
 def test_backups_and_moves_work_over_a_slow_network_with_more_lock_patience(cluster_of, tmp_path):
     with cluster_of(3, groups=3, election_timeout_ms=2000, lock_patience_ms=5000) as cluster:
         settle(cluster)
@@ -110,9 +112,9 @@ def test_backups_and_moves_work_over_a_slow_network_with_more_lock_patience(clus
         cluster.wait(lambda: slot_counts(cluster) == [5461, 5462, 5461], "the slot has moved")
 
 
-def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
+def test_transactions_that_watch_the_same_keys_lose_no_increment(shared):
     def increment(number):
-        client = connect(sharded.nodes[number % 3 + 1])
+        client = connect(shared.nodes[number % 3 + 1])
         while True:
             client.call("WATCH", IN_1, IN_3)
             count = int(client.call("GET", IN_1) or 0) + 1
@@ -123,36 +125,36 @@ def test_transactions_that_watch_the_same_keys_lose_no_increment(sharded):
 
     with ThreadPoolExecutor(16) as pool:
         assert sorted(pool.map(increment, range(48))) == list(range(1, 49))
-    assert sharded.nodes[1].call("MGET", IN_1, IN_3) == [b"48", b"48"]
+    assert shared.nodes[1].call("MGET", IN_1, IN_3) == [b"48", b"48"]
 
 
-def test_blocking_pops_keep_their_order_between_turns(sharded):
-    node, queue, count = sharded.nodes[sharded.leader_of(1)], f"{{{IN_1}}}queue", 8
+def test_blocking_pops_keep_their_order_between_turns(shared):
+    node, queue, count = shared.nodes[shared.leader_of(1)], f"{{{IN_1}}}queue", 8
     with ThreadPoolExecutor(count) as pool:
         pops = []
         for _ in range(count):
             pops.append(pool.submit(connect(node).call, "BLPOP", queue, 0))
-            sharded.wait(
+            shared.wait(
                 lambda: f"blocked_clients:{len(pops)}".encode() in node.call("INFO", "clients"),
                 "one more client waits")
-        with crowd(sharded, 6, IN_1, IN_2, IN_3):
+        with crowd(shared, 6, IN_1, IN_2, IN_3):
             producer = connect(node)
             for words in ["MULTI"], ["RPUSH", queue, *range(count)], ["SET", IN_3, 1], ["EXEC"]:
                 producer.call(*words)
             assert [int(pop.result()[1]) for pop in pops] == list(range(count))
 
 
-def test_blocking_pops_get_between_transactions_with_large_values(sharded):
-    client, queue = connect(sharded.nodes[2]), f"{{{IN_1}}}queue"
+def test_blocking_pops_get_between_transactions_with_large_values(shared):
+    client, queue = connect(shared.nodes[2]), f"{{{IN_1}}}queue"
     client.call("RPUSH", queue, *range(10))
-    with crowd(sharded, 6, IN_1, IN_3, value_bytes=140_000):
+    with crowd(shared, 6, IN_1, IN_3, value_bytes=140_000):
         assert [int(client.call("BLPOP", queue, 0)[1]) for _ in range(10)] == list(range(10))
 
 
-def test_other_commands_get_between_transactions_on_their_slots(sharded):
-    client = connect(sharded.nodes[2])
+def test_other_commands_get_between_transactions_on_their_slots(shared):
+    client = connect(shared.nodes[2])
     tagged = f"{{{IN_1}}}"
-    with crowd(sharded, 6, IN_1, IN_3), crowd(sharded, 6, ALSO_IN_1, IN_2):
+    with crowd(shared, 6, IN_1, IN_3), crowd(shared, 6, ALSO_IN_1, IN_2):
         for count in range(1, 21):
             assert client.call("INCR", tagged + "counter") == count
             assert int(client.call("GET", tagged + "counter")) == count
@@ -161,4 +163,4 @@ def test_other_commands_get_between_transactions_on_their_slots(sharded):
             assert client.call("SET", tagged + "large", "x" * 300_000) == b"OK"
             assert client.call("RPUSH", tagged + "list", "element") == 1
             assert client.call("BLPOP", tagged + "list", 10)[1] == b"element"
-        move(sharded.nodes[1], IN_1, 2)
+        move(shared.nodes[1], IN_1, 2)

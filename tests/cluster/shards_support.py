@@ -15,10 +15,15 @@ def layout(node):
     return json.loads(node.cli("cluster", "groups", "--json"))
 
 
+def shards(node):
+    """Like `layout`, without starting a process: for conditions that are polled."""
+    return node.administration(30).shards()
+
+
 def settle(cluster, groups=3):
     """Until no slot is moving, and every node sees each group led by another node."""
     def settled():
-        seen = [layout(node) for node in cluster.running()]
+        seen = [shards(node) for node in cluster.running()]
         leaders = {tuple(group["leader"] for group in one["groups"]) for one in seen}
         return (all(one["slots_to_move"] == 0 for one in seen) and len(leaders) == 1
                 and len(set(leaders.pop()) - {0}) == min(groups, len(seen)))
@@ -55,5 +60,5 @@ def slow_move(cluster, *words, until_left=16384):
         cluster.disk(one, sync_delay_ms=50)
     with ThreadPoolExecutor() as pool:
         moved = pool.submit(node.cli, "cluster", "move", *words, check=False)
-        cluster.wait(lambda: 0 < layout(node)["slots_to_move"] <= until_left, "slots are moving")
+        cluster.wait(lambda: 0 < shards(node)["slots_to_move"] <= until_left, "slots are moving")
         yield moved

@@ -33,7 +33,8 @@ class Listener:
         return read_resp_reply(self.stream)
 
 
-def test_a_running_cluster_is_split_and_its_slots_move_under_faults(cluster_of, seed):
+@pytest.mark.parametrize("rounds", [1, pytest.param(2, marks=pytest.mark.long)])
+def test_a_running_cluster_is_split_and_its_slots_move_under_faults(cluster_of, seed, rounds):
     draw = random.Random(seed)
     with cluster_of(3) as cluster:
         with Load(cluster, seed, clients=1) as load:
@@ -41,7 +42,7 @@ def test_a_running_cluster_is_split_and_its_slots_move_under_faults(cluster_of, 
             cluster.nodes[1].cli("cluster", "split", 3)
             assert [group["slots"] for group in layout(cluster.nodes[1])["groups"]] == [
                 [[0, 5461]], [[5462, 10922]], [[10923, 16383]]]
-            for fault in (cluster.kill, cluster.lose_power, cluster.kill, cluster.lose_power):
+            for fault in (cluster.kill, cluster.lose_power) * rounds:
                 cluster.nodes[1].cli("cluster", "move", "0-16383", draw.randint(1, 3), "--no-wait")
                 pause_between(draw, 0, 0.3)
                 victim = draw.choice(list(cluster.nodes))
@@ -69,7 +70,7 @@ COMMANDS = [
 ]
 
 
-def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed):
+def test_commands_over_groups_answer_as_one_group_does(shared, cluster_of, seed):
     draw = random.Random(seed)
     fill = {"K": lambda: f"k{draw.randrange(8)}", "M": lambda: f"m{draw.randrange(5)}",
             "N": lambda: draw.randrange(9)}
@@ -78,7 +79,7 @@ def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed
         return [fill[word]() if word in fill else word for word in pattern.split()]
 
     with cluster_of(1) as single:
-        ours, theirs = connect(sharded.nodes[2]), connect(single.nodes[1])
+        ours, theirs = connect(shared.nodes[2]), connect(single.nodes[1])
         for turn in range(600):
             sent = [command(draw.choice(COMMANDS))]
             if turn % 5 == 0:
@@ -88,22 +89,22 @@ def test_commands_over_groups_answer_as_one_group_does(sharded, cluster_of, seed
                 sent = [["FLUSHALL"]]
             for words in sent:
                 if turn % 40 == 0:
-                    move(sharded.nodes[1], fill["K"](), draw.randint(1, 3))
+                    move(shared.nodes[1], fill["K"](), draw.randint(1, 3))
                 expected = answer(theirs, words)
                 assert answer(ours, words) == expected, sent
                 if isinstance(expected, str) and words == ["EXEC"]:  # the rest of it was not read
-                    ours, theirs = connect(sharded.nodes[2]), connect(single.nodes[1])
+                    ours, theirs = connect(shared.nodes[2]), connect(single.nodes[1])
             if turn % 20 == 0:
                 assert sorted(ours.call("KEYS", "*")) == sorted(theirs.call("KEYS", "*"))
 
 
 def test_pipelines_in_per_slot_order_answer_as_one_group_does_while_slots_move(
-        sharded, cluster_of, seed):
+        shared, cluster_of, seed):
     draw = random.Random(seed)
     keys = [f"k{i}" for i in range(12)]
     patterns = ["INCR K", "APPEND K 1", "GET K", "GETDEL K", "SET K 7 GET", "STRLEN K"] * 4
     patterns += ["MGET K K", "DEL K K"]
-    sharded.nodes[2].call("CONFIG", "SET", "pipeline-order", "per-slot")
+    shared.nodes[2].call("CONFIG", "SET", "pipeline-order", "per-slot")
 
     def replies(node, commands):
         pipeline = Redis(port=node.port).pipeline(transaction=False)
@@ -117,15 +118,15 @@ def test_pipelines_in_per_slot_order_answer_as_one_group_does_while_slots_move(
                          for word in draw.choice(patterns).split()]
                         for _ in range(500)]
             mover = threading.Thread(target=move,
-                                     args=(sharded.nodes[1], draw.choice(keys), draw.randint(1, 3)))
+                                     args=(shared.nodes[1], draw.choice(keys), draw.randint(1, 3)))
             mover.start()
-            ours = replies(sharded.nodes[2], commands)
+            ours = replies(shared.nodes[2], commands)
             mover.join()
             assert ours == replies(single.nodes[1], commands)
 
 
-def test_pipeline_order_decides_how_many_entries_a_pipeline_takes(sharded):
-    node = sharded.nodes[sharded.leader()]
+def test_pipeline_order_decides_how_many_entries_a_pipeline_takes(shared):
+    node = shared.nodes[shared.leader()]
     client = Redis(port=node.port)
 
     def entries_of_the_first_group(order):
@@ -141,8 +142,8 @@ def test_pipeline_order_decides_how_many_entries_a_pipeline_takes(sharded):
     assert entries_of_the_first_group("per-slot") < 30
 
 
-def test_reads_over_groups_write_no_entry_and_move_no_value(sharded):
-    node = sharded.nodes[sharded.leader()]
+def test_reads_over_groups_write_no_entry_and_move_no_value(shared):
+    node = shared.nodes[shared.leader()]
     client = Redis(port=node.port)
     large = b"x" * (9 << 20)
     client.set(IN_1, large)
@@ -156,8 +157,8 @@ def test_reads_over_groups_write_no_entry_and_move_no_value(sharded):
     assert client.info("replication")["master_repl_offset"] - before < 10  # locks would take 80
 
 
-def test_a_place_may_be_called_store(sharded):
-    client = connect(sharded.nodes[1])
+def test_a_place_may_be_called_store(shared):
+    client = connect(shared.nodes[1])
     client.call("GEOADD", IN_3, 13, 38, "store")
     near = "return redis.call('georadiusbymember', KEYS[1], 'store', 100, 'km')"
     assert answer(client, ["EVAL", near, 1, IN_3]) == [b"store"]
@@ -234,6 +235,7 @@ def test_decisions_do_not_pile_up_under_many_clients(cluster_of):
         assert {reply for replies in pool.map(write, range(100)) for reply in replies} == {b"OK"}
 
 
+@pytest.mark.long  # eighteen groups get their leaders one after the other
 def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(cluster_of):
     with cluster_of(3, groups=18) as cluster:
         cluster.wait_for_slots()
@@ -261,14 +263,14 @@ def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(clus
         cluster.wait(lambda: held() < before + 1_000_000, "the decisions are forgotten", 25)
 
 
-def test_waiting_and_listening_clients_follow_a_slot(sharded):
-    node, client = sharded.nodes[1], connect(sharded.nodes[2])
+def test_waiting_and_listening_clients_follow_a_slot(shared):
+    node, client = shared.nodes[1], connect(shared.nodes[2])
     node.call("CONFIG", "SET", "notify-keyspace-events", "EAn")
     events = Listener(node, "PSUBSCRIBE", "__keyevent@0__:*")
     events.next()
     popping = Listener(node, "BLPOP", "{b}queue", 0)
     reading = Listener(node, "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "0")
-    sharded.wait(lambda: b"blocked_clients:2" in node.call("INFO", "clients"), "both wait")
+    shared.wait(lambda: b"blocked_clients:2" in node.call("INFO", "clients"), "both wait")
     client.call("SET", IN_1, "moves")
     move(node, IN_1, 2)
     client.call("RPUSH", "{b}queue", "job")
@@ -284,8 +286,8 @@ def test_waiting_and_listening_clients_follow_a_slot(sharded):
                     (b"rename_to", b"a")]
 
 
-def test_a_flush_invalidates_once_for_each_group(sharded):
-    node = sharded.nodes[1]
+def test_a_flush_invalidates_once_for_each_group(shared):
+    node = shared.nodes[1]
     news = Listener(node, "CLIENT", "ID")
     client, reader = connect(node), connect(node)
     reader.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", news.next())
@@ -305,8 +307,8 @@ def test_a_flush_invalidates_once_for_each_group(sharded):
     assert flushes == 3
 
 
-def test_a_client_that_caches_hears_of_every_group(sharded):
-    node = sharded.nodes[1]
+def test_a_client_that_caches_hears_of_every_group(shared):
+    node = shared.nodes[1]
     news = Listener(node, "CLIENT", "ID")
     reader = connect(node)
     reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.next())
@@ -314,7 +316,7 @@ def test_a_client_that_caches_hears_of_every_group(sharded):
     news.next()
     for key in (IN_2, IN_1, IN_3, IN_1):
         reader.call("GET", key)
-        sharded.nodes[3].call("SET", key, "changed")
+        shared.nodes[3].call("SET", key, "changed")
         assert news.next()[2] == [key.encode()]
 
 

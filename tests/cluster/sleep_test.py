@@ -5,18 +5,18 @@ import time
 import urllib.request
 
 import pytest
-from shards_support import layout
+from shards_support import shards
 
 GROUPS = 200
 
 
 def leaders(node):
-    return [group["leader"] for group in layout(node)["groups"]]
+    return [group["leader"] for group in shards(node)["groups"]]
 
 
 def keys_at(node):
     """By its own replicas: asking for them wakes no group."""
-    return sum(group["keys"] for group in layout(node)["groups"])
+    return sum(group["keys"] for group in shards(node)["groups"])
 
 
 def messages_sent(node):
@@ -35,15 +35,16 @@ def await_sleep(cluster):
     cluster.wait(quiet, "the groups sleep", 60)
 
 
-@pytest.fixture
-def sleeping(cluster_of):
-    with cluster_of(3, groups=GROUPS) as cluster:
-        def spread():
-            seen = layout(cluster.nodes[1])
-            return len(seen["groups"]) == GROUPS and seen["slots_to_move"] == 0
-        cluster.wait(spread, "the slots are spread", 120)
-        await_sleep(cluster)
+@pytest.fixture(scope="module")
+def founded(cluster_of):
+    with cluster_of(3, groups=GROUPS) as cluster:  # which waits until the slots are spread
         yield cluster
+
+
+@pytest.fixture
+def sleeping(founded):
+    await_sleep(founded)
+    return founded
 
 
 def test_sleeping_groups_outlive_a_node_and_bring_it_up_to_date(sleeping):

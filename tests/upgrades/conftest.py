@@ -14,11 +14,15 @@ _fixtures = importlib.util.module_from_spec(_spec)
 _spec.loader.exec_module(_fixtures)
 
 pytest_addoption = _fixtures.pytest_addoption
-pytest_configure = _fixtures.pytest_configure
 binaries = _fixtures.binaries
 seed = _fixtures.seed
 
 from released import released_server  # noqa: E402
+
+
+def pytest_configure():
+    # Not divided by long_suite: all tests of this folder run, whatever the environment says.
+    _fixtures.exit_on_sigterm()
 
 
 @pytest.fixture(scope="session")
