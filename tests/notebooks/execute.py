@@ -45,13 +45,14 @@ def all_notebooks() -> list[Path]:
     return sorted(NOTEBOOKS.glob("*.ipynb"))
 
 
-def execute(path: Path, build: Path, folder: Path) -> Executed:
+def execute(path: Path, build: Path, folder: Path, patience: int = LONGEST) -> Executed:
     """Executes a notebook with the package of the build folder `build`, in the notebook's own
-    folder. `folder`: what the kernel needs is kept there, so that nobody's own settings count."""
+    folder. `folder`: what the kernel needs is kept there, so that nobody's own settings count.
+    `patience`: the seconds that a cell may take."""
     os.environ.update(environment(build, folder / "jupyter"), IPYTHONDIR=str(folder / "ipython"))
     os.environ.pop("MPLBACKEND", None)
     notebook = nbformat.read(path, as_version=4)
-    client = NotebookClient(notebook, timeout=LONGEST, kernel_name="python3", record_timing=True,
+    client = NotebookClient(notebook, timeout=patience, kernel_name="python3", record_timing=True,
                             resources={"metadata": {"path": str(path.parent)}})
     start, failure = time.monotonic(), ""
     try:

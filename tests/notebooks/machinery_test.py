@@ -1,4 +1,4 @@
-"""What the notebooks stand on: the kernel that they get, and how a failure is told."""
+"""What the notebooks stand on: their kernel, how a failure is told, how outputs are kept."""
 
 import subprocess
 import sys
@@ -6,9 +6,10 @@ from pathlib import Path
 
 import nbformat
 import pytest
-from execute import execute
+from execute import Executed, execute, figures
 from kernel import PYTHON, environment
 from pages import loaded
+from refresh import STAMP, local_traces, refresh, stamp, texts
 
 HERE = Path(__file__).parent
 
@@ -73,6 +74,70 @@ def test_the_command_leaves_copies_and_figures_and_goes_on_after_a_failure(
         assert "outputs" in (out / f"{name}.ipynb").read_text()
         assert "<html>" in (out / f"{name}.html").read_text()
     assert [figure.name for figure in (out / "good").iterdir()] == ["figure-01.png"]
+
+
+def test_a_refresh_keeps_tables_and_figures_and_not_how_long_they_took(written, build):
+    path = written("import synchrodb as sdb\ntest = sdb.Test(nodes=3, time_limit=3)\n"
+                   "run = test.simulate(seed=1)\nrun",
+                   "run.plot.roles();",
+                   "sdb.campaign(test, seeds=range(2), jobs=1)",
+                   "print(1, flush=True)\nprint(2)")
+    notebook = nbformat.read(path, as_version=4)
+    notebook.cells[2].metadata.tags = ["progress"]
+    nbformat.write(notebook, path)
+    assert refresh(path, build) == ""
+    kept = nbformat.read(path, as_version=4)
+    [verdict], _, [campaign], [printed] = (cell.outputs for cell in kept.cells)
+    assert "virtual time" in verdict.data["text/html"] and "simulated in" not in str(verdict)
+    assert all("2 seeds" in text and "seeds in" not in text for text in texts(campaign))
+    assert printed.text == "1\n2\n"
+    assert [len(figure) < 20_000 for figure in figures(kept)] == [True]
+    assert "execution" not in kept.cells[0].metadata
+    assert kept.metadata[STAMP] == stamp(kept)
+    kept.cells[3].source += "\nprint(3)"
+    assert kept.metadata[STAMP] != stamp(kept)
+
+
+@pytest.fixture
+def refreshed(written, build, monkeypatch):
+    """Refreshes a notebook of two cells, of which the second varies, as if they had printed what
+    is given. Gives what went wrong, and what the file shows then."""
+    path = written("simulated()", "real()")
+    notebook = nbformat.read(path, as_version=4)
+    notebook.cells[1].metadata.tags = ["varies"]
+    nbformat.write(notebook, path)
+
+    def again(*printed, failure="", force=False):
+        for cell, text in zip(notebook.cells, printed, strict=True):
+            cell.outputs = [nbformat.v4.new_output("stream", text=text)]
+        monkeypatch.setattr("refresh.execute", lambda *_: Executed(notebook, 0, failure))
+        told = refresh(path, build, force)
+        return told, [output.text for cell in nbformat.read(path, as_version=4).cells
+                      for output in cell.outputs]
+
+    return again
+
+
+def test_a_cell_that_varies_is_no_reason_to_write_a_notebook(refreshed):
+    assert refreshed("a", "1") == ("", ["a", "1"])
+    assert refreshed("a", "2") == ("", ["a", "1"])
+    assert refreshed("b", "3") == ("", ["b", "3"])
+    assert refreshed("b", "4", force=True) == ("", ["b", "4"])
+
+
+def test_a_notebook_that_fails_or_names_a_path_is_left_as_it_is(refreshed):
+    assert refreshed("a", "1", failure="cell 1") == ("cell 1", [])
+    told, shown = refreshed("a", "in /tmp/cluster-7")
+    assert "/tmp/cluster-7" in told and shown == []
+
+
+@pytest.mark.parametrize(("text", "local"), [
+    ("in /home/ann/data", True), ("<Line at 0x7f00ab>", True), ("2031-05-06T07:08:09Z", True),
+    ("build/release/bin", False), ("https://a.example/home/", False), ("at 3.5 s", False),
+])
+def test_traces_of_a_machine_or_a_moment_are_seen(text, local):
+    cell = nbformat.v4.new_code_cell(outputs=[nbformat.v4.new_output("stream", text=text)])
+    assert bool(local_traces(nbformat.v4.new_notebook(cells=[cell]))) == local
 
 
 @pytest.mark.parametrize(("html", "seen"), [
