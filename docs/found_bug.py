@@ -1,13 +1,15 @@
 #!/usr/bin/python3
 """Draws docs/found_bug.svg, the picture of the README: `make picture`.
 
-Three nodes, one client that adds to a counter, one partition, and a database into which a historical bug
-was planted. All that is written into the picture comes from the run.
+Three nodes, one client that adds to a counter, one partition, and a database into which a
+historical bug was planted. All that is written into the picture comes from the run.
 """
 
 import json
 import sys
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import matplotlib
 
@@ -18,9 +20,12 @@ import synchrodb as sdb  # noqa: E402
 HERE = Path(__file__).resolve().parent
 RED, GREY = "#b3261e", "#404040"
 
+#: When it began and ended, in seconds, and the completed event.
+Operation = tuple[float, float, dict[str, Any]]
 
-def operations(run):
-    """Of the client: when each began and ended, in seconds, and the completed event."""
+
+def operations(run: sdb.Run) -> Iterator[Operation]:
+    """Those of the client."""
     begun = {}
     for event in run.history:
         if event["type"] == "invoke":
@@ -29,12 +34,12 @@ def operations(run):
             yield begun[event["process"]], event["time"] / 1e9, event
 
 
-def jump(done, i):
+def jump(done: list[Operation], i: int) -> int:
     """By how much the counter grew with the operation."""
     return done[i][2]["result"] - done[i - 1][2]["result"]
 
 
-def main():
+def main() -> None:
     plan = sdb.Plan.from_json((HERE / "found_bug.json").read_text())
     run = sdb.simulate(plan)
     if run.violated != "linearizability":
@@ -51,8 +56,8 @@ def main():
             ax.hlines(lane, max(began, begin), min(ended, end), color=RED if i == wrong else GREY,
                       linewidth=5, zorder=4)
     began, ended, event = done[wrong]
-    ax.annotate(f"The counter is {done[wrong - 1][2]['result']}. The client adds {event['value']}, asks "
-                f"again, and is answered {event['result']}.",
+    ax.annotate(f"The counter is {done[wrong - 1][2]['result']}. The client adds "
+                f"{event['value']}, asks again, and is answered {event['result']}.",
                 ((began + ended) / 2, lane + 0.35), color=RED, ha="center", va="center", fontsize=9)
     ax.set_title(f"{plan.defect}, brought out by {fault}", loc="left", pad=20, weight="bold")
     ax.set_ylim(lane + 0.6, -0.9)
