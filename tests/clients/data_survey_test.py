@@ -20,7 +20,7 @@ from support import long, main
 from wire import resp_request
 
 SEED = 20242
-TRIES_PER_OPTION = 100  # for one that the random cases have missed
+TRIES_PER_OPTION = 1000  # for one that the random cases have missed
 
 # Their answer is up to chance or to Redis' hash function.
 RANDOM = {"hrandfield", "srandmember", "zrandmember", "spop", "randomkey"}

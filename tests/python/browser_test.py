@@ -37,28 +37,43 @@ def browser():
     driver.quit()
 
 
-@pytest.fixture(scope="module")
-def run():
-    """A minute of five nodes: more than 50,000 messages."""
-    return sdb.Test(nodes=5, workload=sdb.workloads.cas_register(keys=8, rate=200), time_limit=60,
-                    nemesis=sdb.nemesis.partition("ring", every=8, lasting=3)
+def five_nodes(seconds, rate):
+    return sdb.Test(nodes=5, workload=sdb.workloads.cas_register(keys=8, rate=rate),
+                    time_limit=seconds, nemesis=sdb.nemesis.partition("ring", every=8, lasting=3)
                     + sdb.nemesis.crash(every=7)).simulate(7)
 
 
 @pytest.fixture(scope="module")
-def pages(run, tmp_path_factory):
+def run():
+    """A few thousand messages: without a graphics card, each frame of more is expensive."""
+    return five_nodes(seconds=30, rate=10)
+
+
+@pytest.fixture(scope="module")
+def large_run():
+    """More than 50,000 messages."""
+    return five_nodes(seconds=60, rate=200)
+
+
+@pytest.fixture(scope="module")
+def pages(run, large_run, tmp_path_factory):
     folder = tmp_path_factory.mktemp("pages")
     run.spacetime_html(folder / "run.html")
+    large_run.spacetime_html(folder / "large.html")
     return folder
+
+
+def show(browser, page):
+    browser.get("about:blank")
+    browser.get(page.as_uri() + "#t=0,100")
+    wait(browser)
+    return browser
 
 
 @pytest.fixture
 def shown(browser, pages):
     """The page of the run, all of it in view."""
-    browser.get("about:blank")
-    browser.get((pages / "run.html").as_uri() + "#t=0,100")
-    wait(browser)
-    return browser
+    return show(browser, pages / "run.html")
 
 
 @pytest.fixture(autouse=True)
@@ -101,8 +116,9 @@ def canvas(browser):
     return browser.find_element(By.ID, "picture")
 
 
-def test_all_messages_are_there(shown, run):
-    total, lost = len(run.messages), int((run.messages["lost"] >= 0).sum())
+def test_all_messages_are_there(browser, pages, large_run):
+    shown = show(browser, pages / "large.html")
+    total, lost = len(large_run.messages), int((large_run.messages["lost"] >= 0).sum())
     assert total > 50_000
     assert status(shown) == (total, total, lost)
     assert "one in" in shown.find_element(By.ID, "status").text
@@ -243,7 +259,8 @@ def test_pointing_at_a_message_tells_of_it(shown, run):
     assert f"n{table['from'][lost]} →" in tip and str(table["why"][lost]) in tip
 
 
-def test_tens_of_thousands_of_messages_stay_fluid(shown):
+def test_tens_of_thousands_of_messages_stay_fluid(browser, pages):
+    shown = show(browser, pages / "large.html")
     took = shown.execute_script("""
         const times = [];
         for (let i = 0; i < 12; ++i) {

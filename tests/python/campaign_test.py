@@ -72,12 +72,12 @@ def test_a_python_workload_that_only_this_program_knows(python, tmp_path):
 
 def test_what_dies_or_hangs_is_a_failing_seed_and_what_raises_an_error():
     fatal = Fatal(**{f.name: getattr(TEST, f.name) for f in dataclasses.fields(TEST)})
-    done = sdb.campaign(fatal, range(12), jobs=2, watchdog=2)
+    done = sdb.campaign(fatal, range(12), jobs=2, watchdog=6)  # a worker's start counts too
     assert [result.seed for result in done] == list(range(12))
     assert {result.seed: result.violated for result in done.failures} == {
         3: "crash", 5: "crash"}
     by_seed = {result.seed: result.detail for result in [*done.failures, *done.errors]}
-    assert "SIGSEGV" in by_seed[3] and "2 s" in by_seed[5]
+    assert "SIGSEGV" in by_seed[3] and "6 s" in by_seed[5]
     assert "a defect of the test's own" in by_seed[6]
     assert done.violated == {"crash": 2} and [each.seed for each in done.errors] == [6]
     assert done.rate("crash").count == 2
@@ -135,7 +135,7 @@ def test_a_file_is_continued(tmp_path):
 
 def test_ctrl_c_keeps_what_was_done_and_leaves_no_process(tmp_path, eventually):
     out = tmp_path / "rows.jsonl"
-    slow = sdb.PlanShape(nodes=5, time=500)
+    slow = sdb.PlanShape(nodes=5, time=50)
 
     def interrupt():
         try:

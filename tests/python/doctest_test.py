@@ -14,9 +14,13 @@ MODULES = sorted(
     module.name for module in pkgutil.walk_packages(synchrodb.__path__, "synchrodb.")
     if not module.name.endswith(("._core", ".__main__"))
 )
+#: Modules whose examples search and shrink for many seconds.
+LONG = {"synchrodb.machines"}
 
 
-@pytest.mark.parametrize("name", ["synchrodb", *MODULES])
+@pytest.mark.parametrize("name", [
+    pytest.param(name, marks=pytest.mark.long if name in LONG else ())
+    for name in ("synchrodb", *MODULES)])
 def test_examples(name):
     module = importlib.import_module(name)
     assert module.__doc__, f"{name} says nothing"

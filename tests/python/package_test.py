@@ -30,6 +30,7 @@ def test_the_stub_names_what_the_module_has(module):
         assert set(re.findall(r"    def ([a-z]\w*)", body)) == members, name
 
 
+@pytest.mark.long  # typing_test.py runs mypy in the gate
 def test_the_stub_type_checks(tmp_path):
     if shutil.which("mypy") is None:
         pytest.skip("needs mypy")
@@ -44,6 +45,7 @@ def test_the_stub_type_checks(tmp_path):
     assert done.returncode == 0, done.stdout
 
 
+@pytest.mark.long  # builds a wheel
 def test_pip_installs_it_offline(tmp_path):
     # Not the tree itself: building a package leaves files in it.
     tree = tmp_path / "tree"

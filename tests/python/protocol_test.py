@@ -64,7 +64,8 @@ def test_a_broken_paxos_is_convicted_where_the_true_one_is_not(broken):
 
 
 def test_the_primary_backup_is_convicted_and_without_faults_it_is_not():
-    assert "linearizability" in verdicts(PrimaryBackup, Clients(), faults=["partition", "crash"])
+    assert any("linearizability" in verdicts(PrimaryBackup, Clients(), seeds=[seed],
+                                             faults=["partition", "crash"]) for seed in SEEDS)
     assert verdicts(PrimaryBackup, Clients(), seeds=range(5), faults=["none"]) == []
 
 

@@ -37,8 +37,15 @@ def cluster():
         yield made
 
 
-def test_the_groups_have_their_slots_once_it_has_started(cluster):
-    sizes = [sum(last - first + 1 for first, last in each["slots"]) for each in cluster.groups()]
+@pytest.fixture(scope="module")
+def shared():
+    """For the tests that inject no faults and move no slots."""
+    with sdb.LocalCluster(3, options=OPTIONS) as made:
+        yield made
+
+
+def test_the_groups_have_their_slots_once_it_has_started(shared):
+    sizes = [sum(last - first + 1 for first, last in each["slots"]) for each in shared.groups()]
     assert sorted(sizes) == [5461, 5461, 5462]
 
 
@@ -77,28 +84,28 @@ def test_a_node_is_level_only_once_it_is_in_every_group(cluster):
     assert cluster.nodes[slow].status()["groups"][1]["applied"] >= goal
 
 
-def test_a_watch_tells_the_group_of_each_change(cluster):
-    with client_of(cluster) as client:
+def test_a_watch_tells_the_group_of_each_change(shared):
+    with client_of(shared) as client:
         watch = client.watch("")
         for group, key in KEY_OF_GROUP.items():
             client.put(key, "1")
             assert (watch.next(10).key, watch.group) == (key.encode(), group)
 
 
-def test_a_fault_may_strike_the_leader_of_any_group(cluster):
-    wait_until_leaders_are_spread(cluster)
+def test_a_fault_may_strike_the_leader_of_any_group(shared):
+    wait_until_leaders_are_spread(shared)
     plan = sdb.Test(nodes=3, nemesis=sdb.nemesis.crash(at=1, targets="leader")).plan(1)
-    nemesis = RealNemesis(cluster, plan, lambda *_: None)
+    nemesis = RealNemesis(shared, plan, lambda *_: None)
     try:
         assert {nemesis._victims(plan.faults[0])[0] for _ in range(20)} == {1, 2, 3}
     finally:
         nemesis.close()
 
 
-def test_a_drawn_move_mostly_begins_at_a_key(cluster):
-    node = cluster.nodes[cluster.leader()]
+def test_a_drawn_move_mostly_begins_at_a_key(shared):
+    node = shared.nodes[shared.leader()]
     assert node.call("FLUSHALL") == "OK"
-    nemesis = RealNemesis(cluster, sdb.Test(nodes=3).plan(1), lambda *_: None)
+    nemesis = RealNemesis(shared, sdb.Test(nodes=3).plan(1), lambda *_: None)
     try:
         assert len({nemesis._draw_slot(node.id) for _ in range(10)}) == 10
         assert node.call("SET", "a", "1") == "OK"

@@ -187,7 +187,7 @@ def test_other_threads_go_on_during_a_run():
     thread = threading.Thread(target=tick)
     thread.start()
     began = time.monotonic()
-    sdb.simulate(plan_of(3, time=3_000))
+    sdb.simulate(plan_of(3, time=300))
     took = time.monotonic() - began
     stop.set()
     thread.join()
@@ -214,9 +214,10 @@ def test_importing_is_quick_and_imports_nothing_heavy():
     assert loaded == [] and float(seconds) < 0.3
 
 
-def test_python_adds_little():
+@pytest.mark.parametrize("seconds", [400, pytest.param(2_000, marks=pytest.mark.long)])
+def test_python_adds_little(seconds):
     """Only a loose bound here; tests/bench/python_overhead.py measures."""
-    plan = plan_of(3, time=2_000)
+    plan = plan_of(3, time=seconds)
     began = time.monotonic()
     run = sdb.simulate(plan)
     whole = time.monotonic() - began

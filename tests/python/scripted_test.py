@@ -145,7 +145,8 @@ class SwappingRegister(workloads.cas_register):
     (DoubleCounter(), "counter"),
     (FracturedRegister(rate=400, groups=1), "unfractured"),
     (SwappingRegister(scripted=True), "linearizability"),
-    (FracturedLists(rate=400, keys=2), "strict-serializable"),
+    (FracturedLists(rate=50, keys=2), "strict-serializable"),
+    pytest.param(FracturedLists(rate=400, keys=2), "strict-serializable", marks=pytest.mark.long),
     (workloads.monotonic(consistency="stale", rate=400), "monotonic"),
 ])
 def test_a_broken_client_is_convicted(workload, property):

@@ -77,6 +77,7 @@ def stale_reads(consistency="stale"):
         workload=Readers(keys=2, rate=150, clients=6, consistency=consistency, scripted=True))
 
 
+@pytest.mark.long
 def test_stale_reads_are_convicted_in_both(tmp_path):
     test = stale_reads()
     simulated, real = both(test, tmp_path / "run")
@@ -90,6 +91,7 @@ def test_stale_reads_are_convicted_in_both(tmp_path):
     assert sdb.check(real.history, model="register", dialect="jepsen-log").valid is False
 
 
+@pytest.mark.long
 def test_the_same_reads_asked_properly_are_not(tmp_path):
     """Otherwise the conviction would prove nothing."""
     test = stale_reads("linearizable")

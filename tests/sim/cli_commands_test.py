@@ -16,6 +16,9 @@ import tempfile
 import time
 import unittest
 
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import long_suite  # noqa: E402
+
 SIM = ""
 SHORT = ["--time", "2s", "--rate", "20"]
 RUN_FIELDS = {
@@ -269,6 +272,7 @@ class Campaign(CliTest):
         self.refused("made with other flags", "campaign", "--seeds", "0..4", "--time", "3s",
                      "--out", out, "--resume")
 
+    @long_suite.long
     def test_ctrl_z_for_longer_than_the_watchdog_convicts_no_seed(self):
         process = subprocess.Popen(
             [SIM, "campaign", "--seeds", "0..40", "--jobs", "2", "--watchdog", "5", "--json", "--quiet",
@@ -487,4 +491,4 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     SIM = os.path.abspath(sys.argv.pop(1))
-    unittest.main()
+    long_suite.main()
