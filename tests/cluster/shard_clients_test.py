@@ -254,4 +254,4 @@ def test_the_keys_of_a_slot_are_those_of_the_selected_database(shared):
     client.call("SET", "{a}second", 1)
     slot = client.call("CLUSTER", "KEYSLOT", "a")
     shared.wait(lambda: client.call("CLUSTER", "GETKEYSINSLOT", slot, 9) == [b"{a}second"],
-                 "the node has the key", 10)
+                "the node has the key", 10)
