@@ -16,7 +16,7 @@ from common import (Findings, Settings, Table, answered, elections, leave, longe
 
 #: Of each run, seconds: the partition begins and ends.
 BEGIN, END, TIME = 10.0, 40.0, 60.0
-QUICK_SEEDS, SEEDS = 5, 100
+QUICK_SEEDS, MEDIUM_SEEDS, SEEDS = 5, 10, 100
 
 #: Name, what it is, its nemesis.
 KINDS = {
@@ -69,31 +69,30 @@ def trial(given: tuple[str, str, int]) -> Seen:
 
 
 def draw(figure: Any, found: dict[tuple[str, str], list[Seen]]) -> None:
-    """A pair of box plots a kind: the share that was answered."""
+    """A pair of bars a kind: the share that was answered, and a dot for each run."""
     from synchrodb.plot import COLOURS
 
     axes = figure.subplots()
     for shift, (engine, colour) in enumerate(zip(ENGINES, ("blue", "orange"), strict=True)):
-        boxes = axes.boxplot(
-            [[100 * each.available for each in found[kind, engine]] for kind in KINDS],
-            positions=[place + 0.36 * shift - 0.18 for place in range(len(KINDS))], vert=False,
-            widths=0.3, patch_artist=True, whis=(5, 95), flierprops={"markersize": 2},
-            medianprops={"color": "black"})
-        for box in boxes["boxes"]:
-            box.set_facecolor(COLOURS[colour])
-            box.set_alpha(0.6)
-        axes.plot([], [], "s", color=COLOURS[colour], alpha=0.6, label=engine)
+        places = [place + 0.4 * shift - 0.2 for place in range(len(KINDS))]
+        means = [100 * mean(found[kind, engine], "available") for kind in KINDS]
+        axes.barh(places, means, 0.38, color=COLOURS[colour], alpha=0.6, label=engine)
+        for place, kind, share in zip(places, KINDS, means, strict=True):
+            shares = [100 * each.available for each in found[kind, engine]]
+            axes.plot(shares, [place] * len(shares), ".", color="black", markersize=3)
+            axes.text(107, place, f"{share:.1f}", ha="right", va="center", fontsize=8)
     axes.set_yticks(range(len(KINDS)), list(KINDS))
-    axes.invert_yaxis()
+    axes.set_ylim(len(KINDS) - 0.4, -0.6)
+    axes.set_xlim(-1, 108)
     axes.grid(False, axis="y")
     axes.set_xlabel(f"operations answered within {1:g} s, in 30 s of partition (%)")
-    axes.set_title("Availability in partitions (boxes: quarters; whiskers: 5 % and 95 %)")
-    axes.legend(loc="upper left")
+    axes.set_title("Availability in partitions (bars: means; dots: runs)")
+    axes.legend(loc="upper center", bbox_to_anchor=(0.5, -0.1), ncols=2)
 
 
 def experiment(settings: Settings) -> Findings:
     """Each kind, both engines."""
-    seeds = range(QUICK_SEEDS if settings.quick else SEEDS)
+    seeds = range(settings.sized(QUICK_SEEDS, MEDIUM_SEEDS, SEEDS))
     table = Table(("partition", "engine", "runs", "answered in 1 s (%)", "worst run (%)",
                    "longest gap (s)", "worst gap (s)", "leaders", "violations"),
                   title="In 30 seconds of partition (means)")
@@ -110,7 +109,7 @@ def experiment(settings: Settings) -> Findings:
               f"Worst is {worst!r}: {left[worst]:.0f} % of the operations are answered within a "
               f"second.")
     return Findings({"availability": table}, answer, lambda figure: draw(figure, found),
-                    (8.0, 5.4))
+                    (8.0, 5.0))
 
 
 def main() -> Any:

@@ -19,11 +19,13 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import synchrodb as sdb
 
 USAGE, FAILED, INTERRUPTED = 2, 4, 130
+
+_T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
@@ -34,6 +36,11 @@ class Settings:
     out: Path | None
     jobs: int
     more: argparse.Namespace
+    medium: bool = False
+
+    def sized(self, quick: _T, medium: _T, full: _T) -> _T:
+        """The one of the three that goes with the size that was asked for."""
+        return quick if self.quick else medium if self.medium else full
 
 
 @dataclass
@@ -223,7 +230,8 @@ def spread_pairs(function: Callable[[Any], Any], ones: Iterable[Any], others: Se
 # ---- The command line.
 
 
-def _jobs(text: str) -> int:
+def processes(text: str) -> int:
+    """The value of `--jobs`."""
     try:
         number = int(text)
     except ValueError:
@@ -244,11 +252,14 @@ def command_line(doc: str) -> argparse.ArgumentParser:
     """The options that every experiment has; its file's words are the description."""
     parser = argparse.ArgumentParser(
         description=doc, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quick", action="store_true",
-                        help="fewer runs: seconds rather than minutes")
+    size = parser.add_mutually_exclusive_group()
+    size.add_argument("--quick", action="store_true",
+                      help="fewer runs: seconds rather than minutes")
+    size.add_argument("--medium", action="store_true",
+                      help="the runs of the README's figure: about a minute")
     parser.add_argument("--out", metavar="FOLDER", type=_folder,
                         help="writes figure (PNG, SVG) and tables (CSV, JSON) there")
-    parser.add_argument("--jobs", metavar="N", type=_jobs,
+    parser.add_argument("--jobs", metavar="N", type=processes,
                         default=len(os.sched_getaffinity(0)), help="processes [one a core]")
     return parser
 
@@ -258,7 +269,7 @@ def play(name: str, doc: str, experiment: Callable[[Settings], Findings],
     """Reads the command line, does the experiment, shows what it found. Gives its runs, or an exit
     code."""
     asked = (parser or command_line(doc)).parse_args()
-    settings = Settings(asked.quick, asked.out, asked.jobs, asked)
+    settings = Settings(asked.quick, asked.out, asked.jobs, asked, asked.medium)
     print(doc.strip().splitlines()[0], flush=True)
     try:
         if settings.out is not None:
@@ -278,20 +289,25 @@ def play(name: str, doc: str, experiment: Callable[[Settings], Findings],
     return findings.runs or 0
 
 
-def _write(name: str, findings: Findings, folder: Path) -> None:
+def save_figure(findings: Findings, *files: Any, **how: Any) -> None:
+    """Draws the figure, and saves it to each file; `how` is for matplotlib's `savefig`."""
     from matplotlib import style
     from matplotlib.backends.backend_agg import FigureCanvasAgg
     from matplotlib.figure import Figure
     from synchrodb.plot import STYLE
 
-    for file, table in findings.tables.items():
-        table.write(folder, file)
     with style.context(STYLE):
         figure = Figure(figsize=findings.size, layout="constrained")
         FigureCanvasAgg(figure)
         findings.draw(figure)
-        for kind in ("png", "svg"):
-            figure.savefig(folder / f"{name}.{kind}")
+        for file in files:
+            figure.savefig(file, **how)
+
+
+def _write(name: str, findings: Findings, folder: Path) -> None:
+    for file, table in findings.tables.items():
+        table.write(folder, file)
+    save_figure(findings, folder / f"{name}.png", folder / f"{name}.svg")
     print(f"written to {folder}/: {name}.png, {name}.svg, "
           + ", ".join(f"{file}.csv, {file}.json" for file in findings.tables))
 

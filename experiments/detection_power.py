@@ -35,7 +35,7 @@ DEFECTS = (
     "membership-without-own-term", "older-snapshot-overwrites-log", "duplicate-command-applied",
     "torn-tail-accepted")
 QUICK_DEFECTS = ("vote-not-persisted", "duplicate-command-applied")
-QUICK_SEEDS = 12
+QUICK_SEEDS, MEDIUM_SEEDS = 12, 20
 
 _HERE = Path(__file__).resolve().parent
 _BINARY = _HERE.parent / "build/defects/bin/synchrodb-sim"
@@ -97,8 +97,8 @@ def convictions(binary: Path, cell: Cell, seeds: range, jobs: int) -> int:
 
 def rate_of(binary: Path, cell: Cell, settings: Settings) -> sdb.Rate:
     """Of one cell."""
-    if settings.quick:
-        seeds = range(FIRST_SEED, FIRST_SEED + QUICK_SEEDS)
+    if settings.quick or settings.medium:
+        seeds = range(FIRST_SEED, FIRST_SEED + (QUICK_SEEDS if settings.quick else MEDIUM_SEEDS))
         return sdb.Rate.of(convictions(binary, cell, seeds, settings.jobs), len(seeds))
     count = total = 0
     while count < ENOUGH and total < MOST_SEEDS:
@@ -165,15 +165,16 @@ def experiment(settings: Settings) -> Findings:
 
 def _answer(found: dict[Cell, sdb.Rate]) -> str:
     """How many defects each way finds, and how often over all of them."""
-    said = []
-    for swarm in SWARM:
-        for strategy in STRATEGIES:
-            rates = [rate for cell, rate in found.items()
-                     if (cell.swarm, cell.strategy) == (swarm, strategy)]
-            share = 100 * sum(rate.value for rate in rates) / len(rates)
-            said.append(f"{strategy} with swarm {swarm} {sum(bool(r.count) for r in rates)} of "
-                        f"{len(rates)} ({share:.0f} % of the seeds on average)")
-    return "Defects found: " + ", ".join(said) + "."
+    def way(swarm: str, strategy: str) -> str:
+        rates = [rate for cell, rate in found.items()
+                 if (cell.swarm, cell.strategy) == (swarm, strategy)]
+        share = 100 * sum(rate.value for rate in rates) / len(rates)
+        return f"{strategy} {sum(bool(rate.count) for rate in rates)} ({share:.0f} %)"
+
+    said = [f"swarm {swarm}: " + ", ".join(way(swarm, strategy) for strategy in STRATEGIES)
+            for swarm in SWARM]
+    return (f"Defects found, of {len({cell.defect for cell in found})}, and the mean share of the "
+            f"seeds that convict. With {'; with '.join(said)}.")
 
 
 def defects_command_line(doc: str) -> Any:

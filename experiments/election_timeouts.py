@@ -40,6 +40,7 @@ LEAST_MESSAGE_MS = 0.1
 SYNCHRONISED_MESSAGE_MS = 0.1
 
 QUICK_TRIALS, TRIALS, TRIALS_WITHOUT_RANDOMNESS = 200, 1_000, 100
+MEDIUM_TRIALS = 200
 
 
 class Line(NamedTuple):
@@ -264,12 +265,13 @@ def experiment(settings: Settings) -> Findings:
     times: dict[Line, list[float]] = {}
     spoiled: dict[Line, int] = {}
     for line in LINES:
-        count = (QUICK_TRIALS if settings.quick else TRIALS_WITHOUT_RANDOMNESS
-                 if line == WITHOUT_RANDOMNESS else TRIALS)
+        count = settings.sized(QUICK_TRIALS, MEDIUM_TRIALS, TRIALS)
+        if line == WITHOUT_RANDOMNESS and not settings.quick:
+            count = TRIALS_WITHOUT_RANDOMNESS
         done = spread(trial, [(line, number) for number in range(count)], settings.jobs, line.name)
         times[line] = [each.downtime for each in done if not each.spoiled]
         spoiled[line] = sum(each.spoiled for each in done)
-    stated = stated_table(times, settings.quick)
+    stated = stated_table(times, settings.quick or settings.medium)
     plot = plot_table(times)
     words = max(abs(row[-1]) for row in stated.rows if row[-1] is not None)
     lines = [abs(cell) for row in plot.rows

@@ -19,10 +19,11 @@ from typing import Any
 from common import Findings, Progress, Settings, Table, leave, play
 from detection_power import chosen_defects, defects_command_line
 
-FIRST_SEED, RUNS, QUICK_RUNS = 100_000, 256, 32
+FIRST_SEED, RUNS, MEDIUM_RUNS, QUICK_RUNS = 100_000, 256, 64, 32
 BLOCK = 32
-DEFECTS = ("membership-without-own-term", "lease-ignores-clock-drift", "older-snapshot-overwrites-log",
-           "joint-elects-across-halves", "old-write-vouches-for-new", "truncated-configuration-kept")
+DEFECTS = (
+    "membership-without-own-term", "lease-ignores-clock-drift", "older-snapshot-overwrites-log",
+    "joint-elects-across-halves", "old-write-vouches-for-new", "truncated-configuration-kept")
 
 #: Runs to the first conviction, by the swarm and by the search; None: there was none.
 Race = tuple[int | None, int | None]
@@ -65,7 +66,8 @@ def draw(figure: Any, races: dict[str, Race], most: int) -> None:
     for way, (label, colour) in enumerate((("swarm", "blue"), ("guided", "orange"))):
         runs = [race[way] for race in races.values()]
         bars = axes.barh([place + 0.4 * way - 0.2 for place in range(len(runs))],
-                         [count or most for count in runs], 0.38, color=COLOURS[colour], label=label)
+                         [count or most for count in runs], 0.38, color=COLOURS[colour],
+                         label=label)
         axes.bar_label(bars, [str(count or "not found") for count in runs], padding=3, fontsize=8)
     axes.set_yticks(range(len(races)), list(races))
     axes.invert_yaxis()
@@ -88,7 +90,7 @@ def answer(races: dict[str, Race], most: int) -> str:
 def experiment(settings: Settings) -> Findings:
     """Each defect, both ways."""
     defects = chosen_defects(settings, DEFECTS)
-    seeds = range(FIRST_SEED, FIRST_SEED + (QUICK_RUNS if settings.quick else RUNS))
+    seeds = range(FIRST_SEED, FIRST_SEED + settings.sized(QUICK_RUNS, MEDIUM_RUNS, RUNS))
     races: dict[str, Race] = {}
     table = Table(("defect", "swarm", "guided"), title="Runs to the first conviction")
     with Progress("defects", len(defects)) as progress:

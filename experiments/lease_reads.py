@@ -34,6 +34,7 @@ TIMEOUT_MS, SPREAD_MS, HEARTBEAT_MS = 800, 40, 80
 #: The leader's clock is so many parts per million slow.
 DRIFTS = (0, 1_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000)
 QUICK_DRIFTS = (0, 10_000, 100_000)
+MEDIUM_DRIFTS = (0, 10_000, 50_000, 100_000, 200_000)
 #: The leader's wall clock is so many ms slow, and claims to be right.
 OFFSETS_MS = (0, 100, 400, 800, 1_200)
 QUICK_OFFSETS_MS = (0, 800)
@@ -41,7 +42,7 @@ QUICK_OFFSETS_MS = (0, 800)
 LOG_LEASE_MS = 1_600
 #: What is assumed on drift unless an experiment says otherwise, ppm.
 STANDARD_BOUND = 500
-QUICK_SEEDS, SEEDS = 25, 400
+QUICK_SEEDS, MEDIUM_SEEDS, SEEDS = 25, 40, 400
 
 _CLASSICAL, _LOG = 2, 1
 #: What the oracle says of reads beyond a lease; of these, runs shall show what comes of them.
@@ -138,7 +139,7 @@ class Point(NamedTuple):
 
 def point_of(case: Case, settings: Settings) -> Point:
     """All episodes of a case."""
-    seeds = range(QUICK_SEEDS if settings.quick else SEEDS)
+    seeds = range(settings.sized(QUICK_SEEDS, MEDIUM_SEEDS, SEEDS))
     seen = spread(trial, [(case, seed) for seed in seeds], settings.jobs,
                   f"{case.drift:,} ppm, {case.offset:,} ms")
     return Point(sdb.Rate.of(sum(each.beyond > 0 for each in seen), len(seen)),
@@ -148,8 +149,8 @@ def point_of(case: Case, settings: Settings) -> Point:
 
 def series(settings: Settings) -> dict[str, list[tuple[int, Point]]]:
     """Points by the name of their curve: how wrong the clock was, how often it showed."""
-    drifts = QUICK_DRIFTS if settings.quick else DRIFTS
-    offsets = QUICK_OFFSETS_MS if settings.quick else OFFSETS_MS
+    drifts = settings.sized(QUICK_DRIFTS, MEDIUM_DRIFTS, DRIFTS)
+    offsets = settings.sized(QUICK_OFFSETS_MS, QUICK_OFFSETS_MS, OFFSETS_MS)
     return {
         "classical lease, bound ignored": [
             (drift, point_of(Case(_CLASSICAL, 0, drift), settings)) for drift in drifts],

@@ -26,7 +26,7 @@ from common import (Findings, Settings, Table, answered, elections, leave, mean,
 #: Of each run, seconds: the partition begins and ends.
 BEGIN, END, TIME = 10.0, 40.0, 60.0
 RATE = 100.0
-QUICK_SEEDS, SEEDS = 12, 200
+QUICK_SEEDS, MEDIUM_SEEDS, SEEDS = 12, 20, 200
 
 MODES = {
     "neither": {"pre-vote": 0, "check-quorum": 0},
@@ -86,7 +86,7 @@ def draw(figure: Any, runs: dict[str, sdb.Run]) -> None:
     """Terms over time, of one run a mode."""
     from synchrodb.plot import COLOURS
 
-    all_axes = figure.subplots(len(runs), 1, sharex=True)
+    all_axes = figure.subplots(len(runs), 1, sharex=True, sharey=True)
     for axes, (mode, run) in zip(all_axes, runs.items(), strict=True):
         samples = run.sampled(0.1)
         axes.axvspan(BEGIN, END, color=COLOURS["orange"], alpha=0.15, linewidth=0)
@@ -110,7 +110,7 @@ def draw(figure: Any, runs: dict[str, sdb.Run]) -> None:
 
 def experiment(settings: Settings) -> Findings:
     """All modes."""
-    seeds = range(QUICK_SEEDS if settings.quick else SEEDS)
+    seeds = range(settings.sized(QUICK_SEEDS, MEDIUM_SEEDS, SEEDS))
     table = Table(("bridge", "mode", "runs", "answered in 1 s (%)", "worst run (%)",
                    "without leader (%)", "leaders", "terms", "violations"),
                   title="Means of 30 seconds in which one follower does not reach the leader")
@@ -126,7 +126,7 @@ def experiment(settings: Settings) -> Findings:
               f"{100 * mean(bad, 'available'):.1f} % are answered in time.")
     runs = {mode: test_of(mode, "patient").simulate(seed=0) for mode in MODES}
     return Findings({"partial_partition": table}, answer, lambda figure: draw(figure, runs),
-                    (8.0, 7.6), list(runs.values()))
+                    (8.0, 5.2), list(runs.values()))
 
 
 def main() -> Any:

@@ -19,11 +19,11 @@ from common import Findings, Settings, Table, leave, play, spread
 #: Some twenty times a real core's, so that few operations saturate a node.
 COSTS = {"work-ns-per-request": 300_000, "work-ns-per-message": 100_000,
          "work-ns-per-entry": 40_000}
-NODES, QUICK_NODES = (3, 5, 9, 15, 30), (3, 9)
+NODES, MEDIUM_NODES, QUICK_NODES = (3, 5, 9, 15, 30), (3, 5, 9), (3, 9)
 GROUPS, QUICK_GROUPS = (1, 3, 5, 9, 15), (1, 3)
 #: The mean time between two moves, ms; 0: no slot moves.
 MOVES_MS, QUICK_MOVES_MS = (0, 1_000, 200, 50), (0, 50)
-SEEDS, QUICK_SEEDS = 3, 1
+SEEDS, MEDIUM_SEEDS, QUICK_SEEDS = 3, 1, 1
 #: Seconds from which on the groups are founded and their leaders spread, and for which it measures.
 SETTLED, QUICK_SETTLED, MEASURED = 20, 6, 3
 
@@ -74,7 +74,7 @@ def trial(case: Case) -> Service:
 
 def measure(cases: list[Case], settings: Settings, label: str) -> list[Service]:
     """Each case with all seeds together."""
-    seeds = QUICK_SEEDS if settings.quick else SEEDS
+    seeds = settings.sized(QUICK_SEEDS, MEDIUM_SEEDS, SEEDS)
     runs = spread(trial, [case._replace(seed=seed) for case in cases for seed in range(seeds)],
                   settings.jobs, label)
     return [Service([ms for run in runs[at:at + seeds] for ms in run.latencies_ms],
@@ -86,7 +86,7 @@ def throughput(settings: Settings) -> Table:
     """Up to one group a node."""
     quick = settings.quick
     cases = [Case(nodes, groups, True, 0, QUICK_SETTLED if quick else SETTLED, 0)
-             for nodes in (QUICK_NODES if quick else NODES)
+             for nodes in settings.sized(QUICK_NODES, MEDIUM_NODES, NODES)
              for groups in (QUICK_GROUPS if quick else GROUPS) if groups <= nodes]
     table = Table(("nodes", "groups", "ratio", "median ms", "unanswered"), digits=2,
                   title="Writes a second, as a ratio to three nodes with one group")

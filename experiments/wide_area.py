@@ -202,6 +202,7 @@ def draw(figure: Any, rows: list[dict[str, Any]]) -> None:
                   label=f"{kind}, simulated (median)")
     axes.set_yticks(places, names)
     axes.invert_yaxis()
+    axes.set_xlim(left=-3)  # lease reads take next to nothing
     axes.grid(False, axis="y")
     axes.set_xlabel("latency of a client beside the leader (ms)")
     axes.set_title("Commits over a wide area, by the leader's region")

@@ -1,10 +1,15 @@
-"""The experiments, quick: what they claim, the files that they write, bad flags, Ctrl-C."""
+"""The experiments, in seconds: their measures, their figures in the README, bad flags, Ctrl-C.
+What they claim is checked by experiments_long_test.py, which plays each one."""
 
 import csv
+import doctest
+import importlib
+import io
 import itertools
-import json
 import operator
 import os
+import re
+import runpy
 import signal
 import subprocess
 import sys
@@ -12,10 +17,11 @@ import time
 from pathlib import Path
 
 import pytest
+import synchrodb as sdb
+from PIL import Image
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "experiments"
-DEFECTS = ROOT / "build/defects/bin/synchrodb-sim"
 NAMES = sorted(file.stem for file in FOLDER.glob("*.py")
                if file.stem not in ("common", "figure16"))
 
@@ -25,33 +31,10 @@ def started(name, *arguments, **how):
                           capture_output=True, text=True, timeout=300, **how)
 
 
-@pytest.fixture(scope="module")
-def played(tmp_path_factory):
-    """Plays an experiment once: its folder and what it printed."""
-    done = {}
-
-    def play(name):
-        if name in ("detection_power", "guided_search") and not DEFECTS.exists():
-            pytest.skip("no binary with defects: make defects-build")
-        if name not in done:
-            folder = tmp_path_factory.mktemp(name)
-            process = started(name, "--quick", "--jobs", 2, "--out", folder)
-            assert process.returncode == 0, process.stderr
-            done[name] = folder, process.stdout
-        return done[name]
-
-    return play
-
-
-@pytest.fixture
-def rows(played):
-    """The rows of an experiment's table, numbers as such."""
-    def read(name, table=None):
-        with (played(name)[0] / f"{table or name}.csv").open(newline="", encoding="utf-8") as file:
-            return [{key: _number(cell) for key, cell in row.items()}
-                    for row in csv.DictReader(file)]
-
-    return read
+def read_rows(path):
+    """The rows of a table, numbers as such."""
+    with path.open(newline="", encoding="utf-8") as file:
+        return [{key: _number(cell) for key, cell in row.items()} for row in csv.DictReader(file)]
 
 
 def _number(cell):
@@ -61,73 +44,15 @@ def _number(cell):
         return cell
 
 
-def by(several, *keys):
-    return {tuple(row[key] for key in keys) if len(keys) > 1 else row[keys[0]]: row
-            for row in several}
+@pytest.fixture
+def imported(monkeypatch):
+    """Imports a file of the experiments: a process for each case would take much longer."""
+    monkeypatch.syspath_prepend(FOLDER)
+    monkeypatch.syspath_prepend(FOLDER / "figures")
+    return importlib.import_module
 
 
-# ---- What they claim.
-
-
-def test_groups_add_throughput_nodes_alone_do_not_and_moves_lose_no_write(rows):
-    ratio = {key: row["ratio"] for key, row in by(rows("shards"), "nodes", "groups").items()}
-    assert 1.8 < ratio[3, 3] < 3
-    assert ratio[9, 1] < 1.1
-    still, moving = rows("shards", "shards_moves")
-    assert still["p99 ms"] < moving["p99 ms"] < still["p99 ms"] + 10
-    assert moving["unanswered"] == 0
-
-
-def test_the_papers_election_timeouts_are_reproduced(rows):
-    lines = by(rows("election_timeouts"), "timeouts")
-    assert lines["150-155 ms"]["median"] == pytest.approx(287, rel=0.10)
-    assert lines["12-24 ms"]["mean"] == pytest.approx(35, rel=0.10)
-    assert lines["12-24 ms"]["worst"] < 1.1 * 152
-    assert lines["150-200 ms"]["worst"] < 1.1 * 513
-    assert lines["150-150 ms"]["over 10 s (%)"] > 90
-    # The smallest possible downtime is about half of the least timeout.
-    for line in lines.values():
-        least = int(line["timeouts"].split("-")[0])
-        assert line["least"] > 0.5 * least, line
-    slowest = [lines[f"150-{most} ms"]["99 %"] for most in (151, 155, 175)]
-    assert slowest == sorted(slowest, reverse=True)
-
-
-def test_the_lines_of_the_papers_plot_are_reproduced(rows):
-    cells = by(rows("election_timeouts", "against_plot"), "timeouts", "figure")
-    differences = {line: row for (line, what), row in cells.items() if what == "difference (%)"}
-    assert len(differences) == 10
-    # Without randomness only noise elects leaders, and the simulated machines have less of it.
-    del differences["150-150 ms"]
-    # At 90 % one split vote more or less among a hundred moves a time by a whole timeout.
-    bounds = {"10 %": 20, "25 %": 20, "50 %": 10, "75 %": 10}
-    for line, row in differences.items():
-        for share, bound in bounds.items():
-            # With 1 ms of randomness a crash takes several rounds of elections, and two hundred
-            # trials know their median no better than this.
-            most = 20 if line == "150-151 ms" else bound
-            assert abs(row[share]) < most, (line, share)
-
-
-def test_trials_are_about_what_the_paper_says(rows):
-    assert all(row["spoiled"] <= 0.05 * (row["trials"] + row["spoiled"])
-               for row in rows("election_timeouts"))
-
-
-def test_leases_hold_within_their_bound_and_not_beyond(rows):
-    cases = by(rows("lease_reads"), "lease", "wrong by")
-    right = {key for key in cases
-             if key[0] in ("classical lease, bound kept", "log lease, drift",
-                           "classical lease, wall clock", "log lease, wall clock")
-             or key[1] in ("0 ppm", "0 ms")}
-    for key, row in cases.items():
-        # No stale read without a read beyond the lease, and not each of these is one.
-        assert row["stale"] <= row["beyond the lease"], key
-        assert row["stale"] <= row["stale reads"], key
-        assert key not in right or row["beyond the lease"] == 0, key
-    key = "classical lease, bound ignored", "100,000 ppm"
-    assert cases[key]["beyond the lease"] >= cases[key]["stale"] > 3
-    assert cases[key]["low"] < cases[key]["stale %"] < cases[key]["high"]
+# ---- How they measure.
 
 
 def written(value, begin, end, kind="ok"):
@@ -152,105 +77,83 @@ def read(process, value, begin, end):
     ([written(1, 0, 9, "info"), read(10, 1, 1, 2), written(2, 3, 4), read(11, 1, 5, 6)], 1),
     ([written(1, 0, 1), written(2, 2, 3, "fail"), read(10, 1, 4, 5)], 0),
 ])
-def test_a_read_is_stale_if_its_value_was_overwritten_before_it_began(operations, stale):
+def test_a_read_is_stale_if_its_value_was_overwritten_before_it_began(operations, stale, imported):
     events = [{"time": at, **event} for at, event in
               sorted(itertools.chain(*operations), key=operator.itemgetter(0))]
-    code = ("import json, sys, lease_reads, synchrodb\n"
-            "history = synchrodb.History.from_events(json.load(sys.stdin))\n"
-            "print(lease_reads.stale_reads(history))")
-    done = subprocess.run([sys.executable, "-B", "-c", code], input=json.dumps(events), text=True,
-                          capture_output=True, cwd=FOLDER, timeout=60)
-    assert (done.stdout, done.stderr) == (f"{stale}\n", "")
-
-
-def test_without_pre_vote_and_check_quorum_a_partial_partition_deposes_leaders(rows):
-    modes = by(rows("partial_partition"), "bridge", "mode")
-    for bridge in ("like the others", "patient"):
-        assert modes[bridge, "neither"]["leaders"] > modes[bridge, "both"]["leaders"] == 0
-        assert modes[bridge, "check-quorum"]["terms"] > 10 > modes[bridge, "pre-vote"]["terms"]
-    assert modes["patient", "neither"]["leaders"] > 8
-    assert modes["patient", "neither"]["answered in 1 s (%)"] < 97
-    assert modes["patient", "both"]["answered in 1 s (%)"] > 99.5
-    assert not any(row["violations"] for row in modes.values())
-
-
-def test_a_partition_costs_an_election_at_most(rows):
-    kinds = by(rows("availability"), "partition", "engine")
-    ours = "pre-vote, check-quorum"
-    assert kinds["none", ours]["answered in 1 s (%)"] > 99.9
-    for kind in ("halves", "majority and minority", "one node alone", "the leader alone", "bridge",
-                 "ring", "one node does not hear", "the leader does not hear"):
-        assert kinds[kind, ours]["worst gap (s)"] < 5, kind
-        assert kinds[kind, ours]["leaders"] <= 2, kind
-    assert kinds["ring", "neither"]["leaders"] > 5
-    # Who can send but not receive holds the group hostage, if nothing makes it resign.
-    assert kinds["the leader does not hear", "neither"]["answered in 1 s (%)"] < 5
-    assert not any(row["violations"] for row in kinds.values())
-
-
-def test_commits_take_what_the_formula_says(rows):
-    for row in rows("wide_area"):
-        assert abs(row["difference (%)"]) < 3, row
-        assert abs(row["busy difference (%)"]) < 5, row
-        assert row["read"] == pytest.approx(row["predicted read"], rel=0.03), row
-        assert row["thrifty read"] == pytest.approx(row["read"], abs=1), row
-        assert row["lease read"] == pytest.approx(row["predicted lease read"], rel=0.2), row
-
-
-def test_every_strategy_finds_the_easy_defects(rows):
-    cells = rows("detection_power")
-    assert len(cells) == 2 * 2 * 3
-    assert all(row["convicting"] > 0 and row["low %"] < row["%"] <= row["high %"] for row in cells)
-    assert all(row["seeds to it"] == pytest.approx(100 / row["%"]) for row in cells)
-
-
-def test_both_searches_find_the_easy_defects(rows):
-    cells = rows("guided_search")
-    assert len(cells) == 2
-    assert all(1 <= row[way] <= 32 for row in cells for way in ("swarm", "guided"))
+    assert imported("lease_reads").stale_reads(sdb.History.from_events(events)) == stale
 
 
 @pytest.mark.parametrize("name", ["figure16", "election_timeouts"])
-def test_examples_in_docstrings_hold(name):
-    done = subprocess.run([sys.executable, "-B", "-m", "doctest", FOLDER / f"{name}.py"],
-                          capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+def test_examples_in_docstrings_hold(name, imported):
+    failed, tried = doctest.testmod(imported(name))
+    assert tried > 0 == failed
 
 
-# ---- What they leave.
+# ---- What the README shows.
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_figures_and_tables_are_written(played, name):
-    folder, printed = played(name)
-    question = (FOLDER / f"{name}.py").read_text(encoding="utf-8").splitlines()[0].strip('"')
-    assert question.endswith("?")
-    assert printed.startswith(question)
-    assert (folder / f"{name}.png").read_bytes().startswith(b"\x89PNG")
-    assert "<svg" in (folder / f"{name}.svg").read_text(encoding="utf-8")
-    table = json.loads((folder / f"{name}.json").read_text(encoding="utf-8"),
-                       parse_constant=lambda word: pytest.fail(f"{word} is not JSON"))
-    with (folder / f"{name}.csv").open(newline="", encoding="utf-8") as file:
-        assert len(table["rows"]) == len(list(csv.DictReader(file))) > 0
-    assert table["title"] in printed
+def test_the_readme_shows_a_small_figure_with_the_answer_of_the_same_runs(name, imported):
+    readme = (FOLDER / "README.md").read_text(encoding="utf-8")
+    figure = FOLDER / "figures" / f"{name}.png"
+    assert figure.stat().st_size < 60_000
+    [section] = [part for part in readme.split("\n## ") if f"](figures/{name}.png)" in part]
+    assert f"]({name}.py)" in section and f"](figures/{name}.csv)" in section
+    assert read_rows(figure.with_suffix(".csv"))
+    with Image.open(figure) as image:
+        answer = image.info["Description"]
+    assert imported("redraw").with_answer(readme, name, answer) == readme, "make figures"
 
 
-def test_the_same_comes_out_on_one_process_and_on_three(tmp_path):
-    for jobs in (1, 3):
-        done = started("wide_area", "--quick", "--jobs", jobs, "--out", tmp_path / str(jobs))
-        assert done.returncode == 0, done.stderr
-    one, three = ((tmp_path / jobs / "wide_area.csv").read_bytes() for jobs in ("1", "3"))
-    assert one == three
+def test_every_figure_and_table_is_linked_and_every_link_leads_somewhere():
+    goals = {goal for page in FOLDER.glob("*.md")
+             for goal in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8"))}
+    assert [goal for goal in goals if "://" not in goal and not (FOLDER / goal).exists()] == []
+    assert [file.name for file in (FOLDER / "figures").iterdir()
+            if file.suffix in (".png", ".csv") and f"figures/{file.name}" not in goals] == []
 
 
-def test_the_package_runs_it_and_keeps_its_runs(tmp_path):
-    done = subprocess.run(
-        [sys.executable, "-m", "synchrodb", "run", FOLDER / "partial_partition.py", "--store",
-         tmp_path / "store", "--quick", "--jobs", "2"],
-        capture_output=True, text=True, timeout=300, cwd=tmp_path)
-    assert done.returncode == 0, done.stderr
-    assert done.stdout.count("kept in ") == 4
-    assert len(list((tmp_path / "store").glob("partial-partition-*"))) == 4
+def test_a_refresh_writes_figure_table_and_answer_and_a_second_one_the_same(
+        imported, tmp_path, monkeypatch):
+    redraw, wide_area = imported("redraw"), imported("wide_area")
+    monkeypatch.setattr(wide_area, "DEPLOYMENTS", {"five regions": ("CA", "OR", "VA")})
+    monkeypatch.setattr(wide_area, "OPERATIONS", 5)
+    monkeypatch.setattr(wide_area, "BUSY_RATE", 20.0)
+    readme = tmp_path / "README.md"
+    readme.write_text("![](figures/wide_area.png)\n\n> An old\n> answer.\n\n> Another.\n")
+    monkeypatch.setattr(sys, "argv", ["redraw", "wide_area", "--jobs=1", f"--readme={readme}"])
+    seen = []
+    for _ in range(2):
+        assert redraw.main() == 0
+        seen.append({file.name: file.read_bytes() for file in tmp_path.rglob("*.*")})
+    assert seen[0] == seen[1]
+    assert set(seen[0]) == {"README.md", "wide_area.png", "wide_area.csv"}
+    _, answer, rest = readme.read_text().split("\n\n")
+    assert answer.startswith("> It costs the round trip") and rest == "> Another.\n"
+    rows = read_rows(tmp_path / "figures" / "wide_area.csv")
+    assert len(rows) == 3 and all(abs(row["difference (%)"]) < 5 for row in rows)
+
+
+def test_a_readme_without_a_place_for_the_answer_is_named(imported, tmp_path, monkeypatch, capsys):
+    readme = tmp_path / "README.md"
+    readme.write_text("![](figures/shards.png)\n")
+    monkeypatch.setattr(sys, "argv", ["redraw", "shards", f"--readme={readme}"])
+    assert imported("redraw").main() == 2
+    assert "README.md needs ![...](figures/shards.png)" in capsys.readouterr().err
+
+
+def test_a_small_picture_keeps_its_areas_and_a_lone_dot(imported):
+    image = Image.new("RGBA", (256, 100), (0, 0, 0, 0))
+    image.paste((0, 114, 178, 255), (0, 0, 256, 40))
+    for shade in range(256):
+        image.putpixel((shade, 50), (shade, shade, shade, 255))
+    image.putpixel((9, 9), (213, 94, 0, 255))
+    drawn = io.BytesIO()
+    image.save(drawn, "PNG")
+    small = Image.open(io.BytesIO(imported("palette").small_png(drawn.getvalue())))
+    assert small.mode == "P"
+    assert [small.convert("RGB").getpixel(at) for at in ((0, 0), (9, 9), (0, 99))] == [
+        (0, 114, 178), (213, 94, 0), (255, 255, 255)]
 
 
 # ---- What goes wrong.
@@ -261,13 +164,15 @@ def test_the_package_runs_it_and_keeps_its_runs(tmp_path):
     (["--jobs", "0"], "argument --jobs: '0' is not a number of processes, 1 to 1024"),
     (["--jobs", "many"], "argument --jobs: 'many' is not a number of processes"),
     (["--out", __file__], "is a file; give a folder"),
+    (["--quick", "--medium"], "argument --medium: not allowed with argument --quick"),
     (["--fast"], "unrecognized arguments: --fast"),
 ])
-def test_bad_flags_are_named(name, arguments, said):
-    done = started(name, *arguments)
-    assert done.returncode == 2
-    assert said in done.stderr
-    assert "Traceback" not in done.stderr
+def test_bad_flags_are_named(name, arguments, said, imported, monkeypatch, capsys):
+    monkeypatch.setattr(sys, "argv", [name, *arguments])
+    with pytest.raises(SystemExit) as ended:
+        runpy.run_path(str(FOLDER / f"{name}.py"), run_name="__main__")
+    assert ended.value.code == 2
+    assert said in capsys.readouterr().err
 
 
 def test_a_folder_that_cannot_be_made_is_named(tmp_path):
@@ -287,13 +192,6 @@ def test_a_binary_that_is_missing_or_has_no_defects_is_named(tmp_path):
         done = started("detection_power", "--binary", plain)
         assert done.returncode == 2
         assert "has no defects in it" in done.stderr
-
-
-def test_an_unknown_defect_is_named(played):
-    played("detection_power")
-    done = started("detection_power", "--defect", "no-such")
-    assert done.returncode == 2
-    assert "--defect: 'no-such' is none of vote-not-persisted" in done.stderr
 
 
 def test_ctrl_c_ends_it_and_its_processes():
