@@ -5,8 +5,8 @@
 
 A version's files are never written again: they stand for the stores that users have.
 
-    store.tar.gz    a simulated run with its trace, a run of a Python workload, a run on real servers,
-                    a campaign with failures
+    store.tar.gz    a simulated run with its trace, a run of a Python workload, a run on real
+                    servers, a campaign with failures
     plans.json      the plans of a few seeds, each with other faults, as a list
     contents.json   what each of them says
 """
@@ -42,7 +42,8 @@ def runs():
     """By name: what is stored."""
     faults = sdb.nemesis.crash(every=3)
     yield "simulated", sdb.Test(nodes=3, nemesis=faults, time_limit=6).simulate(seed=7, trace=True)
-    yield "scripted", sdb.Test(nodes=3, workload=Marks(), nemesis=faults, time_limit=6).simulate(seed=7)
+    scripted = sdb.Test(nodes=3, workload=Marks(), nemesis=faults, time_limit=6)
+    yield "scripted", scripted.simulate(seed=7)
     with sdb.LocalCluster(3) as cluster:
         yield "real", sdb.Test(nodes=3, nemesis=faults, time_limit=6).on(cluster, seed=7)
     liars = sdb.PlanShape(time=30, beyond_budget=True, faults=["lying-sync", "crash"])
@@ -61,7 +62,8 @@ def main():
                 contents[name] = {"verdict": what.verdict, "events": len(what.history),
                                   "digest": what.digest, "faults": what.faults}
             else:
-                contents[name] = {"seeds": len(what), "failures": [row.seed for row in what.failures]}
+                failures = [row.seed for row in what.failures]
+                contents[name] = {"seeds": len(what), "failures": failures}
         plans = [json.loads(sdb.generate_plan(seed, sdb.PlanShape()).to_json())
                  for seed in range(8)]
         (target / "plans.json").write_text(json.dumps(plans, separators=(",", ":")) + "\n")
