@@ -19,7 +19,7 @@ namespace synchrodb::check::testing {
 namespace {
 namespace input_test {
 
-using std::string_literals::operator""s;
+using namespace std::string_literals;
 
 Verdict judge(const ReadResult& read) {
   Options options;
@@ -192,9 +192,9 @@ TEST(OrderTest, TimesAreReadHoweverTheyAreWritten) {
 }
 
 TEST(OrderTest, ATimeThatCannotBeReadIsNoReasonToIgnoreIt) {
-  const std::vector<const char*> kTimes = {"\"05/01/2031 10:00:03 AM\"", "\"3,5\"", "\"3ms\"",
-                                           "{\"$date\" 3}", "1e25"};
-  for (const char* time : kTimes) {
+  const std::vector<const char*> times = {"\"05/01/2031 10:00:03 AM\"", "\"3,5\"", "\"3ms\"",
+                                          "{\"$date\" 3}", "1e25"};
+  for (const char* time : times) {
     const std::string text = reader("1", ":time "s + time, ":time 4") +
                              writer({":time 1", ":time 2", ":time 5", ":time 6"});
     const std::string found = verdict(text);
@@ -347,7 +347,7 @@ TEST(FormatTest, MarksLineEndsAndIndentation) {
   EXPECT_EQ(verdict(mark + kWrongRead), "invalid");
   EXPECT_EQ(verdict(mark + replaced(kWrongRead, "\n", "\r\n")), "invalid");
   // Two files with a mark each.
-  const std::size_t half = kWrongRead.find("\n", kWrongRead.find("\n") + 1) + 1;
+  const std::size_t half = kWrongRead.find('\n', kWrongRead.find('\n') + 1) + 1;
   EXPECT_EQ(verdict(mark + kWrongRead.substr(0, half) + mark + kWrongRead.substr(half)), "invalid");
   const std::string indented = replaced(replaced(kWrongRead, "{", "{\n  "), ",\"", ",\n  \"");
   EXPECT_EQ(verdict(indented), "invalid");
@@ -373,7 +373,7 @@ TEST(FormatTest, WhatIsNoTextIsNamed) {
   for (const char c : kWrongRead) wide += {c, '\0'};
   expect_error("\xff\xfe" + wide, "UTF-16");
   expect_error(wide, "UTF-16");
-  expect_error("\0" + wide, "UTF-16");
+  expect_error("\0"s + wide, "UTF-16");
   expect_error("\x1f\x8b\x08\x00"s, "gzip -dc");
   expect_error("\x28\xb5\x2f\xfd\x04"s, "zstd -dc");
   expect_error("\xfd\x37zXZ\0\0"s, "xz -dc");
@@ -399,7 +399,7 @@ TEST(GuessTest, TheOperationsTellTheModel) {
   const struct {
     const char* text;
     const char* model;
-  } kCases[] = {
+  } cases[] = {
       {"{:process 0 :type :invoke :f :txn :value [[:r 1 nil] [:append 2 1]]}", "list-append"},
       {"{:process 0 :type :ok :value [[:r 1 [3]]]}", "list-append"},
       {"{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}\n"
@@ -427,7 +427,7 @@ TEST(GuessTest, TheOperationsTellTheModel) {
       {"", ""},
       {"a,b", ""},
   };
-  for (const auto& [text, model] : kCases) {
+  for (const auto& [text, model] : cases) {
     EXPECT_EQ(guess_model(text, Format::kAuto), model) << text;
   }
 }
