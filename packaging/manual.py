@@ -98,7 +98,7 @@ def page(program: Path) -> str:
         out += [".SH COMMANDS", r"Each has a \fB\-\-help\fR of its own."]
     for word in listed:
         out += section(program, [word])
-    others = {"synchrodb-server", "synchrodb-cli", "synchrodb-sim", "synchrodb-grpc"} - {program.name}
+    others = {f"synchrodb-{name}" for name in ("server", "cli", "sim", "grpc")} - {program.name}
     out += [".SH SEE ALSO", ", ".join(rf"\fB{escaped(name)}\fR(1)" for name in sorted(others))]
     return "\n".join(line for line in out if line) + "\n"
 

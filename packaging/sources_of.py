@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Lists a source and all that it needs to link: the sources beside the headers that it includes, and
-beside those that they include. For a header, lists it and all headers that it needs to compile.
+"""Lists a source and all that it needs to link: the sources beside the headers that it includes,
+and beside those that they include. For a header, lists it and all headers that it needs to compile.
 
 usage: sources_of.py ROOT FILE
 """

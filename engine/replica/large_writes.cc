@@ -95,7 +95,7 @@ void LargeWrites::refuse_late(const Now& now) {
   }
 }
 
-void LargeWrites::remove(std::deque<Write>::iterator write) {
+void LargeWrites::remove(std::deque<Write>::iterator write) {  // NOLINT: iterators are values
   waiting_bytes_ -= write->payload.size();
   waiting_.erase(write);
 }

@@ -180,6 +180,7 @@ void Balancer::share_leadership() {
   const std::vector<NodeId> able = successors(*last, members);
   if (able.empty()) return;
   std::vector<NodeId> leaders;
+  leaders.reserve(led.size());
   for (const auto& [node, groups] : led) leaders.push_back(node);
   const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
   if (led[idlest] + 1 >= led[env_.self]) return;

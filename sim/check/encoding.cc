@@ -5,7 +5,7 @@
 namespace synchrodb::check {
 namespace {
 
-using std::string_view_literals::operator""sv;
+using namespace std::string_view_literals;
 
 struct Packing {
   std::string_view mark;

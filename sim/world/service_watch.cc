@@ -172,6 +172,7 @@ std::vector<NodeId> ServiceWatch::majority_since(TrueTime before) const {
     std::vector<std::uint32_t> chosen{i};
     if (!extend(chosen, i + 1, before)) continue;
     std::vector<NodeId> majority;
+    majority.reserve(chosen.size());
     for (const std::uint32_t machine : chosen) majority.push_back(cluster_[machine].id());
     return majority;
   }

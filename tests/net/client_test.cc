@@ -33,10 +33,10 @@ TEST(ClientDestination, NothingElseIs) {
   }
 }
 
-class ClientBackup : public testing::Test {
+class ClientBackup : public ::testing::Test {
  protected:
   ClientBackup() {
-    std::string pattern = testing::TempDir() + "backup-XXXXXX";
+    std::string pattern = ::testing::TempDir() + "backup-XXXXXX";
     folder_ = ::mkdtemp(pattern.data());
   }
   ~ClientBackup() override { std::filesystem::remove_all(folder_); }

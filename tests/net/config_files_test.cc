@@ -11,7 +11,7 @@ namespace synchrodb::net {
 namespace {
 namespace config_files_test {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 std::string repeated(const std::string& part, std::size_t times) {
   std::string text;

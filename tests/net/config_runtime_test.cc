@@ -13,15 +13,15 @@ namespace synchrodb::net {
 namespace {
 namespace config_runtime_test {
 
-using testing::_;
-using testing::Contains;
-using testing::ElementsAre;
-using testing::Not;
-using testing::Pair;
-using testing::UnorderedElementsAre;
+using ::testing::_;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::Not;
+using ::testing::Pair;
+using ::testing::UnorderedElementsAre;
 using Argv = std::vector<std::string>;
 
-class ConfigCommand : public testing::Test {
+class ConfigCommand : public ::testing::Test {
  protected:
   // "CONFIG SET timeout 5": words between spaces.
   std::string say(const std::string& line) {
@@ -227,12 +227,12 @@ TEST_F(ConfigCommand, WhatWouldChangeNothingIsRefusedUnlessItIsSo) {
   EXPECT_EQ(say("CONFIG SET maxmemory-policy noeviction"), "OK");
   EXPECT_EQ(say("CONFIG SET maxmemory-policy NoEviction"), "OK");
   EXPECT_EQ(value("maxmemory-policy"), "noeviction");
-  EXPECT_THAT(say("CONFIG SET slave-priority 5"), testing::StartsWith(failed + "slave-priority"));
+  EXPECT_THAT(say("CONFIG SET slave-priority 5"), ::testing::StartsWith(failed + "slave-priority"));
   EXPECT_EQ(say("CONFIG SET slave-priority 100"), "OK");
   EXPECT_NE(say("CONFIG SET tls-protocols TLSv1.3"), "OK");
   // A word that Redis does not know is told apart.
   EXPECT_THAT(say("CONFIG SET maxmemory-policy lru"),
-              testing::HasSubstr("argument(s) must be one"));
+              ::testing::HasSubstr("argument(s) must be one"));
 }
 
 // redis-cli and test suites do this: whatever is shown may be set again.
@@ -251,8 +251,8 @@ TEST_F(ConfigCommand, WhatIsShownCanBeSetAgainAndChangesNothing) {
 TEST_F(ConfigCommand, ResetstatRewriteAndHelp) {
   EXPECT_EQ(say("config resetstat"), "OK");
   EXPECT_EQ(resets_, 1);
-  EXPECT_THAT(say("CONFIG REWRITE"), testing::StartsWith("ERR Rewriting config file: "));
-  EXPECT_THAT(say("CONFIG HELP"), testing::HasSubstr("CONFIG <subcommand>"));
+  EXPECT_THAT(say("CONFIG REWRITE"), ::testing::StartsWith("ERR Rewriting config file: "));
+  EXPECT_THAT(say("CONFIG HELP"), ::testing::HasSubstr("CONFIG <subcommand>"));
 }
 
 TEST(RedisParameters, DoNotCollideWithOptionsAndHoldTheirDefaults) {

@@ -16,10 +16,10 @@ namespace synchrodb::net {
 namespace {
 namespace config_sources_test {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::Not;
-using testing::StartsWith;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
 using Texts = std::vector<std::string>;
 
 std::string toml_error(const std::string& text) {
@@ -31,7 +31,7 @@ std::string toml_error(const std::string& text) {
 class ConfigFile {
  public:
   explicit ConfigFile(const std::string& text)
-      : path_(testing::TempDir() + "synchrodb_config_" + std::to_string(::getpid())) {
+      : path_(::testing::TempDir() + "synchrodb_config_" + std::to_string(::getpid())) {
     std::ofstream(path_, std::ios::binary) << text;
   }
   ~ConfigFile() { std::remove(path_.c_str()); }
@@ -146,7 +146,7 @@ TEST(TomlFile, ReportsEveryMistakeInTheOrderOfTheFile) {
             "right");
   std::string many = "[node]\n";
   for (int i = 0; i < 30; ++i) many += "key" + std::to_string(i) + " = 1\n";
-  EXPECT_THAT(toml_error(many), testing::EndsWith("\nnode.toml: and 10 more"));
+  EXPECT_THAT(toml_error(many), ::testing::EndsWith("\nnode.toml: and 10 more"));
 }
 
 TEST(TomlFile, GrammarErrorsHaveALine) {

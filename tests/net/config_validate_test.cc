@@ -11,10 +11,10 @@ namespace synchrodb::net {
 namespace {
 namespace config_validate_test {
 
-using testing::ElementsAre;
-using testing::EndsWith;
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 using Assignments = std::map<std::string, std::string>;
 
 ServerOptions with(const Assignments& assignments) {

@@ -32,7 +32,7 @@ class FakeNode final : public wire::Node::Server {
   kj::Maybe<kj::Exception> failure_;
 };
 
-class NodeLinkTest : public testing::Test {
+class NodeLinkTest : public ::testing::Test {
  protected:
   ~NodeLinkTest() noexcept override {}  // KJ's objects may throw while they die: that ends the test
 

@@ -140,7 +140,7 @@ template <class Body>
 void with_each_mix_of_versions(Body body) {
   for (const TransportOptions& of_low : {TransportOptions{}, kCallsOnly}) {
     for (const TransportOptions& of_high : {TransportOptions{}, kCallsOnly}) {
-      SCOPED_TRACE(testing::Message()
+      SCOPED_TRACE(::testing::Message()
                    << "frames: " << of_low.one_way_frames << " and " << of_high.one_way_frames);
       with_two(body, of_low, of_high);
     }

@@ -15,7 +15,7 @@ TrueTime at_ms(std::int64_t ms) {
   return TrueTime{} + milliseconds(ms);
 }
 
-struct ClockTest : testing::Test {
+struct ClockTest : ::testing::Test {
   FaultCounters counters;
   Kernel kernel;
   Owner owner = kernel.add_owner("node");

@@ -11,7 +11,7 @@ namespace synchrodb::sim {
 namespace {
 namespace disk_crash_test {
 
-struct CrashTest : testing::Test {
+struct CrashTest : ::testing::Test {
   FaultCounters counters;
   Kernel kernel;
 

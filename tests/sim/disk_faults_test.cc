@@ -9,7 +9,7 @@ namespace synchrodb::sim {
 namespace {
 namespace disk_faults_test {
 
-struct FaultyDiskTest : testing::Test {
+struct FaultyDiskTest : ::testing::Test {
   FaultCounters counters;
   Kernel kernel;
   SimDisk disk{kernel, Streams(1), 1, counters};

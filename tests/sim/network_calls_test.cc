@@ -7,7 +7,7 @@ namespace synchrodb::sim {
 namespace {
 namespace network_calls_test {
 
-struct CallTest : testing::Test {
+struct CallTest : ::testing::Test {
   ToyNetwork toy{1, 2};
   std::vector<std::string> outcomes;
 

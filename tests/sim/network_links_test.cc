@@ -93,7 +93,7 @@ TEST(Links, AfterAPartitionPacketsTakeAsLongAsWithoutIt) {
   for (const auto& item : cut) EXPECT_EQ(std::count(whole.begin(), whole.end(), item), 1);
 }
 
-struct OneFault : testing::Test {
+struct OneFault : ::testing::Test {
   static NetworkOptions with_codec() {
     NetworkOptions encoded;
     encoded.codec = toy_codec(true);

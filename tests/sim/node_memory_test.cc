@@ -14,7 +14,7 @@ namespace synchrodb::sim {
 namespace {
 namespace node_memory_test {
 
-struct NodeMemoryTest : testing::Test, Machine {
+struct NodeMemoryTest : ::testing::Test, Machine {
   Network network{kernel, streams, counters, {}};
   std::unique_ptr<NodeTransport> transport = network.attach(NodeId{1}, owner, clock);
   std::unique_ptr<NodeTransport> client_transport = network.attach(NodeId{9}, owner, clock);

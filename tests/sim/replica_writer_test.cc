@@ -67,7 +67,7 @@ class BusyGroup final : public WriterClient {
   int pieces_ = 0;
 };
 
-struct WriterTest : testing::Test, Machine {
+struct WriterTest : ::testing::Test, Machine {
   Network network{kernel, streams, counters, {}};
   std::unique_ptr<NodeTransport> transport = network.attach(NodeId{1}, owner, clock);
   Env env{NodeId{1}, clock, fibers, *transport, disk, random, buggify, observer};

@@ -67,12 +67,12 @@ TEST(ServiceWatch, AnswersOfOneGroupDoNotExcuseAnother) {
     if (!result.detail.starts_with("group ")) continue;
     EXPECT_EQ(result.violated, "majority-not-served");
     EXPECT_THAT(result.detail,
-                testing::ContainsRegex("^group [1-4]: there was no leader for 1[0-9]{4} ms"));
+                ::testing::ContainsRegex("^group [1-4]: there was no leader for 1[0-9]{4} ms"));
     const std::string stuck = result.detail.substr(0, 7);
-    EXPECT_THAT(result.detail, testing::MatchesRegex("[^\n]*(\n" + stuck + ": n[^\n]*){5,}"));
+    EXPECT_THAT(result.detail, ::testing::MatchesRegex("[^\n]*(\n" + stuck + ": n[^\n]*){5,}"));
     convicted.insert(stuck);
   }
-  EXPECT_THAT(convicted, testing::IsSupersetOf({"group 1", "group 2"}));
+  EXPECT_THAT(convicted, ::testing::IsSupersetOf({"group 1", "group 2"}));
 }
 
 TEST(ServiceWatch, ALeaderThatNeverResignsIsConvicted) {
@@ -84,9 +84,10 @@ TEST(ServiceWatch, ALeaderThatNeverResignsIsConvicted) {
     if (result.verdict == Verdict::kOk) continue;
     EXPECT_EQ(result.violated, "majority-not-served");
     // Who waits for what: the leader for those that it does not reach.
-    EXPECT_THAT(result.detail, testing::ContainsRegex("\nn[1-5] leads term [0-9]+, has committed "
-                                                      "up to index [0-9]+ of [0-9]+, and waits for "
-                                                      "n[1-5] .*\\(cut off\\)"));
+    EXPECT_THAT(result.detail,
+                ::testing::ContainsRegex("\nn[1-5] leads term [0-9]+, has committed "
+                                         "up to index [0-9]+ of [0-9]+, and waits for "
+                                         "n[1-5] .*\\(cut off\\)"));
     EXPECT_LT(result.virtual_seconds, 37) << "only after the faults";
     ++convicted;
     // Once it is tolerated, nothing else is wrong: all is served when the faults are over.
@@ -135,7 +136,7 @@ TEST(ServiceWatch, EachKindOfOperationIsOwedForItself) {
   plan.buggify["replica.memory-full"] = 1'000'000;
   const RunResult result = run(plan);
   EXPECT_EQ(result.violated, "majority-not-served");
-  EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
+  EXPECT_THAT(result.detail, ::testing::HasSubstr("no operation \"append\" was served"));
 }
 
 TEST(ServiceWatch, ARareKindOfOperationIsOwedToo) {
@@ -149,7 +150,7 @@ TEST(ServiceWatch, ARareKindOfOperationIsOwedToo) {
     plan.buggify["replica.memory-full"] = 1'000'000;
     const RunResult result = run(plan);
     EXPECT_EQ(result.violated, "majority-not-served") << key;
-    EXPECT_THAT(result.detail, testing::HasSubstr("no operation \"append\" was served"));
+    EXPECT_THAT(result.detail, ::testing::HasSubstr("no operation \"append\" was served"));
   }
 }
 
@@ -226,7 +227,7 @@ TEST(ServiceWatchOverGroups, LeadersThatServeNobodyAreConvicted) {
   Plan plan = full_groups();
   const RunResult result = run(plan);
   EXPECT_EQ(result.violated, "majority-not-served");
-  EXPECT_THAT(result.detail, testing::StartsWith("no operation \"append\" was served"));
+  EXPECT_THAT(result.detail, ::testing::StartsWith("no operation \"append\" was served"));
   plan.buggify.clear();
   EXPECT_EQ(run(plan).verdict, Verdict::kOk);
 }

@@ -14,7 +14,7 @@ py::object to_object(const Edn& form);
 // Symbols, booleans, floats and characters come as they are written.
 py::object to_scalar(const std::string& word) {
   if (word == "true" || word == "false") return py::bool_(word == "true");
-  const py::object text = from_text(word);
+  py::object text = from_text(word);
   PyObject* number = PyFloat_FromString(text.ptr());
   if (number != nullptr) return py::reinterpret_steal<py::object>(number);
   PyErr_Clear();

@@ -1,4 +1,4 @@
-"""Which group had which slots, and which node led it: what the event log of a run says of shards."""
+"""Which group had which slots, and which node led it, according to a run's event log."""
 
 from __future__ import annotations
 

@@ -88,7 +88,7 @@ class Value {
   // Nothing is held before, and nothing by `other` afterwards but the empty string. None of the
   // three minds where it stands.
   void steal(Value& other) noexcept {
-    std::memcpy(static_cast<void*>(this), &other, sizeof(Value));
+    std::memcpy(static_cast<void*>(this), &other, sizeof(Value));  // NOLINT: a relocation
     new (&other.text_) Text();
   }
   void destroy();

@@ -218,7 +218,8 @@ class _Judge:
     def _since_quiet(self, asked: list[_Asked]) -> tuple[int, list[_Asked]]:
         """The last moment at which nothing was under way and the state was certain: that state, and
         the operations from then on. The beginning is such a moment."""
-        done = sorted((each for each in asked if each.end is not None), key=lambda each: each.end or 0)
+        done = sorted((each for each in asked if each.end is not None),
+                      key=lambda each: each.end or 0)
         cuts = []
         for place, each in enumerate(done[:-1]):
             end = each.end or 0
