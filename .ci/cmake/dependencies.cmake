@@ -23,7 +23,7 @@ function(synchrodb_shared_in_module name target)
 endfunction()
 
 set(Boost_USE_STATIC_LIBS ON)
-find_package(Boost 1.74 REQUIRED COMPONENTS fiber context)
+find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS fiber context)
 synchrodb_shared_in_module(synchrodb_boost_fiber Boost::fiber boost_fiber)
 synchrodb_shared_in_module(synchrodb_boost_context Boost::context boost_context)
 
