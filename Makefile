@@ -1,10 +1,10 @@
-# SynchroDB. Every target installs what it needs (Debian 12) and builds what it runs.
+# SynchroDB. Every target installs what it needs (Debian 12 or 13) and builds what it runs.
 # `make help` lists them; CMake does the building (CMakePresets.json).
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
 
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell nproc 2>/dev/null || echo 1)
 SIM := build/release/bin/synchrodb-sim
 SIM_DEFECTS := build/defects/bin/synchrodb-sim
 SIM_DEV := build/dev/bin/synchrodb-sim
@@ -42,7 +42,7 @@ endef
 
 .PHONY: help
 help: ## This list
-	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
+	@sed -nE 's/^([a-z0-9-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
 
 .PHONY: setup
 setup: ## Install the Debian packages that are missing
@@ -70,16 +70,36 @@ sim-build: setup-build
 	$(call built,release,synchrodb-sim)
 
 .PHONY: demo
-demo: sim-build defects-sim-build ## The main job: a cluster under faults; then a planted bug, found
-	@.ci/demo $(SIM) $(SIM_DEFECTS) $(DEMO_SEEDS) $(DEMO_DEFECT) $(JOBS)
+demo: defects-sim-build ## A simulated cluster under faults; then a planted bug, found, shrunk and explained
+	@.ci/demo $(SIM_DEFECTS) build/demo --seeds $(DEMO_SEEDS) --defect $(DEMO_DEFECT) --jobs $(JOBS)
 
 .PHONY: cluster
-cluster: build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [GROUPS=3] [PORT=7001] [CLEAN=1]
+cluster: setup-build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [GROUPS=3] [PORT=7001] [CLEAN=1]
+	$(call built,release,cluster)
 	@.ci/cluster build/release/bin --nodes $(NODES) --groups $(GROUPS) --port $(PORT) $(if $(CLEAN),--clean)
 
 .PHONY: test
-test: ## Build everything, run the whole test suite
-	@.ci/test $(JOBS)
+test: ## The test suite and the linters, as continuous integration runs them
+	@.ci/test gate $(JOBS)
+
+.PHONY: test-quick
+test-quick: ## The quick unit tests and the layering rules
+	@.ci/test quick $(JOBS)
+
+.PHONY: test-long
+test-long: ## What `make test` leaves out: fuzzing, notebooks, older releases, bare machines, the static analyzer
+	@.ci/test long $(JOBS)
+
+.PHONY: test-arm64
+test-arm64: setup build ## Cross-compile for arm64 and compare with this machine, under qemu-user
+	@.ci/setup arm64
+	@.ci/arm64-root
+	$(call built,arm64,synchrodb-sim synchrodb-server)
+	@tests/platforms/arm64 $(JOBS)
+
+.PHONY: test-debian-13
+test-debian-13: sim-build ## On a bare Debian 13: the demo, a cluster, `make test`, and this machine's digests
+	@tests/platforms/debian_13
 
 .PHONY: setup-notebooks
 setup-notebooks:
@@ -99,10 +119,14 @@ notebook: setup-notebooks build ## Open Jupyter, where the package is importable
 picture: setup-notebooks defects-build ## Draw the README's picture of a run again: docs/found_bug.svg
 	@PYTHONPATH=build/defects/python /usr/bin/python3 -B docs/found_bug.py
 
+.PHONY: figures
+figures: setup-notebooks build picture ## Refresh the notebooks' outputs, the experiments' figures and the README's picture
+	@tests/notebooks/refresh.py $(NOTEBOOKS)
+	@PYTHONPATH=build/release/python /usr/bin/python3 -B experiments/figures/redraw.py --jobs $(JOBS)
+
 .PHONY: bench
 bench: setup ## Run the benchmarks: make bench [FILTER=regex]
-	$(call configured,release)
-	@cmake --build --preset release -j $(JOBS)
+	$(call built,release,benchmarks)
 	@shopt -s nullglob; for bench in build/release/bin/*_bench; do \
 	  echo "== $$(basename $$bench)"; "$$bench" --benchmark_filter='$(or $(FILTER),.)' || exit; done
 
@@ -178,7 +202,7 @@ asan: setup ## The test suite under AddressSanitizer and UndefinedBehaviorSaniti
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz all that reads foreign bytes: make fuzz [SECONDS=600] [TARGET=commands]
-	@mkdir -p build
+	@.ci/setup fuzz && mkdir -p build
 	$(call configured,fuzz)
 	@cmake --build --preset fuzz -j $(JOBS)
 	@tests/fuzz/run.py build/fuzz/bin $(TARGET) --seconds $(SECONDS) --jobs $(JOBS)
@@ -188,9 +212,10 @@ format: setup ## Format all C++ sources in place
 	@git ls-files -z '*.cc' '*.h' | xargs -0 clang-format-14 -i
 
 .PHONY: lint
-lint: ## clang-tidy over all C++ sources
-	@.ci/setup build test && mkdir -p build
-	@.ci/lint --all
+lint: setup ## The linters and the type checker; with ARGS=--analyze the static analyzer too
+	@mkdir -p build
+	$(call built,release,generated)
+	@.ci/lint --jobs $(JOBS) $(ARGS)
 
 .PHONY: bare-clone
 bare-clone: ## Continuous integration in a fresh clone of the last commit

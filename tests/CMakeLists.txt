@@ -1,6 +1,7 @@
 find_package(GTest CONFIG REQUIRED)
 find_package(benchmark REQUIRED)
 include(GoogleTest)
+include(suites.cmake)
 
 # A test file keeps its helpers in a namespace of its own name, so that any two can share a batch. Those
 # with a path in them are compiled again in each checkout, and stand apart.
@@ -20,7 +21,7 @@ function(synchrodb_test folder)
     target_compile_definitions(test_${folder} PRIVATE
       SYNCHRODB_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")
     synchrodb_batch_tests(test_${folder})
-    gtest_discover_tests(test_${folder} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 LABELS unit)
+    unit_tests(test_${folder})
   endif()
 endfunction()
 synchrodb_test(consensus synchrodb_consensus)
@@ -43,13 +44,15 @@ target_compile_options(test_sanitizer PRIVATE ${SYNCHRODB_SANITIZE_FLAGS} -O1)
 target_link_options(test_sanitizer PRIVATE ${SYNCHRODB_SANITIZE_FLAGS})
 target_link_libraries(test_sanitizer PRIVATE synchrodb_options synchrodb_fibers_annotated
                                              GTest::gtest GTest::gtest_main)
-gtest_discover_tests(test_sanitizer DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 120 LABELS unit)
+unit_tests(test_sanitizer)
 
+add_custom_target(benchmarks)
 file(GLOB benchmarks CONFIGURE_DEPENDS bench/*_bench.cc)
 set(benchmarks_of_net disk_bench resp_bench)  # the others may use the simulator; the two never meet
 foreach(source ${benchmarks})
   get_filename_component(name ${source} NAME_WE)
-  add_executable(${name} ${source})
+  add_executable(${name} EXCLUDE_FROM_ALL ${source})
+  add_dependencies(benchmarks ${name})
   if(name IN_LIST benchmarks_of_net)
     target_link_libraries(${name} PRIVATE synchrodb_net)
   else()
@@ -60,24 +63,6 @@ foreach(source ${benchmarks})
     SYNCHRODB_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")
 endforeach()
 
-function(python_test name)
-  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900)
-endfunction()
-
-# Tests of real servers in real time. Each has two processors to itself, but for the background.
-function(real_time)
-  set_property(TEST ${ARGN} APPEND PROPERTY LABELS real-time)
-  set_tests_properties(${ARGN} PROPERTIES PROCESSORS 2)
-endfunction()
-
-# Long computations, whose command begins with `nice`. One at a time, they take what CPU the real-time
-# tests leave.
-function(background)
-  set_property(TEST ${ARGN} APPEND PROPERTY LABELS background)
-  set_tests_properties(${ARGN} PROPERTIES RESOURCE_LOCK background TIMEOUT 1800)
-endfunction()
-
 # The shape of the sources and of the binaries.
 python_test(layering.self_test layering/self_test.py)
 python_test(layering.includes layering/layering.py includes ${CMAKE_SOURCE_DIR})
@@ -85,12 +70,15 @@ python_test(layering.banned_calls layering/layering.py banned ${CMAKE_SOURCE_DIR
 python_test(layering.one_definition layering/layering.py names ${CMAKE_SOURCE_DIR})
 python_test(layering.folders layering/layering.py folders ${CMAKE_SOURCE_DIR})
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/.ci/format-check)
-add_test(NAME types
-         COMMAND nice mypy --config-file ${CMAKE_SOURCE_DIR}/pyproject.toml
-                 --cache-dir ${CMAKE_BINARY_DIR}/mypy -p synchrodb
-         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/bindings/python)
-add_test(NAME lint COMMAND nice ${CMAKE_SOURCE_DIR}/.ci/lint)
-background(types lint)
+set(lint ${CMAKE_SOURCE_DIR}/.ci/lint --build ${CMAKE_BINARY_DIR})
+add_test(NAME lint.scripts COMMAND ${lint} --only scripts)
+add_test(NAME lint.cpp COMMAND ${lint} --only cpp)
+add_test(NAME lint.analyzer COMMAND ${lint} --only cpp --analyze)
+python_test(lint.self_test layering/lint_test.py)
+set_tests_properties(format lint.scripts lint.cpp lint.analyzer lint.self_test
+                     PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 3600)
+alone(lint.cpp lint.analyzer)
+label(long lint.analyzer)
 
 # The command line, against Debian's redis-server and a node with canned answers.
 foreach(side resp administration interactive)
@@ -105,13 +93,15 @@ if(SYNCHRODB_PYTHON)
   add_subdirectory(notebooks)
 endif()
 python_test(cmd.cluster cmd/cluster_test.py $<TARGET_FILE_DIR:synchrodb-server>)
+python_test(cmd.setup cmd/setup_test.py)
+python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:synchrodb-server>)
 python_test(cmd.container cmd/container_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 if(TARGET manuals)
   python_test(packages.documents packages/documents_test.py ${CMAKE_BINARY_DIR})
 endif()
 
-# The product as a whole: these compare this build's simulator with those of the defects and dev
-# presets, which `make test` builds beside it.
+# The product as a whole: these compare this build's simulator with those of the other presets,
+# which .ci/test builds beside it.
 option(SYNCHRODB_PRODUCT_TESTS "Test the binaries of several presets together" OFF)
 if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
   set(sim $<TARGET_FILE:synchrodb-sim>)
@@ -124,16 +114,21 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
   python_test(cmd.cli cmd/cli_test.py ${sim})
   python_test(sim.cli sim/cli_commands_test.py ${sim})
   python_test(cmd.found_bug cmd/found_bug_test.py ${sim} ${sim_with_defects})
+  python_test(cmd.demo cmd/demo_test.py ${sim_with_defects})
 
   # 60 seconds in all on two processors. `make fuzz` has no such limit.
   file(GLOB fuzz_targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus fuzz/corpus/*)
   foreach(target ${fuzz_targets})
     python_test(fuzz.${target} fuzz/run.py ${CMAKE_SOURCE_DIR}/build/fuzz/bin ${target}
                 --seed 20241 --seconds 15 --keep ${CMAKE_BINARY_DIR}/fuzz)
-    set_tests_properties(fuzz.${target} PROPERTIES LABELS fuzz)
+    label("fuzz;long" fuzz.${target})
+    computes(fuzz.${target})
   endforeach()
 
+  python_test(determinism.with_defects_off determinism/determinism.py ${sim} ${sim_with_defects}
+              --count 20 --jobs 1)
   python_test(determinism.two_builds determinism/determinism.py ${sim} ${sim_dev} --count 40)
+  label(long determinism.two_builds)
 
   # The names in sim/defect_table.cc: Defect::kVoteNotPersisted, "vote-not-persisted".
   set(defects_header ${CMAKE_SOURCE_DIR}/sim/defect_table.cc)
@@ -146,55 +141,40 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
   endif()
   python_test(defects.names defects/defects.py names --defects ${sim_with_defects} ${defects})
   python_test(defects.shrink defects/shrink_test.py ${sim} ${sim_with_defects})
-  set_tests_properties(defects.shrink PROPERTIES LABELS defects)
   python_test(defects.rules defects/rules_test.py ${sim_with_defects})
-  set_tests_properties(defects.rules PROPERTIES LABELS defects)
   python_test(defects.judgement defects/judgement_test.py ${sim_with_defects})
-  set_tests_properties(defects.judgement PROPERTIES LABELS defects)
-  add_test(NAME defects.plans
-           COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/defects/defects.py
-                   replay --clean ${sim} --defects ${sim_with_defects})
-  set_tests_properties(defects.plans PROPERTIES LABELS defects)
-  background(defects.plans)
+  python_test(defects.plans defects/defects.py replay --clean ${sim} --defects ${sim_with_defects})
+  label(defects defects.shrink defects.rules defects.judgement defects.plans)
+  computes(defects.shrink defects.rules defects.judgement defects.plans cmd.cli sim.cli cmd.demo
+           determinism.with_defects_off determinism.two_builds)
 endif()
 
 # The real server, and those who mean it no good or have no manners. They mostly wait.
 foreach(side clients limits large peers tls certificates disks quiet)
   python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
               $<TARGET_FILE:synchrodb-cli>)
-  set_tests_properties(edge.${side} PROPERTIES LABELS edge)
+  label(edge edge.${side})
 endforeach()
 
 # Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
 # Driven by the Python package.
 if(SYNCHRODB_PYTHON)
-  foreach(subject kills pauses_and_links clocks disk damage membership stops backup recovery
-                  data_folder empty_folders returning shards shard_locks shard_clients shard_administration groups_option
-                  move_failures shard_backups sleep polling persistence_none)
-    add_test(NAME cluster.${subject}
-             COMMAND ${Python3_EXECUTABLE} -B -m pytest
-                     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${subject}_test.py -q -rA
-                     -p no:cacheprovider --server $<TARGET_FILE:synchrodb-server>
-                     --cli $<TARGET_FILE:synchrodb-cli> --sim $<TARGET_FILE:synchrodb-sim>)
-    set_tests_properties(cluster.${subject} PROPERTIES TIMEOUT 900 LABELS cluster
-      ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
-    real_time(cluster.${subject})
+  set(programs --server $<TARGET_FILE:synchrodb-server> --cli $<TARGET_FILE:synchrodb-cli>
+               --sim $<TARGET_FILE:synchrodb-sim>)
+  file(GLOB files CONFIGURE_DEPENDS cluster/*_test.py)
+  foreach(file ${files})
+    string(REGEX REPLACE ".*/(.*)_test.py" "\\1" subject ${file})
+    pytest_test(cluster.${subject} cluster/${subject}_test.py ${programs})
+    label("cluster;real-time" cluster.${subject})
   endforeach()
-
   set_tests_properties(cluster.shard_clients PROPERTIES FIXTURES_REQUIRED "npm;valkey")
 
-  # The last release beside this build. Its server is built once, from git's history, which a shallow
+  # An earlier release beside this build. Its server is built once, from git's history, which a shallow
   # clone does not have.
-  add_test(NAME upgrades.node_by_node
-           COMMAND ${Python3_EXECUTABLE} -B -m pytest
-                   ${CMAKE_CURRENT_SOURCE_DIR}/upgrades/upgrade_test.py -q -rA
-                   -p no:cacheprovider --server $<TARGET_FILE:synchrodb-server>
-                   --cli $<TARGET_FILE:synchrodb-cli> --sim $<TARGET_FILE:synchrodb-sim>)
-  set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800 LABELS upgrades
-    RESOURCE_LOCK released_server
-    SKIP_REGULAR_EXPRESSION "this clone does not have commit"
-    ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
-  real_time(upgrades.node_by_node)
+  pytest_test(upgrades.node_by_node upgrades/upgrade_test.py ${programs})
+  label("upgrades;real-time;long" upgrades.node_by_node)
+  set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800
+    SKIP_REGULAR_EXPRESSION "this clone does not have commit")
 endif()
 
 add_subdirectory(clients)

@@ -2,8 +2,7 @@
 # "test"; npm's are fetched once, by the versions and hashes of node/package-lock.json).
 function(client_test name)
   python_test(clients.${name} ${ARGN})
-  # Most of the time goes into waiting for elections.
-  set_tests_properties(clients.${name} PROPERTIES LABELS clients TIMEOUT 300)
+  label(clients clients.${name})
 endfunction()
 
 set(server $<TARGET_FILE:synchrodb-server>)

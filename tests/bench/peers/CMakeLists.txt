@@ -31,7 +31,7 @@ add_executable(test_load ${test_sources})
 target_link_libraries(test_load PRIVATE synchrodb_load GTest::gtest GTest::gmock GTest::gtest_main
                                         rapidcheck)
 synchrodb_batch_tests(test_load)
-gtest_discover_tests(test_load DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 120 LABELS unit)
+unit_tests(test_load)
 
 python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>
             $<TARGET_FILE:synchrodb-server>)

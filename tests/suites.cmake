@@ -1,0 +1,50 @@
+# How tests are declared. Their labels decide which `make` target runs them (.ci/test):
+#
+#   long          only `make test-long`
+#   partly-long   `make test` runs the file, and `make test-long` its long tests (long_suite.py)
+#   quick         `make test-quick` too
+#
+# ctest gets two slots for each core, since a test of real servers mostly waits. It takes one of them.
+
+function(label labels)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${labels})
+endfunction()
+
+# Tests that keep a core busy.
+function(computes)
+  set_tests_properties(${ARGN} PROPERTIES PROCESSORS 2)
+endfunction()
+
+# Tests that measure time, or use all cores.
+function(alone)
+  set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL ON)
+endfunction()
+
+function(unit_tests target)
+  gtest_discover_tests(${target} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 PROCESSORS 2 LABELS unit)
+endfunction()
+
+function(add_python_test name file)
+  set(file ${CMAKE_CURRENT_SOURCE_DIR}/${file})
+  list(TRANSFORM ARGN REPLACE "^FILE$" ${file})
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900
+    ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
+  file(STRINGS ${file} has_long_tests REGEX "^ *@(long_suite.)?long( |$)|mark\\.long" LIMIT_COUNT 1)
+  if(has_long_tests)
+    label(partly-long ${name})
+  endif()
+endfunction()
+
+function(python_test name file)
+  add_python_test(${name} ${file} FILE ${ARGN})
+endfunction()
+
+function(pytest_test name file)
+  add_python_test(${name} ${file} -m pytest FILE -q -rA -p no:cacheprovider ${ARGN})
+endfunction()
+
+# More variables for a test of the above.
+function(environment name)
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT ${ARGN})
+endfunction()
