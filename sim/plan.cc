@@ -39,7 +39,7 @@ Error invalid(const std::string& field, const std::string& why) {
 }
 
 // What a hostile plan says, cut to what fits a message.
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string shown = "\"";
   for (const char c : text.substr(0, 60)) shown += c >= ' ' && c <= '~' ? c : '?';
   return shown + (text.size() > 60 ? "…\"" : "\"");
@@ -50,7 +50,7 @@ template <class Table>
 std::string unknown(const std::string& kind, const std::string& name, const Table& table) {
   const std::string guess = did_you_mean(name, names_in(table));
   const std::string plural = kind == "property" ? "properties" : kind + "s";
-  return "unknown " + kind + " " + quoted(name) +
+  return "unknown " + kind + " " + in_quotes(name) +
          (guess.empty() ? "; `synchrodb-sim list " + plural + "` names them" : guess);
 }
 
@@ -68,7 +68,7 @@ Result<> check_time(const std::string& field, Duration time) {
 
 Result<> check_strategy(const std::string& strategy) {
   if (is_one_of(strategy, kStrategies)) return {};
-  return invalid("strategy", quoted(strategy) + " is none of fifo, random, pct");
+  return invalid("strategy", in_quotes(strategy) + " is none of fifo, random, pct");
 }
 
 Result<> check_defect(const std::string& name) {
@@ -90,7 +90,7 @@ Result<> check_defect(const std::string& name) {
 Result<> check_mix(const WorkloadPlan& workload, const WorkloadSpec& spec) {
   std::int64_t total = 0;
   for (const auto& [name, weight] : workload.mix) {
-    const std::string field = "workload.mix." + quoted(name);
+    const std::string field = "workload.mix." + in_quotes(name);
     if (find_operation(spec, name) == nullptr) {
       return invalid(field, "the workload " + workload.name + " has no such operation" +
                                 did_you_mean(name, names_in(spec.operations)));
@@ -152,7 +152,7 @@ Result<> check_victims(const std::string& field, const FaultAction& action, cons
     return invalid(field + ".target", "either nodes or a target, not both");
   }
   if (!action.target.empty() && !is_one_of(action.target, kTargets)) {
-    return invalid(field + ".target", quoted(action.target) +
+    return invalid(field + ".target", in_quotes(action.target) +
                                           " is none of leader, follower, followers, random, "
                                           "minority, majority, all, there");
   }
@@ -161,7 +161,7 @@ Result<> check_victims(const std::string& field, const FaultAction& action, cons
     for (const std::string_view moment : kMoments) {
       moments += (moments.empty() ? "" : ", ") + std::string(moment);
     }
-    return invalid(field + ".on", quoted(action.on) + " is none of " + moments);
+    return invalid(field + ".on", in_quotes(action.on) + " is none of " + moments);
   }
   if (action.target == "there" && action.on.empty()) {
     return invalid(field + ".target", "\"there\" is where something happened: it needs \"on\"");
@@ -209,7 +209,7 @@ Result<> check_action(const std::string& field, const FaultAction& action, const
     const auto parameter =
         std::find_if(spec.parameters.begin(), spec.parameters.end(),
                      [&wanted = name](const FaultParameter& p) { return p.name == wanted; });
-    const std::string where = field + ".parameters." + quoted(name);
+    const std::string where = field + ".parameters." + in_quotes(name);
     if (parameter == spec.parameters.end()) {
       return invalid(where, "unknown parameter" + did_you_mean(name, names_in(spec.parameters)));
     }
@@ -281,7 +281,7 @@ Result<> check_branches(const Plan& plan) {
 Result<> check_code(const Plan& plan) {
   const auto sites = buggify_sites();
   for (const auto& [site, ppm] : plan.buggify) {
-    const std::string field = "buggify." + quoted(site);
+    const std::string field = "buggify." + in_quotes(site);
     if (std::find(sites.begin(), sites.end(), site) == sites.end()) {
       return invalid(field, "unknown site" + did_you_mean(site, {sites.begin(), sites.end()}));
     }
@@ -305,7 +305,7 @@ Result<> check_tolerated(const Plan& plan) {
     }
     if (std::find(plan.tolerated.begin(), plan.tolerated.begin() + static_cast<std::ptrdiff_t>(i),
                   name) != plan.tolerated.begin() + static_cast<std::ptrdiff_t>(i)) {
-      return invalid(field, quoted(name) + " is named twice");
+      return invalid(field, in_quotes(name) + " is named twice");
     }
   }
   return {};
@@ -319,19 +319,19 @@ Result<> check_fault_words(const PlanShape& shape) {
     }
     const std::vector<FaultKind> named = select_faults(word);
     if (named.empty()) {
-      return invalid("faults", "unknown fault or family " + quoted(word) +
+      return invalid("faults", "unknown fault or family " + in_quotes(word) +
                                    "; `synchrodb-sim list faults` names them");
     }
     const auto groups = shape.options.find("groups");
     if (groups != shape.options.end() && groups->second == 1 &&
         named == std::vector{FaultKind::kSlotMove}) {
-      return invalid("faults", quoted(word) + " needs the option groups, 2 or more");
+      return invalid("faults", in_quotes(word) + " needs the option groups, 2 or more");
     }
     const bool within = std::any_of(named.begin(), named.end(), [](FaultKind kind) {
       return spec_of(kind).family != "beyond";
     });
     if (!within && !shape.beyond_budget) {
-      return invalid("faults", quoted(word) + " exceeds the fault budget; add --beyond-budget");
+      return invalid("faults", in_quotes(word) + " exceeds the fault budget; add --beyond-budget");
     }
   }
   return {};

@@ -33,6 +33,9 @@ target_link_libraries(synchrodb_grpcpp INTERFACE
   ${archives} absl::any_invocable absl::cord absl::flat_hash_map absl::flat_hash_set absl::hash
   absl::random_random absl::status absl::statusor absl::str_format absl::strings
   absl::synchronization absl::time OpenSSL::SSL OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
+if(TARGET absl::absl_log)  # newer versions of re2 log through it
+  target_link_libraries(synchrodb_grpcpp INTERFACE absl::absl_check absl::absl_log absl::flags)
+endif()
 
 # A library of what protoc makes of ROOT/FILE. Its headers are included as "ROOT/….grpc.pb.h".
 function(synchrodb_grpc_schema name root file)

@@ -44,6 +44,24 @@ class RemoteResponder final : public Responder {
 
 }  // namespace
 
+#if CAPNP_VERSION_MAJOR >= 1
+void RpcTransport::PeerService::allow_cancellation(RequestContext) {
+  cancellable_ = true;
+}
+
+capnp::Capability::Server::DispatchCallResult RpcTransport::PeerService::dispatchCall(
+    std::uint64_t interface, std::uint16_t method,
+    capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer> context) {
+  DispatchCallResult result = wire::Peer::Server::dispatchCall(interface, method, context);
+  result.allowCancellation = std::exchange(cancellable_, false);
+  return result;
+}
+#else
+void RpcTransport::PeerService::allow_cancellation(RequestContext context) {
+  context.allowCancellation();
+}
+#endif
+
 kj::Promise<void> RpcTransport::PeerService::deliver(DeliverContext context) {
   for (const auto bytes : context.getParams().getFrames())
     transport_.receive(from_, as_view(bytes));
@@ -63,7 +81,7 @@ kj::Promise<void> RpcTransport::PeerService::request(RequestContext context) {
       std::move(request).value(),
       std::make_unique<RemoteResponder>(transport_, from_, kind, kj::mv(paf.fulfiller)));
   // Nobody takes anything for a node that is gone.
-  if (kind == ClientRequest::Kind::kWait) context.allowCancellation();
+  if (kind == ClientRequest::Kind::kWait) allow_cancellation(context);
   return paf.promise.then([context, &transport = transport_, from = from_](
                               kj::Own<std::string>&& frame) mutable -> kj::Promise<void> {
     if (transport.loses_to(from)) return kj::NEVER_DONE;

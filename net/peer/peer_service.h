@@ -18,6 +18,16 @@ class RpcTransport::PeerService final : public wire::Peer::Server {
   kj::Promise<void> request(RequestContext context) override;
 
  private:
+  // Lets the caller cancel the request that is being dispatched.
+  void allow_cancellation(RequestContext context);
+#if CAPNP_VERSION_MAJOR >= 1
+  // From 1.0 on, that is part of the result of the dispatch.
+  DispatchCallResult dispatchCall(
+      std::uint64_t interface, std::uint16_t method,
+      capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer> context) override;
+  bool cancellable_ = false;
+#endif
+
   RpcTransport& transport_;
   NodeId from_;
 };

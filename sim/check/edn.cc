@@ -56,11 +56,11 @@ std::string Edn::print() const {
     case Kind::kInteger:
       return std::to_string(integer);
     case Kind::kString:
-      return quoted(text);
+      return check::quoted(text);
     case Kind::kKeyword: {
       // JSON's keys may hold anything.
       const bool plain = std::none_of(text.begin(), text.end(), ends_token);
-      return ":" + (plain ? text : quoted(text));
+      return ":" + (plain ? text : check::quoted(text));
     }
     case Kind::kOther:
       return text;

@@ -10,6 +10,7 @@
 #include <kj/async-io.h>
 #include <kj/compat/tls.h>
 
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
