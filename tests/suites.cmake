@@ -20,8 +20,12 @@ function(alone)
   set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL ON)
 endfunction()
 
+# `ctest -L` takes a regular expression, so both `unit` and `quick` match the second label.
 function(unit_tests target)
-  gtest_discover_tests(${target} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 PROCESSORS 2 LABELS unit)
+  set(slow "Chaos.*:Shards.*:FoundPlans.*:DatabaseCluster.*")  # many seeds, or real elections
+  set(options DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 PROCESSORS 2 LABELS)
+  gtest_discover_tests(${target} TEST_FILTER ${slow} ${options} unit)
+  gtest_discover_tests(${target} TEST_FILTER -${slow} ${options} unit-quick)
 endfunction()
 
 function(add_python_test name file)
