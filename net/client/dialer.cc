@@ -17,11 +17,15 @@ kj::StringPtr as_kj_string(const std::string& text) {
 // Whatever failed, TLS included: the consequence is that there is no connection.
 kj::Exception no_connection(const kj::Exception& exception, const DialOptionNames& names) {
   if (exception.getType() != kj::Exception::Type::FAILED) return exception;
-  const bool other_name = words_of(exception).find("hostname mismatch") != std::string::npos;
-  const std::string hint =
-      other_name ? " (the certificate names another host; IP addresses in it do not count. " +
-                       names.server_name + " says which name is the right one)"
-                 : "";
+  const std::string why = words_of(exception);
+  std::string hint;
+  if (why.find("hostname mismatch") != std::string::npos) {
+    hint = " (the certificate names another host; IP addresses in it do not count. " +
+           names.server_name + " says which name is the right one)";
+  } else if (why.find("IP address mismatch") != std::string::npos) {  // Cap'n Proto 1 checks them
+    hint = " (the certificate does not have this address. " + names.server_name +
+           " says which name is the right one)";
+  }
   return kj::Exception(kj::Exception::Type::DISCONNECTED, exception.getFile(), exception.getLine(),
                        kj::str(exception.getDescription(), as_kj_string(hint)));
 }

@@ -9,6 +9,7 @@ set(server $<TARGET_FILE:synchrodb-server>)
 client_test(redis_cli redis_cli_test.py ${server})
 client_test(python_redis python_redis_test.py ${server} python)
 client_test(python_redis_hiredis python_redis_test.py ${server} hiredis)
+set_tests_properties(clients.python_redis_hiredis PROPERTIES SKIP_RETURN_CODE 77)
 
 set(redis_7 ${CMAKE_BINARY_DIR}/clients/redis_7)
 add_test(NAME clients.redis_7 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_redis_7 ${redis_7})

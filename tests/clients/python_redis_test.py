@@ -14,8 +14,9 @@ from redis.cluster import ClusterNode, RedisCluster
 from support import ALL_BYTES, FAIL_OVER_SECONDS, MEBIBYTE, ClusterTest, main
 
 PARSERS = {
-    "python": redis.connection.PythonParser,
-    "hiredis": redis.connection.HiredisParser,
+    # redis-py 5 renamed them.
+    "python": getattr(redis.connection, "PythonParser", None) or redis.connection._RESP2Parser,
+    "hiredis": getattr(redis.connection, "HiredisParser", None) or redis.connection._HiredisParser,
 }
 
 
@@ -316,10 +317,13 @@ class PythonRedis(ClusterTest):
 
 
 def take_arguments(arguments):
-    PythonRedis.parser = PARSERS[arguments.pop(1)]
+    name = arguments.pop(1)
+    PythonRedis.parser = PARSERS[name]
+    if name == "hiredis" and not redis.connection.HIREDIS_AVAILABLE:
+        import hiredis  # must be installed (.ci/setup test); Debian 13 has one that is too old
+        print(f"redis-py {redis.__version__} does not use hiredis {hiredis.__version__}")
+        raise SystemExit(77)
 
 
 if __name__ == "__main__":
-    if not redis.connection.HIREDIS_AVAILABLE:
-        raise SystemExit("python3-hiredis is missing (.ci/setup test)")
     main(take_arguments)

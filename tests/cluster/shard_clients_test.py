@@ -36,6 +36,7 @@ def test_cluster_clients_find_each_key_once_while_slots_move(cluster_of):
         mover.join()
         node.cli("cluster", "rebalance")
         settle(cluster)
+        client.nodes_manager.initialize()  # SCAN has no key, so no -MOVED tells of a new master
         assert sorted(client.scan_iter(count=7)) == sorted(key.encode() for key in keys)
         assert sum(one.call("DBSIZE") for one in cluster.running()) == len(keys)
         assert "All 16384 slots covered" in run("redis-cli", "--cluster", "check",

@@ -283,7 +283,7 @@ class Authority:
         self.key = folder / f"{name}.key"
         self.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                      "-nodes", "-days", "2", "-subj", f"/CN={name}", "-keyout", self.key, "-out",
-                     self.certificate)
+                     self.certificate, "-addext", "keyUsage=keyCertSign")
 
     @staticmethod
     def openssl(*words):
@@ -293,8 +293,9 @@ class Authority:
         """Its certificate as it would be had it been made long ago."""
         request = self.folder / f"{self.name}.csr"
         self.openssl("req", "-new", "-key", self.key, "-subj", f"/CN={self.name}", "-out", request)
-        self.openssl("x509", "-req", "-in", request, "-signkey", self.key, "-days", "-1", "-out",
+        self.openssl("x509", "-req", "-in", request, "-signkey", self.key, "-days", "0", "-out",
                      self.certificate)
+        time.sleep(1)  # it is good until this second has ended
 
     def issue(self, name, *names, expired=False, usage=None):
         """(certificate, key) of `name`, good for the DNS names; `usage`: its extended key usage."""
@@ -307,7 +308,9 @@ class Authority:
                      "-keyout", key, "-out", request)
         self.openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key,
                      "-CAcreateserial", "-copy_extensions", "copy", "-days",
-                     "-1" if expired else "2", "-out", certificate)
+                     "0" if expired else "2", "-out", certificate)
+        if expired:
+            time.sleep(1)
         return certificate, key
 
     def context(self, pair=None):

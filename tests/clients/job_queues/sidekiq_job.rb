@@ -3,7 +3,8 @@ require 'sidekiq'
 
 Sidekiq.configure_server do |config|
   config.redis = { url: ENV['REDIS_URL'] }
-  config.options[:poll_interval_average] = 0.2 # seconds between looks for retries that are due
+  options = config.respond_to?(:options) ? config.options : config # Sidekiq 6, or 7
+  options[:poll_interval_average] = 0.2 # seconds between looks for retries that are due
 end
 
 class Double
