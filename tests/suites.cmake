@@ -23,9 +23,11 @@ endfunction()
 # `ctest -L` takes a regular expression, so both `unit` and `quick` match the second label.
 function(unit_tests target)
   set(slow "Chaos.*:Shards.*:FoundPlans.*:DatabaseCluster.*")  # many seeds, or real elections
+  set(timed "Loop.*")  # a turn of the event loop ends early when its process is preempted
   set(options DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 PROCESSORS 2 LABELS)
   gtest_discover_tests(${target} TEST_FILTER ${slow} ${options} unit)
-  gtest_discover_tests(${target} TEST_FILTER -${slow} ${options} unit-quick)
+  gtest_discover_tests(${target} TEST_FILTER ${timed} ${options} unit-quick RUN_SERIAL ON)
+  gtest_discover_tests(${target} TEST_FILTER -${slow}:${timed} ${options} unit-quick)
 endfunction()
 
 function(add_python_test name file)
