@@ -158,8 +158,9 @@ Reply lrange(const ReadContext& context, Args args) {
   if (!start || !stop) return errors::not_integer();
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kList)) return errors::wrong_type();
+  if (record == nullptr) return Reply::array({});
   std::vector<Reply> found;
-  const RankRange range = range_in(*start, *stop, record != nullptr ? record->value.size() : 0);
+  const RankRange range = range_in(*start, *stop, record->value.size());
   if (range.empty()) return Reply::array({});
   found.reserve(range.size());
   list::for_each_from(record->value, range.first, true, [&](std::string_view element) {
