@@ -13,6 +13,7 @@ import runpy
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -27,6 +28,18 @@ from support import FAIL_OVER_SECONDS, ClusterTest, main
 HERE = Path(__file__).resolve().parent / "job_queues"
 JOBS = 40
 FAIL_ONCE = range(0, JOBS, 10)
+
+
+class ReentrantPubSub(redis.client.PubSub):
+    """redis-py 6.1 deadlocks on its own lock when a subscription reconnects, with any server."""
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._lock = threading.RLock()
+
+
+if redis.VERSION[:2] == (6, 1):
+    redis.client.PubSub = ReentrantPubSub  # Celery's producer subscribes to results
 
 
 class Library:
