@@ -7,6 +7,7 @@ import inspect
 import pkgutil
 import sys
 
+import numpy
 import pytest
 import synchrodb
 
@@ -16,6 +17,13 @@ MODULES = sorted(
 )
 #: Modules whose examples search and shrink for many seconds.
 LONG = {"synchrodb.machines"}
+
+
+@pytest.fixture(autouse=True)
+def plain_numbers():
+    """NumPy 2 prints 4 as np.int64(4)."""
+    with numpy.printoptions(legacy="1.25" if numpy.__version__ >= "2" else False):
+        yield
 
 
 @pytest.mark.parametrize("name", [

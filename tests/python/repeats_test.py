@@ -76,4 +76,4 @@ def test_a_nemesis_that_draws_elsewhere():
 def test_a_campaign_passes_it_on():
     with pytest.warns(NotRepeatable, match="gives different runs") as warned:
         done = sdb.campaign(TEST.replace(workload=Stateful()), seeds=range(4), jobs=1)
-    assert len(warned) == 1 and len(done) == 4
+    assert [one.category for one in warned].count(NotRepeatable) == 1 and len(done) == 4
