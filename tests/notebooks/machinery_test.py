@@ -72,7 +72,7 @@ def test_the_command_leaves_copies_and_figures_and_goes_on_after_a_failure(
     assert "FAILED" in done.stdout and "1 figures" in done.stdout
     for name in ("bad", "good"):
         assert "outputs" in (out / f"{name}.ipynb").read_text()
-        assert "<html>" in (out / f"{name}.html").read_text()
+        assert "<html" in (out / f"{name}.html").read_text()
     assert [figure.name for figure in (out / "good").iterdir()] == ["figure-01.png"]
 
 
