@@ -39,10 +39,10 @@ endif()
 # The client alone, without the server around it: the same objects, in an archive of their own.
 set(client_objects $<TARGET_OBJECTS:synchrodb_wire_schema>)
 set(objects "unity_client_cxx")
-foreach(source ${SYNCHRODB_CLIENT_SOURCES})  # in a build without batches
+foreach(source ${SYNCHRODB_CLIENT_SOURCES})  # those that are in no batch
   file(RELATIVE_PATH object ${CMAKE_SOURCE_DIR} ${source})
   string(REGEX MATCH "/.*" object ${object})
-  string(APPEND objects "|\\.dir${object}")
+  string(APPEND objects "|${object}.o")
 endforeach()
 foreach(library synchrodb_consensus synchrodb_engine synchrodb_net)
   list(APPEND client_objects "$<FILTER:$<TARGET_OBJECTS:${library}>,INCLUDE,${objects}>")

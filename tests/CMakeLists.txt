@@ -99,6 +99,10 @@ python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:sync
 python_test(cmd.container cmd/container_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 if(TARGET manuals)
   python_test(packages.documents packages/documents_test.py ${CMAKE_BINARY_DIR})
+  # It links only if the installed archive is complete; `make test-long` runs it from a prefix.
+  add_executable(greet packages/consumer/greet.cc)
+  target_include_directories(greet PRIVATE ${CMAKE_SOURCE_DIR})
+  target_link_libraries(greet PRIVATE synchrodb_client)
 endif()
 
 # The product as a whole: these compare this build's simulator with those of the other presets,
