@@ -51,7 +51,9 @@ Outcome run_command(std::vector<std::string> arguments) {
 
 // A file with that text; its path.
 std::string file_with(const std::string& text, const std::string& name = "history") {
-  const std::string path = ::testing::TempDir() + "check_command_" + name;
+  // Tests run side by side.
+  const std::string test = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+  const std::string path = ::testing::TempDir() + test + "_check_command_" + name;
   std::ofstream(path, std::ios::binary) << text;
   return path;
 }
