@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "consensus/assert.h"
 #include "engine/kv/shards/session_place.h"
 #include "engine/kv/shards/shard_state.h"
 
@@ -49,6 +50,7 @@ void SessionLedger::open(Index index, std::size_t limit) {
       if (each.gone) continue;
       if (oldest == nullptr || each.uses.back() < oldest->uses.back()) oldest = &each;
     }
+    SYNCHRODB_ASSERT(oldest != nullptr, "a full table has an open session");
     close(*oldest, index);
   }
   sessions_.push_back({SessionId{index.value}, {index}, {}});
