@@ -144,6 +144,13 @@ enum class Defect : std::uint8_t {
   kLeaseReadPassesSeal,
   kGiverRefusesToTake,
   kReadOverGroupsNotValidated,
+  // Operations.
+  kSnapshotPieceByPiece,
+  kCatchUpCompactedAway,
+  kUnsyncedLogUnbounded,
+  kStalledLeaderStays,
+  kRollbackUnnoticed,
+  kRepeatedPopCalledFailed,
   kCount,
 };
 

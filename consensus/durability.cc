@@ -16,7 +16,8 @@ void Raft::form_batch(Effects& effects) {
   const bool write_hard_state = hard_state_ != handed_hard_state_;
   const role::Leader* leader = leader_state();
   const Index last = leader != nullptr ? leader->batch.after : log_.last();
-  if (!write_hard_state && handed_ == last && !piece_ && !install_) return;
+  std::optional<SnapshotPiece> piece = staging_ ? staging_->chunks.take_piece() : std::nullopt;
+  if (!write_hard_state && handed_ == last && !piece && !install_) return;
   AppendBatch& batch = effects.append.emplace();
   batch.id = io_.next();
   if (write_hard_state) {
@@ -27,21 +28,22 @@ void Raft::form_batch(Effects& effects) {
     handed_hard_state_ = hard_state_;
     hard_state_io_ = batch.id;
   }
-  if (piece_) batch.piece = std::move(piece_);
-  piece_.reset();
+  batch.piece = std::move(piece);
   if (install_) {
     batch.install = std::move(install_);
     install_.reset();
     restore_io_ = batch.id;
   }
+  std::size_t bytes = 0;
   if (handed_ < last) {
     batch.entries.reserve(static_cast<std::size_t>(last.value - handed_.value));
     for (Index i = std::max(handed_, log_.base()).next(); i <= last; i = i.next()) {
-      batch.entries.push_back(log_.at(i));
+      bytes += batch.entries.emplace_back(log_.at(i))->size();
     }
     handed_ = last;
   }
-  unfinished_.push_back({batch.id, handed_});
+  unfinished_.push_back({batch.id, handed_, bytes});
+  unfinished_bytes_ += bytes;
 }
 
 void Raft::on_durable(const Now& now, IoId id) {
@@ -50,6 +52,7 @@ void Raft::on_durable(const Now& now, IoId id) {
   std::size_t done = 0;
   while (done < unfinished_.size() && unfinished_[done].id <= id) {
     durable_ = std::max(durable_, unfinished_[done].last);
+    unfinished_bytes_ -= unfinished_[done].bytes;
     ++done;
   }
   if (done == 0) return;

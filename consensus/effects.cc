@@ -56,6 +56,8 @@ const char* name_of(TraceKind kind) {
       return "recovery-started";
     case TraceKind::kRecoveryFinished:
       return "recovery-finished";
+    case TraceKind::kRollbackDetected:
+      return "rollback-detected";
   }
   return "unknown";
 }

@@ -59,7 +59,8 @@ struct GatedMessage {
   Message message;
 };
 
-// Read the current snapshot from `offset` and send at most `max_bytes` of it as a SnapshotChunk.
+// Read a snapshot from `offset` and send at most `max_bytes` of it as a SnapshotChunk; nothing at
+// or beyond its end. A transfer goes on with its snapshot although a newer one has become current.
 struct SnapshotSend {
   NodeId to;
   Term term;
@@ -95,6 +96,7 @@ enum class TraceKind : std::uint8_t {
   kSteppedDown,      // check-quorum or removal; a: 1 if check-quorum
   kRecoveryStarted,  // damaged log: neither votes nor leads
   kRecoveryFinished,
+  kRollbackDetected,  // index: what it had acknowledged to `peer`, the leader, and lacks
 };
 const char* name_of(TraceKind kind);
 

@@ -23,7 +23,7 @@ void Raft::heard_from_leader(const Now& now, NodeId leader) {
 // there.
 void Raft::on_sign_of_life(const Now& now, NodeId from) {
   if (auto* leader = std::get_if<role::Leader>(&role_)) {
-    if (Progress* peer = leader->find(from)) peer->active = true;
+    if (Progress* peer = leader->find(from)) peer->hear(now.mono);
     return;
   }
   if (!from || from != leader_) return;
@@ -39,6 +39,8 @@ void Raft::on_sign_of_life(const Now& now, NodeId from) {
 void Raft::on_message(const Now& now, NodeId from, const AppendRequest& request) {
   if (std::holds_alternative<role::Leader>(role_)) return;  // there is one leader a term
   heard_from_leader(now, from);
+  leader_commit_ = std::max(leader_commit_, request.commit);
+  detect_rollback(from, request);
   narrow_recovery_bound(request);
 
   // What the log's base stands for is committed, so it agrees with every leader. Otherwise the

@@ -111,13 +111,14 @@ void Raft::take_configuration(Index index, Configuration configuration) {
 }
 
 // Progress for every member. Who is no longer one is still told so, until the change is committed.
-void Raft::update_peers(const Now&, role::Leader& leader) {
+void Raft::update_peers(const Now& now, role::Leader& leader) {
   const std::vector<NodeId> members = configuration().members();
   for (Progress& peer : leader.peers) peer.departing = !contains(members, peer.node);
   for (const NodeId node : members) {
     if (node == self_ || leader.find(node)) continue;
     Progress peer;
     peer.node = node;
+    peer.heard = now.mono;
     peer.probe_from(log_.last());
     const auto at = std::lower_bound(leader.peers.begin(), leader.peers.end(), node,
                                      [](const Progress& p, NodeId n) { return p.node < n; });

@@ -34,8 +34,9 @@ bool well_formed(const VoteReply& m) {
 }
 
 bool well_formed(const AppendRequest& m) {
-  if (!in_range(m.term, m.prev_index, m.prev_term, m.commit, m.recovery_bound) || !m.term ||
-      m.prev_term > m.term || static_cast<bool>(m.prev_index) != static_cast<bool>(m.prev_term)) {
+  if (!in_range(m.term, m.prev_index, m.prev_term, m.commit, m.recovery_bound, m.acknowledged) ||
+      !m.term || m.prev_term > m.term ||
+      static_cast<bool>(m.prev_index) != static_cast<bool>(m.prev_term)) {
     return false;
   }
   Index index = m.prev_index;
@@ -67,7 +68,7 @@ bool well_formed(const SnapshotChunk& m) {
 }
 
 bool well_formed(const SnapshotReply& m) {
-  return in_range(m.term, m.index) && m.next_offset < kLimit;
+  return in_range(m.term, m.index) && m.next_offset < kLimit && m.window < kLimit;
 }
 
 bool well_formed(const TimeoutNow& m) {

@@ -52,6 +52,8 @@ struct AppendRequest {
   // of this term above `recovery_bound` can have been acknowledged by the receiver before it.
   std::uint64_t recovery = 0;
   Index recovery_bound;
+  // What the receiver has acknowledged in this term. If it lacks that, its disk was rolled back.
+  Index acknowledged = {};
 };
 
 struct AppendReply {
@@ -89,6 +91,8 @@ struct SnapshotReply {
   enum class Status : std::uint8_t { kWant, kInstalled, kRejected } status = Status::kWant;
   std::uint64_t next_offset = 0;  // kWant: the first byte that is missing
   std::uint64_t round = 0;
+  // kWant: so many bytes from `next_offset` on may be in flight. 0: one piece at a time.
+  std::uint64_t window = 0;
 };
 
 // Leadership transfer: campaign at once (thesis 3.10).

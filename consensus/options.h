@@ -54,12 +54,16 @@ struct RaftOptions {
   // The next round begins so long after the last one although that is not answered yet: a read
   // takes one round trip over a long way, too, and not up to two.
   Duration read_round_interval = milliseconds(1);
+  // Proposals are refused beyond this, and while the leader's own disk is four times as far behind.
   std::size_t max_uncommitted_bytes = 16 * 1024 * 1024;
   std::size_t snapshot_chunk_bytes = 64 * 1024;
   // Entries kept in memory behind a snapshot for followers that lag a little.
   std::size_t compaction_tail = 128;
   // But no more than so many bytes of them, the last entry apart: who lags by more gets a snapshot.
   std::size_t compaction_tail_bytes = 16 * 1024 * 1024;
+  // A leader also keeps what a member lacks, within Protocol::limit_log, until that member has been
+  // silent for this long, and for an election timeout at least.
+  Duration short_absence = {};
   // So many entries leave memory in one turn after a snapshot, at most.
   std::size_t compaction_step = 4096;
   // So many are handed to the state machine in one turn, at most, and no more once they have so

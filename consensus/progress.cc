@@ -58,10 +58,15 @@ void Progress::replicate() {
 void Progress::await_snapshot(Index index) {
   state = State::kSnapshot;
   snapshot = index;
-  snapshot_offset = 0;
-  snapshot_retry = Instant{};
+  resume_snapshot(0);
   paused = false;
   inflight.clear();
+}
+
+void Progress::resume_snapshot(std::uint64_t offset) {
+  snapshot_offset = snapshot_sent = offset;
+  snapshot_window = 0;
+  snapshot_retry = Instant{};
 }
 
 bool Progress::advance(Index index) {

@@ -54,13 +54,16 @@ struct Progress {
   std::uint64_t acked_round = 0;  // the greatest round that a reply has echoed
   // The peer's RaftOptions::feature_level, as last said; nothing: not yet in this term.
   std::optional<std::uint32_t> feature_level;
+  Instant heard;  // when it last answered; at first, when this leader began to ask
   RoundTrip round_trip;
   InflightWindow inflight;
 
   // kSnapshot.
-  Index snapshot;  // which one is being sent
-  std::uint64_t snapshot_offset = 0;
-  Instant snapshot_retry;
+  Index snapshot;                     // which one is being sent
+  std::uint64_t snapshot_offset = 0;  // the peer has the bytes before it
+  std::uint64_t snapshot_sent = 0;    // those from there to here are in flight
+  std::uint64_t snapshot_window = 0;  // so many may be; 0: one piece
+  Instant snapshot_retry;             // then they count as lost
 
   // Protocol-aware recovery: see AppendReply::recovery. Replies to rounds before `fresh_round` stem
   // from before the peer lost its log, unless they carry the nonce.
@@ -68,6 +71,10 @@ struct Progress {
   Index recovery_bound;
   std::uint64_t fresh_round = 0;
 
+  void hear(Instant now) {
+    active = true;
+    heard = now;
+  }
   // The peer is to answer `round`.
   void ask(std::uint64_t round, Instant now);
   // A reply has echoed `round`; true if that is news.
@@ -75,6 +82,8 @@ struct Progress {
   void probe_from(Index index);
   void replicate();
   void await_snapshot(Index index);
+  // Forgets the pieces in flight, and goes on from `offset` with a single one.
+  void resume_snapshot(std::uint64_t offset);
   // The peer has everything up to `index`; true if that is news.
   bool advance(Index index);
 };

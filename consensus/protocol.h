@@ -93,6 +93,7 @@ struct ProtocolStatus {
   bool recovering = false;
   bool asleep = false;
   std::size_t log_bytes = 0;  // of the entries in memory
+  Index leader_commit = {};   // the highest commit index heard of; this node may lack the entries
 };
 
 // What a leader knows of a member.
@@ -124,8 +125,8 @@ class Protocol {
   virtual ProposeResult propose_feature_level(const Now&, const std::string& /*payload*/) {
     return NotLeader{};
   }
-  // False: a proposal of so many bytes would be refused for what is uncommitted; soon it may not
-  // be.
+  // False: a proposal of so many bytes would be refused for what is uncommitted, or not durable
+  // here; soon it may not be.
   virtual bool has_room(std::size_t /*bytes*/) const { return true; }
   // The answer comes in the `reads` lane, always. Ids must be fresh.
   virtual void read(const Now& now, ReadId id, ReadMode mode) = 0;
@@ -145,6 +146,9 @@ class Protocol {
   // The state machine's snapshot at meta.index (applied, at or below commit) is durable: entries up
   // to it may leave memory, but for a tail kept for slow followers.
   virtual void on_snapshot_taken(const SnapshotMeta& meta) = 0;
+  // A leader keeps entries behind its snapshot for members that lack them, as long as its whole log
+  // has at most so many bytes. 0 until this is called.
+  virtual void limit_log(std::size_t /*bytes*/) {}
   // All pieces of the snapshot are staged durably; `intact`: its checksum matched.
   virtual void on_snapshot_staged(const Now& now, const SnapshotMeta& meta, bool intact) = 0;
 

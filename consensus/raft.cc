@@ -45,9 +45,7 @@ Raft::Raft(NodeId self, const RaftOptions& options, const Configuration& initial
     hard_state_.voted_for = self_;
   }
   if (durable.fault) start_recovery(*durable.fault);
-  if (recovering() || options_.volatile_log) {
-    while (recovery_nonce_ == 0) recovery_nonce_ = random_.next();
-  }
+  if (recovering() || options_.volatile_log) draw_recovery_nonce();
   // A restart forgets when a leader was last heard; the promise behind a classical lease must not
   // be.
   if (options_.lease == LeaseKind::kClassical && hard_state_.term &&
@@ -133,44 +131,22 @@ ProposeResult Raft::propose(const Now& now, EntryKind kind, std::string payload)
   return Proposed{term(), log_.last()};
 }
 
-// One proposal is always let through, however large: otherwise it could never be.
+// One proposal is always let through, however large: otherwise it could never be. Followers commit
+// without the leader's disk, so what waits for that needs a bound of its own.
 bool Raft::has_room(std::size_t bytes) const {
+  constexpr std::size_t kUnsyncedPerUncommitted = 4;
   const role::Leader* leader = leader_state();
-  return leader == nullptr || leader->uncommitted_bytes == 0 ||
+  if (leader == nullptr) return true;
+  if (unfinished_bytes_ > kUnsyncedPerUncommitted * options_.max_uncommitted_bytes &&
+      !defect(Defect::kUnsyncedLogUnbounded)) {
+    return false;
+  }
+  return leader->uncommitted_bytes == 0 ||
          leader->uncommitted_bytes + bytes <= options_.max_uncommitted_bytes;
 }
 
 void Raft::on_applied(Index index) {
   applied_ = std::max(applied_, std::min(index, commit_));
-}
-
-void Raft::on_snapshot_taken(const SnapshotMeta& meta) {
-  if (meta.index <= snapshot_.index || meta.index > released_ || restore_) return;
-  SYNCHRODB_ASSERT(log_.term_at(meta.index) == meta.term, "a snapshot is of this very log");
-  snapshot_ = meta;
-  compaction_goal_ = std::max(compaction_goal_, tail_before(meta.index));
-  compact_log();
-}
-
-// The entry before those that stay behind a snapshot at `index`.
-Index Raft::tail_before(Index index) const {
-  Index before = index;
-  std::size_t bytes = 0;
-  for (std::size_t n = 0; n < options_.compaction_tail && log_.has(before); ++n) {
-    bytes += log_.at(before)->size();
-    if (n > 0 && bytes > options_.compaction_tail_bytes) break;
-    before = before.previous();
-  }
-  return before;
-}
-
-// A step towards the goal, at most: to free all that a large snapshot stands for takes as long as
-// several heartbeats.
-void Raft::compact_log() {
-  if (log_.base() >= compaction_goal_) return;
-  log_.compact_to(std::min(compaction_goal_, Index{log_.base().value + options_.compaction_step}));
-  configurations_.compact_to(log_.base());
-  trace(TraceKind::kCompacted, log_.base());
 }
 
 SnapshotMeta Raft::snapshot_meta(Index applied) const {
@@ -230,12 +206,13 @@ ProtocolStatus Raft::status() const {
   status.recovering = recovering();
   status.asleep = asleep_;
   status.log_bytes = log_.bytes();
+  status.leader_commit = std::max(leader_commit_, commit_);
   return status;
 }
 
 void Raft::drain(const Now& now, Effects& effects) {
   effects.clear();
-  compact_log();
+  compact_log(now);
   note_base(now);
   if (auto* leader = std::get_if<role::Leader>(&role_)) replicate(now, *leader);
   form_batch(effects);
@@ -249,7 +226,7 @@ void Raft::drain(const Now& now, Effects& effects) {
 }
 
 Instant Raft::deadline(const Now& now) const {
-  if (log_.base() < compaction_goal_ || more_to_apply()) return now.mono;
+  if (log_.base() < compaction_target(now) || more_to_apply()) return now.mono;
   if (asleep_) return kNever;
   if (const auto* leader = std::get_if<role::Leader>(&role_)) return leader_deadline(now, *leader);
   if (!may_campaign()) return leader_ ? election_deadline_ : kNever;

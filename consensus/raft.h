@@ -1,8 +1,9 @@
 // Raft (Ongaro's thesis, 2014, with the 2015 erratum) as a pure state machine.
 //
 // The subjects, each in a file of its own: election, replication (the leader's side), batching
-// (group commit), following (the follower's side), reads, membership, snapshot_transfer, recovery,
-// durability (writes and what waits for them), sleep. They rest on log, progress and quorum.
+// (group commit), following (the follower's side), reads, membership, compaction,
+// snapshot_transfer, recovery, durability (writes and what waits for them), sleep. They rest on
+// log, progress and quorum.
 #pragma once
 
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include "consensus/protocol.h"
 #include "consensus/quorum_rule.h"
 #include "consensus/random_stream.h"
+#include "consensus/snapshot_reassembly.h"
 
 namespace synchrodb {
 
@@ -124,6 +126,7 @@ class Raft final : public Protocol {
   void on_applied(Index index) override;
   void on_storage_fault(const Now& now, const StorageFault& fault) override;
   void on_snapshot_taken(const SnapshotMeta& meta) override;
+  void limit_log(std::size_t bytes) override { log_limit_ = bytes; }
   void on_snapshot_staged(const Now& now, const SnapshotMeta& meta, bool intact) override;
   bool sleep_as_leader(std::span<const NodeId> present) override;
   bool sleep_as_follower(Instant heard, std::uint64_t turn) override;
@@ -164,14 +167,12 @@ class Raft final : public Protocol {
   };
   struct Unfinished {
     IoId id;
-    Index last;  // the log is durable up to here once `id` is
+    Index last;         // the log is durable up to here once `id` is
+    std::size_t bytes;  // of its entries
   };
   struct Staging {
-    SnapshotMeta meta;
-    std::uint64_t next = 0;  // the first byte that is missing
-    std::uint64_t total = 0;
-    bool complete = false;  // all pieces are with storage
-    Term term;              // in which the last piece came, and its round
+    SnapshotReassembly chunks;
+    Term term = {};  // in which the last chunk came, and its round
     std::uint64_t round = 0;
   };
 
@@ -254,16 +255,24 @@ class Raft final : public Protocol {
   void leave_joint_if_due(const Now& now, role::Leader& leader);
   void leave_if_removed(const Now& now, role::Leader& leader);
 
+  // compaction.cc
+  Index tail_before(Index index) const;
+  Index compaction_target(const Now& now) const;
+  void compact_log(const Now& now);
+
   // snapshot_transfer.cc
   void send_snapshot(const Now& now, role::Leader& leader, Progress& peer);
   void on_message(const Now& now, NodeId from, const SnapshotChunk& chunk);
   void on_message(const Now& now, NodeId from, const SnapshotReply& reply);
+  void on_piece_wanted(const Now& now, Progress& peer, const SnapshotReply& reply) const;
   void install_snapshot(const SnapshotMeta& meta);
   void reply_snapshot(NodeId to, Index index, SnapshotReply::Status status,
                       std::uint64_t next_offset, std::uint64_t round);
 
   // recovery.cc
   void start_recovery(const StorageFault& fault);
+  void draw_recovery_nonce();
+  void detect_rollback(NodeId leader, const AppendRequest& request);
   std::uint64_t incarnation() const;
   bool reaches_recovery_bound(Term last_term, Index last) const;
   void narrow_recovery_bound(const AppendRequest& request);
@@ -292,8 +301,6 @@ class Raft final : public Protocol {
   }
   Quorums quorums() const;
   Instant deadline(const Now& now) const;
-  void compact_log();
-  Index tail_before(Index index) const;
 
   const NodeId self_;
   const RaftOptions options_;
@@ -317,7 +324,9 @@ class Raft final : public Protocol {
   ConfigurationHistory configurations_;
   SnapshotMeta snapshot_;  // the latest; index 0: none
   Index compaction_goal_;  // the log's entries up to here leave, step by step
+  std::size_t log_limit_ = 0;
   Index commit_;
+  Index leader_commit_;  // the highest that a leader has named
   Index applied_;
   Index released_;  // handed to the state machine up to here
   Duration stamp_shift_;
@@ -329,11 +338,11 @@ class Raft final : public Protocol {
   Index handed_;   // entries up to here are with storage
   Index durable_;  // and up to here durable
   std::vector<Unfinished> unfinished_;
+  std::size_t unfinished_bytes_ = 0;
   std::vector<PendingMessage> pending_;
 
   // Snapshots that come in.
   std::optional<Staging> staging_;
-  std::optional<SnapshotPiece> piece_;
   std::optional<SnapshotMeta> install_;  // for the next batch
   std::optional<SnapshotMeta> restore_;  // for the state machine, once restore_io_ is durable
   IoId restore_io_;

@@ -14,6 +14,9 @@
 // damage. It answers with its last index: nothing above can have been acknowledged in this term,
 // which bounds a loss whose extent was unknown.
 //
+// A disk that was rolled back to an older copy shows no damage. But each request names what its
+// receiver has acknowledged, so the node finds out, as long as that leader leads.
+//
 // A node with a volatile log marks all its replies so: it cannot know whether it has lost one.
 #include <algorithm>
 
@@ -38,6 +41,28 @@ void Raft::start_recovery(const StorageFault& fault) {
   hard_state_.recovery_term = lost_term;
   hard_state_.recovery_index = lost_index;
   trace(TraceKind::kRecoveryStarted, log_.last());
+}
+
+void Raft::draw_recovery_nonce() {
+  do {
+    recovery_nonce_ = random_.next();
+  } while (recovery_nonce_ == 0);
+}
+
+// What was acknowledged in this term stays in the log, so no request, however late, names more than
+// is there. More may have been acknowledged than the leader has heard: the extent is unknown.
+void Raft::detect_rollback(NodeId leader, const AppendRequest& request) {
+  const bool differs = request.prev_index <= request.acknowledged && log_.has(request.prev_index) &&
+                       log_.term_at(request.prev_index) != request.prev_term;
+  if (request.acknowledged <= log_.last() && !differs) return;
+  const bool known = hard_state_.recovery_index ? hard_state_.recovery_index >= request.acknowledged
+                                                : hard_state_.recovery_term == term();
+  if (known || options_.volatile_log || defect(Defect::kRollbackUnnoticed)) return;
+  trace(TraceKind::kRollbackDetected, request.acknowledged, leader);
+  start_recovery({log_.last(), term(), Index{}});
+  draw_recovery_nonce();
+  // Its vote in this term may be lost too, and must not go to another candidate.
+  if (!hard_state_.voted_for) hard_state_.voted_for = leader;
 }
 
 // For AppendReply::recovery.

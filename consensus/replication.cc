@@ -68,6 +68,7 @@ AppendRequest Raft::append_request(const role::Leader& leader, const Progress& p
   request.round = leader.round;
   request.recovery = peer.recovery;
   request.recovery_bound = peer.recovery_bound;
+  request.acknowledged = peer.match;
   return request;
 }
 
@@ -110,7 +111,7 @@ void Raft::on_message(const Now& now, NodeId from, const AppendReply& reply) {
   auto* leader = std::get_if<role::Leader>(&role_);
   Progress* peer = leader ? leader->find(from) : nullptr;
   if (!peer || !accept_incarnation(*leader, *peer, reply)) return;
-  peer->active = true;
+  peer->hear(now.mono);
   // A reply that was overtaken may be of the software before a restart.
   if (reply.round >= peer->acked_round) {
     peer->feature_level = reply.feature_level;

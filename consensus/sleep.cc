@@ -65,6 +65,9 @@ void Raft::wake(const Now& now) {
     return;
   }
   leader->next_heartbeat = leader->check_quorum_at = now.mono;
+  for (Progress& peer : leader->peers) {
+    if (peer.active) peer.heard = now.mono;  // the driver has vouched for it until now
+  }
   leader->level_after_round = leader->round;  // a follower may have restarted
 }
 

@@ -1,7 +1,8 @@
 // Snapshots on their way to a follower that needs what has been compacted away: thesis 5.1.
 //
-// One piece is under way at a time. The receiver says what it wants next, so losses, repetitions
-// and restarts on either side resume where they must.
+// The receiver says what it wants next, so losses, repetitions and restarts on either side resume
+// where they must. The pieces in flight are a window as in TCP: it begins with one, doubles with
+// each round trip up to what both sides allow, and begins anew after a loss.
 #include <algorithm>
 
 #include "consensus/defects.h"
@@ -10,18 +11,47 @@
 namespace synchrodb {
 
 void Raft::send_snapshot(const Now& now, role::Leader& leader, Progress& peer) {
-  if (snapshot_.index > peer.snapshot) peer.await_snapshot(snapshot_.index);
-  if (now.mono < peer.snapshot_retry) return;
+  // A newer snapshot takes its place only if the log no longer leads on from it.
+  if (peer.snapshot < log_.base()) peer.await_snapshot(snapshot_.index);
+  if (now.mono >= peer.snapshot_retry) {
+    peer.resume_snapshot(peer.snapshot_offset);
+    peer.snapshot_retry = now.mono + options_.election_timeout / 2;
+  }
+  const std::uint64_t piece = options_.snapshot_chunk_bytes;
+  const std::uint64_t end = peer.snapshot_offset + std::max(peer.snapshot_window, piece);
+  for (; peer.snapshot_sent + piece <= end; peer.snapshot_sent += piece) {
+    out_.snapshots.push_back(
+        {peer.node, term(), peer.snapshot, peer.snapshot_sent, piece, leader.round});
+  }
+}
+
+void Raft::on_piece_wanted(const Now& now, Progress& peer, const SnapshotReply& reply) const {
+  if (peer.state != Progress::State::kSnapshot || reply.index < peer.snapshot) return;
+  if (reply.index > peer.snapshot) peer.await_snapshot(reply.index);
+  if (reply.next_offset < peer.snapshot_offset) {
+    // Amid a window, such a reply was overtaken, unless the receiver has begun anew.
+    if (reply.next_offset == 0 || peer.snapshot_window == 0)
+      peer.resume_snapshot(reply.next_offset);
+    return;
+  }
+  if (reply.next_offset == peer.snapshot_offset) return;
+  const std::uint64_t piece = options_.snapshot_chunk_bytes;
+  const std::uint64_t window = std::max(peer.snapshot_window, piece);
+  const std::uint64_t grown =
+      window + std::clamp(reply.next_offset - peer.snapshot_offset, piece, window);
+  peer.snapshot_window = std::min<std::uint64_t>(
+      {grown, reply.window, options_.max_inflight_bytes, options_.max_inflight_messages * piece});
+  if (defect(Defect::kSnapshotPieceByPiece)) peer.snapshot_window = 0;
+  peer.snapshot_offset = reply.next_offset;
+  peer.snapshot_sent = std::max(peer.snapshot_sent, reply.next_offset);
   peer.snapshot_retry = now.mono + options_.election_timeout / 2;
-  out_.snapshots.push_back({peer.node, term(), peer.snapshot, peer.snapshot_offset,
-                            options_.snapshot_chunk_bytes, leader.round});
 }
 
 void Raft::on_message(const Now& now, NodeId from, const SnapshotReply& reply) {
   auto* leader = std::get_if<role::Leader>(&role_);
   Progress* peer = leader ? leader->find(from) : nullptr;
   if (!peer || reply.round < peer->fresh_round) return;
-  peer->active = true;
+  peer->hear(now.mono);
   if (reply.round <= leader->round && peer->answer(reply.round, now.mono)) {
     answer_round(now, *leader);
   }
@@ -40,14 +70,9 @@ void Raft::on_message(const Now& now, NodeId from, const SnapshotReply& reply) {
       return;
     }
     case SnapshotReply::Status::kWant:
-      if (peer->state != Progress::State::kSnapshot || reply.index < peer->snapshot) return;
-      if (reply.index == peer->snapshot && reply.next_offset == peer->snapshot_offset) return;
-      peer->snapshot = reply.index;
-      peer->snapshot_offset = reply.next_offset;
-      peer->snapshot_retry = now.mono;
-      return;
+      return on_piece_wanted(now, *peer, reply);
     case SnapshotReply::Status::kRejected:
-      if (peer->state == Progress::State::kSnapshot) peer->snapshot_offset = 0;
+      if (peer->state == Progress::State::kSnapshot) peer->resume_snapshot(0);
       return;
   }
 }
@@ -60,6 +85,7 @@ void Raft::reply_snapshot(NodeId to, Index index, SnapshotReply::Status status,
   reply.status = status;
   reply.next_offset = next_offset;
   reply.round = round;
+  if (status == SnapshotReply::Status::kWant) reply.window = options_.max_inflight_bytes;
   const bool promises = status == SnapshotReply::Status::kInstalled;
   send_when_durable(to, promises ? std::min(index, log_.last()) : Index{}, reply);
 }
@@ -67,38 +93,31 @@ void Raft::reply_snapshot(NodeId to, Index index, SnapshotReply::Status status,
 void Raft::on_message(const Now& now, NodeId from, const SnapshotChunk& chunk) {
   if (std::holds_alternative<role::Leader>(role_)) return;
   heard_from_leader(now, from);
+  leader_commit_ = std::max(leader_commit_, chunk.meta.index);
   using Status = SnapshotReply::Status;
   const bool old = chunk.meta.index <= commit_;
   if (old && !defect(Defect::kOlderSnapshotOverwritesLog)) {
     // All of it is here already.
     return reply_snapshot(from, chunk.meta.index, Status::kInstalled, 0, chunk.round);
   }
-  // One piece a batch; and what is staged completely must not be disturbed before it is judged.
-  if (piece_ || install_ || (staging_ && staging_->complete)) return;
-  const bool same = staging_ && staging_->meta == chunk.meta && staging_->total == chunk.total;
-  if (!same) {
-    if (chunk.offset != 0) {
-      return reply_snapshot(from, chunk.meta.index, Status::kWant, 0, chunk.round);
-    }
-    staging_ = Staging{};
-    staging_->meta = chunk.meta;
-    staging_->total = chunk.total;
+  // What is staged completely must not be disturbed before it is judged, and installed.
+  if (install_ || (staging_ && staging_->chunks.complete())) return;
+  if (staging_ && staging_->chunks.owns(chunk)) {
+    staging_->chunks.add(chunk);
+  } else if (chunk.offset == 0) {
+    staging_ = Staging{SnapshotReassembly(chunk, options_.max_inflight_bytes)};
+  } else {
+    return reply_snapshot(from, chunk.meta.index, Status::kWant, 0, chunk.round);
   }
-  if (chunk.offset != staging_->next) {
-    return reply_snapshot(from, chunk.meta.index, Status::kWant, staging_->next, chunk.round);
-  }
-  piece_ = SnapshotPiece{chunk.meta, chunk.offset, chunk.total, chunk.data};
-  staging_->next += chunk.data->size();
-  staging_->complete = staging_->next == staging_->total;
   staging_->term = term();
   staging_->round = chunk.round;
-  if (!staging_->complete) {
-    reply_snapshot(from, chunk.meta.index, Status::kWant, staging_->next, chunk.round);
+  if (!staging_->chunks.complete()) {
+    reply_snapshot(from, chunk.meta.index, Status::kWant, staging_->chunks.next(), chunk.round);
   }
 }
 
 void Raft::on_snapshot_staged(const Now&, const SnapshotMeta& meta, bool intact) {
-  if (!staging_ || !staging_->complete || staging_->meta != meta) return;
+  if (!staging_ || !staging_->chunks.complete() || staging_->chunks.meta() != meta) return;
   const std::uint64_t round = staging_->term == term() ? staging_->round : 0;
   staging_.reset();
   if (std::holds_alternative<role::Leader>(role_)) return;

@@ -310,6 +310,22 @@ constexpr std::array kDefectNames{
                "dragonfly#3716"},
     DefectName{Defect::kReadOverGroupsNotValidated, "read-over-groups-not-validated",
                "MGET reads each group once, and sees half of a transaction", "none known"},
+    DefectName{Defect::kSnapshotPieceByPiece, "snapshot-piece-by-piece",
+               "a snapshot travels at one piece a round trip, whatever the link carries",
+               "dgraph#9793"},
+    DefectName{Defect::kCatchUpCompactedAway, "catch-up-compacted-away",
+               "each snapshot drops the entries that a follower is catching up with",
+               "consul#9609"},
+    DefectName{Defect::kUnsyncedLogUnbounded, "unsynced-log-unbounded",
+               "a leader takes writes without limit while its own disk hangs", "etcd#13527"},
+    DefectName{Defect::kStalledLeaderStays, "stalled-leader-stays",
+               "a leader whose disk hangs keeps its leadership", "etcd#15247"},
+    DefectName{Defect::kRollbackUnnoticed, "rollback-unnoticed",
+               "a follower that is restored from an older copy of its disk stays behind",
+               "etcd#13509"},
+    DefectName{Defect::kRepeatedPopCalledFailed, "repeated-pop-called-failed",
+               "a repeated pop whose session has expired is reported as not executed",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

@@ -73,6 +73,7 @@ constexpr std::array kLyingSyncParameters{FaultParameter{"ppm", 500'000, 0, 1'00
 constexpr std::array kClockBoundViolatedParameters{
     FaultParameter{"offset-ms", 2'000, -86'400'000, 86'400'000},
     FaultParameter{"ppm", 0, -900'000, 1'000'000}};
+constexpr std::array kDiskRollbackParameters{FaultParameter{"down-ms", 300, 1, 600'000}};
 constexpr std::array kWipedUnderOldNameParameters{FaultParameter{"down-ms", 1'000, 1, 600'000}};
 
 constexpr std::array kFaults{
@@ -207,6 +208,12 @@ constexpr std::array kFaults{
     FaultSpec{FaultKind::kDiskStall, "disk-stall", "disk",
               "a share of the disk's operations hangs for up to the given time",
               "Amazon EBS, 21 April 2011: volumes that were stuck", kDiskStallParameters},
+    FaultSpec{FaultKind::kDiskHang,
+              "disk-hang",
+              "disk",
+              "no operation of the disk returns until the fault ends",
+              "etcd#13527: a leader whose volume had stopped syncing did not step down",
+              {}},
     FaultSpec{FaultKind::kLostWrites, "lost-writes", "disk",
               "a crash is a power failure: each unsynced write is lost with the given probability",
               "Jepsen on NATS 2.12.1: writes acknowledged before the sync were gone after a power "
@@ -324,6 +331,11 @@ constexpr std::array kFaults{
         "its acknowledgements",
         "RethinkDB 2.2.3 (Jepsen, 2016): a node that forgot a reconfiguration split the cluster",
         kWipedUnderOldNameParameters},
+    FaultSpec{FaultKind::kDiskRollback, "disk-rollback", "beyond",
+              "the disk is copied when the fault begins; when it ends, the machine restarts from "
+              "that copy",
+              "etcd#13509: a member that came back with fewer entries than it had acknowledged",
+              kDiskRollbackParameters},
 };
 static_assert(kFaults.size() == static_cast<std::size_t>(FaultKind::kCount));
 

@@ -41,6 +41,7 @@ enum class FaultKind : std::uint8_t {
   // disk
   kDiskLatency,
   kDiskStall,
+  kDiskHang,
   kLostWrites,
   kTornWrite,
   kLostRename,
@@ -71,6 +72,7 @@ enum class FaultKind : std::uint8_t {
   kLyingSync,
   kClockBoundViolated,
   kWipedUnderOldName,
+  kDiskRollback,
   kCount,
 };
 

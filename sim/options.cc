@@ -57,6 +57,9 @@ constexpr std::array kOptions{
                "so much of a snapshot is made in one turn"},
     OptionSpec{"compaction-tail", "entries", 128, 0, 1'000'000,
                "entries kept behind a snapshot for followers that lag a little"},
+    OptionSpec{
+        "short-absence-ms", "ms", 0, 0, 3'600'000,
+        "a leader keeps the entries that a member lacks until it has been silent for so long"},
     OptionSpec{"compaction-step", "entries", 4'096, 1, 1'000'000,
                "so many leave memory in one turn after a snapshot"},
     OptionSpec{"apply-entries", "entries", 4'096, 1, 1'000'000, "so many are applied in one turn"},
@@ -267,6 +270,7 @@ RaftOptions raft_options(const Plan& plan) {
   raft.max_uncommitted_bytes = size_option(plan, "max-uncommitted-bytes");
   raft.snapshot_chunk_bytes = size_option(plan, "snapshot-chunk-bytes");
   raft.compaction_tail = size_option(plan, "compaction-tail");
+  raft.short_absence = ms_option(plan, "short-absence-ms");
   raft.compaction_step = size_option(plan, "compaction-step");
   raft.apply_entries = size_option(plan, "apply-entries");
   return raft;

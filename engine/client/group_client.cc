@@ -90,13 +90,21 @@ Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration 
     request.sequence = ++sequence_;
     outcome = submit(request, clock_.now() + options_.call_timeout);
   }
-  if (outcome.kind == Outcome::Kind::kOk && outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    // An earlier attempt may have been applied before the session was evicted.
-    if (!defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
-    outcome.kind = Outcome::Kind::kUnknown;
-  }
+  conclude(outcome, false);
   release_large_reply(outcome);
   return outcome;
+}
+
+// A write of this client's session is certainly not executed only if every copy of it was refused:
+// those of its last call, which is what kFailed says, and of earlier calls (not `in_doubt`). An
+// expired session refuses nothing: it has forgotten what it executed.
+void GroupClient::conclude(Outcome& outcome, bool in_doubt) {
+  const bool expired =
+      outcome.kind == Outcome::Kind::kOk && outcome.reply.has_error_code("SESSIONEXPIRED");
+  if (expired && !defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
+  if (expired || (in_doubt && outcome.kind == Outcome::Kind::kFailed)) {
+    outcome.kind = Outcome::Kind::kUnknown;
+  }
 }
 
 // Every replica keeps a session's last reply until its next request, which may never come. An empty
@@ -183,10 +191,9 @@ std::optional<Outcome> GroupClient::judge_wait(Request& request, Outcome outcome
     return before.kind == Outcome::Kind::kOk && before.reply.is_nil() ? outcome : before;
   }
   if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    session_ = SessionId{};
-    if (!wait.uncertain) return std::nullopt;
-    outcome.kind = Outcome::Kind::kUnknown;
-    return outcome;
+    conclude(outcome, wait.uncertain);
+    // If its only copy has met the expired session, it begins anew in another.
+    return wait.uncertain ? std::optional(std::move(outcome)) : std::nullopt;
   }
   if (outcome.reply.is_error() && outcome.reply.text() == errors::kNothingYet) {
     wait.accepted = true;
@@ -210,17 +217,11 @@ Outcome GroupClient::end_wait(Request& request) {
   }
   request.waiting = wait_->left ? Waiting::kOver : Waiting::kLast;
   Outcome outcome = submit(request, clock_.now() + options_.call_timeout);
-  if (outcome.kind != Outcome::Kind::kOk) {
-    // This try was not executed, but an earlier one may have been.
-    if (!certain) outcome.kind = Outcome::Kind::kUnknown;
-    return outcome;
+  conclude(outcome, !certain);
+  if (defect(Defect::kRepeatedPopCalledFailed) && certain && !session_) {
+    outcome.kind = Outcome::Kind::kFailed;
   }
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
-    session_ = SessionId{};
-    outcome.kind = certain ? Outcome::Kind::kFailed : Outcome::Kind::kUnknown;
-    outcome.reply = Reply::nil();
-    outcome.why = "the session has expired";
-  } else if (outcome.reply.is_nil()) {
+  if (outcome.kind == Outcome::Kind::kOk && outcome.reply.is_nil()) {
     outcome.reply = Reply::nil_array();
   }
   return outcome;

@@ -138,6 +138,7 @@ class GroupClient {
   std::optional<Outcome> name(Request& request, Instant deadline);
   Outcome execute_named(Request& request, Instant deadline, Duration lock_patience = {});
   Outcome submit(const Request& request, Instant deadline, Duration lock_patience = {});
+  void conclude(Outcome& outcome, bool in_doubt);
   void release_large_reply(const Outcome& outcome);
   Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
   // A failure, if the request is larger than any may be.

@@ -179,6 +179,9 @@ class StateMachine {
   Result<> restore_piece(std::string_view bytes);
   Result<> finish_restore();
 
+  // Makes room for the state that is to replace this one: removes all keys, for tidy() to free, and
+  // ends a snapshot. The listener is not told. No entry may be applied afterwards.
+  void drop_keys();
   // Frees about `limit` of the keys that FLUSHALL has removed; true if there are more.
   bool tidy(std::size_t limit);
   // Frees about `limit` keys and sessions of a machine that nobody will look at again; true when

@@ -117,6 +117,11 @@ Result<> StateMachine::finish_restore() {
   return {};
 }
 
+void StateMachine::drop_keys() {
+  end_snapshot();
+  state_->databases.clear();
+}
+
 bool StateMachine::tidy(std::size_t limit) {
   return state_->databases.tidy(limit);
 }

@@ -58,6 +58,8 @@ class Node final : public PeerHandler, private ShardHost {
   // In the order of their ids.
   const std::vector<Replica*>& replicas() const override { return replicas_; }
   GroupSummary summary(std::size_t position) const override;
+  // Null until the disk has been read.
+  const Writer* writer() const { return writer_.get(); }
   // Where slots are, by the newest that any replica of this node has applied.
   Routes& routes() { return routes_; }
   const Routes& routes() const { return routes_; }

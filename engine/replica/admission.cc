@@ -37,6 +37,16 @@ bool is_unlock(const ClientRequest& request) {
   return step && step->kind == ShardStep::Kind::kFinish;
 }
 
+Reply committed_at_peers(const Protocol& leader) {
+  const Index commit = leader.status().commit;
+  std::vector<Reply> indexes;
+  for (const PeerStatus& peer : leader.peers()) {
+    indexes.push_back(
+        Reply::integer(static_cast<std::int64_t>(std::min(peer.match, commit).value)));
+  }
+  return Reply::array(std::move(indexes));
+}
+
 }  // namespace
 
 void Replica::request(ClientRequest&& request, std::unique_ptr<Responder> responder) {
@@ -132,6 +142,7 @@ void Replica::handle(const Now& now, Asked&& asked) {
       answer.status = ClientReply::Status::kOk;
       answer.term = status.term;
       answer.index = status.applied;
+      if (status.role == Role::kLeader) answer.reply = committed_at_peers(*protocol_);
       asked.responder->reply(std::move(answer));
       return;
     }

@@ -44,8 +44,8 @@ Reply members_at(const Protocol& protocol, Index index) {
 
 // What arrives in its pauses is left to the next turn of the loop, which has other duties too.
 void Replica::run_state_machine() {
+  if (snapshots_.must_load()) load_received_snapshot();
   if (!to_apply_.empty()) apply_queued();
-  if (snapshots_.installing()) buggify_turns();  // as a long read would
   serve_ready_reads();
   early_replies_.reset();
   report_work();
@@ -110,12 +110,8 @@ void Replica::apply_queued() {
                                                                         : std::string_view{};
       });
     }
-    if (to_apply_.entry_at(0) == nullptr) {
-      restore(to_apply_.pop_snapshot());
-      continue;
-    }
     const EntryRef entry = to_apply_.pop_entry();
-    // Part of a snapshot that was installed in the place of an older one.
+    // Part of a snapshot that was loaded meanwhile.
     if (entry->index() <= state_machine_.applied()) continue;
     const std::size_t locks = state_machine_.shards().transactions.locks().size();
     apply(*entry);
@@ -168,10 +164,12 @@ void Replica::apply(const Entry& entry) {
 void Replica::stop_at_unknown(const Entry& entry) {
   const std::optional<std::uint32_t> level = decode_feature_level(entry.payload());
   if (level && *level <= options_.feature_level) return;
-  const std::string why =
-      "entry " + std::to_string(entry.index().value) + " of the log needs feature level " +
-      (level ? std::to_string(*level) : "unknown") + ", and this release knows " +
-      std::to_string(options_.feature_level) + ": run the release of the other nodes";
+  stop("entry " + std::to_string(entry.index().value) + " of the log needs feature level " +
+       (level ? std::to_string(*level) : "unknown") + ", and this release knows " +
+       std::to_string(options_.feature_level) + ": run the release of the other nodes");
+}
+
+void Replica::stop(const std::string& why) {
   env_.observer.on_fatal(why.c_str());
   while (true) input_.wait();  // until the process is ended
 }
@@ -219,16 +217,27 @@ bool Replica::awaits_stamp(PendingReads::Read& read) {
 
 // ---- snapshots -------------------------------------------------------------------------------
 
-void Replica::restore(const SnapshotMeta& meta) {
+// To everybody else this is a long command: consensus goes on, and nobody looks at the keys.
+void Replica::load_received_snapshot() {
   early_replies_.reset();
+  mid_command_ = true;
+  snapshots_.begin_loading();
+  do {
+    serve_others(milliseconds(1));
+  } while (!snapshots_.loaded());
   state_machine_.listen(waits_.listener());
-  const std::optional<SnapshotMeta> installed = snapshots_.restore(meta);
-  if (!installed) return;
-  applied_term_ = begun_term_ = installed->term;
-  env_.observer.on_restored(group_, *installed, state_machine_.digest());
+  const Result<SnapshotMeta> loaded = snapshots_.end_loading();
+  if (!loaded) stop("the leader's snapshot cannot be loaded: " + loaded.error().message);
+  mid_command_ = false;
+  const SnapshotMeta& meta = loaded.value();
+  applied_term_ = begun_term_ = meta.term;
+  env_.observer.on_restored(group_, meta, state_machine_.digest());
   // Whether those writes are part of the snapshot cannot be told from here.
-  for (auto& responder : writes_.take_up_to(installed->index)) responder->reply(ClientReply{});
-  protocol_->on_applied(state_machine_.applied());
+  for (auto& responder : writes_.take_up_to(meta.index)) responder->reply(ClientReply{});
+  protocol_->on_applied(meta.index);
+  drain(env_.clock.both());  // the installation, before any snapshot of the new state
+  lock_queue_.on_applied(meta.index, state_machine_.shards().transactions);
+  note_placement();
 }
 
 Result<> Replica::restore_from_disk(const SnapshotMeta& meta) {

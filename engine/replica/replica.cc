@@ -6,6 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/kv/shards/shard_state.h"
 #include "engine/replica/client_replies.h"
+#include "engine/replica/successor.h"
 
 namespace synchrodb {
 
@@ -103,6 +104,7 @@ void Replica::run() {
     large_writes_.propose(now);
     waits_.serve(now, own_term_applied());
     if (now.mono >= deadline_) protocol_->timeout(now);
+    hand_over_if_stalled(now);
     stamps_.propose_if_due();
     raise_feature_level_if_due(now);
     drain(now);
@@ -134,6 +136,7 @@ void Replica::drain(const Now& now) {
   protocol_->drain(now, effects_);
   deadline_ = effects_.deadline;
   hand_on(effects_);
+  if (effects_.restore) snapshots_.on_installed(*effects_.restore);
   to_apply_.take_from(effects_);
   take_read_indexes(effects_.reads);
 }
@@ -160,6 +163,7 @@ void Replica::serve_others(Duration after) {
   large_writes_.postpone(now);
   if (now.mono >= deadline_) protocol_->timeout(now);
   drain(now);
+  if (snapshots_.loading()) return;
   early_replies_.serve(begun_term_, stamps_.time());
   if (const Lookahead* ahead = early_replies_.lookahead(); ahead != nullptr && !waits_.none()) {
     waits_.serve(now, own_term_applied(), ahead);
@@ -195,8 +199,36 @@ void Replica::take_messages(const Now& now) {
   for (const NodeId from : heard_) protocol_->on_sign_of_life(now, from);
   heard_.clear();
   stepping_.swap(messages_);
-  for (auto& [from, message] : stepping_) protocol_->step(now, from, std::move(message));
+  for (auto& [from, message] : stepping_) {
+    if (!can_wait(now, message)) protocol_->step(now, from, std::move(message));
+  }
   stepping_.clear();
+}
+
+// Such a message is dropped, and its sender repeats it. A piece would overwrite the file that is
+// being loaded, or pile up in memory; and a campaign needs the disk.
+bool Replica::can_wait(const Now& now, const Message& message) const {
+  if (std::holds_alternative<TimeoutNow>(message)) return disk_is_stalled(now);
+  return std::holds_alternative<SnapshotChunk>(message) &&
+         (snapshots_.must_load() || disk_is_stalled(now));
+}
+
+bool Replica::disk_is_stalled(const Now& now) const {
+  constexpr Duration kStalled = seconds(2);
+  return writer_.busy_for(now.mono) > kStalled;
+}
+
+// Only if the others have committed without this disk: then they can elect without it, too. Writes
+// wait while a transfer is tried, so there is a pause between two attempts.
+void Replica::hand_over_if_stalled(const Now& now) {
+  constexpr Duration kBetweenAttempts = seconds(3);
+  if (!disk_is_stalled(now) || now.mono < next_handover_) return;
+  const ProtocolStatus status = protocol_->status();
+  const NodeId successor = status.commit > status.durable ? best_successor(*protocol_) : NodeId{};
+  if (!successor || defect(Defect::kStalledLeaderStays)) return;
+  env_.observer.on_mark("a leader with a stalled disk handed over");
+  protocol_->transfer(now, successor);
+  next_handover_ = now.mono + kBetweenAttempts;
 }
 
 void Replica::report_durable() {
@@ -217,6 +249,10 @@ void Replica::raise_feature_level_if_due(const Now& now) {
 // ---- effects ---------------------------------------------------------------------------------
 
 namespace {
+
+// Behind a disk that hangs, each heartbeat may add one. Any message may be lost, and later
+// acknowledgements include the earlier ones.
+constexpr std::size_t kMostGated = 4096;
 
 // A reply asks for the next piece: held back until `batch` is written, it slows the sender to the
 // pace of the disk.
@@ -244,7 +280,7 @@ void Replica::hand_on(Effects& effects) {
     if (!effects.append->entries.empty()) {
       env_.observer.on_appended(group_, effects.append->entries);
     }
-    if (effects.append->install) snapshots_.install();
+    if (effects.append->install) snapshots_.install(*effects.append->install);
     writer_.submit(group_, std::move(*effects.append));
   }
   if (piled_up_ > written_) gate_snapshot_replies(effects, piled_up_);
@@ -258,6 +294,7 @@ void Replica::hand_on(Effects& effects) {
       gated_.push_back(std::move(gated));
     }
   }
+  while (gated_.size() > kMostGated) gated_.pop_front();
   for (const SnapshotSend& send : effects.snapshots) snapshots_.send(send);
 }
 

@@ -124,8 +124,8 @@ class Replica final : public WriterClient, private Turns {
   GroupId group() const { return group_; }
   const Protocol& protocol() const { return *protocol_; }
   const StateMachine& state_machine() const { return state_machine_; }
-  // A command has its next turn to come: whoever reads the keys now sees the half of it. Requests
-  // wait by themselves.
+  // A command has its next turn to come, or a snapshot is being loaded: whoever reads the keys now
+  // sees the half of it. Requests wait by themselves.
   bool mid_command() const { return mid_command_; }
   // Parks until the replica is between two commands, where it stays until the caller parks again.
   // Polling mid_command() would not do: long commands can follow each other without a gap. False:
@@ -162,6 +162,9 @@ class Replica final : public WriterClient, private Turns {
   void note_absence(const Now& now);
   void take_written(const Now& now);
   void take_messages(const Now& now);
+  bool disk_is_stalled(const Now& now) const;
+  bool can_wait(const Now& now, const Message& message) const;
+  void hand_over_if_stalled(const Now& now);
   void report_durable();
   void raise_feature_level_if_due(const Now& now);
   void drain(const Now& now);
@@ -209,11 +212,12 @@ class Replica final : public WriterClient, private Turns {
   void apply_queued();
   void apply(const Entry& entry);
   void stop_at_unknown(const Entry& entry);
+  [[noreturn]] void stop(const std::string& why);
   void note_placement();
   void serve_ready_reads();
   void serve_read(PendingReads::Waiting waiting);
   bool awaits_stamp(PendingReads::Read& read);
-  void restore(const SnapshotMeta& meta);
+  void load_received_snapshot();
   void respond(Responder& responder, Reply&& reply);
 
   Env& env_;
@@ -241,6 +245,7 @@ class Replica final : public WriterClient, private Turns {
   IoId written_;
   IoId reported_;
   IoId piled_up_;  // the last batch with a piece of a snapshot that found many others waiting
+  Instant next_handover_;
 
   Effects effects_;
   Instant deadline_ = kNever;  // of the last drain

@@ -1,9 +1,9 @@
-// A sealed snapshot that arrives in pieces, from a peer or from the disk, and becomes a state
-// machine on the way: neither its bytes nor the time to decode them gather anywhere.
+// A sealed snapshot that is read in pieces, and becomes a state machine on the way: neither its
+// bytes nor the time to decode them gather anywhere.
 #pragma once
 
 #include <cstdint>
-#include <string>
+#include <functional>
 #include <string_view>
 
 #include "consensus/message.h"
@@ -20,7 +20,7 @@ class SnapshotIntake {
   SnapshotIntake(SnapshotMeta meta, std::uint64_t total, StateMachineOptions options = {});
 
   const SnapshotMeta& meta() const { return meta_; }
-  std::uint64_t received() const { return received_; }
+  std::uint64_t received() const { return check_.received(); }
   // The bytes after those received.
   void add(std::string_view bytes);
   // All bytes are there: whether they were what their seal says, and a state.
@@ -32,15 +32,14 @@ class SnapshotIntake {
 
  private:
   SnapshotMeta meta_;
-  std::uint64_t total_ = 0;
-  std::uint64_t received_ = 0;
+  SealCheck check_;
   StateMachine state_;
-  SnapshotSeal seal_;
-  std::string claimed_;  // the seal that came with the state
   Result<> decoded_;
 };
 
-// The state in a snapshot on the disk. Parks.
-Result<StateMachine> load_snapshot(SnapshotReader& reader, StateMachineOptions options);
+// The state in a snapshot on the disk. Parks; so may `between_pieces`.
+Result<StateMachine> load_snapshot(
+    SnapshotReader& reader, StateMachineOptions options,
+    const std::function<void()>& between_pieces = [] {});
 
 }  // namespace synchrodb

@@ -73,6 +73,11 @@ class SnapshotSchedule {
   // Nothing justifies waiting any longer: the log since the last one takes disk and memory. The
   // limit is not shared: few groups wait at once, except for the seconds of a backup.
   bool overdue() const { return bytes_since_ >= kMostIntervals * interval(1); }
+  // For Protocol::limit_log. Over a link that carries twice the write rate, a follower needs an
+  // interval of log, and half of the snapshot's size for what is written during the transfer.
+  std::uint64_t log_limit() const {
+    return std::max(kMostIntervals * interval(node_.groups), size_);
+  }
 
  private:
   static constexpr std::uint64_t kMostIntervals = 4;

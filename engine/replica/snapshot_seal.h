@@ -2,6 +2,7 @@
 // through the sender's disk, the wire and the receiver's disk to the restore.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -48,6 +49,34 @@ class SnapshotSeal {
   std::string chunk_;  // less than a whole one
   std::uint64_t hash_ = 0;
   std::uint64_t length_ = 0;
+};
+
+// Checks a sealed snapshot that arrives in pieces, in order.
+class SealCheck {
+ public:
+  // `total`: bytes of the whole, with the seal.
+  explicit SealCheck(std::uint64_t total = 0) : total_(total) {}
+
+  std::uint64_t received() const { return received_; }
+  // Returns those of the bytes that are of the state.
+  std::string_view add(std::string_view bytes) {
+    const std::uint64_t state_bytes = total_ - std::min<std::uint64_t>(total_, kSealBytes);
+    const std::uint64_t left = state_bytes - std::min(state_bytes, received_);
+    const std::string_view state =
+        bytes.substr(0, static_cast<std::size_t>(std::min<std::uint64_t>(left, bytes.size())));
+    received_ += bytes.size();
+    claimed_.append(bytes.substr(state.size()));
+    seal_.add(state);
+    return state;
+  }
+  // All bytes are there, and are what their seal says.
+  bool intact() const { return received_ == total_ && claimed_ == seal_.bytes(); }
+
+ private:
+  std::uint64_t total_;
+  std::uint64_t received_ = 0;
+  SnapshotSeal seal_;
+  std::string claimed_;  // the seal that came with the state
 };
 
 }  // namespace synchrodb

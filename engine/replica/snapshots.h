@@ -3,17 +3,15 @@
 //
 //   made      the state machine fixes its state at once, and gives out the bytes of that moment as
 //             the writer asks for them, one piece between two batches of the log
-//   sent      each piece is read from the file when it is asked for, in a fiber of its own
-//   received  each piece goes to the staging file and, at the same time, into a second state
-//   machine
-//             that replaces the first once the file is durable and installed
+//   sent      by a SnapshotSender
+//   received  each piece goes to the staging file. Once that is whole and durable, the old keys are
+//             freed and the new state is loaded from it, so that memory never holds both. Only a
+//             snapshot that has loaded is installed, and replaces the old files
 //
 // What is replaced is freed in steps, too. All calls come from the replica's fiber unless they say
 // otherwise.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +23,7 @@
 #include "engine/kv/state_machine.h"
 #include "engine/replica/snapshot_intake.h"
 #include "engine/replica/snapshot_schedule.h"
+#include "engine/replica/snapshot_sender.h"
 #include "engine/replica/writer.h"
 
 namespace synchrodb {
@@ -65,7 +64,7 @@ class Snapshots {
   // Whether one is being made.
   bool in_progress() const { return making_; }
   // Of one that is on its way to this node, in bytes.
-  std::uint64_t received() const { return incoming_ ? incoming_->received() : 0; }
+  std::uint64_t received() const { return incoming_ ? incoming_->seal.received() : 0; }
 
   // ---- The replica's turn.
 
@@ -79,16 +78,24 @@ class Snapshots {
   // Frees some more of what has been replaced. True if there is more to free: come again soon.
   bool tidy();
 
-  void send(const SnapshotSend& send);
+  void send(const SnapshotSend& send) { sender_.send(send); }
   // A piece has come in; it is on its way to the writer as well.
   void receive(const SnapshotPiece& piece);
-  // The snapshot received last is being installed.
-  void install();
-  // Its installation is durable: the state machine becomes it, unless that has applied all of it
-  // already (nothing is returned then). Returns which one that was.
-  std::optional<SnapshotMeta> restore(const SnapshotMeta& meta);
-  // One that was received is about to replace the state.
-  bool installing() const { return installing_.has_value(); }
+  // The snapshot loaded last is being installed.
+  void install(const SnapshotMeta& meta) { installing_ = meta.index; }
+  // The installation of this one is durable.
+  void on_installed(const SnapshotMeta& meta);
+
+  // ---- Loading one that was received. The state machine has no keys from begin to end.
+
+  bool must_load() const { return to_load_.has_value(); }
+  void begin_loading();
+  bool loading() const { return loading_; }
+  // end_loading() may be called.
+  bool loaded() const { return loaded_.has_value(); }
+  // The state machine becomes the snapshot, and consensus is told. After an error the node cannot
+  // go on, but its files are as they were.
+  Result<SnapshotMeta> end_loading();
 
  private:
   struct Staged {
@@ -99,14 +106,14 @@ class Snapshots {
     SnapshotMeta meta;
     bool saved;
   };
+  struct Incoming {
+    SnapshotMeta meta;
+    SealCheck seal;
+  };
 
-  bool being_received() const;
-  void replace_state(StateMachine fresh);
-  void retire(StateMachine state);
-  void became_current(const SnapshotMeta& meta);
-  bool received_whole(const Staged& staged);
-  void send_all();
-  Result<> send_piece(const SnapshotSend& send);
+  void became_current(const SnapshotMeta& meta, std::uint64_t bytes);
+  void judge(const Now& now, const Staged& staged);
+  Result<StateMachine> load_staged();
 
   Env& env_;
   GroupId group_;
@@ -131,16 +138,14 @@ class Snapshots {
   SnapshotSeal seal_;
   std::size_t made_bytes_ = 0;
 
-  std::optional<SnapshotIntake> incoming_;    // being received
-  bool judged_ = false;                       // whole or not, in this turn
-  std::optional<SnapshotIntake> installing_;  // whole, on its way to be the current one
+  std::optional<Incoming> incoming_;  // being received
+  std::optional<Incoming> to_load_;   // staged and intact, and consensus will want it
+  bool loading_ = false;
+  std::optional<Result<StateMachine>> loaded_;
+  std::uint64_t loaded_bytes_ = 0;
+  Index installing_;  // of the snapshot whose installation is not durable yet; 0: none
 
-  std::deque<SnapshotSend> sends_;
-  std::map<NodeId, std::uint64_t> reached_;  // of the current one, by whoever receives it
-  std::optional<Instant> reached_at_;        // when any of them got further
-  bool sending_ = false;                     // a fiber is at it
-  std::shared_ptr<SnapshotReader> reader_;   // null: to be opened
-
+  SnapshotSender sender_;
   std::vector<StateMachine> retired_;
 };
 

@@ -26,7 +26,10 @@ WriterClient& Writer::client(GroupId group) {
 
 void Writer::submit(GroupId group, AppendBatch batch) {
   SYNCHRODB_ASSERT(queue_.empty() || queue_.back().batch.id < batch.id, "io ids rise");
-  if (batch.piece) ++pieces_;
+  if (batch.piece) {
+    ++pieces_;
+    piece_bytes_ += batch.piece->data->size();
+  }
   queue_.push_back(GroupBatch{group, std::move(batch)});
   work_.set();
 }
@@ -36,13 +39,22 @@ void Writer::submit(SnapshotJob job) {
   work_.set();
 }
 
+Result<> Writer::keep_busy(Result<> (Writer::*work)()) {
+  busy_since_ = env_.clock.now();
+  Result<> done = (this->*work)();
+  busy_since_.reset();
+  return done;
+}
+
 Result<> Writer::write_batches() {
   writing_.clear();
   writing_.swap(queue_);
-  pieces_ = 0;
+  pieces_ = piece_bytes_ = 0;
   staged_.clear();
   if (Result<> ready = prepare_for_batches(); !ready) return ready;
   if (Result<> written = storage_.write(writing_, staged_); !written) return written;
+  const Duration took = busy_for(env_.clock.now());
+  times_ = {times_.count + 1, times_.total + took, std::max(times_.longest, took)};
   for (const GroupBatch& done : writing_) client(done.group).on_written(done.batch.id);
   for (const StagedSnapshot& s : staged_) client(s.group).on_staged(s.meta, s.intact);
   return {};
@@ -87,13 +99,13 @@ Error Writer::run() {
     // Asked first: when a snapshot ends, every batch submitted before it has been written.
     const bool snapshot = !jobs_.empty();
     if (!queue_.empty()) {
-      done = write_batches();
+      done = keep_busy(&Writer::write_batches);
     } else if (!snapshot && storage_.needs_confirmation()) {
-      if (!work_.wait(env_.clock.now() + confirm_after_)) done = storage_.confirm();
+      if (!work_.wait(env_.clock.now() + confirm_after_)) done = keep_busy(&Writer::confirm);
     } else if (!snapshot) {
       work_.wait();
     }
-    if (done && snapshot) done = advance_snapshot();
+    if (done && snapshot) done = keep_busy(&Writer::advance_snapshot);
     if (!done) return done.error();
     // On a disk that does not park, the others get their turn nevertheless.
     if (snapshot) sleep_until(env_.fibers, env_.clock.now());

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,13 @@ class WriterClient {
   virtual void on_snapshot_ended(const SnapshotMeta& meta, bool saved) = 0;
 };
 
+// Of the writes of the log, each with its sync, since the start.
+struct WriteTimes {
+  std::uint64_t count = 0;
+  Duration total;
+  Duration longest;
+};
+
 // Group commit: what is submitted while a sync is in flight becomes the next single write. While
 // snapshots are being made, turns are taken: all batches that wait, then one piece of a snapshot.
 class Writer {
@@ -58,9 +66,13 @@ class Writer {
   // Ids must rise over all groups, as IoSequence makes them.
   void submit(GroupId group, AppendBatch batch);
   // So many pieces of received snapshots wait for the disk that no more should be asked for.
-  bool pieces_pile_up() const { return pieces_ > kMostPieces; }
+  bool pieces_pile_up() const { return pieces_ > kMostPieces || piece_bytes_ > kMostPieceBytes; }
   // At most one a group at a time.
   void submit(SnapshotJob job);
+
+  // For how long the disk has been at one write or sync; zero: it is idle.
+  Duration busy_for(Instant now) const { return busy_since_ ? now - *busy_since_ : Duration{}; }
+  const WriteTimes& times() const { return times_; }
 
   // The fiber's body. Returns the reason when storage failed for good; nothing more is written
   // then.
@@ -68,10 +80,15 @@ class Writer {
 
  private:
   static constexpr std::size_t kMostPieces = 64;
+  static constexpr std::size_t kMostPieceBytes = std::size_t{4} << 20;
 
+  // Runs one of the following.
+  Result<> keep_busy(Result<> (Writer::*work)());
+  Result<> confirm() { return storage_.confirm(); }
   Result<> write_batches();
-  Result<> prepare_for_batches();
   Result<> advance_snapshot();
+
+  Result<> prepare_for_batches();
   WriterClient& client(GroupId group);
 
   Env& env_;
@@ -83,12 +100,15 @@ class Writer {
   std::vector<GroupBatch> queue_;
   std::vector<GroupBatch> writing_;
   std::size_t pieces_ = 0;  // of received snapshots, in `queue_`
+  std::size_t piece_bytes_ = 0;
   std::deque<SnapshotJob> jobs_;
   bool begun_ = false;  // the first of them
   std::string piece_;
   std::vector<StagedSnapshot> staged_;
   std::map<GroupId, WriterClient*> clients_;
   LogTotals log_totals_;
+  std::optional<Instant> busy_since_;
+  WriteTimes times_;
 };
 
 }  // namespace synchrodb

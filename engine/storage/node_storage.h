@@ -36,6 +36,9 @@ class NodeStorage : public Storage {
   Result<> finish_snapshot(GroupId group) override;
   Result<> abandon_snapshot(GroupId group) override;
   Result<std::unique_ptr<SnapshotReader>> open_snapshot(GroupId group) override;
+  Result<std::unique_ptr<SnapshotReader>> open_staged(GroupId group) override {
+    return snapshots_.open_staged(group);
+  }
 
  private:
   // Entries of `group` from `first` on are in the batch being built.

@@ -42,6 +42,12 @@ Result<> check_whole(std::unique_ptr<File> file) {
   return reader.value()->check();
 }
 
+Result<std::unique_ptr<SnapshotReader>> reader_of(std::unique_ptr<File> file) {
+  Result<std::unique_ptr<SnapshotFileReader>> reader = SnapshotFileReader::open(std::move(file));
+  if (!reader) return reader.error();
+  return std::unique_ptr<SnapshotReader>(std::move(reader).value());
+}
+
 }  // namespace
 
 Result<std::map<GroupId, std::vector<SnapshotCandidate>>> SnapshotStore::examine(
@@ -216,17 +222,17 @@ Result<std::unique_ptr<SnapshotReader>> SnapshotStore::open(GroupId group) {
     const std::string name = it->second.name;
     // Parks: the writer may replace the snapshot meanwhile, and its file is then gone.
     Result<std::unique_ptr<File>> file = disk_.open(name, Disk::Mode::kMustExist);
-    if (file) {
-      // It stays readable even so.
-      Result<std::unique_ptr<SnapshotFileReader>> reader =
-          SnapshotFileReader::open(std::move(file).value());
-      if (!reader) return reader.error();
-      return std::unique_ptr<SnapshotReader>(std::move(reader).value());
-    }
+    if (file) return reader_of(std::move(file).value());  // it stays readable even so
     if (current_.at(group).name != name) continue;
     if (file.error().code != ErrorCode::kNotFound) return file.error();
     return Error{ErrorCode::kCorrupt, "snapshot: its file has vanished"};
   }
+}
+
+Result<std::unique_ptr<SnapshotReader>> SnapshotStore::open_staged(GroupId group) {
+  Result<std::unique_ptr<File>> file = disk_.open(staging_name(group), Disk::Mode::kMustExist);
+  if (!file) return file.error();
+  return reader_of(std::move(file).value());
 }
 
 }  // namespace synchrodb::storage

@@ -53,6 +53,7 @@ class SnapshotStore {
   Result<> install(GroupId group, const SnapshotMeta& meta);
 
   Result<std::unique_ptr<SnapshotReader>> open(GroupId group);
+  Result<std::unique_ptr<SnapshotReader>> open_staged(GroupId group);
 
  private:
   struct Current {

@@ -52,7 +52,7 @@ class SnapshotReader {
   virtual Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) = 0;
 };
 
-// All calls may park and are made by one fiber at a time, the writer's; `open_snapshot` by any.
+// All calls may park and are made by one fiber at a time, the writer's; `open_…` by any.
 class Storage {
  public:
   virtual ~Storage() = default;
@@ -89,6 +89,9 @@ class Storage {
 
   // The group's current snapshot; kNotFound without one, kCorrupt when its frame is damaged.
   virtual Result<std::unique_ptr<SnapshotReader>> open_snapshot(GroupId group) = 0;
+  // The same of the one that write() has reported as staged and intact, until a further piece or
+  // its installation is written.
+  virtual Result<std::unique_ptr<SnapshotReader>> open_staged(GroupId group) = 0;
 };
 
 std::unique_ptr<Storage> make_storage(Disk& disk, Buggify& buggify, Observer& observer,

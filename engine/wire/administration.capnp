@@ -96,6 +96,8 @@ struct NodeStatus {
   # Why the node neither votes nor serves clients: its data folder is not the one that it had. Empty:
   # it does.
   keptOut @5 :Text;
+  # Why /readyz answers 503. Empty: it does not.
+  notReady @6 :Text;
 }
 
 struct GroupStatus {

@@ -69,6 +69,7 @@ void write(wire::AppendRequest::Builder out, const AppendRequest& in) {
   out.setRound(in.round);
   out.setRecovery(in.recovery);
   out.setRecoveryBound(in.recovery_bound.value);
+  out.setAcknowledged(in.acknowledged.value);
   if (in.entries.empty()) return;
   auto entries = out.initEntries(static_cast<unsigned>(in.entries.size()));
   for (unsigned i = 0; i < entries.size(); ++i) write(entries[i], *in.entries[i]);
@@ -106,6 +107,7 @@ void write(wire::SnapshotReply::Builder out, const SnapshotReply& in) {
   out.setIndex(in.index.value);
   out.setStatus(static_cast<wire::SnapshotReply::Status>(in.status));
   out.setNextOffset(in.next_offset);
+  out.setWindow(in.window);
   out.setRound(in.round);
 }
 
@@ -195,6 +197,7 @@ AppendRequest read(wire::AppendRequest::Reader in, FieldCheck& check) {
   out.round = check.counter(in.getRound(), "append request.round");
   out.recovery = in.getRecovery();
   out.recovery_bound = check.index(in.getRecoveryBound(), "append request.recovery_bound");
+  out.acknowledged = check.index(in.getAcknowledged(), "append request.acknowledged");
   check.require(out.prev_term <= out.term, "append request.prev_term", "above the message's term");
 
   const auto entries = in.getEntries();
@@ -266,6 +269,7 @@ SnapshotReply read(wire::SnapshotReply::Reader in, FieldCheck& check) {
   }
   out.status = static_cast<SnapshotReply::Status>(in.getStatus());
   out.next_offset = check.counter(in.getNextOffset(), "snapshot reply.next_offset");
+  out.window = check.counter(in.getWindow(), "snapshot reply.window");
   out.round = check.counter(in.getRound(), "snapshot reply.round");
   return out;
 }

@@ -46,6 +46,7 @@ struct AppendRequest {
   entries @5 :List(Entry);
   recovery @6 :UInt64;
   recoveryBound @7 :UInt64;
+  acknowledged @8 :UInt64;
 }
 
 struct Entry {
@@ -98,6 +99,7 @@ struct SnapshotReply {
   nextOffset @2 :UInt64;
   round @3 :UInt64;
   status @4 :Status;
+  window @5 :UInt64;
 
   enum Status {
     want @0;

@@ -180,24 +180,26 @@ constexpr std::array kRows{
                .unit = "%",
                .example = "100",
                .help = "but not before the log has grown to this share of the last snapshot, so "
-                       "that a large state is not written all the time, and reaches a new node "
-                       "before the next one replaces it"},
+                       "that a large state is not written all the time"},
     OptionSpec{.name = "snapshot-chunk-kb",
                .group = kStorage,
                .domain = integer(1, 16'384),
                .field = at<&S::storage, &StorageSettings::snapshot_chunk_kb>,
                .unit = "KiB",
                .example = "256",
-               .help = "piece of a snapshot in one message to a follower"},
-    OptionSpec{.name = "compaction-tail",
-               .group = kStorage,
-               .domain = integer(0, 10'000'000),
-               .field = at<&S::storage, &StorageSettings::compaction_tail>,
-               .unit = "entries",
-               .example = "10000",
-               .help =
-                   "log entries kept in memory behind a snapshot, for followers that lag a little: "
-                   "at most 16 MiB of them, and less where there are many groups"},
+               .help = "piece of a snapshot in one message to a follower; max-inflight-bytes and "
+                       "max-inflight-messages limit how many are in flight"},
+    OptionSpec{
+        .name = "compaction-tail",
+        .group = kStorage,
+        .domain = integer(0, 10'000'000),
+        .field = at<&S::storage, &StorageSettings::compaction_tail>,
+        .unit = "entries",
+        .example = "10000",
+        .help =
+            "log entries kept in memory behind a snapshot, for followers that lag a little: "
+            "at most 16 MiB of them, and less where there are many groups; unless this is "
+            "0, a leader also keeps what a member lacks that has been away for less than a minute"},
 
     OptionSpec{.name = "enable-fault-injection",
                .group = kTesting,

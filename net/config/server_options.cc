@@ -134,6 +134,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.raft.max_uncommitted_bytes = as_size(consensus.max_uncommitted_bytes);
   node.raft.snapshot_chunk_bytes = as_size(storage.snapshot_chunk_kb * kKiB);
   node.raft.compaction_tail = as_size(storage.compaction_tail);
+  node.raft.short_absence = storage.compaction_tail > 0 ? seconds(60) : Duration{};
   node.raft.compaction_step = 1024;  // entries that have left the cache are slow to free
   node.raft.priority = static_cast<std::uint64_t>(consensus.election_priority);
   node.raft.volatile_log = options.node.persistence == Persistence::kNone;

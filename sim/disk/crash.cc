@@ -118,6 +118,19 @@ void SimDisk::wipe() {
   wounds_.clear();
 }
 
+void SimDisk::restore(DiskImage& image) {
+  wipe();
+  const Result<std::vector<std::string>> names = image.list();
+  for (const std::string& name : names.value()) {
+    const std::unique_ptr<File> file = image.open(name, Mode::kMustExist).value();
+    auto inode = std::make_shared<Inode>(blocks_, next_inode_++);
+    inode->set_size(file->size());
+    inode->write(0, file->read(0, file->size()).value());
+    names_.emplace(name, std::move(inode));
+  }
+  durable_names_ = names_;
+}
+
 std::vector<bool> SimDisk::survivors(CrashMode mode, std::uint32_t tear) {
   switch (mode) {
     case CrashMode::kLoseAll:

@@ -93,7 +93,16 @@ void SimDisk::feed(unsigned operation, std::uint64_t detail) {
   kernel_.feed(DigestKind::kDisk, node_ * 16 + operation, detail);
 }
 
+void SimDisk::hang() {
+  constexpr Duration kLook = milliseconds(20);
+  counters_.offer(FaultKind::kDiskHang);
+  counters_.apply(FaultKind::kDiskHang);
+  counters_.strike(FaultKind::kDiskHang);
+  while (hung_) kernel_.park(kernel_.now() + kLook);
+}
+
 void SimDisk::delay(const Latency& latency, Stream& stream) {
+  if (hung_ && kernel_.on_fiber()) hang();
   Duration total = latency.min;
   if (latency.mean.ns > 0) total = total + stream.exponential(latency.mean);
   const bool slow = options_.slow_percent > 100 && total.ns > 0;

@@ -105,6 +105,11 @@ class SimDisk final : public Disk {
   // Everything is gone, as on a new machine. Only between crash() and boot().
   void wipe();
 
+  // The disk holds these files instead, durably. Only between crash() and boot().
+  void restore(DiskImage& image);
+
+  // While it is set, no operation that waits for the device ends.
+  void set_hung(bool hung) { hung_ = hung; }
   // Operations that start before `until` end after it.
   void stall_until(TrueTime until);
   // An operation hangs. It may outlast the fault that stalled it.
@@ -186,6 +191,7 @@ class SimDisk final : public Disk {
   void check_attached(std::uint64_t incarnation) const;
   // Waits as long as the operation takes.
   void delay(const Latency& latency, Stream& stream);
+  void hang();
   Error no_space();
   bool strikes(FaultKind kind, std::uint64_t ppm, unsigned& forced, Stream& stream);
 
@@ -250,6 +256,7 @@ class SimDisk final : public Disk {
   std::uint64_t incarnation_ = 1;
   bool write_failed_ = false;
   bool attached_ = true;
+  bool hung_ = false;
   TrueTime stalled_until_;
   TrueTime stalled_operations_end_;
   unsigned fail_syncs_ = 0;

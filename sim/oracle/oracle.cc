@@ -62,6 +62,11 @@ void Oracle::on_lying_disk(std::uint32_t node) {
   state(node).lying = true;
 }
 
+void Oracle::on_rolled_back(std::uint32_t node) {
+  on_damage(node);
+  state(node).sent_term = {};
+}
+
 void Oracle::on_failing_disk(std::uint32_t node) {
   state(node).failing = true;
 }
@@ -135,6 +140,9 @@ void Oracle::on_trace(std::uint32_t node, const Protocol& protocol, const TraceE
         check_durable_quorum(node, protocol, event.index);
         check_final(node, event.index, protocol.term_at(event.index).value_or(Term{}));
       }
+      break;
+    case TraceKind::kRollbackDetected:
+      on_damage_found(node);
       break;
     case TraceKind::kRecoveryFinished:
       n.mending = false;
@@ -369,7 +377,6 @@ void Oracle::on_restored(std::uint32_t node, const SnapshotMeta& meta, std::uint
   }
   n.applied = meta.index;
   n.restored = true;
-  n.durable = std::max(n.durable, meta.index);
   if (meta.index >= n.last) {
     n.last = meta.index;
     n.last_term = meta.term;

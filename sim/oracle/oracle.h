@@ -36,6 +36,8 @@ class Oracle {
   void on_damage(std::uint32_t node);
   // … or says of what it never had that it has it, which nobody can find out.
   void on_lying_disk(std::uint32_t node);
+  // … or is an older copy of itself. That excuses no vote.
+  void on_rolled_back(std::uint32_t node);
   // A fault makes the node's disk refuse what it is asked. It holds what it has synced.
   void on_failing_disk(std::uint32_t node);
   // … and may not be able to read that.

@@ -79,6 +79,7 @@ class CheckedRaft final : public Protocol {
     raft_->read(now, id, mode);
   }
   void drain(const Now& now, Effects& effects) override {
+    catch_up_.before_drain(now.mono);
     raft_->drain(now, effects);
     durability_.check(*raft_, effects);
     for (const OutgoingMessage& out : effects.send) check_sent(out.message, {});
@@ -91,6 +92,15 @@ class CheckedRaft final : public Protocol {
     }
   }
 
+  ProposeResult propose(const Now& now, std::string payload) override {
+    const ProposeResult result = raft_->propose(now, std::move(payload));
+    if (std::holds_alternative<Proposed>(result)) durability_.check_proposed(*raft_);
+    return result;
+  }
+  void limit_log(std::size_t bytes) override {
+    catch_up_.on_log_limit(bytes);
+    raft_->limit_log(bytes);
+  }
   bool sleep_as_follower(Instant heard, std::uint64_t turn) override {
     if (!raft_->sleep_as_follower(heard, turn)) return false;
     elections_.excuse_silence_until(heard);
@@ -102,9 +112,6 @@ class CheckedRaft final : public Protocol {
     return raft_->sleep_as_leader(present);
   }
   void wake(const Now& now) override { raft_->wake(now); }
-  ProposeResult propose(const Now& now, std::string payload) override {
-    return raft_->propose(now, std::move(payload));
-  }
   ProposeResult propose_feature_level(const Now& now, const std::string& payload) override {
     return raft_->propose_feature_level(now, payload);
   }

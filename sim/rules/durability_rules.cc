@@ -50,7 +50,8 @@ void DurabilityRules::check(const Raft& raft, const Effects& effects) {
     latest = batch->hard_state.value_or(latest);
     Index first = batch->entries.empty() ? Index{} : batch->entries.front()->index();
     if (batch->install) first = batch->install->index;
-    writing_.push_back({batch->id, latest, first});
+    writing_.push_back({batch->id, latest, first, handed_bytes_});
+    for (const EntryRef& entry : batch->entries) handed_bytes_ += entry->size();
   }
   if (latest != raft.hard_state()) broken_("does not write its hard state of " + text(raft.term()));
   last_ = raft.durable();
@@ -74,6 +75,13 @@ void DurabilityRules::check_sent(const Raft& raft, const Message& message, IoId 
   }
   if (!has_log_after(after, index))
     broken_("acknowledges " + text(index) + " before it is durable");
+}
+
+// What waits for the disk stays in memory, and no snapshot can free it.
+void DurabilityRules::check_proposed(const Raft& raft) {
+  const std::size_t waiting = writing_.empty() ? 0 : handed_bytes_ - writing_.front().bytes_before;
+  if (waiting <= 4 * raft.options().max_uncommitted_bytes) return;
+  broken_("takes a write although " + std::to_string(waiting) + " bytes wait for its disk");
 }
 
 void DurabilityRules::on_durable(IoId id) {

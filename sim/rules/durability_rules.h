@@ -27,6 +27,8 @@ class DurabilityRules {
   void check(const Raft& raft, const Effects& effects);
   // `after`: the batch that the message waits for; 0: none.
   void check_sent(const Raft& raft, const Message& message, IoId after);
+  // After a leader has taken a proposal.
+  void check_proposed(const Raft& raft);
   void on_durable(IoId id);
   void on_wiped();
 
@@ -35,8 +37,9 @@ class DurabilityRules {
  private:
   struct Batch {
     IoId id;
-    HardState hard_state;  // on the disk with it
-    Index first;           // that it writes; 0: none
+    HardState hard_state;      // on the disk with it
+    Index first;               // that it writes; 0: none
+    std::size_t bytes_before;  // of the entries of all earlier batches
   };
 
   // The last entry that was durable and is gone; zeros: none.
@@ -46,6 +49,7 @@ class DurabilityRules {
 
   const BrokenRule& broken_;
   std::deque<Batch> writing_;
+  std::size_t handed_bytes_ = 0;
   HardState durable_;
   Index last_;  // of the durable log
   Term last_term_;

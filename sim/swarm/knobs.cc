@@ -28,6 +28,7 @@ constexpr std::array kKnobs{
     Knob{"max-uncommitted-bytes", {4'096, 16'384, 65'536, 1'048'576}},
     Knob{"snapshot-chunk-bytes", {256, 512, 1'024, 8'192}},
     Knob{"compaction-tail", {0, 1, 8, 32}},
+    Knob{"short-absence-ms", {0, 2'000, 10'000, 60'000}},
     Knob{"compaction-step", {1, 4, 16, 64}},
     Knob{"apply-entries", {1, 2, 8, 32}},
     Knob{"snapshot-every-bytes", {1'024, 4'096, 16'384, 32'768}},

@@ -36,6 +36,7 @@ constexpr std::array kProfiles{
     Profile{FaultKind::kClockFreeze, 1, 200, 5'000, 0, Victims::kSome},
     Profile{FaultKind::kDiskLatency, 2, 200, 5'000, 0, Victims::kSome},
     Profile{FaultKind::kDiskStall, 2, 200, 3'000, 0, Victims::kOne},
+    Profile{FaultKind::kDiskHang, 0, 1'000, 20'000, 0, Victims::kOne},
     Profile{FaultKind::kLostWrites, 2, 5'000, 20'000, 80, Victims::kMost},
     Profile{FaultKind::kTornWrite, 2, 5'000, 20'000, 80, Victims::kMost},
     Profile{FaultKind::kLostRename, 2, 5'000, 20'000, 80, Victims::kMost},
@@ -58,6 +59,7 @@ constexpr std::array kProfiles{
     Profile{FaultKind::kLyingSync, 3, 2'000, 20'000, 50, Victims::kSome},
     Profile{FaultKind::kClockBoundViolated, 3, 2'000, 20'000, 50, Victims::kOne},
     Profile{FaultKind::kWipedUnderOldName, 3, 0, 0, 0, Victims::kOne},
+    Profile{FaultKind::kDiskRollback, 0, 200, 10'000, 0, Victims::kOne},
 };
 
 Parameters network_parameters(FaultKind kind, Draw& draw) {
@@ -154,6 +156,7 @@ Parameters process_parameters(FaultKind kind, const Plan& plan, Draw& draw) {
       return {{"down-ms", draw.doubling(5, 3'000)},
               {"while-writing-percent", draw.pick({0, 50, 90, 100})}};
     case FaultKind::kRestart:
+    case FaultKind::kDiskRollback:
       return {{"down-ms", draw.doubling(5, 2'000)}};
     case FaultKind::kSlowNode:
       return {{"extra-us", draw.doubling(200, 40'000)}};

@@ -23,7 +23,7 @@ enum class Victims : std::uint8_t {
 
 struct Profile {
   FaultKind kind;
-  std::int64_t weight;       // among the kinds that are in
+  std::int64_t weight;       // among the kinds that are in; 0: once a run, beside the others
   std::int64_t shortest_ms;  // of an episode; 0: momentary
   std::int64_t longest_ms;
   std::int64_t whole_percent;  // chance to last for the whole faulty phase instead

@@ -39,7 +39,7 @@ class Scheduler {
       const Profile* profile = profile_of(kind);
       if (profile == nullptr) continue;
       if (profile->victims == Victims::kDamaged && damaged_.empty()) continue;
-      profiles_.push_back(profile);
+      (profile->weight > 0 ? profiles_ : once_).push_back(profile);
       total_weight_ += profile->weight;
     }
   }
@@ -52,6 +52,7 @@ class Scheduler {
     end_ = faulty - faulty / 50;
     add_whole_phase_faults();
     if (!profiles_.empty()) add_episodes();
+    for (const Profile* profile : once_) add_once(*profile);
     std::stable_sort(plan_.faults.begin(), plan_.faults.end(),
                      [](const FaultAction& a, const FaultAction& b) { return a.at.ns < b.at.ns; });
   }
@@ -119,6 +120,15 @@ class Scheduler {
       }
       at += lasting + draw_.between(spacing / 4, spacing);
     }
+  }
+
+  // It lasts so long that it would crowd out the episodes of the others.
+  void add_once(const Profile& profile) {
+    Draw draw(seed_, "once/" + std::string(spec_of(profile.kind).name));
+    const std::int64_t at = draw.between(std::min(start_, end_), end_);
+    const std::int64_t lasting = draw.doubling(profile.shortest_ms, profile.longest_ms) * kMs;
+    plan_.faults.push_back(
+        make(profile, at, std::max<std::int64_t>(std::min(lasting, end_ - at), 1'000), draw));
   }
 
   // Adds one episode, or a burst of them. Returns how long it takes, which is at most `longest`
@@ -259,6 +269,7 @@ class Scheduler {
   Draw moments_;
   std::vector<std::uint32_t> damaged_;
   std::vector<const Profile*> profiles_;
+  std::vector<const Profile*> once_;
   std::int64_t total_weight_ = 0;
   std::int64_t start_ = 0;
   std::int64_t end_ = 0;

@@ -12,6 +12,7 @@ void Nemesis::begin_disk(Active& active) {
     switch (active.kind) {
       case FaultKind::kDiskLatency:
       case FaultKind::kDiskStall:
+      case FaultKind::kDiskHang:
       case FaultKind::kSyncFailure:
       case FaultKind::kDiskFull:
       case FaultKind::kDiskError:
@@ -87,6 +88,7 @@ void Nemesis::refresh_disk(Process& process) {
     options.misdirect_ppm = ppm(*astray);
   }
   process.disk().options() = options;
+  process.disk().set_hung(latest_here(FaultKind::kDiskHang) != nullptr);
 }
 
 // How cruel the next loss of power is: the latest fault decides.

@@ -40,6 +40,7 @@ Reach reach_of(FaultKind kind) {
     case FaultKind::kOneWayLoss:
     case FaultKind::kDiskLatency:
     case FaultKind::kDiskStall:
+    case FaultKind::kDiskHang:
     case FaultKind::kBitRot:
     case FaultKind::kMisdirectedWrite:
     case FaultKind::kSyncFailure:

@@ -68,6 +68,7 @@ class Nemesis {
     std::vector<RuleId> rules;
     std::vector<PartitionId> partitions;
     std::vector<std::pair<NodeId, NodeId>> clogged;
+    std::map<std::uint32_t, DiskImage> copies;  // of the victims' disks
     std::uint64_t serial = 0;
   };
 
@@ -119,6 +120,7 @@ class Nemesis {
   void crash_and_restart(Process& process, bool power, Duration down, FaultKind kind);
   void crash_while_writing(std::uint64_t serial, std::uint32_t victim, int tries);
   void watch_memory(std::uint64_t serial);
+  void roll_back(Process& process, DiskImage& copy, Duration down);
   void replace(Process& process, Duration down);
   // Whether changes of the members have left so few voters that none may lose its disk.
   bool must_spare_disks() const;

@@ -162,6 +162,14 @@ void Process::wipe(NodeId id) {
   transport_ = world_.network.attach(id, owner_, clock_);
 }
 
+void Process::roll_back(DiskImage& copy) {
+  crash(true);
+  disk_.restore(copy);
+  for (DurabilityRules& rules : durability_) rules.on_wiped();
+  for (Oracle& oracle : world_.oracles.all()) oracle.on_rolled_back(index_);
+  record("rolled-back");
+}
+
 void Process::pause(bool clock_stops) {
   if (!running() || paused_) return;
   paused_ = true;
@@ -383,6 +391,7 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a read waited for a lock");
   SOMETIMES(false, "a blocking command waited for a lock");
   SOMETIMES(false, "a participant asked for a commit that it had missed");
+  SOMETIMES(false, "a leader with a stalled disk handed over");
   reach_mark(mark);
 }
 

@@ -68,6 +68,8 @@ class Process final : public Observer {
   void crash(bool power);
   // A crash, and the disk is emptied: the machine comes back as `id`.
   void wipe(NodeId id);
+  // A crash, and the disk is as it was when `copy` was taken.
+  void roll_back(DiskImage& copy);
   void pause(bool clock_stops);
   void resume();
   // Stopped for good: start() does nothing any more.

@@ -63,6 +63,10 @@ void Nemesis::begin_process(Active& active) {
         process.wipe(process.id());
         cluster_.restart(process, down());
         break;
+      case FaultKind::kDiskRollback:
+        world_.counters.offer(active.kind);
+        active.copies.emplace(victim, process.disk().image_after_crash(random_));
+        break;
       default:
         break;
     }
@@ -78,8 +82,19 @@ void Nemesis::end_process(Active& active) {
       process.resume();
     } else if (active.kind == FaultKind::kSlowNode && latest(active.kind, victim) == nullptr) {
       world_.kernel.set_lag(process.owner(), Duration{});
+    } else if (active.kind == FaultKind::kDiskRollback && !healed_) {
+      roll_back(process, active.copies.at(victim), milliseconds(parameter(active, "down-ms")));
     }
   }
+}
+
+void Nemesis::roll_back(Process& process, DiskImage& copy, Duration down) {
+  if (!process.running()) return;
+  world_.counters.apply(FaultKind::kDiskRollback);
+  world_.counters.strike(FaultKind::kDiskRollback);
+  damaged_ = true;
+  process.roll_back(copy);
+  cluster_.restart(process, down);
 }
 
 void Nemesis::crash_and_restart(Process& process, bool power, Duration down, FaultKind kind) {

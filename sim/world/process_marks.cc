@@ -75,6 +75,8 @@ void Process::mark_event(const TraceEvent& event) {
     case TraceKind::kRecoveryStarted:
       SOMETIMES(true, "a node with a damaged log waited for its peers");
       return;
+    case TraceKind::kRollbackDetected:  // beyond the fault budget, where campaigns do not go
+      return;
     case TraceKind::kRecoveryFinished:
       SOMETIMES(true, "a node with a damaged log was mended");
       return;

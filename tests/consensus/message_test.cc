@@ -96,6 +96,7 @@ Message any_message() {
       m.round = n();
       m.recovery = n();
       m.recovery_bound = Index{n()};
+      m.acknowledged = Index{n()};
       const std::uint64_t first = *rc::gen::oneOf(rc::gen::just(m.prev_index.value + 1),
                                                   rc::gen::inRange<std::uint64_t>(0, 6));
       for (std::uint64_t i = 0; i < n() % 4; ++i) m.entries.push_back(entry(first + i, n()));

@@ -32,7 +32,9 @@ TEST(Steps, ALogLeavesMemoryUntilTheTailIsLeft) {
   TestNode& node = cluster.node(kNode);
   const std::uint64_t last = node.applied.value;
   ASSERT_GE(last, 34U);
-  cluster.snapshot(kNode);  // a step, and another in the drain after it
+  cluster.snapshot(kNode);  // and a drain
+  EXPECT_EQ(node.raft->log().base(), Index{10});
+  cluster.drain(kNode);
   EXPECT_EQ(node.raft->log().base(), Index{20});
   EXPECT_LE(node.deadline, cluster.now(node).mono) << "wants another turn at once";
   cluster.drain(kNode);

@@ -59,6 +59,8 @@ TEST(WireFields, NumbersAreBounded) {
       {"append request.round", [](Root r) { r.initAppendRequest().setRound(kTooGreat); }},
       {"append request.recovery_bound",
        [](Root r) { r.initAppendRequest().setRecoveryBound(kTooGreat); }},
+      {"append request.acknowledged",
+       [](Root r) { r.initAppendRequest().setAcknowledged(kTooGreat); }},
       {"append reply.term", [](Root r) { r.initAppendReply().setTerm(kTooGreat); }},
       {"append reply.index", [](Root r) { r.initAppendReply().setIndex(kTooGreat); }},
       {"append reply.hint_index", [](Root r) { r.initAppendReply().setHintIndex(kTooGreat); }},
@@ -75,6 +77,7 @@ TEST(WireFields, NumbersAreBounded) {
       {"snapshot reply.index", [](Root r) { r.initSnapshotReply().setIndex(kTooGreat); }},
       {"snapshot reply.next_offset",
        [](Root r) { r.initSnapshotReply().setNextOffset(kTooGreat); }},
+      {"snapshot reply.window", [](Root r) { r.initSnapshotReply().setWindow(kTooGreat); }},
       {"snapshot reply.round", [](Root r) { r.initSnapshotReply().setRound(kTooGreat); }},
       {"timeout now.term", [](Root r) { r.initTimeoutNow().setTerm(kTooGreat); }},
   };

@@ -107,19 +107,21 @@ TEST(WireFrame, OfAHeartbeatIsPinned) {
   append.prev_term = {2};
   append.commit = {6};
   append.round = 9;
+  append.acknowledged = {5};
   const std::string frame =
       encode_frame(PeerMessage{GroupId{1}, NodeId{4}, NodeId{5}, append, WallTime{12}});
   EXPECT_EQ(
       hex(frame),
-      "5379444201000100800000008dcb7521"  // header
-      "000000000f000000"                  // segment table: one segment of 15 words
+      "537944420100010088000000504ebfba"  // header
+      "0000000010000000"                  // segment table: one segment of 16 words
       "0000000005000100"                  // root: 5 words and a pointer
       "0100000000000000040000000000000005000000000000000200000000000000"  // group, from, to, kind
       "0c00000000000000"                                                  // sent
-      "0000000007000100"                                  // append request: 7 words and a pointer
+      "0000000008000100"                                  // append request: 8 words and a pointer
       "030000000000000007000000000000000200000000000000"  // term, prev_index, prev_term
       "06000000000000000900000000000000"                  // commit, round
       "00000000000000000000000000000000"                  // recovery, recovery_bound
+      "0500000000000000"                                  // acknowledged
       "0000000000000000");                                // no entries
 }
 

@@ -32,10 +32,11 @@ inline bool same(const VoteReply& a, const VoteReply& b) {
 }
 
 inline bool same(const AppendRequest& a, const AppendRequest& b) {
-  const auto& [term, prev_index, prev_term, commit, round, entries, recovery, recovery_bound] = a;
-  return std::tie(term, prev_index, prev_term, commit, round, recovery, recovery_bound) ==
-             std::tie(b.term, b.prev_index, b.prev_term, b.commit, b.round, b.recovery,
-                      b.recovery_bound) &&
+  const auto& [term, prev_index, prev_term, commit, round, entries, recovery, recovery_bound,
+               acknowledged] = a;
+  return std::tie(term, prev_index, prev_term, commit, round, recovery, recovery_bound,
+                  acknowledged) == std::tie(b.term, b.prev_index, b.prev_term, b.commit, b.round,
+                                            b.recovery, b.recovery_bound, b.acknowledged) &&
          std::equal(entries.begin(), entries.end(), b.entries.begin(), b.entries.end(),
                     [](const EntryRef& x, const EntryRef& y) { return same(x, y); });
 }
@@ -54,9 +55,9 @@ inline bool same(const SnapshotChunk& a, const SnapshotChunk& b) {
 }
 
 inline bool same(const SnapshotReply& a, const SnapshotReply& b) {
-  const auto& [term, index, status, next_offset, round] = a;
-  return std::tie(term, index, status, next_offset, round) ==
-         std::tie(b.term, b.index, b.status, b.next_offset, b.round);
+  const auto& [term, index, status, next_offset, round, window] = a;
+  return std::tie(term, index, status, next_offset, round, window) ==
+         std::tie(b.term, b.index, b.status, b.next_offset, b.round, b.window);
 }
 
 inline bool same(const TimeoutNow& a, const TimeoutNow& b) {
@@ -179,6 +180,7 @@ inline AppendRequest any_append() {
   append.round = any_count();
   append.recovery = any_word();
   append.recovery_bound = any_index();
+  append.acknowledged = any_index();
   Term term = append.prev_term;
   Index index = append.prev_index;
   for (int n = pick(6); n > 0; --n) {
@@ -220,10 +222,13 @@ inline Message any_message() {
       return any_chunk();
     case 5:
       return SnapshotReply{
-          any_term(), any_index(),
+          any_term(),
+          any_index(),
           *rc::gen::element(SnapshotReply::Status::kWant, SnapshotReply::Status::kInstalled,
                             SnapshotReply::Status::kRejected),
-          any_count(), any_count()};
+          any_count(),
+          any_count(),
+          any_count()};
     default:
       return TimeoutNow{any_term()};
   }

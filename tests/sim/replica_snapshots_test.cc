@@ -43,6 +43,9 @@ class SlowToOpen final : public Storage {
     sleep_until(fibers_, clock_.now() + milliseconds(10));
     return std::unique_ptr<SnapshotReader>(std::move(reader));
   }
+  Result<std::unique_ptr<SnapshotReader>> open_staged(GroupId) override {
+    return Error{ErrorCode::kNotFound, "nothing is received"};
+  }
   Result<std::map<GroupId, DurableState>> recover() override {
     return std::map<GroupId, DurableState>();
   }
@@ -119,7 +122,7 @@ TEST_F(SnapshotsTest, OneThatIsReplacedWhileItIsOpenedIsNotSentForEver) {
   EXPECT_EQ(sent.indexes, (std::vector<std::uint64_t>{5, 7, 7}));
 }
 
-TEST_F(SnapshotsTest, TheSameIsOpenedOnce) {
+TEST_F(SnapshotsTest, ATransferKeepsItsSnapshotWhenANewerOneIsMade) {
   run([&] {
     became_current(5);
     ask(5);
@@ -128,7 +131,7 @@ TEST_F(SnapshotsTest, TheSameIsOpenedOnce) {
     ask(5);
     ask(8);
   });
-  EXPECT_EQ(sent.indexes, (std::vector<std::uint64_t>{5, 5, 8, 8}));
+  EXPECT_EQ(sent.indexes, (std::vector<std::uint64_t>{5, 5, 5, 8}));
   EXPECT_EQ(storage.opened, 2);
 }
 

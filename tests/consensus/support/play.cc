@@ -146,15 +146,16 @@ class Play {
 
   void act(const std::string& verb, const Words& w) {
     static const std::map<std::string, void (Play::*)(const Words&)> verbs = {
-        {"join", &Play::join},         {"tick", &Play::tick},         {"wait", &Play::wait},
-        {"pass", &Play::pass},         {"campaign", &Play::campaign}, {"elect", &Play::elect},
-        {"settle", &Play::settle},     {"sync", &Play::sync},         {"deliver", &Play::deliver},
-        {"drop", &Play::drop},         {"keep", &Play::keep},         {"replay", &Play::replay},
-        {"propose", &Play::propose},   {"read", &Play::read},         {"change", &Play::change},
-        {"transfer", &Play::transfer}, {"crash", &Play::crash},       {"restart", &Play::restart},
-        {"damage", &Play::damage},     {"snapshot", &Play::snapshot}, {"clock", &Play::clock},
-        {"expect", &Play::expect},     {"priority", &Play::priority}, {"cut", &Play::cut},
-        {"mend", &Play::mend},         {"busy", &Play::busy},         {"part", &Play::part}};
+        {"join", &Play::join},         {"tick", &Play::tick},          {"wait", &Play::wait},
+        {"pass", &Play::pass},         {"campaign", &Play::campaign},  {"elect", &Play::elect},
+        {"settle", &Play::settle},     {"sync", &Play::sync},          {"deliver", &Play::deliver},
+        {"drop", &Play::drop},         {"keep", &Play::keep},          {"replay", &Play::replay},
+        {"propose", &Play::propose},   {"read", &Play::read},          {"change", &Play::change},
+        {"transfer", &Play::transfer}, {"crash", &Play::crash},        {"restart", &Play::restart},
+        {"damage", &Play::damage},     {"snapshot", &Play::snapshot},  {"clock", &Play::clock},
+        {"expect", &Play::expect},     {"priority", &Play::priority},  {"cut", &Play::cut},
+        {"mend", &Play::mend},         {"busy", &Play::busy},          {"part", &Play::part},
+        {"copy", &Play::copy},         {"roll-back", &Play::roll_back}};
     const auto known = verbs.find(verb);
     if (known == verbs.end()) throw Wrong{"unknown verb " + verb};
     (this->*known->second)(w);
@@ -388,6 +389,14 @@ class Play {
     need(w, 4);
     cluster_->damage(node_named(w[0]), Index{number(w[2])}, w[3] == "known");
   }
+  void copy(const Words& w) {
+    need(w, 1);
+    copied_ = cluster_->node(node_named(w[0])).disk;
+  }
+  void roll_back(const Words& w) {
+    need(w, 1);
+    cluster_->node(node_named(w[0])).disk = copied_;
+  }
   void snapshot(const Words& w) {
     need(w, 1);
     cluster_->snapshot(node_named(w[0]));
@@ -516,6 +525,7 @@ class Play {
   bool print_;
   RaftOptions options_ = of_plays();
   std::unique_ptr<TestCluster> cluster_;
+  TestDisk copied_;
   std::map<std::string, FlyingMessage> kept_;
   std::map<std::string, ReadId> reads_;
   std::map<std::string, bool> by_lease_;

@@ -23,6 +23,7 @@
 //   transfer 1 2
 //   crash 1 [keeping n]    unfinished writes but the first n are lost;   restart 1
 //   damage 1 after 3 known|unknown
+//   copy 1                 keeps a copy of its disk;   roll-back 1   to that copy, while it is down
 //   snapshot 1
 //   clock 1 error 10ms | uncertainty 5ms | unsynchronised | synchronised
 //   expect 1 leader|follower|candidate|pre-candidate|learner|down|recovering|whole

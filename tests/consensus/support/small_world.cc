@@ -31,7 +31,8 @@ class Fingerprint {
   void operator()(const VoteRequest& m) { add(m.term, m.pre_vote, m.last_index, m.last_term); }
   void operator()(const VoteReply& m) { add(m.term, m.pre_vote, m.granted); }
   void operator()(const AppendRequest& m) {
-    add(m.term, m.prev_index, m.prev_term, m.commit, m.round, m.recovery, m.recovery_bound);
+    add(m.term, m.prev_index, m.prev_term, m.commit, m.round, m.recovery, m.recovery_bound,
+        m.acknowledged);
     add_entries(m.entries);
   }
   void operator()(const AppendReply& m) {

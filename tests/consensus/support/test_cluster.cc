@@ -378,7 +378,7 @@ void TestCluster::perform(TestNode& n, Effects& effects) {
     chunk.meta = *n.disk.snapshot;
     chunk.total = n.disk.snapshot_bytes.size();
     chunk.offset = send.index == chunk.meta.index ? send.offset : 0;
-    if (chunk.offset > chunk.total) continue;
+    if (chunk.offset >= chunk.total) continue;
     chunk.data = std::make_shared<const std::string>(n.disk.snapshot_bytes.substr(
         static_cast<std::size_t>(chunk.offset), static_cast<std::size_t>(send.max_bytes)));
     chunk.round = send.round;

@@ -26,7 +26,7 @@ partition-ring 10.0 2.0
 
 from .arguments import TARGETS, seconds
 from .base import Injection, Nemesis, Setting, Stack, compile, nothing
-from .beyond import lying_sync, violate_clock_bound, wipe_under_old_name
+from .beyond import lying_sync, roll_back_disk, violate_clock_bound, wipe_under_old_name
 from .clocks import clock
 from .cluster import membership, move_slots, reconfigure, snapshot, transfer_leadership
 from .faults import MOMENTARY, Fault, Nature, fault
@@ -60,5 +60,5 @@ __all__ = [
     "lying_sync", "membership", "memory_limit", "move_slots", "network", "nothing",
     "one_way_loss", "partition", "pause", "reconfigure", "reorder", "restart", "seconds", "slow",
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
-    "wipe_under_old_name",
+    "wipe_under_old_name", "roll_back_disk",
 ]

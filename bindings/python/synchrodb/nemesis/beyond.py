@@ -44,3 +44,16 @@ def wipe_under_old_name(*, every: Seconds | None = None, at: Moments | None = No
     fault('wiped-under-old-name', at=[5.0])
     """
     return fault("wiped-under-old-name", **given(locals()))
+
+
+@explicit
+def roll_back_disk(*, every: Seconds | None = None, at: Moments | None = None,
+                   random: Seconds | None = None, lasting: Seconds | None = None,
+                   targets: Targets | None = None, down_ms: int | None = None) -> Nemesis:
+    """The disk is copied, and `lasting` later the machine restarts from that copy. Raft survives it
+    only if the leader of that time still leads.
+
+    >>> roll_back_disk(at=5, lasting=3, targets="follower")
+    fault('disk-rollback', at=[5.0], lasting=3.0, targets='follower')
+    """
+    return fault("disk-rollback", **given(locals()))

@@ -8,7 +8,7 @@ from .arguments import Moments, Seconds, Targets, choose
 from .base import Nemesis
 from .faults import Nature, explicit, fault, given, rows_by_name
 
-Disk = Literal["latency", "stall", "lost-writes", "torn-write", "lost-rename", "bit-rot",
+Disk = Literal["latency", "stall", "hang", "lost-writes", "torn-write", "lost-rename", "bit-rot",
                "misdirected-write", "sync-failure", "full", "error"]
 
 DISKS: tuple[str, ...] = get_args(Disk)
@@ -31,9 +31,9 @@ def disk(kind: Disk, *, every: Seconds | None = None, at: Moments | None = None,
          sync_max_us: int | None = None, ppm: int | None = None, stall_ms: int | None = None,
          sector_bytes: int | None = None, flips: int | None = None,
          free_bytes: int | None = None, only_snapshots: int | None = None) -> Nemesis:
-    """Disks that are slow, full, forgetful or wrong: `"latency"`, `"stall"`, `"lost-writes"`,
-    `"torn-write"`, `"lost-rename"`, `"bit-rot"`, `"misdirected-write"`, `"sync-failure"`, `"full"`,
-    `"error"`. Lost and torn writes need crashes to show.
+    """Disks that are slow, full, forgetful or wrong: `"latency"`, `"stall"`, `"hang"`,
+    `"lost-writes"`, `"torn-write"`, `"lost-rename"`, `"bit-rot"`, `"misdirected-write"`,
+    `"sync-failure"`, `"full"`, `"error"`. Lost and torn writes need crashes to show.
 
     >>> disk("torn-write", sector_bytes=4096) + crash(every=3)
     fault('torn-write', sector_bytes=4096) + fault('crash', every=3.0)

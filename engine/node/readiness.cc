@@ -1,0 +1,76 @@
+#include "engine/node/readiness.h"
+
+#include <algorithm>
+
+#include "engine/kv/shards/shard_state.h"
+#include "engine/node/node.h"
+
+namespace synchrodb {
+namespace {
+
+std::string lack_of(const Replica& replica) {
+  const ProtocolStatus status = replica.protocol().status();
+  if (status.recovering) {
+    return "this node has lost entries that it had acknowledged, and neither votes nor leads until "
+           "it has them again";
+  }
+  if (!status.leader) return "no leader is known";
+  const Index held = std::min(status.applied, status.durable);
+  if (held >= status.leader_commit) return "the leader has not committed an entry of its term yet";
+  std::string lack = "catching up: this node has entry " + std::to_string(held.value) + " of " +
+                     std::to_string(status.leader_commit.value);
+  if (replica.snapshot_received() == 0) return lack;
+  return lack + ", and " + std::to_string(replica.snapshot_received()) + " bytes of a snapshot";
+}
+
+}  // namespace
+
+void Readiness::look(Instant now) {
+  const std::vector<Replica*>& replicas = node_.replicas();
+  // A group that is founded while the node is ready gets the same time as one that elects.
+  groups_.resize(replicas.size(), Group{why_not_.empty(), now});
+  lag_ = {};
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    follow(*replicas[i], groups_[i], now);
+    lag_ = std::max(lag_, now - groups_[i].level);
+  }
+  why_not_ = find_obstacle(now);
+}
+
+// A quorum needs only the disk, and a long command delays every node alike: so what is applied
+// counts only until the node is close. So does the term, for a new leader may not know its commit.
+void Readiness::follow(const Replica& replica, Group& group, Instant now) {
+  const ProtocolStatus status = replica.protocol().status();
+  if (status.leader) {
+    const Index held = std::min(status.durable, group.close ? status.commit : status.applied);
+    if (!group.goal || held >= status.leader_commit) group.goal = Goal{status.leader_commit, now};
+    if (held >= group.goal->commit) {
+      group.level = group.goal->heard;
+      group.goal = Goal{status.leader_commit, now};
+      group.close = group.close || (now - group.level <= kReadyWithin &&
+                                    replica.protocol().term_at(held) == status.term);
+    }
+  }
+  if (now - group.level > kStaysWithin || status.recovering || replica.snapshot_received() > 0) {
+    group.close = false;
+  }
+}
+
+std::string Readiness::find_obstacle(Instant now) const {
+  const std::vector<Replica*>& replicas = node_.replicas();
+  if (replicas.empty()) return "recovering";
+  if (const Duration busy = node_.writer()->busy_for(now); busy > kStaysWithin) {
+    return "the disk has not finished a write for " + std::to_string(busy.ns / seconds(1).ns) +
+           " s";
+  }
+  const std::uint64_t founded = replicas.front()->state_machine().shards().directory.groups();
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    if (groups_[i].close) continue;
+    const std::string group = "group " + std::to_string(replicas[i]->group().value) + ": ";
+    return (replicas.size() > 1 ? group : "") + lack_of(*replicas[i]);
+  }
+  const bool was_ready = why_not_.empty();
+  return was_ready || replicas.size() >= founded ? "" : "this node is starting its groups";
+}
+
+}  // namespace synchrodb
