@@ -43,6 +43,7 @@ NodeStatus node_of(wire::NodeStatus::Reader in) {
   out.version = text_of(in.getVersion());
   out.uptime_seconds = in.getUptimeSeconds();
   out.kept_out = in.getKeptOut();
+  out.not_ready = in.getNotReady();
   for (const auto group : in.getGroups()) out.groups.push_back(group_of(group));
   return out;
 }

@@ -47,7 +47,8 @@ struct NodeStatus {
   std::string version;
   double uptime_seconds = 0;
   std::vector<GroupStatus> groups;
-  std::string kept_out = {};  // why it neither votes nor serves clients; empty: it does
+  std::string kept_out = {};   // why it neither votes nor serves clients; empty: it does
+  std::string not_ready = {};  // why its /readyz answers 503; empty: it does not
 };
 
 struct Member {

@@ -24,6 +24,14 @@ std::vector<MasterRange> ranges_of(const ClusterFacts& cluster) {
   return cluster.ranges.empty() ? std::vector<MasterRange>{{{}, cluster.master()}} : cluster.ranges;
 }
 
+// A node that forwards answers SCAN, KEYS and DBSIZE for all slots. Cluster clients ask each master
+// and add up, so they are shown only one.
+ClusterFacts map_shown(Call& call) {
+  ClusterFacts cluster = call.context.cluster();
+  if (!cluster.redirects && !cluster.ranges.empty()) cluster.ranges = {{{}, cluster.master()}};
+  return cluster;
+}
+
 // In the order of their first slots; node 0 while none is known.
 std::vector<NodeId> masters_of(const ClusterFacts& cluster) {
   std::vector<NodeId> masters;
@@ -76,7 +84,7 @@ std::optional<Reply> refuse_partial_map(const ClusterFacts& cluster) {
 }
 
 Reply cluster_info(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   const ReplicaFacts replica = call.context.replica();
   const bool serves = cluster.serves();
   std::string text;
@@ -101,13 +109,13 @@ Reply cluster_info(Call& call) {
 }
 
 Reply cluster_myid(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   return bulk(node_name(cluster.id, cluster.self));
 }
 
 // A shard is a master with its replicas, and has the master's name.
 Reply cluster_myshardid(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   const NodeId master = master_of(cluster, cluster.self);
   return bulk(node_name(cluster.id, master ? master : cluster.self));
 }
@@ -140,7 +148,7 @@ std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts
 }
 
 Reply cluster_nodes(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const Term term = call.context.replica().term;
   std::string lines;
@@ -151,7 +159,7 @@ Reply cluster_nodes(Call& call) {
 }
 
 Reply cluster_replicas(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   const Term term = call.context.replica().term;
   std::vector<Reply> lines;
   bool known = false;
@@ -171,7 +179,7 @@ Reply cluster_replicas(Call& call) {
 }
 
 Reply cluster_count_failure_reports(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   for (const MemberFacts& member : cluster.members) {
     if (node_name(cluster.id, member.node) == call[2]) return Reply::integer(0);
   }
@@ -193,7 +201,7 @@ std::vector<Reply> servers_of(const Call& call, const ClusterFacts& cluster, Nod
 }
 
 Reply cluster_slots(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   if (cluster.ranges.empty() && cluster.find(cluster.master()) == nullptr) return Reply::array({});
   // Once for each master: it takes a walk over all ranges, of which there may be thousands.
@@ -236,7 +244,7 @@ Reply describe_shard(const ClusterFacts& cluster, const ReplicaFacts& replica, N
 }
 
 Reply cluster_shards(Call& call) {
-  const ClusterFacts cluster = call.context.cluster();
+  const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const ReplicaFacts replica = call.context.replica();
   std::vector<Reply> shards;

@@ -43,6 +43,11 @@ class Confirmations {
 template <Topic topic>
 Reply subscribe(Call& call) {
   constexpr std::string_view kVerbs[] = {"subscribe", "psubscribe", "ssubscribe"};
+  const ClusterFacts cluster = call.context.cluster();
+  if (!cluster.members.empty() && cluster.find(cluster.self) == nullptr) {
+    return Reply::error(
+        "CLUSTERDOWN this node is not a member of the cluster, and gets no messages");
+  }
   call.context.await_messages();
   Subscriber& subscriber = *call.client.subscriber;
   if (subscriber.names(topic).size() + call.size() - 1 > Subscriptions::kMostNames) {

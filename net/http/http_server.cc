@@ -2,6 +2,7 @@
 
 #include <kj/compat/http.h>
 
+#include <string_view>
 #include <utility>
 
 #include "engine/env/sync.h"
@@ -20,9 +21,11 @@ class HttpServer::Service final : public kj::HttpService {
     if (method != kj::HttpMethod::GET && method != kj::HttpMethod::HEAD) {
       return answer(response, method, 405, "Method Not Allowed", "only GET is supported\n");
     }
-    if (url == "/metrics") return answer(response, method, 200, "OK", answers.metrics());
-    if (url == "/healthz") return answer(response, method, 200, "OK", "ok\n");
-    if (url == "/readyz") {
+    const std::string_view target(url.cStr(), url.size());
+    const std::string_view path = target.substr(0, target.find('?'));
+    if (path == "/metrics") return answer(response, method, 200, "OK", answers.metrics());
+    if (path == "/healthz") return answer(response, method, 200, "OK", "ok\n");
+    if (path == "/readyz") {
       const std::string why = answers.not_ready();
       return why.empty() ? answer(response, method, 200, "OK", "ready\n")
                          : answer(response, method, 503, "Service Unavailable", why + "\n");

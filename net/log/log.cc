@@ -2,6 +2,7 @@
 
 #define SPDLOG_FMT_EXTERNAL
 #include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
@@ -30,14 +31,18 @@ spdlog::level::level_enum native(LogLevel level) {
 }
 
 struct Log {
-  std::shared_ptr<spdlog::logger> logger;
+  // Its one sink can be replaced while other threads log.
+  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks =
+      std::make_shared<spdlog::sinks::dist_sink_mt>(
+          std::vector<spdlog::sink_ptr>{std::make_shared<spdlog::sinks::stderr_sink_mt>()});
+  std::shared_ptr<spdlog::logger> logger = std::make_shared<spdlog::logger>("synchrodb", sinks);
+  std::string file;
   LogFormat format = LogFormat::kText;
   LogLevel level = LogLevel::kInfo;
 };
 
 Log& the_log() {
-  static Log log{std::make_shared<spdlog::logger>(
-      "synchrodb", std::make_shared<spdlog::sinks::stderr_sink_mt>())};
+  static Log log;
   return log;
 }
 
@@ -75,24 +80,38 @@ std::string json_line(std::string_view topic, std::string_view event,
   return line;
 }
 
+std::unique_ptr<spdlog::formatter> formatter_for(LogFormat format) {
+  return std::make_unique<spdlog::pattern_formatter>(
+      format == LogFormat::kText ? kTextPattern : kJsonPattern, spdlog::pattern_time_type::utc);
+}
+
+Result<> write_to(const std::string& file, LogFormat format) {
+  if (file.empty()) return {};
+  try {
+    auto sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
+    sink->set_formatter(formatter_for(format));
+    the_log().sinks->set_sinks({std::move(sink)});
+  } catch (const spdlog::spdlog_ex& failure) {
+    return Error{ErrorCode::kInvalid, "logfile: " + std::string(failure.what())};
+  }
+  the_log().file = file;
+  return {};
+}
+
 }  // namespace
 
 Result<> open_log(const std::string& file, LogFormat format, LogLevel level) {
+  if (Result<> opened = write_to(file, format); !opened) return opened;
   Log& log = the_log();
-  if (!file.empty()) {
-    try {
-      log.logger = std::make_shared<spdlog::logger>(
-          "synchrodb", std::make_shared<spdlog::sinks::basic_file_sink_mt>(file));
-    } catch (const spdlog::spdlog_ex& failure) {
-      return Error{ErrorCode::kInvalid, "logfile: " + std::string(failure.what())};
-    }
-  }
   log.format = format;
-  log.logger->set_formatter(std::make_unique<spdlog::pattern_formatter>(
-      format == LogFormat::kText ? kTextPattern : kJsonPattern, spdlog::pattern_time_type::utc));
+  log.logger->set_formatter(formatter_for(format));
   log.logger->flush_on(spdlog::level::info);
   set_log_level(level);
   return {};
+}
+
+Result<> reopen_log() {
+  return write_to(the_log().file, the_log().format);
 }
 
 void set_log_level(LogLevel level) {

@@ -26,6 +26,8 @@ struct LogField {
 
 // Where lines go from now on. An empty `file`: standard error. Errors name the file.
 Result<> open_log(const std::string& file, LogFormat format, LogLevel level);
+// Opens the file again by its name, as after logrotate. After an error the old one stays in use.
+Result<> reopen_log();
 // At run time.
 void set_log_level(LogLevel level);
 LogLevel log_level();

@@ -115,6 +115,7 @@ kj::Promise<void> AdministrationService::status(StatusContext context) {
   out.setVersion(parts_.identity.software);
   out.setUptimeSeconds(static_cast<double>((monotonic_now() - parts_.started).ns) * 1e-9);
   out.setKeptOut(parts_.kept_out());
+  out.setNotReady(parts_.health->why_not_ready());
   const std::vector<Replica*>& replicas = parts_.node.replicas();
   auto groups = out.initGroups(static_cast<unsigned>(replicas.size()));
   for (unsigned i = 0; i < groups.size(); ++i) {

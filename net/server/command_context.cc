@@ -10,7 +10,6 @@
 #include <cstdio>
 #include <ctime>
 #include <fstream>
-#include <limits>
 
 #include "engine/env/sync.h"
 #include "engine/kv/shards/shard_state.h"
@@ -18,12 +17,11 @@
 #include "net/disk/hex.h"
 #include "net/resp/client_wait.h"
 #include "net/server/allocator.h"
+#include "net/server/copy_count.h"
 #include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {
-
-constexpr Duration kContextPollInterval = milliseconds(5);
 
 std::string random_hex(std::size_t bytes) {
   std::string random(bytes, '\0');
@@ -296,44 +294,23 @@ Reply CommandContext::read(const std::vector<std::string>& argv, std::uint8_t da
   return Reply::error("CLUSTERDOWN The cluster is down: no leader in time");
 }
 
-// Elsewhere than on the leader all that is known is that a majority has what is committed. The same
-// holds where the write may have gone to another group.
-std::size_t CommandContext::most_members_known() const {
-  const Replica* replica = parts_.replica();
-  if (replica == nullptr ||
-      (replica->protocol().status().role == Role::kLeader && !parts_.sharded())) {
-    return std::numeric_limits<std::size_t>::max();
-  }
-  return replica->protocol().configuration().voters.size() / 2;
-}
-
-std::size_t CommandContext::members_with(Index index) {
-  const Replica* replica = parts_.replica();
-  if (replica == nullptr) return 0;
-  const Protocol& protocol = replica->protocol();
-  if (parts_.sharded()) return most_members_known();
-  const std::vector<PeerStatus> peers = protocol.peers();
-  if (!peers.empty() || protocol.status().role == Role::kLeader) {
-    return static_cast<std::size_t>(std::count_if(
-        peers.begin(), peers.end(), [&](const PeerStatus& p) { return p.match >= index; }));
-  }
-  return protocol.status().commit >= index ? most_members_known() : 0;
-}
-
 std::optional<std::size_t> CommandContext::wait_for_members(ClientState& client, Index index,
                                                             std::size_t enough, Duration patience) {
-  // Who leads may change meanwhile.
-  const auto sought = [&] { return std::min(enough, most_members_known()); };
-  std::size_t members = members_with(index);
-  if (members >= sought()) return members;
+  constexpr Duration kLongestPause = milliseconds(50);
+  CopyCount copies(parts_, index);
+  std::size_t members = copies.known();
+  if (members >= enough) return members;
   const bool for_ever = patience == Duration{};
   const Instant deadline = for_ever ? kNever : monotonic_now() + patience;
   const BlockedClient blocked(client);
   ClientWait wait(parts_.loop, *parts_.resp, client,
                   for_ever ? kPatienceWithoutEnd : kPatienceWhenEnded);
-  while (members < sought() && client.unblocked == Unblocked::kNo && monotonic_now() < deadline) {
-    wait.park(std::min(deadline, monotonic_now() + kContextPollInterval));
-    members = members_with(index);
+  for (Duration pause = milliseconds(1);; pause = std::min(pause * 2, kLongestPause)) {
+    const std::optional<std::size_t> told = copies.ask(enough, deadline);
+    members = told.value_or(members);
+    const bool over = client.unblocked != Unblocked::kNo || monotonic_now() >= deadline;
+    if (!told || members >= enough || over) break;
+    wait.park(std::min(deadline, monotonic_now() + pause));
   }
   if (client.unblocked == Unblocked::kWithError) return std::nullopt;
   return members;

@@ -61,10 +61,6 @@ class CommandContext final : public ServerContext {
   void sample_rates();
 
  private:
-  std::size_t members_with(Index index);
-  // What members_with() never exceeds.
-  std::size_t most_members_known() const;
-
   const ServerParts& parts_;
   ServerFacts facts_;
   Index published_;         // a follower acknowledges what it has not applied yet

@@ -4,6 +4,8 @@
 #include <prometheus/text_serializer.h>
 
 #include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
@@ -82,8 +84,16 @@ void add_resp(Families& out, const RespServer& resp, const RespCounters& c) {
               c.closed_unknown_outcome);
 }
 
+// Prometheus refuses a page that is not UTF-8.
+std::string as_utf8(const std::string& bytes) {
+  using Json = nlohmann::json;
+  return Json::parse(Json(bytes).dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
 void add_errors(Families& out, const CommandStatistics& statistics) {
-  for (const auto& [code, count] : statistics.errors()) {
+  std::map<std::string, std::uint64_t> counts;  // a script may answer with any bytes
+  for (const auto& [code, count] : statistics.errors()) counts[as_utf8(code)] += count;
+  for (const auto& [code, count] : counts) {
     out.counter("synchrodb_error_replies_total",
                 "Errors that Redis clients were answered with, by their first word; only the first "
                 "128 kinds are told apart.",
@@ -135,6 +145,28 @@ void add_node(Families& out, const NodeCounters& c) {
   out.counter("synchrodb_snapshots_installed_total", "Snapshots received and installed.",
               c.snapshots_installed);
   out.counter("synchrodb_storage_faults_total", "Damage that recovery found.", c.storage_faults);
+  out.counter("synchrodb_rollbacks_total",
+              "Times that a group's log lacked entries that this node had acknowledged.",
+              c.rollbacks);
+}
+
+void add_health(Families& out, Health& health) {
+  out.gauge("synchrodb_ready", "1 while /readyz answers 200.",
+            health.why_not_ready().empty() ? 1 : 0);
+  out.gauge("synchrodb_raft_lag_seconds",
+            "Since this node was last seen to have all that was committed, in its slowest group.",
+            seconds_of(health.lag()));
+}
+
+void add_disk(Families& out, const Writer& writer) {
+  const WriteTimes& times = writer.times();
+  out.counter("synchrodb_disk_syncs_total", "Writes of the log, each with its sync.", times.count);
+  out.seconds("synchrodb_disk_sync_seconds_total", "Time that those took.", times.total);
+  out.gauge("synchrodb_disk_longest_sync_seconds", "The longest of those, since the start.",
+            seconds_of(times.longest));
+  out.gauge("synchrodb_disk_pending_sync_seconds",
+            "For how long the disk has been at the write that is under way; 0: none is.",
+            seconds_of(writer.busy_for(monotonic_now())));
 }
 
 void add_replica(Families& out, const Replica& replica) {
@@ -248,7 +280,9 @@ std::string metrics_text(const ServerParts& parts) {
               parts.gateway.overloaded());
   add_loop(out, parts.turns, parts.loop.busy_poll());
   add_node(out, parts.observer.counters());
+  add_health(out, *parts.health);
   if (const Replica* replica = parts.replica()) {
+    add_disk(out, *parts.node.writer());
     add_replica(out, *replica);
     add_keys(out, parts);
     if (parts.sharded()) add_groups(out, parts);

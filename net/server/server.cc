@@ -87,10 +87,10 @@ class Server {
   void note_silence();
   void note_turn(Duration took);
   void watch_signals();
+  void watch_hangups();
   void renew_certificates();
   void shut_down(bool hand_over);
   void fail(const std::string& why);
-  std::string not_ready() const;
 
   const ServerStart& start_;
   RuntimeConfig config_;
@@ -123,6 +123,7 @@ class Server {
   std::unique_ptr<Masters> masters_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
+  std::unique_ptr<Health> health_;
   std::unique_ptr<DatabaseHost> database_;
   std::unique_ptr<CommandContext> context_;
   std::unique_ptr<ServerCommands> commands_;
@@ -214,7 +215,7 @@ bool Server::open_disk() {
 
 void Server::main_fiber() {
   watch_signals();
-  loop_.spawn("certificates", [this] { renew_certificates(); });
+  loop_.spawn("hangups", [this] { watch_hangups(); });
   Result<Membership> membership = find_membership(loop_, *dialer_, *disk_, options(), folder_);
   if (!membership) return fail(membership.error().message);
   if (founds(membership.value())) {
@@ -230,6 +231,7 @@ void Server::main_fiber() {
   loop_.spawn("node", [this] { node_->run(); });
   loop_.spawn("addresses", [this] { keep_addresses(); });
   loop_.spawn("house", [this] { keep_house(); });
+  loop_.spawn("health", [this] { health_->watch(); });
   loop_.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
   loop_.spawn("rebalance", [this] { keep_slots_even(*parts_); });
   transport_->learn(membership_.book.all());
@@ -308,6 +310,8 @@ void Server::compose(Membership membership) {
   commands_ = std::make_unique<ServerCommands>(*context_);
   resp_ = std::make_unique<RespServer>(loop_, clock_, *gateway_, *commands_, options(),
                                        make_redirect(*parts_));
+  health_ = std::make_unique<Health>(*parts_);
+  parts_->health = health_.get();
   parts_->fence = fence_.get();
   parts_->dialer = dialer_.get();
   parts_->commands = commands_.get();
@@ -435,34 +439,13 @@ void Server::serve_at_doors() {
       });
   parts_->rpc = rpc_.get();
   parts_->tls = &tls_;
-  http_ = std::make_unique<HttpServer>(loop_, HttpAnswers{metrics, [this] { return not_ready(); }});
+  http_ = std::make_unique<HttpServer>(
+      loop_, HttpAnswers{metrics, [this] { return health_->why_not_ready(); }});
   when_composed_->fulfill();
   log_event(LogLevel::kInfo, "server", "ready for connections",
             {{"node", membership_.identity.node.value},
              {"resp", to_string(advertised_resp(options()))},
              {"rpc", to_string(advertised_rpc(options()))}});
-}
-
-std::string Server::not_ready() const {
-  if (fence_->closed()) return fence_->why();
-  const Replica* replica = parts_->replica();
-  if (replica == nullptr) return "recovering";
-  if (!parts_->leader()) {
-    const bool member = replica->protocol().configuration().contains(membership_.identity.node);
-    if (!member) {
-      return "this node is not a member of the cluster: `synchrodb-cli cluster add` makes it one";
-    }
-  }
-  for (const Replica* hosted : node_->replicas()) {
-    if (parts_->leader(hosted->group()) || !hosted->protocol().status().recovering) continue;
-    return hosted->protocol().configuration().voters.size() == 1
-               ? "the log of this node is damaged, and no other node has what is lost: "
-                 "`synchrodb-server recover` accepts the loss"
-               : "no leader is known, and the log of this node is damaged: it cannot lead "
-                 "before the others have mended it";
-  }
-  if (!parts_->leader()) return "no leader is known";
-  return shutting_down_ ? "shutting down" : "";
 }
 
 void Server::keep_addresses() {
@@ -532,26 +515,35 @@ void Server::watch_signals() {
   });
 }
 
-// Certificates are renewed by others, who send this when the files are there.
-void Server::renew_certificates() {
+// Others rotate the log and renew certificates, and send this when they have.
+void Server::watch_hangups() {
   while (true) {
     loop_.await(loop_.io().unixEventPort.onSignal(SIGHUP));
-    const Result<> renewed = tls_.renew(options());
-    if (tls_.expires() == 0) {
-      log_event(LogLevel::kInfo, "tls", "SIGHUP: there are no certificates to read again");
-    } else if (renewed) {
-      log_event(LogLevel::kInfo, "tls", "certificates were read again",
-                {{"expires", static_cast<std::uint64_t>(tls_.expires())}});
-    } else {
-      log_event(LogLevel::kError, "tls", "certificates are as before: the new ones cannot be used",
-                {{"why", renewed.error().message}});
+    if (const Result<> reopened = reopen_log(); !reopened) {
+      log_event(LogLevel::kError, "server", "the log goes on in its old file",
+                {{"why", reopened.error().message}});
     }
+    renew_certificates();
+  }
+}
+
+void Server::renew_certificates() {
+  const Result<> renewed = tls_.renew(options());
+  if (tls_.expires() == 0) {
+    log_event(LogLevel::kInfo, "tls", "SIGHUP: there are no certificates to read again");
+  } else if (renewed) {
+    log_event(LogLevel::kInfo, "tls", "certificates were read again",
+              {{"expires", static_cast<std::uint64_t>(tls_.expires())}});
+  } else {
+    log_event(LogLevel::kError, "tls", "certificates are as before: the new ones cannot be used",
+              {{"why", renewed.error().message}});
   }
 }
 
 void Server::shut_down(bool hand_over) {
   if (std::exchange(shutting_down_, true)) return;
   if (resp_ == nullptr) return loop_.stop();
+  health_->on_shutdown();
   loop_.spawn("shutdown", [this, hand_over] {
     resp_->stop_accepting();
     database_->shut_down();

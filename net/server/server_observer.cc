@@ -37,6 +37,13 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
     case TraceKind::kSnapshotInstalled:
       ++counters_.snapshots_installed;
       break;
+    case TraceKind::kRollbackDetected:
+      ++counters_.rollbacks;
+      return log_event(
+          LogLevel::kError, topic_of("storage", group),
+          "this node has lost entries that it had acknowledged: was its data folder "
+          "restored from an older copy? It neither votes nor leads until it has them again",
+          {{"acknowledged", event.index.value}, {"leader", event.peer.value}});
     // Each of these happens with every write.
     case TraceKind::kAppended:
     case TraceKind::kCommitted:

@@ -22,6 +22,7 @@ struct NodeCounters {
   std::uint64_t snapshots_installed = 0;
   std::uint64_t snapshot_bytes = 0;
   std::uint64_t storage_faults = 0;
+  std::uint64_t rollbacks = 0;
 };
 
 class ServerObserver final : public Observer {

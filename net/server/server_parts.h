@@ -20,6 +20,7 @@
 #include "net/peer/rpc_transport.h"
 #include "net/resp/resp_server.h"
 #include "net/server/fence.h"
+#include "net/server/health.h"
 #include "net/server/rpc_server.h"
 #include "net/server/server_observer.h"
 #include "net/tls/server_tls.h"
@@ -60,6 +61,7 @@ struct ServerParts {
   TurnStatistics turns = {};
   const Fence* fence = nullptr;  // null: none stands around the node
   const PeerDialer* dialer = nullptr;
+  Health* health = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
   // Of the first group, which has the cluster's members. Null while the node recovers.

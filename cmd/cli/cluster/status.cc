@@ -132,6 +132,7 @@ Json row_json(const Row& row) {
   out["version"] = row.status->version;
   out["uptime_seconds"] = row.status->uptime_seconds;
   if (!row.status->kept_out.empty()) out["kept_out"] = row.status->kept_out;
+  if (!row.status->not_ready.empty()) out["not_ready"] = row.status->not_ready;
   out["groups"] = Json::array();
   for (const GroupStatus& group : row.status->groups) out["groups"].push_back(group_json(group));
   return out;
@@ -175,6 +176,17 @@ std::string table_of(const std::vector<Row>& rows) {
     if (row.status->groups.empty()) table.push_back({node, "hosts no group"});
   }
   return format_table(table);
+}
+
+// A line, or nothing.
+std::string trouble_of(const Row& row) {
+  if (!row.status) return "";
+  const std::string node = "node " + std::to_string(row.member.node);
+  if (!row.status->kept_out.empty()) {
+    return node + " neither votes nor serves clients: " + row.status->kept_out + "\n";
+  }
+  return row.status->not_ready.empty() ? ""
+                                       : node + " is not ready: " + row.status->not_ready + "\n";
 }
 
 // Separated by commas, in indented lines that fit a terminal.
@@ -249,11 +261,7 @@ int status_command(Operator& op) {
                            (count == 1 ? " node, " : " nodes, ") +
                            (leader == 0 ? "no leader" : "leader " + std::to_string(leader));
   std::string table = table_of(rows.value());
-  for (const Row& row : rows.value()) {
-    if (!row.status || row.status->kept_out.empty()) continue;
-    table += "node " + std::to_string(row.member.node) +
-             " neither votes nor serves clients: " + row.status->kept_out + "\n";
-  }
+  for (const Row& row : rows.value()) table += trouble_of(row);
   table.pop_back();
   return op.done(head + "\n" + table + held_back(rows.value()), json);
 }
