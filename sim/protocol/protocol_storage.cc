@@ -1,5 +1,6 @@
 #include "sim/protocol/protocol_storage.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -42,13 +43,16 @@ Result<> ProtocolStorage::open() {
   if (!opened) return opened.error();
   file_ = std::move(opened).value();
   if (Result<> synced = disk_.sync_directory(); !synced) return synced;
-  const Result<std::string> bytes = file_->read(0, file_->size());
-  if (!bytes) return bytes.error();
-  end_ = replay(bytes.value());
-  if (end_ < file_->size()) {
-    if (Result<> cut = file_->truncate(end_); !cut) return cut;
-  }
-  // A process that was killed may have left it in the page cache alone.
+  Result<std::string> read = file_->read(0, file_->size());
+  if (!read) return read.error();
+  std::string bytes = std::move(read).value();
+  end_ = replay(bytes);
+  // What was read may be in the page cache alone, and after a failed sync no later one takes it to
+  // the disk: a crash would leave a hole before all that is appended. So all is written again. The
+  // torn tail is zeroed rather than cut: if the sync of a cut failed, the next process could not
+  // see the old records that a crash may bring back.
+  std::fill(bytes.begin() + static_cast<std::ptrdiff_t>(end_), bytes.end(), '\0');
+  if (Result<> written = file_->write(0, bytes); !written) return written;
   return file_->sync();
 }
 
@@ -95,10 +99,12 @@ Result<> ProtocolStorage::append(const std::string& record) {
 }
 
 Result<std::unique_ptr<File>> ProtocolStorage::write_anew(const std::string& bytes) {
+  // A crash or a failed sync may have left one, with records that must never come back.
+  if (Result<> gone = disk_.remove(kBeside); !gone && gone.error().code != ErrorCode::kNotFound) {
+    return gone.error();
+  }
   Result<std::unique_ptr<File>> beside = disk_.open(kBeside, Disk::Mode::kCreate);
   if (!beside) return beside;
-  // A crash may have left one.
-  if (Result<> cut = beside.value()->truncate(0); !cut) return cut.error();
   if (Result<> written = beside.value()->write(0, bytes); !written) return written.error();
   if (Result<> synced = beside.value()->sync(); !synced) return synced.error();
   return beside;

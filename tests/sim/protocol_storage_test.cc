@@ -3,9 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
+
+#include "tests/sim/support/machine.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -152,6 +157,56 @@ TEST(ProtocolStorage, WithoutRoomForANewFileTheOldOneStays) {
   EXPECT_GT(disk.refused, 1);
   EXPECT_LT(disk.refused, 10) << "it is not tried again with every write";
   EXPECT_EQ(found_on(disk), storage.contents());
+}
+
+// Changes a few names until the disk fails or enough is done. `possible`: the contents at the last
+// sync, and after each change since. Records of one length fit exactly where older ones lay.
+void use(ProtocolStorage& storage, Stream& random, std::size_t value_bytes,
+         std::vector<ProtocolContents>& possible) {
+  for (std::uint64_t left = random.uniform(30); left > 0; --left) {
+    const std::string name = std::to_string(random.uniform(3));
+    std::string value = std::to_string(random.next());
+    value.resize(value_bytes, '.');
+    const Result<> changed =
+        random.uniform(10) == 0 ? storage.erase(name) : storage.put(name, value);
+    possible.push_back(storage.contents());
+    if (!changed) return;
+    if (random.uniform(3) != 0) continue;
+    if (!storage.sync()) return;
+    possible = {storage.contents()};
+  }
+}
+
+TEST(ProtocolStorage, EveryStartFindsWhatWasSyncedAndAPrefixOfTheRestUnderAllDiskFaults) {
+  int starts = 0;
+  for (std::uint64_t seed = 0; seed < 150; ++seed) {
+    Machine machine;
+    SimDisk disk(machine.kernel, machine.streams, seed, machine.counters);
+    Stream random = machine.streams.stream("test", seed);
+    // Several records a sector, exactly one, and so large that the file is often written anew.
+    const auto value_bytes = std::array<std::size_t, 5>{40, 499, 499, 1'300, 20'000}[seed % 5];
+    std::vector<ProtocolContents> possible{{}};
+    for (int life = 0; life < 40; ++life) {
+      DiskOptions& faults = disk.options() = DiskOptions{};
+      faults.sync_failure_ppm = random.uniform(3) * 200'000;
+      faults.read_error_ppm = faults.write_error_ppm = random.uniform(2) * 30'000;
+      if (random.uniform(8) == 0) faults.capacity = disk.bytes_used() + 4 * value_bytes;
+      if (ProtocolStorage storage(disk); storage.open()) {
+        ++starts;
+        ASSERT_TRUE(std::ranges::count(possible, storage.contents()) > 0)
+            << "seed " << seed << ", life " << life;
+        possible = {storage.contents()};
+        use(storage, random, value_bytes, possible);
+      }
+      if (random.uniform(2) == 0) {
+        disk.detach();
+      } else {
+        disk.crash(std::nullopt, random.uniform(2) == 0 ? 512 : 4'096);
+      }
+      disk.boot();
+    }
+  }
+  EXPECT_GT(starts, 3'000);
 }
 
 }  // namespace protocol_storage_test
