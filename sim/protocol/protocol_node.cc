@@ -3,10 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/hash.h"
 #include "sim/protocol/envelope.h"
 #include "sim/world/process.h"
 
 namespace synchrodb::sim {
+namespace {
+
+// The network and the disk tell the digest when something is sent or written, but not what.
+std::uint64_t digest_of(const ProtocolEffect& effect) {
+  auto digest = static_cast<std::uint64_t>(effect.kind);
+  for (const std::uint64_t part : {std::uint64_t{effect.to}, effect.request,
+                                   stable_hash(effect.name), stable_hash(effect.bytes)}) {
+    digest = hash_mix(digest, part);
+  }
+  return digest;
+}
+
+}  // namespace
 
 // A question on its way to the event loop; outlives a fiber that dies before the answer.
 struct ProtocolNode::Turn {
@@ -104,6 +118,7 @@ Result<> ProtocolNode::perform(const ProtocolEffects& effects) {
 }
 
 Result<> ProtocolNode::perform(const ProtocolEffect& effect) {
+  kernel_.feed(DigestKind::kWorld, index_, digest_of(effect));
   switch (effect.kind) {
     case ProtocolEffect::Kind::kSend:
       send(effect);
@@ -160,6 +175,7 @@ void ProtocolNode::on_message(PeerMessage message) {
 }
 
 void ProtocolNode::on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) {
+  kernel_.feed(DigestKind::kWorld, index_, stable_hash(request.payload));
   const std::uint64_t id = ++last_request_;
   responders_[id] = std::move(responder);
   waiting_.push_back([this, id, bytes = std::move(request.payload)](const ProtocolMoment& at) {
