@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "consensus/hash.h"
+#include "sim/campaign/origin.h"
 #include "sim/campaign/progress.h"
 #include "sim/campaign/result_file.h"
 #include "sim/campaign/worker.h"
@@ -103,11 +104,20 @@ class CampaignRun {
 
   Result<> open_output() {
     if (options_.out.empty()) return {};
+    Result<RowOrigin> origin = RowOrigin::of_this_program(options_.plan);
+    if (!origin) return origin.error();
+    origin_ = std::move(origin).value();
     auto opened = ResultFile::open(
         options_.out, options_.resume,
         [this](std::string_view line, std::uint64_t number) { return take_old(line, number); });
     if (!opened) return opened.error();
     file_ = std::move(opened).value();
+    if (unmarked_ > 0) {
+      std::fprintf(stderr,
+                   "warning: %s has %zu rows of an earlier version; they are kept, but say nothing "
+                   "of this build of the simulator\n",
+                   options_.out.c_str(), unmarked_);
+    }
     return {};
   }
 
@@ -124,6 +134,9 @@ class CampaignRun {
       return Error{ErrorCode::kInvalid,
                    where + "made with other flags (" + row.value().reproduce + ")"};
     }
+    const Result<bool> marked = origin_.check(line);
+    if (!marked) return Error{ErrorCode::kInvalid, where + marked.error().message};
+    if (!marked.value()) ++unmarked_;
     if (done_.insert(seed).second) summary_.add(row.value());
     return {};
   }
@@ -251,7 +264,7 @@ class CampaignRun {
 
   Result<> keep(const Row& row, const std::string& line) {
     if (file_ != nullptr) {
-      if (Result<> written = file_->append(line); !written) return written;
+      if (Result<> written = file_->append(origin_.mark(line)); !written) return written;
     }
     if (options_.on_row) {
       if (Result<> shown = options_.on_row(line); !shown) return shown;
@@ -279,6 +292,8 @@ class CampaignRun {
 
   const CampaignOptions& options_;
   std::unique_ptr<ResultFile> file_;
+  RowOrigin origin_;
+  std::size_t unmarked_ = 0;  // rows of the file that do not say what made them
   Summary summary_;
   std::set<std::uint64_t> done_;
   std::deque<std::uint64_t> again_;  // taken back from workers that died

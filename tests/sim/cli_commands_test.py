@@ -272,6 +272,31 @@ class Campaign(CliTest):
         self.refused("made with other flags", "campaign", "--seeds", "0..4", "--time", "3s",
                      "--out", out, "--resume")
 
+    def test_a_file_of_another_build_is_not_resumed(self):
+        out, other = self.path("rows.jsonl"), self.path("other-sim")
+        shutil.copy(SIM, other)
+        with open(other, "ab") as file:
+            file.write(b"another build")
+        flags = ["campaign", "--seeds", "0..2", *SHORT, "--out", out]
+        subprocess.run([other, *flags], capture_output=True, check=True, timeout=60)
+        self.refused("line 1: made by another build", *flags, "--resume")
+
+    def test_a_file_is_not_resumed_after_its_plan_was_edited(self):
+        out, plan = self.path("rows.jsonl"), self.path("plan.json")
+        flags = ["campaign", "--seeds", "0..2", "--plan", plan, "--out", out, "--resume"]
+        sim("run", "--seed", 1, *SHORT, "--write-plan", plan)
+        self.assertEqual([sim(*flags).returncode for _ in range(2)], [0, 0])
+        sim("run", "--seed", 2, *SHORT, "--write-plan", plan)
+        self.refused("line 1: made before the plan was changed", *flags)
+
+    def test_rows_that_name_no_build_are_kept_with_a_warning(self):
+        out = self.path("rows.jsonl")
+        with open(out, "w") as file:
+            file.write(sim("campaign", "--seeds", "0..2", *SHORT, "--json").stdout)
+        done = sim("campaign", "--seeds", "0..3", *SHORT, "--out", out, "--resume", "--json")
+        self.assertEqual(json.loads(done.stdout)["summary"]["seeds"], 3)
+        self.assertIn("2 rows of an earlier version", done.stderr)
+
     @long_suite.long
     def test_ctrl_z_for_longer_than_the_watchdog_convicts_no_seed(self):
         process = subprocess.Popen(
