@@ -1,5 +1,9 @@
 """Simulated clusters that wait for orders, and Hypothesis' programs of them."""
 
+import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 import synchrodb as sdb
 from hypothesis import HealthCheck, settings
@@ -57,6 +61,39 @@ def test_time_runs_out():
     with pytest.raises(ValueError, match="time_limit: the run's 5 s are over"):
         cluster.sleep(60)
     assert cluster.close().verdict == "ok"
+
+
+def test_each_thread_gets_its_own_answers():
+    cluster = sdb.SimulatedCluster(3, clients=2, seed=4)  # whoever is first starts it
+
+    def append(thread):
+        letters = "x" * (thread + 1)
+        return [cluster.call(write("APPEND", f"k{thread}", letters), client=thread % 2).reply
+                for _ in range(40)]
+
+    with ThreadPoolExecutor(4) as threads:
+        lengths = list(threads.map(append, range(4)))
+        runs = list(threads.map(lambda _: cluster.close(), range(4)))
+    assert lengths == [[step * count for count in range(1, 41)] for step in range(1, 5)]
+    assert all(run is cluster.run for run in runs) and cluster.run.counts["ok"] == 160
+    assert len(cluster.run.trace) > 0  # by a replay, which has the same digest
+
+
+def test_an_order_after_ctrl_c_gets_its_own_answer():
+    interrupted = threading.Event()
+
+    class Slow(workloads.Workload):
+        def invoke(self, op):
+            if op["f"] == "first":
+                while not interrupted.wait(0.2):
+                    signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+            return workloads.completed(op, (yield write("INCR", "n")))
+
+    with sdb.SimulatedCluster(3, workload=Slow()) as cluster:
+        with pytest.raises(KeyboardInterrupt):
+            cluster.perform({"f": "first"})
+        interrupted.set()
+        assert cluster.perform({"f": "second"})["f"] == "second"
 
 
 class Hasty(workloads.Workload):

@@ -12,6 +12,7 @@
 
 from __future__ import annotations
 
+import itertools
 import queue
 import threading
 from collections.abc import Callable, Mapping
@@ -195,6 +196,9 @@ class SimulatedCluster:
 
     It starts with `with`, or with the first order. `close` ends it and gives its `Run`, which has
     all that other runs have: figures, `explain()`, time travel.
+
+    Threads may share it. Their orders are carried out one at a time, as they come, so a call that
+    blocks holds up the others; the `Run` replays them in that order.
     """
 
     def __init__(self, nodes: int = 3, *, workload: Workload | None = None,
@@ -215,14 +219,19 @@ class SimulatedCluster:
         self._program: list[_Order] = []
         self._orders: queue.SimpleQueue[_Order] = queue.SimpleQueue()
         self._replies: queue.SimpleQueue[Any] = queue.SimpleQueue()
-        self._player = _Player(self._workload, self._checker, self._orders.get, self._replies.put)
+        # Reply 0 says that the world has started, reply n that the n-th order is done.
+        replies, numbers = self._replies, itertools.count()
+        self._player = _Player(self._workload, self._checker, self._orders.get,
+                               lambda said: replies.put((next(numbers), said)))
+        self._turn = threading.RLock()  # held from an order until its reply has been read
         self._thread: threading.Thread | None = None
         self._failure: BaseException | None = None
         self._recording: Any = None
         self._run: Run | None = None
 
     def __enter__(self) -> SimulatedCluster:
-        self._start()
+        with self._turn:
+            self._start()
         return self
 
     def __exit__(self, *_: Any) -> None:
@@ -252,8 +261,9 @@ class SimulatedCluster:
         words = call.commands[0] if call.commands else ()
         op = {"f": str(words[0]).lower() if words else call.kind, "call": call,
               "asked": list(words[1:])}
-        self._order(_Order("perform", self._checked(client), op))
-        return self._workload.outcomes[client]
+        with self._turn:
+            self._order(_Order("perform", self._checked(client), op))
+            return self._workload.outcomes[client]
 
     def sleep(self, duration: float | str) -> None:
         """Lets so many virtual seconds pass."""
@@ -274,8 +284,9 @@ class SimulatedCluster:
                                    parameters=parameters)
         self._plan.replace(faults=[action])  # refuses what cannot be, while the world still stands
         # It begins at the next tick, and has begun when this is over.
-        left = _TICK - self._player.now % _TICK
-        self._order(_Order("strike", action=action, nanoseconds=left + 1))
+        with self._turn:
+            left = _TICK - self._player.now % _TICK
+            self._order(_Order("strike", action=action, nanoseconds=left + 1))
 
     @property
     def now(self) -> float:
@@ -290,7 +301,7 @@ class SimulatedCluster:
     @property
     def history(self) -> History:
         """What clients asked and were told up to now."""
-        return History.from_events(map(dict, self._player.history), order="lines")
+        return History.from_events(map(dict, list(self._player.history)), order="lines")
 
     def check(self) -> Verdict | None:
         """What the checker says of the history up to now; None without one.
@@ -301,21 +312,23 @@ class SimulatedCluster:
         ...     print(cluster.check().valid)
         True
         """
-        return None if self._checker is None else verdict_of(self._checker, self._player.history)
+        history = list(self._player.history)  # another thread's order may add to it
+        return None if self._checker is None else verdict_of(self._checker, history)
 
     # ---- The end.
 
     def close(self) -> Run:
         """Ends the program: all faults heal, the cluster must serve, the history is judged."""
-        if self._run is None:
-            self._start()
-            self._orders.put(_Order("close"))
-            assert self._thread is not None
-            self._thread.join()
-            if self._failure is not None:
-                raise self._failure
-            self._run = self._made(self._recording, self._player, self._plan)
-        return self._run
+        with self._turn:
+            if self._run is None:
+                self._start()
+                self._orders.put(_Order("close"))
+                assert self._thread is not None
+                self._thread.join()
+                if self._failure is not None:
+                    raise self._failure
+                self._run = self._made(self._recording, self._player, self._plan)
+            return self._run
 
     @property
     def run(self) -> Run:
@@ -343,17 +356,19 @@ class SimulatedCluster:
             self._replies.put(_OVER)
 
     def _order(self, order: _Order) -> Any:
-        if self._run is not None:
-            raise _core.InvalidInput("the cluster is closed")
-        self._start()
-        self._program.append(order)
-        self._orders.put(order)
-        return self._hear()
+        with self._turn:
+            if self._run is not None:
+                raise _core.InvalidInput("the cluster is closed")
+            self._start()
+            self._program.append(order)
+            self._orders.put(order)
+            return self._hear()
 
     def _hear(self) -> Any:
-        said = self._replies.get()
-        if said is not _OVER:
-            return said
+        while (reply := self._replies.get()) is not _OVER:
+            number, said = reply
+            if number == len(self._program):  # else Ctrl-C has ended the wait for it
+                return said
         self._replies.put(_OVER)  # for whoever asks again
         if self._failure is not None:
             raise self._failure
