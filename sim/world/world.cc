@@ -9,6 +9,7 @@
 #include "sim/options.h"
 #include "sim/oracle/property_table.h"
 #include "sim/protocol/envelope.h"
+#include "sim/protocol/failure.h"
 #include "sim/world/cluster_maps.h"
 #include "sim/world/waiting.h"
 
@@ -350,6 +351,8 @@ void World::play() {
     }
   } catch (const AssertionFailed& failure) {
     violate({"assertion", failure.describe()});
+  } catch (const ProtocolFailure& failure) {
+    violate({failure.property, failure.detail});
   }
 }
 

@@ -113,6 +113,7 @@ def test_a_node_knows_itself_its_clocks_and_its_storage():
             self.reply(request, "a second answer")
 
     run = simulate(Curious, Asking("hello"), nodes=3, time=10)
+    assert run.result.verdict == "ok", run.result.detail
     assert sorted(seen) == [(0, 3, [1, 2], 2), (1, 3, [0, 2], 2), (2, 3, [0, 1], 2)]
     values = [event["value"] for event in run.history if event["type"] == "ok"]
     assert values[0] == [[1, {"two": 2}], "hello"]
@@ -137,7 +138,7 @@ def test_a_restart_is_a_new_instance_with_the_storage():
     faults = [sdb.FaultAction(fault="crash", at=at, nodes=[0]) for at in (3, 6)]
     plan = plan_for(1, faults=["none"], time=20, clients=2)
     plan = plan.replace(faults=[*plan.faults, *faults])
-    simulate(Counting, Asking(), plan)
+    assert simulate(Counting, Asking(), plan).result.violated == ""
     assert [life for life in lives if life[1] == 0] == [
         ("start", 0, None), ("restart", 0, 1), ("restart", 0, 2)]
     assert [life[0] for life in lives if life[1] == 1] == ["start"]
@@ -191,7 +192,8 @@ def test_an_exception_keeps_its_traceback():
             simulate(Mistaken, Asking(), nodes=3, time=10)
         lines = "".join(traceback.format_tb(caught.value.__traceback__))
         assert "a_line_of_the_user" in lines
-    assert simulate(Protocol, Asking(), nodes=3, time=10).result.verdict == "ok"
+    assert caught.value.run.shrink(max_runs=5).property == "protocol-exception"
+    assert simulate(Naming, Asking(), nodes=3, time=10).result.verdict == "ok"
 
 
 @pytest.mark.parametrize("act, error, text", [

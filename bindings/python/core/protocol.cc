@@ -7,6 +7,7 @@
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
+#include "sim/protocol/failure.h"
 
 namespace synchrodb::python {
 namespace {
@@ -51,6 +52,9 @@ ProtocolEffect to_effect(const py::tuple& told) {
     effect.name = to_text(told[1], "erase: name");
   } else if (word == "sync") {
     effect.kind = Kind::kSync;
+  } else if (word == "fail") {
+    throw sim::ProtocolFailure{to_text(told[1], "fail: property"),
+                               to_bytes(told[2], "fail: detail")};
   } else {
     refuse_value("effect", "unknown: \"" + word + "\"");
   }

@@ -169,6 +169,14 @@ void bind_run(py::module_& module) {
       module, "RunLog", "Events and messages in one order, for explain().");
   py::class_<Recording>(module, "Recording", "A RunResult and what was recorded beside it.")
       .def_readonly("result", &Recording::result)
+      .def(
+          "doubt",
+          [](Recording& r, const std::string& detail) {
+            if (r.result.verdict != sim::Verdict::kOk) return;
+            r.result.verdict = sim::Verdict::kUnknown;
+            r.result.detail = detail;
+          },
+          py::arg("detail"), "Makes a result that is ok unknown, for this reason.")
       .def_readonly("history", &Recording::history)
       .def_property_readonly("transactions",
                              [](const Recording& r) {

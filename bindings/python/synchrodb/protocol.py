@@ -21,15 +21,22 @@ which take effect in their order when the callback has returned.
 Messages, and what is kept in the storage, are values that JSON can express; tuples arrive as lists.
 `run.messages`, figures and explanations call a message by its `"type"` or its only field, if it is
 a dict, and by its first word, if it is a list.
+
+A failed `assert` in a node ends the run with a violation of `protocol-assertion`, another exception
+with one of `protocol-exception`; the detail has the traceback. A run at whose end the protocol no
+longer serves is unknown (`synchrodb.outages`). To make that a violation of `liveness`, give the
+workload a `final_generator` that asks `until_ok`.
 """
 
 from __future__ import annotations
 
 import json
+import traceback
 from collections.abc import Iterable
 from typing import Any
 
 from . import _core, scripted, workloads
+from .nemesis.swarms import for_protocols
 from .scripted import RunRandom
 
 __all__ = ["Protocol", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
@@ -177,6 +184,8 @@ class Protocol:
     def set_timer(self, name: str, seconds: float) -> None:
         """`on_timer` is called so much later by the node's clock, unless the timer is set again or
         cancelled before."""
+        if isinstance(seconds, (int, float)) and seconds < 0:  # here, for the caller's traceback
+            raise _core.InvalidInput(f"set_timer: seconds: {seconds} is negative")
         self._effects.append(("set_timer", name, seconds))
 
     def cancel_timer(self, name: str) -> None:
@@ -213,6 +222,8 @@ class Nodes:
         self.count = nodes
         #: The instances that live, by node.
         self.live: dict[int, Protocol] = {}
+        #: What a node raised, which ended the run.
+        self.raised: Exception | None = None
 
     def fresh(self, nodes: int) -> Nodes:
         """So many nodes of the same protocol, for another run."""
@@ -226,42 +237,49 @@ class Nodes:
         instance.storage = {name: decode(value) for name, value in contents.items()}
         instance._effects = []
         self.live[at[0]] = instance
-        self._instance(at).__init__()
-        (instance.on_start if first else instance.on_restart)()
-        return self._effects_of(instance)
+        return (self._turn(at, "__init__")
+                + self._turn(at, "on_start" if first else "on_restart"))
 
     def message(self, at, sender, data):
         """A message arrived."""
-        instance = self._instance(at)
-        instance.on_message(sender, _decode_own(data))
-        return self._effects_of(instance)
+        return self._turn(at, "on_message", sender, _decode_own(data))
 
     def timer(self, at, name):
         """A timer ran out."""
-        instance = self._instance(at)
-        instance.on_timer(name)
-        return self._effects_of(instance)
+        return self._turn(at, "on_timer", name)
 
     def request(self, at, request, data):
         """A client asks."""
-        instance = self._instance(at)
-        instance.on_client(request, decode(data))
-        return self._effects_of(instance)
+        return self._turn(at, "on_client", request, decode(data))
 
     def stopped(self, node):
         """The process is gone."""
         self.live.pop(node, None)
 
-    def _instance(self, at):
-        """The node, with its clocks set."""
+    def _turn(self, at, callback, *arguments):
+        """Calls a node, with its clocks set; its effects."""
         instance = self.live[at[0]]
         instance.now, instance.wall = at[1] / 1e9, at[2] / 1e9
-        return instance
-
-    @staticmethod
-    def _effects_of(instance):
+        try:
+            getattr(instance, callback)(*arguments)
+        except (ImportError, MemoryError):  # this machine's lack, not the protocol's fault
+            raise
+        except Exception as error:
+            self.raised = self.raised or error
+            return [_failure(at[0], error)]
         effects, instance._effects = instance._effects, []
         return effects
+
+
+def _failure(node: int, error: Exception) -> tuple[str, str, bytes]:
+    """The effect that ends a run with a violation."""
+    violated = "protocol-assertion" if isinstance(error, AssertionError) else "protocol-exception"
+    summary = traceback.format_exception_only(error)[0].splitlines()[0]
+    frames = error.__traceback__ and error.__traceback__.tb_next  # from the callback on
+    lines = "".join(traceback.format_exception(type(error), error, frames)).rstrip()
+    # Explanations find the node by its name at the start.
+    detail = f"n{node + 1} (node {node}) raised {summary}\n{lines}"
+    return "fail", violated, detail.encode(errors="backslashreplace")
 
 
 def plan_for(seed: int, *, nodes: int = 3, time: float = 60.0, clients: int = 5,
@@ -275,14 +293,8 @@ def plan_for(seed: int, *, nodes: int = 3, time: float = 60.0, clients: int = 5,
     >>> "groups" in plan.options
     False
     """
-    asked = tuple(faults)
-    # These would bring Raft groups along.
-    words = tuple(word for word in asked if word not in ("shards", "slot", "slot-move"))
-    shape = _core.PlanShape(nodes=nodes, time=time, clients=clients,
-                            faults=words if words or not asked else ("none",),
-                            beyond_budget=beyond_budget)
-    plan = _core.generate_plan(seed, shape)
-    return plan.replace(faults=[a for a in plan.faults if _core.suits_protocols(a)])
+    return for_protocols(seed, faults, nodes=nodes, time=time, clients=clients,
+                         beyond_budget=beyond_budget)
 
 
 def simulate(protocol: type[Protocol], workload: workloads.Workload, plan: Any = None, *,
@@ -293,9 +305,17 @@ def simulate(protocol: type[Protocol], workload: workloads.Workload, plan: Any =
     ``plan``: what is injected; without one `plan_for` the seed, with as many clients as the
     workload wants. The rest is as for `synchrodb.scripted.simulate`: ``checker``, ``invariants``
     (they may look into ``run.nodes.live``), ``nemeses``, ``trace`` …
+
+    A failed `assert` in a node is the run's violation. Another exception comes out of here, with
+    the ``history`` and the failing ``run`` as its attributes; a `synchrodb.Test` returns that run.
     """
     if not (isinstance(protocol, type) and issubclass(protocol, Protocol)):
         raise TypeError(f"protocol: must be a subclass of Protocol, not {protocol!r}")
     if plan is None:
         plan = plan_for(seed, nodes=nodes, time=time, clients=workload.clients, faults=faults)
-    return scripted.simulate(plan, workload, nodes=Nodes(protocol, plan.nodes), **how)
+    instances = Nodes(protocol, plan.nodes)
+    done = scripted.simulate(plan, workload, nodes=instances, **how)
+    if done.result.violated == "protocol-exception" and instances.raised is not None:
+        vars(instances.raised).update(history=done.history, run=done)
+        raise instances.raised
+    return done

@@ -19,8 +19,10 @@ from typing import Any, NamedTuple
 
 from . import _core
 from .checkers.base import Checker, Verdict, verdict_of
+from .checkers.stats import stats
 from .interpreter import Interpreter
 from .nemesis.arguments import listed
+from .outages import recovered
 from .workloads.base import Workload
 
 
@@ -262,6 +264,12 @@ def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
         raise
     plan = plan.replace(faults=[*plan.faults, *_core.begun(recording.result)])
     history = [] if script is None else script.history
+    # The world knows what the engine promises, but not whether a protocol's answer is a success.
+    if nodes is not None and recording.result.verdict == "ok":
+        verdicts = [script.verdict, stats().check(history), recovered(history, plan.faulty_time)]
+        doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
+        if doubts:
+            recording.doubt("\n".join(dict.fromkeys(doubts)))
 
     def again(other, **more):
         return simulate(other, workload, generator=generator, checker=checker,

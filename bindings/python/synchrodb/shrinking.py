@@ -89,11 +89,25 @@ def shrink(run: Run, *, max_runs: int = 2_000,
         raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
                                  "stored without the Python code that it needs")
     run._warn_if_outdated()
-    told = _core.shrink(run.plan, lambda plan: again(run, plan), max_runs, on_progress)
+
+    def attempt(plan: _core.Plan) -> Run:
+        made = again(run, plan)
+        # A smaller world may trip a protocol elsewhere, as one with too few nodes does.
+        elsewhere = plan != run.plan and _raised_at(made) != _raised_at(run)
+        return Run(verdict="unknown") if elsewhere else made
+
+    told = _core.shrink(run.plan, attempt, max_runs, on_progress)
     path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]
     before = _size(told["before"], run)
     return Shrunk(again(run, told["plan"]), told["property"], told["runs"], told["complete"],
                   before, path[-1][2] if path else before, path)
+
+
+def _raised_at(run: Run) -> list[str]:
+    """The innermost frame of the exception with which a protocol ended a run, if one did."""
+    if run.violated not in ("protocol-assertion", "protocol-exception"):
+        return []
+    return [line for line in run.detail.splitlines() if line.startswith('  File "')][-1:]
 
 
 def _size(size: dict[str, Any], run: Run) -> dict[str, Any]:

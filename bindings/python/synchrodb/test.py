@@ -136,7 +136,7 @@ class Test:
 
         def inject() -> Injection:
             return compile(self.nemesis, nodes=self.nodes, until=until, time=time, seed=seed,
-                           options=dict(self.options))
+                           options=dict(self.options), protocol=self.protocol is not None)
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)

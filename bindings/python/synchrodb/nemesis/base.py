@@ -29,6 +29,7 @@ class Setting:
     seed: int
     options: dict[str, int] = field(default_factory=dict)
     damaged: tuple[int, ...] = ()  # who may suffer damage within the fault budget
+    protocol: bool = False  # the nodes run a protocol of one's own, not the engine
 
 
 class Nemesis:
@@ -94,7 +95,7 @@ def nothing() -> Nemesis:
 
 
 def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, seed: int,
-            options: dict[str, int] | None = None) -> Injection:
+            options: dict[str, int] | None = None, protocol: bool = False) -> Injection:
     """All that a nemesis brings into a plan. Each part draws from a stream of its own, by its
     `repr`, so that one moves no other, wherever in the sum it stands.
 
@@ -106,7 +107,8 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
     if any(getattr(part, "name", "") == "membership-change" for part in parts):
         budget = min(budget, 1)
     damaged = _random.Random(f"{seed}/damaged").sample(range(nodes), budget)
-    setting = Setting(nodes, until, time, seed, dict(options or {}), tuple(sorted(damaged)))
+    setting = Setting(nodes, until, time, seed, dict(options or {}), tuple(sorted(damaged)),
+                      protocol)
     whole = Injection()
     said = [described(part) for part in parts]
     for position, part in enumerate(parts):

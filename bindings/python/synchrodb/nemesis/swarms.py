@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
 
 from .. import _core
+from .arguments import refuse
 from .base import Injection, Nemesis
+from .faults import rows_by_name
 
 
 @dataclass(frozen=True)
@@ -17,13 +21,36 @@ class Swarm(Nemesis):
     code_only: bool = False
 
     def inject(self, setting, rng):
-        shape = _core.PlanShape(nodes=setting.nodes, time=setting.time, faults=self.families,
-                                options=setting.options, beyond_budget=self.beyond_budget)
-        plan = _core.generate_plan(setting.seed, shape)
+        shape = {"nodes": setting.nodes, "time": setting.time, "options": setting.options,
+                 "beyond_budget": self.beyond_budget}
+        if not setting.protocol:
+            plan = _core.generate_plan(setting.seed, _core.PlanShape(faults=self.families, **shape))
+        elif self.families and not any(map(_may_suit_protocols, self.families)):
+            refuse("nemesis", f"no fault of {', '.join(self.families)} suits a protocol")
+        else:
+            plan = for_protocols(setting.seed, self.families, **shape)
         faults = [] if self.code_only else [
             action.replace(lasting=min(action.lasting, setting.until - action.at))
             for action in plan.faults if action.at < setting.until]
         return Injection(faults, dict(plan.buggify), dict(plan.options), self.beyond_budget)
+
+
+def for_protocols(seed: int, families: Iterable[str], **shape: Any) -> _core.Plan:
+    """The plan that a seed draws from `families` for a `PlanShape`'s other fields, without the
+    faults that make no sense for a protocol of one's own."""
+    asked = tuple(families)
+    # These would bring Raft groups along.
+    words = tuple(word for word in asked if word not in ("shards", "slot", "slot-move"))
+    plan = _core.generate_plan(
+        seed, _core.PlanShape(faults=words if words or not asked else ("none",), **shape))
+    return plan.replace(faults=[each for each in plan.faults if _core.suits_protocols(each)])
+
+
+def _may_suit_protocols(word: str) -> bool:
+    """False if a word names faults, but none that a protocol can have."""
+    named = [name for name, row in rows_by_name().items()
+             if word in (name, row["family"]) or name.startswith(f"{word}-")]
+    return not named or any(_core.suits_protocols(_core.FaultAction(fault=name)) for name in named)
 
 
 def buggify() -> Nemesis:
@@ -49,6 +76,7 @@ def swarm(*families: str, beyond_budget: bool = False) -> Nemesis:
     strikes at odd times and in storms. `families`: only from these families, names or first words
     (`"network"`, `"crash"`, `"partition"`); none: from all. With several groups, slots move in
     every swarm that may have `"slot-move"`; naming it gives the test 2 to 8 groups by default.
+    For a test with a `protocol` it leaves out what only makes sense for SynchroDB's engine.
 
     >>> swarm("network", "process")
     Swarm(families=('network', 'process'), beyond_budget=False, code_only=False)

@@ -1,0 +1,138 @@
+"""What is said of a protocol: one that stops serving, one that raises, one that is correct."""
+
+import pytest
+import synchrodb as sdb
+from synchrodb import generators, nemesis, protocol, workloads
+from synchrodb.examples.paxos import Paxos, Proposals
+
+
+class Mixed(workloads.Workload):
+    name, rate, clients = "mixed", 20, 3
+
+    def operations(self):
+        return generators.mix(lambda: {"f": "get"}, lambda: {"f": "put"})
+
+    def invoke(self, op):
+        outcome = yield protocol.ask(op["f"], node=op["client"] % 2, timeout=0.2)
+        if protocol.answer(outcome) == "no":
+            return workloads.failed(op, "refused")
+        return workloads.completed(op, outcome)
+
+
+class Serving(sdb.Protocol):
+    restarted = None
+
+    def on_restart(self):
+        self.restarted = self.wall
+
+    def on_client(self, request, message):
+        if (said := self.say(message)) is not None:
+            self.reply(request, said)
+
+    def say(self, message):
+        return "yes"
+
+
+def saying(say):
+    return type("Saying", (Serving,), {"say": say})
+
+
+def age(node):
+    """Seconds since the run began."""
+    return node.wall - 1_767_225_600
+
+
+TEST = sdb.Test(nodes=3, time_limit=30, protocol=Serving, workload=Mixed(),
+                nemesis=nemesis.crash(at=5, targets="all"))
+
+
+@pytest.mark.parametrize("say, words", [
+    (lambda node, f: None if node.restarted else "yes", "no operation succeeded after 5.0 s"),
+    (lambda node, f: "no" if node.restarted else "yes", "no operation succeeded after 5.0 s"),
+    (lambda node, f: "no" if node.restarted and f == "put" else "yes", "no put succeeded after"),
+    (lambda node, f: None if age(node) > 23 else "yes", "no operation succeeded after 2"),
+    (lambda node, f: None, "no get succeeded, of"),
+])
+def test_a_protocol_that_stops_serving_is_not_ok(say, words):
+    test = TEST.replace(protocol=saying(say))
+    run = test.simulate(2)
+    assert run.verdict == run.row()["verdict"] == "unknown" and words in run.detail
+    assert protocol.simulate(test.protocol, Mixed(), run.plan).result.verdict == "unknown"
+
+
+def test_an_outage_counts_although_the_clients_give_up_before_the_faults_end():
+    few = generators.time_limit(10, Mixed().generator())
+    silent = saying(lambda node, f: None if node.restarted else "yes")
+    assert TEST.replace(generator=few, protocol=silent).simulate(2).verdict == "unknown"
+    assert TEST.replace(generator=few).simulate(2).verdict == "ok"
+
+
+@pytest.mark.parametrize("say", [
+    lambda node, f: None if node.restarted and age(node) < 25 else "yes",  # slow to recover
+    lambda node, f: "no" if f == "put" and node.random.random() < 0.9 else "yes",
+    lambda node, f: "yes" if node.node == 0 else None,
+])
+def test_a_protocol_that_serves_in_the_end_is_ok(say):
+    assert {TEST.replace(protocol=saying(say)).simulate(seed).verdict for seed in range(8)} == {"ok"}
+
+
+@pytest.mark.parametrize("families", [(), ("all",), ("process", "disk"), ("shards", "crash")])
+def test_the_swarm_draws_what_suits_a_protocol(families):
+    test = sdb.Test(nodes=3, time_limit=20, protocol=Paxos, workload=Proposals(nodes=3),
+                    nemesis=nemesis.swarm(*families))
+    runs = [test.simulate(seed) for seed in range(15)]
+    assert {run.verdict for run in runs} == {"ok"}
+    assert any(run.faults.get("crash", {}).get("applied") for run in runs)
+
+
+def test_a_swarm_of_which_nothing_suits_is_refused():
+    with pytest.raises(sdb.InvalidInput, match="no fault of bit-rot, slot suits a protocol"):
+        TEST.replace(nemesis=nemesis.swarm("bit-rot", "slot"))
+
+
+class Asserting(Serving):
+    def on_start(self):
+        assert self.nodes == 3, "it is written for three nodes"
+        self.persist("cut off", False)
+
+    def on_restart(self):
+        self.recover()
+
+    def recover(self):
+        assert self.storage["cut off"], "it was not cut off"
+
+
+class Raising(Asserting):
+    def recover(self):
+        self.set_timer("overdue", -0.5)
+
+
+@pytest.mark.parametrize("broken, violated, words", [
+    (Asserting, "protocol-assertion", "AssertionError: it was not cut off"),
+    (Raising, "protocol-exception", "set_timer: seconds: -0.5 is negative")])
+def test_what_a_node_raises_is_a_violation_that_shrinks(broken, violated, words):
+    test = TEST.replace(protocol=broken, nemesis=nemesis.crash(every=4, targets=[1])
+                        + nemesis.loss(every=3) + nemesis.partition(every=5))
+    done = sdb.campaign(test, range(2), jobs=1)
+    assert done.violated == {violated: 2} and done.errors == []
+    shrunk = done.failures[0].shrink(max_runs=100)
+    assert [action.fault for action in shrunk.plan.faults] == ["crash"]
+    assert shrunk.plan.nodes == 3, "with fewer it fails elsewhere"
+    story = shrunk.explain()
+    assert story.anomaly["node"] == 1 and story.chain
+    assert words in story.text and "in on_restart" in story.text and "in recover" in story.text
+
+
+@pytest.mark.parametrize("act", [
+    lambda node, word: node.send(1, word), lambda node, word: node.send(node.node, word),
+    lambda node, word: node.reply(1, word), lambda node, word: node.persist("name", word),
+    lambda node, word: node.persist(word, 1), lambda node, word: node.erase(word)])
+def test_the_digest_covers_what_is_sent_and_stored(act):
+    def digest(word):
+        class Acting(sdb.Protocol):
+            def on_client(self, request, message):
+                act(self, word)
+
+        return TEST.replace(protocol=Acting, time_limit=2, nemesis=None).simulate(1).digest
+
+    assert digest("left") == digest("left") != digest("lift")
