@@ -9,9 +9,11 @@ import sys
 import textwrap
 import threading
 import time
+import types
 
 import pytest
 import synchrodb as sdb
+from synchrodb.examples.paxos import Proposals
 from synchrodb.statistics import Rate
 
 SHAPE = sdb.PlanShape(nodes=3, time=5)
@@ -75,12 +77,83 @@ def test_what_dies_or_hangs_is_a_failing_seed_and_what_raises_an_error():
     done = sdb.campaign(fatal, range(12), jobs=2, watchdog=6)  # a worker's start counts too
     assert [result.seed for result in done] == list(range(12))
     assert {result.seed: result.violated for result in done.failures} == {
-        3: "crash", 5: "crash"}
-    by_seed = {result.seed: result.detail for result in [*done.failures, *done.errors]}
+        3: "crash", 5: "crash", 6: "exception"}
+    by_seed = {result.seed: result.detail for result in done.failures}
     assert "SIGSEGV" in by_seed[3] and "6 s" in by_seed[5]
     assert "a defect of the test's own" in by_seed[6]
     assert done.violated == {"crash": 2} and [each.seed for each in done.errors] == [6]
-    assert done.rate("crash").count == 2
+    assert done.rate("crash")[:2] == (2, 11)
+
+
+class Undecided(sdb.checkers.Checker):
+    def check(self, history):
+        return sdb.checkers.Verdict("undecided", None, "too hard")
+
+
+@pytest.mark.parametrize("checker, verdict, failures, words", [
+    (sdb.checkers.Checker(), "error", 2, "2 raised an exception"),
+    (Undecided(), "unknown", 0, "2 unknown")])
+def test_seeds_that_decide_nothing_are_no_trials(checker, verdict, failures, words):
+    from synchrodb.plot import rates
+
+    done = sdb.campaign(TEST.replace(checker=checker), range(2), jobs=1)
+    assert (done.verdict, len(done.failures), done.violations) == (verdict, failures, [])
+    assert done.rate() == (0, 0, 0.0, 1.0)
+    assert f"failing 0 of 0: no trials; {words}" in repr(done)
+    sweep = rates({"this": done, "that": Rate.of(1, 9)})
+    assert [label.get_text() for label in sweep.get_yticklabels()] == ["this", "that"]
+
+
+def test_a_campaign_without_seeds_is_not_ok():
+    assert sdb.campaign(TEST, []).verdict == "unknown"
+
+
+def test_a_worker_that_somebody_kills_convicts_no_seed(tmp_path):
+    class KilledOnce(sdb.Test):
+        def simulate(self, seed=0, **wishes):
+            if seed == 1 and not (tmp_path / "killed").exists():
+                (tmp_path / "killed").touch()
+                os.kill(os.getpid(), signal.SIGKILL)
+            return super().simulate(seed, **wishes)
+
+    done = sdb.campaign(KilledOnce(nodes=3, time_limit=3), range(3), jobs=1)
+    assert (tmp_path / "killed").exists() and [each.verdict for each in done] == ["ok"] * 3
+
+
+@pytest.fixture(params=["loading", "running"])
+def lacking(request, monkeypatch):
+    """A test that needs a module which only this process has."""
+    module = types.ModuleType("only_here")
+    exec("def watch(view): pass", vars(module))
+    monkeypatch.setitem(sys.modules, "only_here", module)
+
+    class Importing(sdb.Protocol):
+        def on_start(self):
+            import only_here  # noqa: F401
+
+    if request.param == "loading":
+        return TEST.replace(invariants=[sdb.invariant(module.watch, every=1)])
+    return TEST.replace(protocol=Importing, workload=Proposals(nodes=3))
+
+
+def rows_in(out):
+    return out.read_text().splitlines()[1:] if out.exists() else []
+
+
+@pytest.mark.parametrize("kept", [False, True])
+def test_a_module_that_workers_lack_is_one_error(lacking, kept, tmp_path):
+    with pytest.raises(sdb.Error, match="(?s)cannot run the test.*No module named 'only_here'"):
+        sdb.campaign(lacking, range(3), jobs=1, out=tmp_path / "rows" if kept else None)
+    assert rows_in(tmp_path / "rows") == []
+
+
+def test_a_worker_that_dies_of_loading_the_test_is_one_error():
+    class Poison(sdb.checkers.Checker):
+        def __reduce__(self):
+            return os._exit, (7,)
+
+    with pytest.raises(sdb.Error, match="cannot run the test: the process ended with exit code 7"):
+        sdb.campaign(TEST.replace(checker=Poison()), range(3), jobs=1)
 
 
 def test_results_as_they_like():
@@ -179,21 +252,68 @@ def test_the_same_on_dask(dask):
     assert rows_of(here) == rows_of(there)
 
 
-def test_a_dask_worker_that_dies_is_a_failing_seed(dask):
+def test_a_module_that_dask_workers_lack_is_one_error(dask, lacking):
+    with pytest.raises(sdb.Error, match="No module named 'only_here'; install") as caught:
+        sdb.campaign(lacking, range(3), scheduler=dask.scheduler_address)
+    assert len(caught.value.campaign) == 0
+
+
+def test_a_dask_worker_that_dies_convicts_only_a_seed_that_kills_anywhere(dask):
     import distributed
 
     class FatalOnDask(sdb.Test):
         def simulate(self, seed=0, **wishes):
-            if seed == 3:
+            if seed == 3 or (seed == 1 and "distributed.worker" in sys.modules):
                 os._exit(1)
             return super().simulate(seed, **wishes)
 
     with distributed.Client(dask.scheduler_address, set_as_default=False) as client:
         client.run_on_scheduler(
-            lambda dask_scheduler: setattr(dask_scheduler, "allowed_failures", 1))
-        done = sdb.campaign(FatalOnDask(nodes=3, time_limit=8), range(8), scheduler=client)
+            lambda dask_scheduler: setattr(dask_scheduler, "allowed_failures", 0))
+        with pytest.warns(UserWarning, match="run on this machine instead"):
+            done = sdb.campaign(FatalOnDask(nodes=3, time_limit=8), range(8), scheduler=client,
+                                jobs=1)
     assert [result.seed for result in done] == list(range(8))
     assert {result.seed: result.violated for result in done.failures} == {3: "crash"}
+
+
+ONE_WORKER = """
+import asyncio, signal, distributed
+async def main():
+    leave = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, leave.set)
+    async with distributed.Scheduler(host="127.0.0.1", dashboard_address="127.0.0.1:0") as head:
+        async with distributed.Worker(head.address, nthreads=1, local_directory="."):
+            print(head.address, flush=True)
+            await leave.wait()
+        await asyncio.Event().wait()
+asyncio.run(main())
+"""
+
+
+@pytest.mark.parametrize("end, words", [
+    (signal.SIGKILL, "scheduler: "),
+    pytest.param(signal.SIGSTOP, "does not answer", marks=pytest.mark.long),
+    pytest.param(signal.SIGUSR1, "no worker for 3 s", marks=pytest.mark.long)])
+def test_a_dask_cluster_that_is_gone_is_one_error(end, words, tmp_path, eventually, monkeypatch):
+    pytest.importorskip("distributed")
+    monkeypatch.setattr("synchrodb.distribution._PATIENCE", 3)
+    out = tmp_path / "rows"
+    with subprocess.Popen([sys.executable, "-c", ONE_WORKER], cwd=tmp_path, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cluster:
+        def strike():
+            eventually(lambda: rows_in(out), seconds=100)
+            cluster.send_signal(end)
+
+        try:
+            address = cluster.stdout.readline().strip()
+            threading.Thread(target=strike).start()
+            with pytest.raises(sdb.Unavailable, match=words) as caught:
+                sdb.campaign(SHAPE, range(2_000), scheduler=address, out=out)
+        finally:
+            cluster.kill()
+    assert caught.value.campaign.verdict == "ok"
+    assert len(caught.value.campaign) == len(rows_in(out))
 
 
 def test_wilson():

@@ -138,7 +138,7 @@ class Raises(Misspelt):
 
 def test_an_exception_of_the_users_code_is_no_violation():
     done = sdb.campaign(TEST.replace(workload=Raises()), seeds=range(3), jobs=1)
-    assert done.failures == [] and done.verdict == "error" and done.rate().count == 0
+    assert done.violations == [] and done.verdict == "error" and done.rate().count == 0
     assert [each.seed for each in done.errors] == [0, 1, 2]
     assert done.errors[0].detail.endswith("KeyError: 'mine'")
     assert "3 raised an exception" in repr(done) and "KeyError" in done._repr_html_()

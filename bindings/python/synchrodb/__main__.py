@@ -218,7 +218,7 @@ def _concluded(asked: argparse.Namespace, done: Any) -> int:
             _say(f"reproduce: {_reproduce(asked, done)}")
     else:
         verdict = done.verdict
-        for failure in done.failures[:5]:
+        for failure in done.violations[:5]:
             _say(f"  {failure!r}: {' '.join(failure.detail.split())[:200]}")
             _say(f"    reproduce: {_again(asked, failure)}")
         for error in done.errors[:5]:

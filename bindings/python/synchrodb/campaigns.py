@@ -13,8 +13,10 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
+from .campaign_file import CampaignFile
 from .described import described
 from .explaining import Explanation
+from .pool import fingerprint_in_process, run_in_processes
 from .repeats import NotRepeatable
 from .reproducing import reproducing_command
 from .run import Run
@@ -24,7 +26,6 @@ from .test import Test
 from .worker import plan_of, run_of
 
 _MOST_JOBS = 1_024
-_HEADER = "synchrodb-campaign"
 
 
 class Result:
@@ -56,7 +57,8 @@ class Result:
     @property
     def violated(self) -> str:
         """The property that was violated; `"crash"` where the process died, `"assertion"` where one
-        of SynchroDB's own failed, `"exception"` where Python code raised; empty: none."""
+        of SynchroDB's own failed, `"protocol-assertion"` or `"protocol-exception"` where a
+        protocol's node raised, `"exception"` where other Python code did; empty: none."""
         return self.row.get("violated", "")
 
     @property
@@ -127,7 +129,12 @@ class Campaign:
 
     @property
     def failures(self) -> list[Result]:
-        """The seeds with a violation, by seed."""
+        """The seeds with a violation or an error, by seed."""
+        return [result for result in self.results if result.verdict in ("violation", "error")]
+
+    @property
+    def violations(self) -> list[Result]:
+        """The seeds with a violation."""
         return [result for result in self.results if result.verdict == "violation"]
 
     @property
@@ -142,28 +149,30 @@ class Campaign:
 
     @property
     def verdict(self) -> str:
-        """The worst of all seeds: `"violation"`, `"error"`, `"unknown"` or `"ok"`.
+        """The worst of all seeds: `"violation"`, `"error"`, `"unknown"` or `"ok"`; without
+        any seed, unknown.
 
         >>> import synchrodb as sdb
         >>> sdb.campaign(sdb.PlanShape(nodes=3, time=5), seeds=range(2), jobs=1).verdict
         'ok'
         """
-        found = {result.verdict for result in self.results}
+        found = {result.verdict for result in self.results} or {"unknown"}
         return next((word for word in ("violation", "error", "unknown") if word in found), "ok")
 
     @property
     def violated(self) -> dict[str, int]:
         """How many seeds violated which property."""
         counts: dict[str, int] = {}
-        for result in self.failures:
+        for result in self.violations:
             counts[result.violated] = counts.get(result.violated, 0) + 1
         return dict(sorted(counts.items()))
 
     def rate(self, violated: str | None = None) -> Rate:
-        """The share of failing seeds, or of those that violated one property, with its 95 %
-        confidence interval."""
-        return Rate.of(sum(violated in (None, result.violated) for result in self.failures),
-                       len(self.results))
+        """The share of seeds with a violation, or with one of this property, and its 95 %
+        confidence interval. Seeds that are unknown or an error decided nothing: they are no
+        trials."""
+        return Rate.of(sum(violated in (None, result.violated) for result in self.violations),
+                       len(self.results) - len(self.unknowns) - len(self.errors))
 
     def to_pandas(self) -> Any:
         """A row a seed, with the operations' counts as columns; what else would nest is left out.
@@ -192,8 +201,9 @@ class Campaign:
 
     def __repr__(self) -> str:
         errors = f"; {len(self.errors):,} raised an exception" if self.errors else ""
+        unknowns = f"; {len(self.unknowns):,} unknown" if self.unknowns else ""
         return (f"<Campaign: {len(self):,} seeds in {self.wall_seconds:.1f} s; "
-                f"failing {self.rate()}{errors}>")
+                f"failing {self.rate()}{errors}{unknowns}>")
 
     def _repr_html_(self) -> str:
         from . import markup
@@ -208,12 +218,15 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Iterable[int] 
 
     `subject`: a `Test`; a `Plan`, each seed of which is another fate; or a `PlanShape`, of which
     each seed makes a plan. `jobs`: processes, one a core without it. `out`: a file of JSON lines, a
-    row a seed as it comes; `resume` continues one: seeds that it has are skipped. `progress`: a
+    row a seed as it comes; `resume` continues one: seeds that it has are skipped, unless they
+    raised. It refuses a file that other code made (`synchrodb.fingerprints`). `progress`: a
     line on standard error, if that is a terminal or a notebook. `scheduler`: a Dask scheduler's
     address or a `distributed.Client`, instead of processes here. `watchdog`: seconds of wall time
-    after which a run counts as crashed (not on Dask).
+    after which a run counts as crashed; on Dask, how long to wait for a first worker.
 
-    Ctrl-C ends it: the exception's attribute `campaign` has what was done, and so has `out`.
+    Ctrl-C ends it, and so does a `synchrodb.Error` where workers cannot load the test or Dask's
+    scheduler or workers are gone. The exception's attribute `campaign` has what was done, and so
+    has `out`.
 
     >>> import synchrodb as sdb
     >>> test = sdb.Test(nodes=3, time_limit=10, nemesis=sdb.nemesis.crash(every=3))
@@ -227,19 +240,17 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Iterable[int] 
     workers = _checked_jobs(jobs, len(wanted))
     if resume and out is None:
         raise _core.InvalidInput("resume: needs out, the file to continue")
-    output = None if out is None else _Output(Path(out), subject, resume)
+    payload = _pickled(subject)
+    output = None if out is None else _file_of(subject, payload, Path(out), resume, watchdog)
     rows = [] if output is None else [row for row in output.rows if row["seed"] in wanted]
     done = {row["seed"] for row in rows}
     left = [seed for seed in wanted if seed not in done]
-    payload = _pickled(subject)
     if scheduler is None:
-        from .pool import run_in_processes
-
         stream = run_in_processes(payload, left, workers, watchdog)
     else:
         from .distribution import run_on_dask
 
-        stream = run_on_dask(payload, left, scheduler)
+        stream = run_on_dask(payload, left, scheduler, workers, watchdog)
     began = time.monotonic()
     line = _Progress(len(left), progress)
     try:
@@ -248,7 +259,7 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Iterable[int] 
             if output is not None:
                 output.add(row)
             line.add(row)
-    except KeyboardInterrupt as interrupt:
+    except (KeyboardInterrupt, _core.Error) as interrupt:
         interrupt.campaign = Campaign(subject, rows, time.monotonic() - began)
         raise
     finally:
@@ -301,52 +312,10 @@ def _pickled(subject: Any) -> bytes:
         return pickle.dumps(subject)
 
 
-def _fingerprint(subject: Any) -> str:
-    return subject.to_json() if isinstance(subject, _core.Plan) else described(subject)
-
-
-class _Output:
-    """The file of rows. A line that was torn when the writer died is dropped."""
-
-    def __init__(self, path: Path, subject: Any, resume: bool):
-        self.rows: list[dict[str, Any]] = []
-        fingerprint = _fingerprint(subject)
-        if resume and path.exists():
-            self._read(path, fingerprint)
-            lines = [json.dumps(row) for row in self.rows]
-        else:
-            lines = []
-        header = json.dumps({_HEADER: {"version": 1, "subject": fingerprint}})
-        beside = path.with_name(path.name + ".part")
-        beside.write_text("\n".join([header, *lines, ""]))
-        beside.replace(path)
-        self._file = path.open("a")
-
-    def _read(self, path: Path, fingerprint: str) -> None:
-        whole = path.read_text(errors="replace").split("\n")[:-1]
-        try:
-            header = json.loads(whole[0])[_HEADER]["subject"] if whole else None
-        except (ValueError, KeyError, TypeError):
-            header = None
-        if header is None:
-            raise _core.InvalidInput(f"out: {path} is not a campaign's file")
-        if header != fingerprint:
-            raise _core.InvalidInput(f"out: {path} is of another test; give it another name, or "
-                                     "resume=False to begin anew")
-        for number, text in enumerate(whole[1:], 2):
-            try:
-                row = json.loads(text)
-                row["seed"], row["verdict"]
-            except (ValueError, KeyError, TypeError) as error:
-                raise _core.InvalidInput(f"out: {path}, line {number}: no row") from error
-            self.rows.append(row)
-
-    def add(self, row: dict[str, Any]) -> None:
-        self._file.write(json.dumps(row) + "\n")
-        self._file.flush()
-
-    def close(self) -> None:
-        self._file.close()
+def _file_of(subject: Any, payload: bytes, path: Path, resume: bool,
+             watchdog: float) -> CampaignFile:
+    words = subject.to_json() if isinstance(subject, _core.Plan) else described(subject)
+    return CampaignFile(path, words, fingerprint_in_process(payload, watchdog), resume)
 
 
 class _Progress:
@@ -362,7 +331,7 @@ class _Progress:
 
     def add(self, row: dict[str, Any]) -> None:
         self.done += 1
-        self.failed += row["verdict"] == "violation"
+        self.failed += row["verdict"] in ("violation", "error")
         now = time.monotonic()
         if self.shown and now - self.last > 0.2:
             self.last = now

@@ -184,14 +184,14 @@ def operation_rows(operations: Any, chosen: Iterable[int], marked: Iterable[int]
 def campaign(done: Any, most: int = 20) -> str:
     """A `Campaign`: its verdicts and first failures."""
     rows = [(result.seed, result.violated, _first_line(result.detail))
-            for result in done.failures[:most]]
+            for result in done.violations[:most]]
     rows += [(result.seed, result.violated, result.detail.splitlines()[-1][:200])
              for result in done.errors[:most - len(rows)]]
     pairs = [("failing", repr(done.rate())),
              ("violated", ", ".join(f"{name} {count:,}" for name, count in done.violated.items())),
              ("unknown", f"{len(done.unknowns):,}" if done.unknowns else None),
              ("raised an exception", f"{len(done.errors):,}" if done.errors else None)]
-    left = len(done.failures) + len(done.errors) - len(rows)
+    left = len(done.failures) - len(rows)
     failures = table(("seed", "violated", "seen"), rows) if rows else ""
     return (f"<div>{badge(done.verdict)}: {len(done):,} seeds in {done.wall_seconds:.1f} s"
             f"{facts(pairs)}{failures}"

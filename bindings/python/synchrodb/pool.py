@@ -15,20 +15,23 @@ import time
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from . import _core
+
 # Seeds that a worker is given at a time: enough that it need not wait, few enough that the others
 # are not left without.
 _BATCH = 8
 
 
 class _Worker:
-    def __init__(self, payload: bytes):
+    def __init__(self, payload: bytes, *arguments: str):
         environment = {**os.environ, "PYTHONPATH": os.pathsep.join(p for p in sys.path if p)}
         self._words = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
-            [sys.executable, "-m", "synchrodb.worker"], stdin=subprocess.PIPE,
+            [sys.executable, "-m", "synchrodb.worker", *arguments], stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=self._words, env=environment)
         self.given: collections.deque[int] = collections.deque()
         self.since = time.monotonic()
+        self.ready = False
         self._partial = b""
         # A worker that is gone already shows at its output.
         with contextlib.suppress(BrokenPipeError):
@@ -44,16 +47,24 @@ class _Worker:
             self.process.stdin.flush()
 
     def receive(self) -> list[dict] | None:
-        """Rows; None when the process is gone."""
+        """What it has said since; None when the process is gone."""
         chunk = os.read(self.process.stdout.fileno(), 1 << 20)
         if not chunk:
             return None
         *lines, self._partial = (self._partial + chunk).split(b"\n")
-        rows = [json.loads(line) for line in lines]
-        for row in rows:
-            self.given.remove(row["seed"])
+        return [json.loads(line) for line in lines]
+
+    def rows_in(self, said: list[dict]) -> Iterator[dict]:
+        """The rows among what it said; an error if it cannot run the test."""
+        for line in said:
             self.since = time.monotonic()
-        return rows
+            if "unable" in line:
+                raise _unable(line["unable"])
+            if "ready" in line:
+                self.ready = True
+            else:
+                self.given.remove(line["seed"])
+                yield line
 
     def end(self) -> str:
         """Kills it; what it said last, and how it died."""
@@ -83,12 +94,40 @@ def _epitaph(worker: _Worker, too_slow: bool, watchdog: float) -> str:
     return f"{said}\n{words}".strip()
 
 
+def _unable(why: str) -> Exception:
+    return _core.Error(f"a worker process cannot run the test: {why}")
+
+
+def fingerprint_in_process(payload: bytes, watchdog: float) -> dict[str, str]:
+    """The fingerprint of a pickled subject as a worker finds it (`synchrodb.fingerprints`)."""
+    worker = _Worker(payload, "fingerprint")
+    said: list[dict] | None = []
+    try:
+        with selectors.DefaultSelector() as selector:
+            selector.register(worker.process.stdout, selectors.EVENT_READ)
+            while said == [] and time.monotonic() - worker.since <= watchdog:
+                if selector.select(timeout=1):
+                    said = worker.receive()
+    except BaseException:
+        worker.end()
+        raise
+    if not said:
+        raise _unable(_epitaph(worker, said is not None, watchdog))
+    worker.end()
+    if "unable" in said[0]:
+        raise _unable(said[0]["unable"])
+    return said[0]["fingerprint"]
+
+
 def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
                      watchdog: float) -> Iterator[dict[str, Any]]:
-    """Rows of all seeds, as they come. A process that dies, or is silent for `watchdog` seconds, is
-    a finding of the seed that it was at, and another takes its place."""
+    """Rows of all seeds, as they come. Another process takes the place of one that dies or is
+    silent for `watchdog` seconds. Silence is a finding of the seed that it was at; death only the
+    second time, since anybody may have killed it."""
     waiting = iter(seeds)
     again: collections.deque[int] = collections.deque()
+    suspects: set[int] = set()
+    failed_starts = 0
     workers: dict[int, _Worker] = {}
     selector = selectors.DefaultSelector()
 
@@ -112,15 +151,21 @@ def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
         else:
             worker.end()
 
-    def bury(fd: int, too_slow: bool) -> dict[str, Any]:
+    def bury(fd: int, too_slow: bool) -> Iterator[dict[str, Any]]:
+        nonlocal failed_starts
         selector.unregister(fd)
         worker = workers.pop(fd)
         detail = _epitaph(worker, too_slow, watchdog)
-        if not worker.given:
-            raise RuntimeError(f"a worker process did not start: {detail}")
-        seed = worker.given.popleft()
+        failed_starts = 0 if worker.ready else failed_starts + 1
+        if not worker.ready:
+            if too_slow or failed_starts > jobs:
+                raise _unable(detail)
+        elif too_slow or worker.given[0] in suspects:
+            yield {"seed": worker.given.popleft(), "verdict": "violation", "violated": "crash",
+                   "detail": detail}
+        else:
+            suspects.add(worker.given[0])
         again.extend(worker.given)
-        return {"seed": seed, "verdict": "violation", "violated": "crash", "detail": detail}
 
     try:
         for _ in range(jobs):
@@ -128,18 +173,18 @@ def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
         while workers:
             for key, _ in selector.select(timeout=1):
                 worker = workers[key.fd]
-                rows = worker.receive()
-                if rows is None:
-                    yield bury(key.fd, False)
+                said = worker.receive()
+                if said is None:
+                    yield from bury(key.fd, False)
                     start()
                     continue
-                yield from rows
+                yield from worker.rows_in(said)
                 if len(worker.given) <= _BATCH // 2 and not feed(worker):
                     selector.unregister(key.fd)
                     workers.pop(key.fd).end()
             now = time.monotonic()
             for fd in [fd for fd, w in workers.items() if now - w.since > watchdog]:
-                yield bury(fd, True)
+                yield from bury(fd, True)
                 start()
     finally:
         for worker in workers.values():

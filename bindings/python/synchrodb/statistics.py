@@ -47,5 +47,7 @@ class Rate(NamedTuple):
         return self.count / self.total if self.total else math.nan
 
     def __repr__(self) -> str:
+        if self.total == 0:
+            return "0 of 0: no trials"
         return (f"{self.count:,} of {self.total:,}: {self.value:.1%} "
                 f"({self.low:.1%} to {self.high:.1%})").replace("%", " %")

@@ -3,7 +3,9 @@
 Started as `python3 -m synchrodb.worker` rather than through multiprocessing, which would run the
 caller's main program again. The subject comes first, by pickle, then lines of seeds; each row goes
 out as a line of JSON on the process's first standard output, and whatever user code prints goes to
-standard error.
+standard error. Before the rows comes `{"ready": true}`, once the subject is loaded. A last line
+`{"unable": why}` says that this process cannot run it, whatever the seed. With the argument
+`fingerprint` it gives the subject's instead of all this.
 """
 
 from __future__ import annotations
@@ -13,10 +15,12 @@ import os
 import pickle
 import signal
 import sys
+import traceback
 import warnings
 from typing import Any
 
 from . import _core
+from .fingerprints import fingerprint
 from .repeats import NotRepeatable
 from .run import Run, simulate
 
@@ -58,7 +62,8 @@ def run_batch(payload: bytes, seeds: list[int]) -> list[dict[str, Any]]:
 
 def run_or_report(subject: Any, seed: int) -> dict[str, Any]:
     """One seed of a campaign, as its row. An exception out of user code is an error, which says
-    nothing of the database; a failed assertion of SynchroDB's own is a violation.
+    nothing of the database; a failed assertion of SynchroDB's own is a violation. A module that
+    is missing says nothing of the seed either: its `ImportError` comes out of here.
 
     >>> class Broken:
     ...     def simulate(self, seed):
@@ -74,9 +79,9 @@ def run_or_report(subject: Any, seed: int) -> dict[str, Any]:
         doubts = [str(each.message) for each in warned
                   if issubclass(each.category, NotRepeatable)]
         return {**row, "not-repeatable": doubts[0]} if doubts else row
-    except Exception as error:
-        import traceback
-
+    except ImportError:
+        raise
+    except (Exception, SystemExit) as error:
         ours = isinstance(error, _core.AssertionFailed)
         return {"seed": seed, "verdict": "violation" if ours else "error",
                 "violated": "assertion" if ours else "exception",
@@ -90,12 +95,23 @@ def main() -> None:
     rows = os.fdopen(os.dup(1), "w")
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
-    size = int(commands.readline())
-    subject = pickle.loads(commands.read(size))
-    for line in commands:
-        for seed in json.loads(line):
-            rows.write(json.dumps(run_or_report(subject, seed)) + "\n")
-            rows.flush()
+
+    def say(line: dict[str, Any]) -> None:
+        rows.write(json.dumps(line) + "\n")
+        rows.flush()
+
+    try:
+        subject = pickle.loads(commands.read(int(commands.readline())))
+        if sys.argv[1:] == ["fingerprint"]:
+            sys.setrecursionlimit(100_000)  # several calls for each level of a nested value
+            say({"fingerprint": fingerprint(subject)})
+            return
+        say({"ready": True})
+        for line in commands:
+            for seed in json.loads(line):
+                say(run_or_report(subject, seed))
+    except Exception:
+        say({"unable": traceback.format_exc().rstrip()})
 
 
 if __name__ == "__main__":

@@ -24,6 +24,10 @@ def rates(campaign: Any, ax: Any = None) -> Any:
     shown = _named(campaign)
     with styled(ax, (7.0, 1.2 + 0.36 * max(len(shown), 2))) as ax:
         for place, (_, rate) in enumerate(shown):
+            if rate.total == 0:
+                ax.annotate("no seed was decided", (0, place), (6, 0), textcoords="offset points",
+                            va="center", fontsize=7, color="#505050")
+                continue
             middle = 100 * rate.count / rate.total
             around = [[max(0.0, middle - 100 * rate.low)], [max(0.0, 100 * rate.high - middle)]]
             ax.errorbar([middle], [place], xerr=around, fmt="o", capsize=3, markersize=5,
@@ -44,9 +48,8 @@ def rates(campaign: Any, ax: Any = None) -> Any:
 
 def _named(given: Any) -> list[tuple[str, Rate]]:
     if isinstance(given, Mapping):
-        named = [(str(name), each if isinstance(each, Rate) else each.rate())
-                 for name, each in given.items()]
-    else:
-        named = [("any property", given.rate()),
-                 *((name, given.rate(name)) for name in given.violated)]
-    return [(name, rate) for name, rate in named if rate.total]
+        return [(str(name), each if isinstance(each, Rate) else each.rate())
+                for name, each in given.items()]
+    if len(given) == 0:
+        return []
+    return [("any property", given.rate()), *((name, given.rate(name)) for name in given.violated)]

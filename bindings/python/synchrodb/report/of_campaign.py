@@ -23,9 +23,9 @@ def report_of_campaign(campaign: Any, title: str = "") -> str:
     True
     """
     name = title or "A campaign"
-    failures = [*campaign.failures, *campaign.errors][:_MOST_FAILURES]
+    failures = [*campaign.violations, *campaign.errors][:_MOST_FAILURES]
     rows = [(each.seed, each.violated, each.detail.strip()[:600]) for each in failures]
-    more = len(campaign.failures) + len(campaign.errors) - len(rows)
+    more = len(campaign.failures) - len(rows)
     plan = campaign.subject if isinstance(campaign.subject, _core.Plan) else None
     verdict = campaign.verdict
     return document(
