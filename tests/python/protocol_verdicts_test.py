@@ -73,7 +73,8 @@ def test_an_outage_counts_although_the_clients_give_up_before_the_faults_end():
     lambda node, f: "yes" if node.node == 0 else None,
 ])
 def test_a_protocol_that_serves_in_the_end_is_ok(say):
-    assert {TEST.replace(protocol=saying(say)).simulate(seed).verdict for seed in range(8)} == {"ok"}
+    test = TEST.replace(protocol=saying(say))
+    assert {test.simulate(seed).verdict for seed in range(8)} == {"ok"}
 
 
 @pytest.mark.parametrize("families", [(), ("all",), ("process", "disk"), ("shards", "crash")])

@@ -14,8 +14,8 @@ from . import _core, worker
 from .pool import run_in_processes
 
 _BATCH = 16
-# Seconds: between two looks at the batches, between two at the cluster, and how long a scheduler may
-# be silent or without the workers that it had.
+# Seconds: between two looks at the batches, between two at the cluster, and how long a scheduler
+# may be silent or without the workers that it had.
 _GLANCE = 0.02
 _LOOK = 1.0
 _PATIENCE = 30.0

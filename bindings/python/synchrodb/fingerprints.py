@@ -33,13 +33,13 @@ _BOOKKEEPING = {"__doc__", "__module__", "__dict__", "__weakref__", "__annotatio
 def fingerprint(subject: Any) -> dict[str, str]:
     """A checksum for each part of a subject, by a name that its user knows.
 
-    >>> def twice(number):
-    ...     return 2 * number
-    >>> before = fingerprint(twice)
-    >>> def twice(number):
-    ...     return 3 * number
-    >>> differences(before, fingerprint(twice))
-    ['twice']
+    >>> def defined(source):
+    ...     return eval(source, {"__name__": "__main__"})
+    >>> before = fingerprint(defined("lambda number: 2 * number"))
+    >>> differences(before, fingerprint(defined("lambda number: 2 * number  # twice")))
+    []
+    >>> differences(before, fingerprint(defined("lambda number: 3 * number")))
+    ['<lambda>']
     """
     walk = _Walk({})
     walk.note("Python", f"{sys.implementation.name} {sys.version_info[:2]}")
@@ -181,13 +181,14 @@ def _checksum(words: str) -> str:
 def _state(value: Any) -> Any:
     """What pickle keeps of an object; None for such as a lock or an open file."""
     try:
-        reduced = copyreg.dispatch_table.get(type(value), lambda it: it.__reduce_ex__(4))(value)
+        reducer = copyreg.dispatch_table.get(type(value))
+        reduced: Any = reducer(value) if reducer else value.__reduce_ex__(4)
     except Exception:  # whatever a class raises to refuse
         return None
     if isinstance(reduced, str):  # a global of that name, such as a function behind a cache
         return reduced, getattr(value, "__wrapped__", None)
     # The fourth and fifth are iterators over its items.
-    return [*reduced[:3], *(list(items or ()) for items in reduced[3:5])]
+    return [*reduced[:3], *(part and list(part) for part in reduced[3:5])]
 
 
 def _nested(code: types.CodeType) -> Iterator[types.CodeType]:

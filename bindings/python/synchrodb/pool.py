@@ -20,6 +20,8 @@ from . import _core
 # Seeds that a worker is given at a time: enough that it need not wait, few enough that the others
 # are not left without.
 _BATCH = 8
+# What an operator, or a kernel that is short of memory, ends a process with.
+_SENT = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP)
 
 
 class _Worker:
@@ -122,8 +124,8 @@ def fingerprint_in_process(payload: bytes, watchdog: float) -> dict[str, str]:
 def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
                      watchdog: float) -> Iterator[dict[str, Any]]:
     """Rows of all seeds, as they come. Another process takes the place of one that dies or is
-    silent for `watchdog` seconds. Silence is a finding of the seed that it was at; death only the
-    second time, since anybody may have killed it."""
+    silent for `watchdog` seconds. Either is a finding of the seed that it was at, but a signal
+    that anybody may have sent only the second time."""
     waiting = iter(seeds)
     again: collections.deque[int] = collections.deque()
     suspects: set[int] = set()
@@ -160,7 +162,7 @@ def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
         if not worker.ready:
             if too_slow or failed_starts > jobs:
                 raise _unable(detail)
-        elif too_slow or worker.given[0] in suspects:
+        elif too_slow or -worker.process.returncode not in _SENT or worker.given[0] in suspects:
             yield {"seed": worker.given.popleft(), "verdict": "violation", "violated": "crash",
                    "detail": detail}
         else:
