@@ -1,4 +1,4 @@
-add_executable(synchrodb-server main.cc)
+add_executable(synchrodb-server address_space.cc main.cc)
 target_link_libraries(synchrodb-server PRIVATE synchrodb_net)
 # As Redis' server has it: a store of many small values lives on its allocator. Sanitizers bring
 # their own.

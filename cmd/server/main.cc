@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/server/address_space.h"
 #include "engine/version.h"
 #include "net/config/command_line.h"
 #include "net/log/terminal.h"
@@ -24,6 +25,7 @@ const char* malloc_conf =
 int main(int argc, char** argv) {
   using namespace synchrodb::net;
   free_large_blocks_lazily();
+  synchrodb::abort_if_scripts_lack_memory();
   std::vector<std::string> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     environment.emplace_back(*variable);
@@ -39,6 +41,10 @@ int main(int argc, char** argv) {
   }
   if (!invocation.value().print.empty()) {
     return print_out("synchrodb-server", invocation.value().print);
+  }
+  if (const synchrodb::Result<> room = synchrodb::reserve_room_for_scripts(); !room) {
+    complain("synchrodb-server", room.error().message);
+    return 1;
   }
   return run_server(
       {invocation.value().options, invocation.value().config_file, invocation.value().notes});

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
-#include <memory>
 #include <new>
 
 #include "consensus/assert.h"
@@ -44,6 +43,29 @@ SizeClass class_of(std::size_t size) {
           (std::size_t{1} << doubling) + steps * step};
 }
 
+// Address space alone: pages come when they are touched. Elsewhere if `wanted` is taken.
+void* map_arena(std::uintptr_t wanted) {
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): the address is the point
+  void* const place = reinterpret_cast<void*>(wanted);
+  void* const mapping = mmap(place, Arena::kBytes, PROT_READ | PROT_WRITE,
+                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  if (mapping == MAP_FAILED) throw std::bad_alloc();
+  return mapping;
+}
+
+// Asks for one aligned address after the other, downwards from where the kernel puts mappings. To
+// map 4 GiB more and trim them would be simpler, but counts against a limit on the address space.
+void* map_aligned() {
+  void* mapping = map_arena(0);
+  std::uintptr_t wanted = reinterpret_cast<std::uintptr_t>(mapping) / kAlignment * kAlignment;
+  for (; Arena::place_of(mapping) != 0; wanted -= kAlignment) {
+    munmap(mapping, Arena::kBytes);
+    if (wanted == 0) throw std::bad_alloc();
+    mapping = map_arena(wanted);
+  }
+  return mapping;
+}
+
 }  // namespace
 
 // At the arena's beginning, so that an image has it, too. Places are offsets; 0: none.
@@ -77,24 +99,7 @@ struct alignas(kUnit) Arena::Heap {
   }
 };
 
-Arena::Arena() {
-  // Address space alone: pages come when they are touched.
-  void* mapping = mmap(nullptr, kAlignment + kBytes, PROT_NONE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-  if (mapping == MAP_FAILED) throw std::bad_alloc();
-  void* aligned = mapping;
-  std::size_t room = kAlignment + kBytes;
-  std::align(kAlignment, kBytes, aligned, room);
-  char* const begin = static_cast<char*>(mapping);
-  base_ = aligned;
-  char* const end = static_cast<char*>(aligned) + kBytes;
-  const auto before = static_cast<std::size_t>(static_cast<char*>(aligned) - begin);
-  if (before > 0) munmap(begin, before);
-  if (before < kAlignment) munmap(end, kAlignment - before);
-  if (mprotect(base_, kBytes, PROT_READ | PROT_WRITE) != 0) {
-    munmap(base_, kBytes);
-    throw std::bad_alloc();
-  }
+Arena::Arena() : base_(map_aligned()) {
   clear();
 }
 

@@ -22,6 +22,7 @@ class Arena {
 
   using Image = std::vector<char>;
 
+  // Takes kBytes of address space, and never more; std::bad_alloc if there is none.
   Arena();
   ~Arena();
   Arena(const Arena&) = delete;

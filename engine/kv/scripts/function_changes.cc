@@ -24,7 +24,7 @@ Result<FunctionLibraries::Library> load_library(std::string_view code,
   if (existing != nullptr && existing->find(name) != nullptr) {
     return Error{ErrorCode::kInvalid, "ERR Library '" + name + "' already exists"};
   }
-  auto functions = Interpreter::Lease()->functions_of(header.value().body, turns);
+  auto functions = Interpreter::Lease(turns)->functions_of(header.value().body, turns);
   if (!functions) return functions.error();
   if (functions.value().empty()) {
     return Error{ErrorCode::kInvalid, "ERR No functions registered"};

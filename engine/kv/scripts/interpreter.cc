@@ -292,23 +292,4 @@ ScriptResult Interpreter::run(const ScriptCall& call, ScriptCommands& commands, 
   return {std::move(execution.reply)};
 }
 
-// ---- interpreters of a thread ------------------------------------------------------------------
-
-namespace {
-thread_local std::vector<std::unique_ptr<Interpreter>> idle;
-}  // namespace
-
-Interpreter::Lease::Lease() {
-  if (idle.empty()) {
-    interpreter_ = std::make_unique<Interpreter>();
-  } else {
-    interpreter_ = std::move(idle.back());
-    idle.pop_back();
-  }
-}
-
-Interpreter::Lease::~Lease() {
-  idle.push_back(std::move(interpreter_));
-}
-
 }  // namespace synchrodb

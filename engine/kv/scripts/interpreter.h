@@ -95,7 +95,8 @@ class Interpreter {
 
 class Interpreter::Lease {
  public:
-  Lease();
+  // Parks in `turns` while all are in use and the thread may have no more (interpreter_pool.h).
+  explicit Lease(Turns* turns);
   ~Lease();
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;

@@ -130,7 +130,7 @@ Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t fla
   WritingCommands commands(context, flags);
   Undo undo(context.keys);
   const std::size_t published = context.published->size();
-  ScriptResult result = Interpreter::Lease()->run(call, commands, context.turns);
+  ScriptResult result = Interpreter::Lease(context.turns)->run(call, commands, context.turns);
   if (!result.within_bounds) {
     undo.apply(context.version, context.turns);
     context.published->resize(published);
@@ -141,7 +141,7 @@ Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t fla
 
 Reply run_script(const ReadContext& context, const ScriptCall& call) {
   ReadingCommands commands(context);
-  return Interpreter::Lease()->run(call, commands, context.turns).reply;
+  return Interpreter::Lease(context.turns)->run(call, commands, context.turns).reply;
 }
 
 }  // namespace synchrodb
