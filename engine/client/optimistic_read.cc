@@ -21,7 +21,8 @@ class Client::OptimisticRead {
 
   // Nothing: a transaction holds one of the keys, or one has changed meanwhile.
   std::optional<Outcome> run() && {
-    if (!read_all() || !validate()) return std::move(failure_);
+    if (!read_all(kMostUnmeasuredMib) || (!complete_ && !read_all(0)) || !validate())
+      return std::move(failure_);
     last_.reply = read_.join(std::move(replies_));
     return std::move(last_);
   }
@@ -29,20 +30,35 @@ class Client::OptimisticRead {
  private:
   using Kind = ShardStep::Kind;
 
-  bool read_all() {
-    ReplyLimit limit(kShardsLevel);
+  // Of replies that are fetched before the size of the whole is known.
+  static constexpr std::uint64_t kMostUnmeasuredMib = 16;
+
+  // Beyond `most_mib` (0: no bound) it only adds up the parts' sizes, and is not `complete_`.
+  bool read_all(std::uint64_t most_mib) {
+    std::size_t bytes = 0;
+    complete_ = true;
     for (const auto& [id, commands] : read_.commands()) {
-      if (!ask(id, Kind::kReadPart, 2)) return false;
+      if (!ask(id, {.kind = Kind::kReadPart, .number = most_mib}, 2)) return false;
       std::vector<Reply> answer = std::move(last_.reply).elements();
-      if (!limit.add(answer[1])) return fail(outcomes::failed(errors::kReplyOverLimit));
+      const bool measured = answer.size() > 2 && answer[2].kind() == Reply::Kind::kInteger;
+      bytes += measured ? static_cast<std::size_t>(answer[2].number()) : bytes_of(answer[1]);
+      if (bytes > kMostReplyBytes) return fail(outcomes::failed(errors::kReplyOverLimit));
+      if (measured || (most_mib > 0 && bytes > most_mib << 20)) complete_ = false;
+      if (!complete_) continue;
       fingerprints_[id] = std::move(answer[0]);
-      if (commands.size() == 1) {
-        replies_[id] = replies_of(std::move(answer[1]));
-      } else if (answer[1].has_elements() && answer[1].elements().size() == commands.size()) {
-        replies_[id] = std::move(answer[1]).elements();
-      } else {
-        return fail(outcomes::failed(errors::kReplyOverLimit));  // a batch has no other error
-      }
+      if (!keep(id, commands.size(), std::move(answer[1]))) return false;
+    }
+    return true;
+  }
+
+  bool keep(GroupId id, std::size_t commands, Reply part) {
+    const bool too_large = part.is_error() && part.text() == errors::kReplyTooLarge;
+    if (commands == 1 && !too_large) {
+      replies_[id] = replies_of(std::move(part));
+    } else if (part.has_elements() && part.elements().size() == commands) {
+      replies_[id] = std::move(part).elements();
+    } else {
+      return fail(outcomes::failed(errors::kReplyOverLimit));  // a batch has no other error
     }
     return true;
   }
@@ -52,18 +68,18 @@ class Client::OptimisticRead {
     if (defect(Defect::kReadOverGroupsNotValidated)) return true;
     fingerprints_.erase(std::prev(fingerprints_.end()));
     return std::ranges::all_of(fingerprints_, [this](const auto& seen) {
-      return ask(seen.first, Kind::kFingerprint, 1) && last_.reply.elements()[0] == seen.second;
+      return ask(seen.first, {Kind::kFingerprint}, 1) && last_.reply.elements()[0] == seen.second;
     });
   }
 
-  // True: `last_` has so many elements.
-  bool ask(GroupId id, Kind kind, std::size_t elements) {
-    Request request = one_command(ShardStep{kind}.command(), database_);
+  // True: `last_` has at least so many elements.
+  bool ask(GroupId id, const ShardStep& step, std::size_t elements) {
+    Request request = one_command(step.command(), database_);
     std::ranges::copy(read_.commands().at(id), std::back_inserter(request.commands));
     last_ = client_.group(id).read_request(encode(request), consistency_);
     if (outcomes::busy(last_)) return false;
     if (!outcomes::answered(last_)) return fail(outcomes::not_executed(std::move(last_)));
-    return last_.reply.has_elements() && last_.reply.elements().size() == elements;
+    return last_.reply.has_elements() && last_.reply.elements().size() >= elements;
   }
 
   bool fail(Outcome outcome) {
@@ -77,6 +93,7 @@ class Client::OptimisticRead {
   ReadConsistency consistency_;
   SplitRead::Replies replies_;
   std::map<GroupId, Reply> fingerprints_;
+  bool complete_ = false;
   Outcome last_;
   std::optional<Outcome> failure_;
 };

@@ -14,6 +14,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/large_replies.h"
 #include "engine/kv/long_vectors.h"
+#include "engine/kv/named_values.h"
 #include "engine/kv/reply_limit.h"
 #include "engine/kv/shards/steps.h"
 
@@ -93,6 +94,15 @@ Reply run_read(const ReadContext& context, Args argv) {
     return Reply::error("ERR '" + std::string(command->name) + "' is not a read");
   }
   return command->read(context, argv);
+}
+
+// Whoever sends a batch asks for its reads apart if they are too much together; the typed API
+// refuses it. Only that API's `get` needs its batch whole: a value, its version and its expiry.
+std::size_t most_bytes_of(const RequestViews& read) {
+  constexpr std::size_t kMostBatchBytes = std::size_t{64} << 20;
+  constexpr std::size_t kCommandsOfGet = 3;
+  const bool whole = read.counts.size() == kCommandsOfGet && read.arguments[0] == "GET";
+  return whole ? kMostReplyBytes : kMostBatchBytes;
 }
 
 }  // namespace
@@ -342,20 +352,38 @@ ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
 }
 
 Reply MachineState::read(const ReadContext& context, const RequestViews& request) {
+  if (request.counts.size() != 1) {
+    // The first release asks for nothing apart.
+    return read(context, request, context.feature_level > 0 ? most_bytes_of(request) : SIZE_MAX);
+  }
   const KeyStatistics before = statistics;
-  const Args all(request.arguments);
-  ReplyLimit limit(context.feature_level);
-  const auto run_next = [&](Args args) {
-    if (limit.exceeded()) return Reply::nil();
-    Reply next = run_read(context, args);
-    limit.add(bytes_of(next, context.turns));
-    return next;
-  };
-  Reply reply = request.counts.size() == 1 ? run_read(context, all)
-                                           : run_all(context.keys, request, run_next);
-  if (limit.exceeded()) reply = Reply::error(std::string(errors::kReplyTooLarge));
+  Reply reply = run_read(context, Args(request.arguments));
   if (*context.due) statistics = before;  // it will be asked again
   return reply;
+}
+
+Reply MachineState::read(const ReadContext& context, const RequestViews& request,
+                         std::size_t most_bytes) {
+  // Shorter commands are not worth a second lookup of their keys.
+  constexpr std::size_t kFewArguments = 16;
+  const KeyStatistics before = statistics;
+  std::size_t bytes = 0;
+  const auto run_next = [&](Args args) {
+    if (bytes <= most_bytes && args.size() > kFewArguments) {
+      const std::size_t named = bytes_of_named_values(context, args).value_or(0);
+      if (named > most_bytes - bytes) bytes += named;
+    }
+    if (bytes > most_bytes) return Reply::nil();
+    Reply next = run_read(context, args);
+    bytes += bytes_of(next, context.turns);
+    return next;
+  };
+  Reply reply = request.counts.size() == 1 ? run_next(Args(request.arguments))
+                                           : run_all(context.keys, request, run_next);
+  if (*context.due || bytes > most_bytes) statistics = before;  // it will be asked again
+  if (bytes <= most_bytes) return reply;
+  discard(reply, context.turns);
+  return Reply::error(std::string(errors::kReplyTooLarge));
 }
 
 }  // namespace synchrodb

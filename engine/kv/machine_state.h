@@ -72,8 +72,10 @@ struct MachineState {
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
   ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
-  // `context` is one of reading().
+  // `context` is one of reading(). A batch of more than 64 MiB is answered with kReplyTooLarge.
   Reply read(const ReadContext& context, const RequestViews& request);
+  // The same beyond `most_bytes`, also for a single command.
+  Reply read(const ReadContext& context, const RequestViews& request, std::size_t most_bytes);
   // Null, too, for a command that an older member does not know.
   const CommandSpec* known_command(std::string_view name) const {
     const CommandSpec* command = find_command(name);

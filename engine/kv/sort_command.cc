@@ -11,7 +11,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/hash.h"
 #include "engine/kv/types/list.h"
@@ -68,8 +68,8 @@ std::optional<Reply> parse(Args args, bool may_store, Sorting& sorting) {
 }
 
 // What the pattern names for an element: "weight_*", "object_*->field", or "#", itself.
-std::optional<std::string> look_up(const ReadContext& context, std::string_view pattern,
-                                   const std::string& element) {
+std::optional<std::string_view> look_up(const ReadContext& context, std::string_view pattern,
+                                        std::string_view element) {
   if (pattern == "#") return element;
   const std::size_t star = pattern.find('*');
   if (star == std::string_view::npos) return std::nullopt;
@@ -83,18 +83,16 @@ std::optional<std::string> look_up(const ReadContext& context, std::string_view 
   if (record == nullptr) return std::nullopt;
   if (arrow == std::string_view::npos) {
     if (!suits(record, Type::kString)) return std::nullopt;
-    return std::string(record->value.text());
+    return record->value.text();
   }
   if (!suits(record, Type::kHash)) return std::nullopt;
-  const auto field = hash::find(record->value, pattern.substr(arrow + 2));
-  if (!field) return std::nullopt;
-  return std::string(*field);
+  return hash::find(record->value, pattern.substr(arrow + 2));
 }
 
 struct Element {
   std::string text;
   double weight = 0;
-  std::optional<std::string> name;  // what it is sorted by, if that is a text
+  std::optional<std::string_view> name;  // what BY finds for it, if that is sorted as a text
 };
 
 // What LIMIT leaves of so many elements.
@@ -149,13 +147,13 @@ bool weigh(const ReadContext& context, const Sorting& sorting, std::vector<Eleme
            ReplyLimit& limit) {
   for (Element& element : elements) {
     context.step();
-    std::optional<std::string> name =
-        sorting.by ? look_up(context, *sorting.by, element.text) : element.text;
+    const std::optional<std::string_view> name =
+        sorting.by ? look_up(context, *sorting.by, element.text) : std::string_view(element.text);
     if (sorting.by_text) {
       if (name && !limit.add(name->size())) return true;
-      element.name = std::move(name);
+      if (sorting.by) element.name = name;
     } else if (name) {
-      const auto weight = weight_of(*name);
+      const auto weight = weight_of(std::string(*name));
       if (!weight) return false;
       element.weight = *weight;
     }
@@ -165,7 +163,7 @@ bool weigh(const ReadContext& context, const Sorting& sorting, std::vector<Eleme
 
 void sort(const ReadContext& context, const Sorting& sorting, std::vector<Element>& elements) {
   const auto less = [&](const Element& a, const Element& b) {
-    if (sorting.by_text) return a.name < b.name;
+    if (sorting.by_text) return sorting.by ? a.name < b.name : a.text < b.text;
     return a.weight != b.weight ? a.weight < b.weight : a.text < b.text;
   };
   stable_sort_in_turns(context.turns, elements, [&](const Element& a, const Element& b) {
@@ -173,8 +171,8 @@ void sort(const ReadContext& context, const Sorting& sorting, std::vector<Elemen
   });
 }
 
-std::vector<Reply> answer(const ReadContext& context, const Sorting& sorting,
-                          std::span<const Element> elements, ReplyLimit& limit) {
+Reply answer(const ReadContext& context, const Sorting& sorting, std::span<const Element> elements,
+             ReplyTrial& trial) {
   std::vector<Reply> found;
   for (const Element& element : elements) {
     context.step();
@@ -182,12 +180,13 @@ std::vector<Reply> answer(const ReadContext& context, const Sorting& sorting,
     if (sorting.get.empty()) add_element(context.turns, found, Reply::bulk(text));
     for (const std::string_view pattern : sorting.get) {
       context.step();
-      std::optional<std::string> value = look_up(context, pattern, text);
-      add_element(context.turns, found, value ? Reply::bulk(*std::move(value)) : Reply::nil());
-      if (!limit.add(found.back())) return {};
+      const std::optional<std::string_view> value = look_up(context, pattern, text);
+      if (trial.keeps(value ? value->size() : 0))
+        add_element(context.turns, found, bulk_or_nil(value));
+      if (trial.exceeded()) return Reply::array(std::move(found));
     }
   }
-  return found;
+  return Reply::array(std::move(found));
 }
 
 // Null: `found` has the result.
@@ -216,12 +215,13 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
     }
     if (!limit.exceeded()) sort(context, sorting, elements);
   }
-  if (!limit.exceeded()) {
-    const auto shown = std::span(elements).subspan(sorting.sorted ? wanted.first : 0, wanted.count);
-    found = answer(context, sorting, shown, limit);
-  }
+  const auto shown = std::span(elements).subspan(sorting.sorted ? wanted.first : 0, wanted.count);
+  Reply reply = reply_within(limit, context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    return trial.exceeded() ? Reply::nil() : answer(pass, sorting, shown, trial);
+  });
   truncate_in_turns(context.turns, elements);
-  if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
+  if (reply.is_error()) return reply;
+  found = std::move(reply).elements();
   return std::nullopt;
 }
 

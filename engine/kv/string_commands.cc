@@ -7,7 +7,7 @@
 #include "engine/kv/handlers.h"
 #include "engine/kv/keys_ahead.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/types/replies.h"
 
 namespace synchrodb::commands {
@@ -39,16 +39,19 @@ Reply get(const ReadContext& context, Args args) {
 }
 
 Reply mget(const ReadContext& context, Args args) {
-  std::vector<Reply> values;
-  values.reserve(args.size() - 1);
-  KeysAhead ahead(context.keys, args, 1);
-  ReplyLimit limit(context.feature_level);
-  for (std::size_t i = 1; i < args.size(); ++i) {
-    const Record* record = context.find(ahead.at(i));
-    values.push_back(bulk_or_nil(suits(record, Type::kString) ? record : nullptr));
-    if (!limit.add(values.back())) return Reply::error(std::string(errors::kReplyOverLimit));
-  }
-  return Reply::array(std::move(values));
+  return reply_within_limit(context, [args](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> values;
+    values.reserve(args.size() - 1);
+    KeysAhead ahead(pass.keys, args, 1);
+    for (std::size_t i = 1; i < args.size() && !trial.exceeded(); ++i) {
+      const Record* record = pass.find(ahead.at(i));
+      if (!suits(record, Type::kString)) record = nullptr;
+      if (trial.keeps(record != nullptr ? record->value.text().size() : 0)) {
+        values.push_back(bulk_or_nil(record));
+      }
+    }
+    return Reply::array(std::move(values));
+  });
 }
 
 Reply strlen(const ReadContext& context, Args args) {

@@ -10,7 +10,7 @@
 #include "engine/kv/extended.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/scan_options.h"
 #include "engine/kv/types/draws.h"
 #include "engine/kv/types/edit.h"
@@ -86,15 +86,17 @@ Reply hget(const ReadContext& context, Args args) {
 Reply hmget(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
-  std::vector<Reply> values;
-  values.reserve(args.size() - 2);
-  ReplyLimit limit(context.feature_level);
-  for (const std::string_view field : args.subspan(2)) {
-    context.step();
-    add_element(context.turns, values, bulk_or_nil(value_of(record, field)));
-    if (!limit.add(values.back())) return Reply::error(std::string(errors::kReplyOverLimit));
-  }
-  return Reply::array(std::move(values));
+  return reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> values;
+    values.reserve(args.size() - 2);
+    for (std::size_t i = 2; i < args.size() && !trial.exceeded(); ++i) {
+      pass.step();
+      const std::optional<std::string_view> value = value_of(record, args[i]);
+      if (trial.keeps(value ? value->size() : 0))
+        add_element(pass.turns, values, bulk_or_nil(value));
+    }
+    return Reply::array(std::move(values));
+  });
 }
 
 Reply hgetall(const ReadContext& context, Args args) {
@@ -195,19 +197,19 @@ Reply hrandfield(const ReadContext& context, Args args) {
   Draws draws(context.entropy);
   const std::vector<std::size_t> ranks =
       draws.ranks(*count, hash::size(record->value), [&] { context.step(); });
-  std::vector<Reply> found;
-  ReplyLimit limit(context.feature_level);
-  const auto add = [&](std::string_view text) {
-    if (!limit.exceeded()) limit.add(add_element(context.turns, found, bulk(text)));
-  };
-  hash::for_ranks(record->value, ranks, [&](std::string_view field, std::string_view value) {
-    if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
-    add(field);
-    if (with_values) add(value);
+  Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> found;
+    const auto add = [&](std::string_view text) {
+      if (trial.keeps(text.size())) add_element(pass.turns, found, bulk(text));
+    };
+    hash::for_ranks(record->value, ranks, [&](std::string_view field, std::string_view value) {
+      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      add(field);
+      if (with_values) add(value);
+    });
+    return with_values ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
   });
-  if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
-  if (args.size() == 2) return std::move(found[0]);
-  return with_values ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+  return args.size() == 2 ? only_element(std::move(drawn)) : std::move(drawn);
 }
 
 Reply hscan(const ReadContext& context, Args args) {

@@ -6,7 +6,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/scan_options.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/replies.h"
@@ -20,16 +20,19 @@ bool holds_member(const Record* set, std::string_view member) {
   return set != nullptr && set::contains(set->value, member);
 }
 
-// The members at random ranks, as far as the limit allows.
-std::vector<Reply> draw(const Value& set, std::int64_t count, std::uint64_t entropy,
-                        const ReadContext& context, ReplyLimit& limit) {
-  const std::vector<std::size_t> ranks =
-      Draws(entropy).ranks(count, set.size(), [&] { context.step(); });
+std::vector<std::size_t> draw_ranks(const ReadContext& context, const Value& set,
+                                    std::int64_t count) {
+  return Draws(context.entropy).ranks(count, set.size(), [&] { context.step(); });
+}
+
+// As far as the trial keeps them.
+std::vector<Reply> members_at_ranks(const ReadContext& context, const Value& set,
+                                    std::span<const std::size_t> ranks, ReplyTrial& trial) {
   std::vector<Reply> drawn;
   drawn.reserve(ranks.size());
   set::for_ranks(set, ranks, [&](std::string_view member) {
     if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
-    if (!limit.exceeded()) limit.add(add_element(context.turns, drawn, bulk(member)));
+    if (trial.keeps(member.size())) add_element(context.turns, drawn, bulk(member));
   });
   return drawn;
 }
@@ -130,8 +133,10 @@ Reply spop(WriteContext& context, Args args) {
   CollectionEdit edit(context, args[1], Type::kSet);
   if (edit.wrong_type()) return errors::wrong_type();
   if (edit.value() == nullptr) return many ? Reply::set({}) : Reply::nil();
-  ReplyLimit none(0);  // each member comes once
-  std::vector<Reply> gone = draw(*edit.value(), *count, context.entropy, context.reading(), none);
+  const ReadContext reading = context.reading();
+  ReplyTrial all = ReplyTrial::keeping_all();  // each member comes once
+  std::vector<Reply> gone =
+      members_at_ranks(reading, *edit.value(), draw_ranks(reading, *edit.value(), *count), all);
   for (const Reply& member : gone) {
     context.step();
     set::remove(edit.write(), member.text());
@@ -150,10 +155,11 @@ Reply srandmember(const ReadContext& context, Args args) {
   if (!suits(record, Type::kSet)) return errors::wrong_type();
   if (record == nullptr) return many ? Reply::array({}) : Reply::nil();
   if (*count < -Draws::kMostRepeated) return errors::out_of_range();
-  ReplyLimit limit(context.feature_level);
-  std::vector<Reply> drawn = draw(record->value, *count, context.entropy, context, limit);
-  if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
-  return many ? Reply::array(std::move(drawn)) : std::move(drawn[0]);
+  const std::vector<std::size_t> ranks = draw_ranks(context, record->value, *count);
+  Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    return Reply::array(members_at_ranks(pass, record->value, ranks, trial));
+  });
+  return many ? std::move(drawn) : only_element(std::move(drawn));
 }
 
 Reply sscan(const ReadContext& context, Args args) {

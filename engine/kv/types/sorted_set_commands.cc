@@ -9,7 +9,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/scan_options.h"
 #include "engine/kv/types/blocking.h"
 #include "engine/kv/types/edit.h"
@@ -274,20 +274,19 @@ Reply zrandmember(const ReadContext& context, Args args) {
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
   if (*count < -Draws::kMostRepeated) return errors::out_of_range();
-  std::vector<Reply> found;
-  ReplyLimit limit(context.feature_level);
-  const auto visit = [&](std::string_view member, double score) {
-    if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
-    if (limit.exceeded()) return;
-    limit.add(add_element(context.turns, found, bulk(member)));
-    if (with_scores) add_element(context.turns, found, Reply::real(score));
-  };
   const std::vector<std::size_t> ranks =
       Draws(context.entropy).ranks(*count, record->value.size(), [&] { context.step(); });
-  sorted_set::for_ranks(record->value, ranks, visit);
-  if (limit.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
-  if (args.size() == 2) return std::move(found[0]);
-  return with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+  Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> found;
+    sorted_set::for_ranks(record->value, ranks, [&](std::string_view member, double score) {
+      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      if (!trial.keeps(member.size())) return;
+      add_element(pass.turns, found, bulk(member));
+      if (with_scores) add_element(pass.turns, found, Reply::real(score));
+    });
+    return with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+  });
+  return args.size() == 2 ? only_element(std::move(drawn)) : std::move(drawn);
 }
 
 Reply zscan(const ReadContext& context, Args args) {

@@ -6,7 +6,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/handlers.h"
 #include "engine/kv/numbers.h"
-#include "engine/kv/reply_limit.h"
+#include "engine/kv/reply_trial.h"
 #include "engine/kv/types/edit.h"
 #include "engine/kv/types/replies.h"
 #include "engine/kv/types/stream.h"
@@ -135,6 +135,34 @@ std::optional<Reply> check_set_id(const Stream& stream, const SetId& wanted) {
   return std::nullopt;
 }
 
+// Counts the texts of entry_reply().
+bool keeps_entry(ReplyTrial& trial, const StreamId& id, std::string_view fields) {
+  for (ByteReader in(fields); !in.at_end();) trial.keeps(in.string().size());
+  return trial.keeps(to_string(id).size());
+}
+
+// XREAD's reply, as far as the trial keeps it.
+Reply entries_after(const ReadContext& context, const StreamReading& wanted,
+                    const std::vector<StreamId>& after, ReplyTrial& trial) {
+  std::vector<Reply> found;
+  for (std::size_t i = 0; i < wanted.keys.size() && !trial.exceeded(); ++i) {
+    const Record* record = context.peek(wanted.keys[i]);
+    const std::optional<StreamId> first = after[i].next();
+    if (record == nullptr || !first) continue;
+    std::vector<Reply> entries;
+    for_entries(stream::of(record->value), *first, StreamId::most(), true, wanted.count,
+                [&](const StreamId& id, std::string_view fields) {
+                  context.step();
+                  if (!keeps_entry(trial, id, fields)) return;
+                  add_element(context.turns, entries, entry_reply(id, fields));
+                });
+    if (entries.empty()) continue;
+    found.push_back(Reply::bulk(std::string(wanted.keys[i])));
+    found.push_back(Reply::array(std::move(entries)));
+  }
+  return found.empty() ? Reply::nil_array() : Reply::pair_map(std::move(found));
+}
+
 }  // namespace
 
 Reply xadd(WriteContext& context, Args args) {
@@ -254,25 +282,9 @@ Reply xread(const ReadContext& context, Args args) {
     if (!id) return errors::invalid_stream_id();
     after.push_back(*id);
   }
-  std::vector<Reply> found;
-  ReplyLimit limit(context.feature_level);
-  for (std::size_t i = 0; i < wanted.keys.size(); ++i) {
-    const Record* record = context.peek(wanted.keys[i]);
-    const std::optional<StreamId> first = after[i].next();
-    if (record == nullptr || !first) continue;
-    std::vector<Reply> entries;
-    for_entries(stream::of(record->value), *first, StreamId::most(), true, wanted.count,
-                [&](const StreamId& id, std::string_view fields) {
-                  context.step();
-                  add_element(context.turns, entries, entry_reply(id, fields));
-                });
-    if (entries.empty()) continue;
-    found.push_back(Reply::bulk(std::string(wanted.keys[i])));
-    found.push_back(Reply::array(std::move(entries)));
-    if (!limit.add(bytes_of(found.back(), context.turns)))
-      return Reply::error(std::string(errors::kReplyOverLimit));
-  }
-  return found.empty() ? Reply::nil_array() : Reply::pair_map(std::move(found));
+  return reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    return entries_after(pass, wanted, after, trial);
+  });
 }
 
 }  // namespace synchrodb::commands
