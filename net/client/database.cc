@@ -282,6 +282,8 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
   call->reason = answer.reason;
   call->maybe_executed |= call->writes && answer.kind == Answer::Kind::kUnknown;
   if (answer.reason == Reason::kUpgrading) return give_up(*call);  // an upgrade outlasts a call
+  // So does a full cluster. Only a write of unknown fate is worth asking about again.
+  if (answer.why.starts_with("OOM ") && !call->maybe_executed) return give_up(*call);
   // It may be cut off, or removed: another node may know a leader.
   if (nodes.size() > 1) link.give_up(connection);
   return again<A>(kj::mv(call));

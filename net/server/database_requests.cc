@@ -245,7 +245,7 @@ bool write_results(const Request& request, const Reply& reply,
   if (bytes_of(reply) > kMaxAnswerBytes) {
     auto refusal = out.initOutcome().initNotExecuted();
     refusal.setReason(wire::Refusal::Reason::INVALID);
-    refusal.setWhy("the answer has more than 64 MiB: ask for less at once");
+    refusal.setWhy(kAnswerTooLarge);
     return true;
   }
   ReplyWalk walk(reply);

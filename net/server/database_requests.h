@@ -19,6 +19,8 @@ inline constexpr std::size_t kMaxCallBytes = std::size_t{8} << 20;
 inline constexpr std::size_t kMaxTransactionSize = 1024;
 inline constexpr std::size_t kMaxElements = 10'000;
 inline constexpr std::size_t kMaxAnswerBytes = std::size_t{64} << 20;
+inline constexpr const char* kAnswerTooLarge =
+    "the answer has more than 64 MiB: ask for less at once";
 inline constexpr std::uint32_t kMaxScanKeys = 10'000;
 inline constexpr std::uint32_t kDefaultScanKeys = 1'000;
 

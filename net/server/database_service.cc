@@ -72,6 +72,18 @@ LogPosition completed_position(const DatabaseParts& parts) {
   return position;
 }
 
+bool is_too_large(const Reply& reply) {
+  return reply.is_error() &&
+         (reply.text() == errors::kReplyTooLarge || reply.text() == errors::kReplyOverLimit);
+}
+
+// Whether a transaction that was executed lacks some of its replies.
+bool is_cut_short(const Reply& reply) {
+  return reply.has_elements() && std::ranges::any_of(reply.elements(), [](const Reply& one) {
+           return one.is_error() && one.text() == errors::kReplyLeftOut;
+         });
+}
+
 // The database as one client sees it.
 class DatabaseService final : public wire::Database::Server {
  public:
@@ -248,8 +260,11 @@ kj::Promise<void> DatabaseService::read_call(Context context, Result<Request> re
     if constexpr (kScans) begins_scan = context.getParams().getCursor() == 0;
     context.releaseParams();
     LogPosition position;
-    const Outcome outcome =
+    Outcome outcome =
         begins_scan ? begin_scan(request, level, position) : execute_reads(request, level);
+    if (std::is_same_v<Context, ReadContext> && is_too_large(outcome.reply)) {
+      outcome.reply = Reply::error(kAnswerTooLarge);
+    }
     auto results = context.getResults();
     if (!judge(outcome, results.initOutcome())) return;
     tell_route(request, results.getOutcome());
@@ -278,11 +293,16 @@ kj::Promise<void> DatabaseService::write_call(Context context, Result<Request> r
   return admit(
       context, [this, context, request = std::move(request).value(), write_reply]() mutable {
         context.releaseParams();
+        const bool named = static_cast<bool>(request.session);
         const Outcome outcome = write(request);
         auto results = context.getResults();
         if (!judge(outcome, results.initOutcome())) return;
         tell_route(request, results.getOutcome());
-        KJ_REQUIRE(write_reply(request, outcome.reply, results), "the answer was not understood");
+        if (write_reply(request, outcome.reply, results)) return;
+        // Repeating it would get the same reply for ever: that of the session's latest write.
+        KJ_REQUIRE(named && !is_cut_short(outcome.reply), "the answer was not understood");
+        refuse(context.initResults().initOutcome(), Reason::INVALID,
+               "the session has used this sequence number for another write: take the next one");
       });
 }
 
