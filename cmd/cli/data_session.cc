@@ -52,6 +52,7 @@ void DataSession::disconnect() {
 
 Result<> DataSession::connect() {
   disconnect();
+  context_.io.waitScope.poll();  // KJ's clock has stood still at the prompt
   try {
     connection_.emplace(context_.dialer.connect(where_).wait(context_.io.waitScope));
   } catch (const kj::Exception& exception) {

@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
     complain(dialer.error().message);
     return kExitUsage;
   }
+  dialer.value()->resolver().on_trouble = [](const std::string& what) { complain(what); };
   const Context context{options, io, *dialer.value()};
   if (!options.words.empty()) return run_once(context);
   if (::isatty(STDIN_FILENO) != 0) return run_interactive(context);

@@ -87,29 +87,31 @@ Result<> Dialer::prepare_tls() {
 }
 
 kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect(const Destination& destination) {
-  const std::string address = destination.text();
-  auto connected = io_.provider->getNetwork()
-                       .parseAddress(as_kj_string(address), destination.port)
-                       .then([](kj::Own<kj::NetworkAddress> parsed) {
-                         auto stream = parsed->connect();
-                         return stream.attach(kj::mv(parsed));
-                       });
-  if (tls_ != nullptr) {
-    const std::string& name = options_.server_name;
-    connected = connected.then(
-        [this, host = name.empty() ? destination.host : name](kj::Own<kj::AsyncIoStream> stream) {
-          return tls_->now()
-              .wrapClient(kj::mv(stream), as_kj_string(host))
-              .then([](kj::Own<kj::AsyncIoStream> secured) {
-                return ends_with_notice(kj::mv(secured));
-              });
-        });
-  }
-  return timer()
-      .timeoutAfter(options_.timeout, kj::mv(connected))
+  return resolver_->resolve(destination.text())
+      .then([this, host = destination.host](Resolver::Address address) {
+        return timer().timeoutAfter(options_.timeout, connect_to(kj::mv(address), host));
+      })
       .catch_([this](kj::Exception&& exception) -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
         return no_connection(exception, options_.names);
       });
+}
+
+kj::Promise<void> Dialer::look_up(const Destination& destination) {
+  return resolver_->resolve(destination.text())
+      .then([](Resolver::Address) {}, [](kj::Exception&&) {});
+}
+
+kj::Promise<kj::Own<kj::AsyncIoStream>> Dialer::connect_to(Resolver::Address address,
+                                                           const std::string& host) {
+  auto connected = address->connect();
+  connected = connected.attach(kj::mv(address));
+  if (tls_ == nullptr) return connected;
+  return connected.then([this, name = options_.server_name.empty() ? host : options_.server_name](
+                            kj::Own<kj::AsyncIoStream> stream) {
+    return tls_->now()
+        .wrapClient(kj::mv(stream), as_kj_string(name))
+        .then([](kj::Own<kj::AsyncIoStream> secured) { return ends_with_notice(kj::mv(secured)); });
+  });
 }
 
 Error error_of(const kj::Exception& exception) {

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "engine/env/result.h"
+#include "net/peer/resolver.h"
 #include "net/tls/renewable_tls.h"
 
 namespace synchrodb::net {
@@ -51,21 +52,30 @@ class Dialer {
   // Reads the certificates. `io` must outlive the dialer and all that it connected.
   static Result<std::unique_ptr<Dialer>> make(kj::AsyncIoContext& io, DialOptions options);
 
-  // A connection, or an exception (see error_of) when there is none within the timeout. The dialer
-  // must outlive the promise.
+  // A connection, or an exception (see error_of) when there is none within the timeout, which
+  // begins once the host's name is resolved. The dialer must outlive the promise.
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(const Destination& destination);
+
+  // Ends when connect() would not wait for the host's name, or would fail at it: for callers whose
+  // own timeout is to begin then. Never rejected.
+  kj::Promise<void> look_up(const Destination& destination);
 
   // Reads the certificates again, for connections from now on. After an error they are as before.
   Result<> renew() { return prepare_tls(); }
 
+  Resolver& resolver() { return *resolver_; }
   kj::Timer& timer() { return io_.provider->getTimer(); }
 
  private:
-  Dialer(kj::AsyncIoContext& io, DialOptions options) : io_(io), options_(std::move(options)) {}
+  Dialer(kj::AsyncIoContext& io, DialOptions options)
+      : io_(io), options_(std::move(options)), resolver_(std::make_unique<Resolver>(io)) {}
   Result<> prepare_tls();
+  kj::Promise<kj::Own<kj::AsyncIoStream>> connect_to(Resolver::Address address,
+                                                     const std::string& host);
 
   kj::AsyncIoContext& io_;
   DialOptions options_;
+  std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<RenewableTls> tls_;  // null without TLS
 };
 

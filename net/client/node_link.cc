@@ -90,10 +90,20 @@ kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::log_in(const Destination& n
       return kj::mv(connection);
     });
   });
-  return dialer_.timer().timeoutAfter(patience_, kj::mv(login));
+  return dialer_.timer()
+      .timeoutAfter(patience_, kj::mv(login))
+      .catch_([this,
+               address = node.text()](kj::Exception&& failure) -> kj::Promise<kj::Own<Connection>> {
+        const bool timed_out = failure.getType() == kj::Exception::Type::OVERLOADED;
+        if (!timed_out || !dialer_.resolver().is_pending(address)) return kj::mv(failure);
+        return kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
+                             kj::str("the DNS lookup of ", address.c_str(), " is slow"));
+      });
 }
 
 kj::Promise<void> NodeLink::connect() {
+  // Slow lookups then take their time together, not one after the other.
+  for (const Destination& node : nodes_) dialer_.resolver().prefetch(node.text());
   return log_in(nodes_[turn_ % nodes_.size()])
       .then(
           [this](kj::Own<Connection> connection) {

@@ -1,6 +1,9 @@
 #include "net/peer/peer_dialer.h"
 
+#include <utility>
+
 #include "net/config/host_port.h"
+#include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/peer/peer_socket.h"
 #include "net/tls/ending_stream.h"
@@ -22,18 +25,22 @@ constexpr auto kAdviseOnNames = [](kj::Exception&& exception) -> kj::Own<kj::Asy
 
 }  // namespace
 
+PeerDialer::PeerDialer(Loop& loop, RenewableTls* tls, std::string name)
+    : loop_(loop), tls_(tls), name_(std::move(name)), resolver_(loop.io()) {
+  resolver_.on_trouble = [](const std::string& what) {
+    log_event(LogLevel::kWarning, "peer", what);
+  };
+}
+
 kj::Own<kj::AsyncIoStream> PeerDialer::dial(const std::string& address, Duration patience) const {
   return secure(connect(address, patience), address, patience);
 }
 
 kj::Own<kj::AsyncIoStream> PeerDialer::connect(const std::string& address,
                                                Duration patience) const {
-  kj::Timer& timer = loop_.timer();
-  const auto limit = patience.ns * kj::NANOSECONDS;
-  kj::Network& network = loop_.io().provider->getNetwork();
-  auto host =
-      loop_.await(timer.timeoutAfter(limit, network.parseAddress(kj::StringPtr(address.c_str()))));
-  auto stream = loop_.await(timer.timeoutAfter(limit, host->connect()));
+  Resolver::Address host = loop_.await(resolver_.resolve(address));
+  auto stream =
+      loop_.await(loop_.timer().timeoutAfter(patience.ns * kj::NANOSECONDS, host->connect()));
   set_up_peer_socket(*stream);
   return stream;
 }

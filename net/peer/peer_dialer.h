@@ -6,6 +6,7 @@
 #include <string>
 
 #include "net/loop/loop.h"
+#include "net/peer/resolver.h"
 #include "net/tls/renewable_tls.h"
 
 namespace synchrodb::net {
@@ -14,10 +15,10 @@ class PeerDialer {
  public:
   // All outlive the dialer. `tls`: null, or the RPC ports of the cluster speak TLS, and
   // certificates must name `name`, or the host of the address where that is empty.
-  PeerDialer(Loop& loop, RenewableTls* tls, std::string name)
-      : loop_(loop), tls_(tls), name_(std::move(name)) {}
+  PeerDialer(Loop& loop, RenewableTls* tls, std::string name);
 
-  // A connection to "host:port"; kj::Exception if there is none within `patience`. Parks.
+  // A connection to "host:port"; kj::Exception if there is none within `patience`, which
+  // begins once the host's name is resolved. Parks.
   kj::Own<kj::AsyncIoStream> dial(const std::string& address, Duration patience) const;
   // The same in two steps, for whoever tells an address where nobody listens from one where
   // somebody does and says nothing.
@@ -29,6 +30,7 @@ class PeerDialer {
   Loop& loop_;
   RenewableTls* tls_;
   std::string name_;
+  mutable Resolver resolver_;  // a cache
 };
 
 }  // namespace synchrodb::net

@@ -6,19 +6,21 @@
 #include <string>
 
 #include "net/config/host_port.h"
+#include "net/log/log.h"
+#include "net/peer/resolver.h"
 
 namespace synchrodb::net {
 namespace {
-
-constexpr kj::Duration kResolveTimeout = 2 * kj::SECONDS;
 
 // Every "address:port" that a name stands for; none where it is unknown.
 std::set<std::string> resolve(Loop& loop, const std::string& address) {
   std::set<std::string> all;
   try {
-    auto parsed = loop.io().provider->getNetwork().parseAddress(kj::StringPtr(address.c_str()));
-    const kj::String text =
-        loop.await(loop.timer().timeoutAfter(kResolveTimeout, kj::mv(parsed)))->toString();
+    Resolver resolver(loop.io());
+    resolver.on_trouble = [](const std::string& what) {
+      log_event(LogLevel::kWarning, "bootstrap", what);
+    };
+    const kj::String text = loop.await(resolver.resolve(address))->toString();
     std::istringstream parts(text.cStr());
     for (std::string part; std::getline(parts, part, ',');) all.insert(part);
   } catch (const kj::Exception&) {

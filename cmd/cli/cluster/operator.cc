@@ -25,6 +25,7 @@ Result<Operator::Client*> Operator::node() {
                                           " + 10000 is not a port: give --rpc-port"};
   }
   try {
+    context_.dialer.look_up(rpc).wait(context_.io.waitScope);
     client_ = context_.dialer.timer()
                   .timeoutAfter(context_.options.dial.timeout,
                                 Client::connect(context_.dialer, rpc, context_.options.password))

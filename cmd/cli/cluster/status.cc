@@ -34,8 +34,10 @@ kj::Promise<Row> ask_member(const Context& context, Member member) {
                       auto answer = client->status();
                       return answer.attach(kj::mv(client));
                     });
-  return context.dialer.timer()
-      .timeoutAfter(context.options.dial.timeout, kj::mv(status))
+  return context.dialer.look_up(rpc.value())
+      .then([&context, status = kj::mv(status)]() mutable {
+        return context.dialer.timer().timeoutAfter(context.options.dial.timeout, kj::mv(status));
+      })
       .then(
           [row](NodeStatus&& answer) mutable {
             if (answer.node != row.member.node) {
