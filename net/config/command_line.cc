@@ -10,6 +10,7 @@
 
 #include "net/config/option_documents.h"
 #include "net/config/option_table.h"
+#include "net/config/service_variables.h"
 #include "net/config/toml_file.h"
 #include "net/config/validate.h"
 
@@ -91,10 +92,8 @@ Result<> apply_variables(std::map<std::string, std::string> variables, Invocatio
   for (const OptionSpec& spec : option_table()) {
     const auto found = variables.extract(environment_name(spec));
     if (!found) continue;
-    // Kubernetes gives every pod such a variable for a service that is called synchrodb.
-    if (spec.name == "port" && found.mapped().starts_with("tcp://")) {
-      invocation.notes.push_back("environment variable " + found.key() +
-                                 " describes a service (tcp://), and is ignored");
+    if (std::optional<std::string> note = note_on_service_variable(found.key(), found.mapped())) {
+      invocation.notes.push_back(*std::move(note));
       continue;
     }
     if (Result<> set = set_option(invocation.options, spec, found.mapped()); !set) {

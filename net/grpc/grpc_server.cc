@@ -88,6 +88,7 @@ int GrpcServer::run() {
     complain("synchrodb-grpc", opened.error().message);
     return 1;
   }
+  for (const std::string& note : options_.notes) log_event(LogLevel::kWarning, "options", note);
   gpr_set_log_function(log_for_grpc);
   loop_.run([this] { main_fiber(); });
   log_event(LogLevel::kInfo, "server", "stopped");
@@ -106,6 +107,9 @@ void GrpcServer::main_fiber() {
   Result<std::unique_ptr<Dialer>> dialer = Dialer::make(loop_.io(), options_.dial);
   if (!dialer) return fail(dialer.error().message);
   dialer_ = std::move(dialer).value();
+  dialer_->resolver().on_trouble = [](const std::string& what) {
+    log_event(LogLevel::kWarning, "cluster", what);
+  };
   loop_.spawn("certificates", [this] { renew_certificates(); });
   database_ = std::make_unique<Database>(*dialer_, options_.nodes, database_options(options_));
   rpc_ = std::make_unique<DatabaseRpc>(poller_, *database_, loop_.timer(),

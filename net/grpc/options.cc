@@ -3,10 +3,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cctype>
-#include <cstdio>
-#include <memory>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 
 #include "engine/version.h"
+#include "net/config/service_variables.h"
 #include "net/log/terminal.h"
 
 namespace synchrodb::net {
@@ -20,18 +22,7 @@ struct Flags {
   std::uint64_t call_timeout_ms = 10'000;
   std::string loglevel = "info";
   std::string log_format = "text";
-};
-
-// The footer names the environment's variables once, for all options.
-class Manual : public CLI::Formatter {
- public:
-  std::string make_option_opts(const CLI::Option* option) const override {
-    std::string text = CLI::Formatter::make_option_opts(option);
-    const std::size_t environment = text.find(" (Env:");
-    return environment == std::string::npos
-               ? text
-               : text.erase(environment, text.find(')', environment) + 1 - environment);
-  }
+  std::string config;
 };
 
 void add_doors(CLI::App& app, GrpcOptions& options, Flags& flags) {
@@ -128,13 +119,38 @@ void add_log(CLI::App& app, GrpcOptions& options, Flags& flags) {
 }
 
 // --max-calls is SYNCHRODB_GRPC_MAX_CALLS, too.
-void name_variables(CLI::App& app) {
+std::string variable_of(const CLI::Option& option) {
+  std::string name = "SYNCHRODB_GRPC_" + option.get_lnames().front();
+  for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
+  return name;
+}
+
+// For the options that no flag has set. CLI11 itself would rank the file above the environment.
+void apply_environment(CLI::App& app, std::vector<std::string>& notes) {
   for (CLI::Option* option : app.get_options()) {
-    if (option->get_lnames().empty() || !option->get_configurable()) continue;
-    std::string name = "SYNCHRODB_GRPC_" + option->get_lnames().front();
-    for (char& c : name) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
-    option->envname(name);
+    if (option->count() > 0 || option == app.get_help_ptr() || option == app.get_version_ptr())
+      continue;
+    const std::string name = variable_of(*option);
+    const char* value = std::getenv(name.c_str());
+    if (value == nullptr || *value == '\0') continue;
+    if (std::optional<std::string> note = note_on_service_variable(name, value)) {
+      notes.push_back(*std::move(note));
+      continue;
+    }
+    try {
+      option->add_result(value)->run_callback();
+    } catch (const CLI::ParseError& error) {
+      throw CLI::ValidationError("environment variable " + name, error.what());
+    }
   }
+}
+
+// For the options that are still not set.
+void apply_file(CLI::App& app, const std::string& path) {
+  std::ifstream file(path);
+  std::error_code ignored;
+  if (!file || std::filesystem::is_directory(path, ignored)) throw CLI::FileError::Missing(path);
+  app.parse_from_stream(file);
 }
 
 Result<> complete(GrpcOptions& options, const Flags& flags) {
@@ -175,7 +191,6 @@ std::variant<GrpcOptions, int> parse_grpc_options(int argc, char** argv) {
       "Serves a SynchroDB cluster's keys to gRPC clients.\n"
       "It keeps nothing itself: any number may run, behind any balancer.\n",
       "synchrodb-grpc"};
-  app.formatter(std::make_shared<Manual>());
   app.get_formatter()->column_width(40);
   app.footer(
       "\nEach option can also be set by the environment (SYNCHRODB_GRPC_MAX_CALLS for "
@@ -185,18 +200,19 @@ std::variant<GrpcOptions, int> parse_grpc_options(int argc, char** argv) {
       "the\nfile.");
   app.set_help_flag("--help", "this");
   app.set_version_flag("--version", std::string("synchrodb-grpc ") + kVersion);
-  app.set_config("--config", "", "a TOML file")->envname("SYNCHRODB_GRPC_CONFIG");
+  app.add_option("--config", flags.config, "a TOML file")->configurable(false);
   app.allow_config_extras(CLI::config_extras_mode::error);
   add_doors(app, options, flags);
   add_security(app, options);
   add_limits(app, options, flags);
   add_log(app, options, flags);
-  name_variables(app);
   app.failure_message([](const CLI::App* at, const CLI::Error& error) {
     return without_controls(CLI::FailureMessage::simple(at, error));
   });
   try {
     app.parse(argc, argv);
+    apply_environment(app, options.notes);
+    if (!flags.config.empty()) apply_file(app, flags.config);
   } catch (const CLI::ParseError& error) {
     const bool helped = app.exit(error) == 0;
     const int printed = print_out("synchrodb-grpc", "");

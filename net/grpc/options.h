@@ -34,6 +34,8 @@ struct GrpcOptions {
   LogLevel loglevel = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kText;
   std::string logfile;  // empty: standard error
+
+  std::vector<std::string> notes;  // for the log: variables that were ignored
 };
 
 // From flags, environment and file. An exit code: the program has said what there was to say.

@@ -310,6 +310,14 @@ TEST(CommandLine, UnknownVariablesAreMentioned) {
   EXPECT_THAT(in_kubernetes.notes, ElementsAre(HasSubstr("SYNCHRODB_PORT describes a service")));
 }
 
+TEST(CommandLine, NoPortIsTakenFromAServiceOfKubernetes) {
+  for (const OptionSpec& spec : option_table()) {
+    if (!spec.name.ends_with("port")) continue;
+    EXPECT_EQ(options_of({}, {environment_name(spec) + "=tcp://10.0.0.1:80"}), ServerOptions{});
+  }
+  EXPECT_EQ(options_of({}, {"SYNCHRODB_REQUIREPASS=tcp://x"}).security.requirepass, "tcp://x");
+}
+
 TEST(CommandLine, PrintsInsteadOfStarting) {
   EXPECT_EQ(invoke({"--help"}).value().print, help_text());
   EXPECT_EQ(invoke({"-h"}).value().print, help_text());
