@@ -9,6 +9,7 @@
 #include "engine/kv/errors.h"
 #include "engine/kv/shards/shard_state.h"
 #include "net/loop/refusal.h"
+#include "net/server/move_memory.h"
 
 namespace synchrodb::net {
 namespace {
@@ -141,6 +142,9 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
     plan.assignments.push_back({move.slots, move.target});
   }
   if (wish.rebalance) plan.assignments = spread_evenly(shards.map, plan.groups);
+  Result<std::vector<Assignment>> steps = fit_to_memory(parts, std::move(plan.assignments));
+  if (!steps) refuse(steps.error().message + ": nothing was changed");
+  plan.assignments = std::move(steps).value();
   return plan;
 }
 
@@ -223,6 +227,7 @@ Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node)
   }
   if (!target) return Error{ErrorCode::kInvalid, "Target node is not a master"};
   const ShardPlan plan{0, {}, {{{slot, slot}, target}}};
+  if (const auto steps = fit_to_memory(parts, plan.assignments); !steps) return steps.error();
   if (Result<> asked =
           ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
       !asked) {

@@ -21,7 +21,8 @@ std::uint32_t slots_to_move(const ShardState& first);
 
 // Refuses what is out of bounds.
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params);
-// What must happen for it, by what this node has applied of the first group.
+// What must happen for it, by what this node has applied of the first group, in steps that
+// fit its `maxmemory`. Parks.
 ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish);
 // A step of the first group's directory. Parks. The error tells whether it may have taken effect.
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step);
