@@ -6,6 +6,7 @@
 #include "engine/kv/shards/shard_state.h"
 #include "engine/replica/successor.h"
 #include "net/log/log.h"
+#include "net/server/move_memory.h"
 #include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
@@ -14,6 +15,8 @@ namespace {
 constexpr Duration kHandOverPatience = seconds(3);
 // An operator's moves, and those of `redis-cli --cluster reshard`, have shorter pauses.
 constexpr int kUnevenSeconds = 5;
+// Finding out that the moves do not fit takes a pass over their keys.
+constexpr Duration kAfterUnfitRebalance = seconds(60);
 
 Result<> ask_for_plan(const ServerParts& parts, const ShardPlan& plan) {
   return ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
@@ -102,7 +105,13 @@ void keep_slots_even(const ServerParts& parts) {
     at_rest = moved || shards.directory.move ? 0 : at_rest + 1;
     if (at_rest < kUnevenSeconds) continue;
     at_rest = 0;
-    const ShardPlan plan{0, {}, spread_evenly(shards.map, shards.directory.groups())};
+    const auto steps = fit_to_memory(parts, spread_evenly(shards.map, shards.directory.groups()));
+    if (!steps) {
+      log_event(LogLevel::kWarning, "shards", "cannot rebalance", {{"why", steps.error().message}});
+      sleep_until(parts.loop, monotonic_now() + kAfterUnfitRebalance);
+      continue;
+    }
+    const ShardPlan plan{0, {}, steps.value()};
     if (!plan.assignments.empty() && ask_for_plan(parts, plan)) {
       log_event(LogLevel::kInfo, "shards", "rebalancing: the groups' slots are uneven");
     }

@@ -34,6 +34,7 @@
 #include "net/server/link_failures.h"
 #include "net/server/listeners.h"
 #include "net/server/metrics.h"
+#include "net/server/move_memory.h"
 #include "net/server/node_service.h"
 #include "net/server/redirect.h"
 #include "net/server/rpc_server.h"
@@ -234,6 +235,7 @@ void Server::main_fiber() {
   loop_.spawn("health", [this] { health_->watch(); });
   loop_.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
   loop_.spawn("rebalance", [this] { keep_slots_even(*parts_); });
+  loop_.spawn("move memory", [this] { share_out_memory_during_moves(*parts_); });
   transport_->learn(membership_.book.all());
   serve_at_doors();
   if (membership_.settled) {
