@@ -155,11 +155,14 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
 endif()
 
 # The real server, and those who mean it no good or have no manners. They mostly wait.
-foreach(side clients limits large peers tls certificates disks quiet)
+foreach(side clients limits large peers tls certificates disks quiet memory names)
   python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
               $<TARGET_FILE:synchrodb-cli>)
   label(edge edge.${side})
 endforeach()
+add_library(name_server MODULE edge/name_server.cc)
+target_compile_features(name_server PRIVATE cxx_std_20)
+environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
 
 # Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
 # Driven by the Python package.

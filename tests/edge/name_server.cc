@@ -1,0 +1,31 @@
+// A name server for tests, by LD_PRELOAD. It knows the names that end in ".test", and asks nobody.
+// The file $NAME_SERVER says how it answers: "MILLISECONDS ADDRESS", where the address may also be
+// "down" or "unknown".
+#include <dlfcn.h>
+#include <netdb.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <fstream>
+#include <string>
+#include <string_view>
+#include <thread>
+
+extern "C" int look_up(const char* name, const char* service, const addrinfo* hints,
+                       addrinfo** found) __asm__("getaddrinfo")
+    __attribute__((visibility("default")));
+
+int look_up(const char* name, const char* service, const addrinfo* hints, addrinfo** found) {
+  const auto real = reinterpret_cast<decltype(&look_up)>(dlsym(RTLD_NEXT, "getaddrinfo"));
+  const char* const file = std::getenv("NAME_SERVER");
+  if (file == nullptr || name == nullptr || !std::string_view(name).ends_with(".test")) {
+    return real(name, service, hints, found);
+  }
+  int delay_ms = 0;
+  std::string answer = "down";
+  std::ifstream(file) >> delay_ms >> answer;
+  std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
+  if (answer == "down") return EAI_AGAIN;
+  if (answer == "unknown") return EAI_NONAME;
+  return real(answer.c_str(), service, hints, found);
+}
