@@ -1,6 +1,5 @@
 #include "cmd/sim/check_command.h"
 
-#include <charconv>
 #include <memory>
 #include <new>
 #include <nlohmann/json.hpp>
@@ -13,48 +12,22 @@
 #include "cmd/sim/check_input.h"
 #include "cmd/sim/check_object_command.h"
 #include "cmd/sim/check_transactions_command.h"
-#include "sim/check/check.h"
-#include "sim/check/guess.h"
 #include "sim/check/plural.h"
-#include "sim/check/read.h"
 #include "sim/check/write.h"
 
 namespace synchrodb::sim {
 namespace {
 
-// "nil", an integer, or a string (quotes around it are optional).
-check::Value parse_initial(std::string word, check::History& history) {
-  if (word == "nil" || word == "null" || word == "absent") return check::Value::absent();
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-  if (!word.empty() && error == std::errc() && end == word.data() + word.size()) {
-    return check::Value::integer(number);
-  }
-  if (word.size() >= 2 && word.front() == '"' && word.back() == '"') {
-    word = word.substr(1, word.size() - 2);
-  }
-  return history.text(word);
-}
-
-check::Value initial_or_default(const check::Options& options) {
-  if (options.initial) return *options.initial;
-  const bool zero =
-      options.dialect == check::Dialect::kKnossos && options.model != check::Model::kKeyValue;
-  return zero ? check::Value::integer(0) : check::Value::absent();
-}
-
-nlohmann::ordered_json to_json(const CheckArguments& arguments, const check::ReadResult& read,
-                               const check::Options& options, const check::Judgement& judgement) {
-  const check::History& history = read.history;
+nlohmann::ordered_json to_json(const CheckArguments& arguments, const check::Judged& judged,
+                               const check::JudgedKeys& keys) {
+  const auto& [history, options, judgement] = keys;
   const std::size_t failed =
       history.count(check::Outcome::kFail) + history.count(check::Outcome::kRefused);
-  nlohmann::ordered_json out = {
-      {"history", arguments.path},
+  nlohmann::ordered_json out = json_head(arguments, judged);
+  out.update(nlohmann::ordered_json{
       {"verdict", check::name(judgement.verdict)},
       {"model", check::name(options.model)},
       {"dialect", check::name(options.dialect)},
-      {"format", check::name(read.format)},
-      {"notes", read.notes},
       {"operations",
        {{"ok", history.count(check::Outcome::kOk)},
         {"fail", failed},
@@ -62,9 +35,9 @@ nlohmann::ordered_json to_json(const CheckArguments& arguments, const check::Rea
       {"keys", judgement.keys},
       {"algorithm", check::name(judgement.algorithm)},
       {"steps", judgement.steps},
-  };
+  });
   if (options.model != check::Model::kMutex) {
-    out["initial"] = check::to_edn(history, initial_or_default(options));
+    out["initial"] = check::to_edn(history, *options.initial);
   }
   if (judgement.key) {
     const bool named = *judgement.key != check::kOnlyKey;
@@ -82,20 +55,23 @@ nlohmann::ordered_json to_json(const CheckArguments& arguments, const check::Rea
   return out;
 }
 
-std::string to_text(const check::ReadResult& read, const check::Options& options,
-                    const check::Judgement& judgement) {
-  const check::History& history = read.history;
+std::string to_text(const check::Judged& judged, const check::JudgedKeys& keys) {
+  const auto& [history, options, judgement] = keys;
   std::ostringstream out;
   out << "  " << check::plural(history.size(), "operation") << " on "
-      << check::plural(judgement.keys, "key") << ", " << check::name(read.format) << "; model "
+      << check::plural(judgement.keys, "key") << ", " << check::name(judged.format) << "; model "
       << check::name(options.model) << ", dialect " << check::name(options.dialect);
   if (options.model != check::Model::kMutex) {
-    out << ", initially " << check::to_edn(history, initial_or_default(options));
+    out << ", initially " << check::to_edn(history, *options.initial);
   }
   out << "\n"
-      << notes_of(read) << "  decided by " << check::name(judgement.algorithm) << " in "
+      << notes_of(judged) << "  decided by " << check::name(judgement.algorithm) << " in "
       << check::plural(judgement.steps, "step") << "\n";
-  if (!judgement.exhausted.empty()) out << "  exhausted: " << judgement.exhausted << "\n";
+  // Without a key no search gave up.
+  if (!judgement.exhausted.empty()) {
+    out << (judgement.key ? "  exhausted: " : "  ") << judgement.exhausted << "\n"
+        << advice_of(judged);
+  }
   if (judgement.key && *judgement.key != check::kOnlyKey) {
     out << "  key " << check::to_edn(history, history.key_name(*judgement.key)) << "\n";
   }
@@ -111,49 +87,21 @@ std::string to_text(const check::ReadResult& read, const check::Options& options
   return std::move(out).str();
 }
 
-// Registers, mutexes and keys.
-int check_linearizable(const CheckArguments& arguments, std::string bytes) {
-  if (arguments.dialect == "elle") {
-    return refuse_input(arguments.path, "the dialect elle is one of transactions (see --model)");
-  }
-  check::ReadResult read = check::read_history(bytes, arguments.reading());
-  bytes = {};
-  if (!read.error.empty()) return refuse_events(arguments, read);
-  if (read.history.empty()) return refuse_input(arguments.path, "the history has no operations");
-  check::Options options;
-  options.model = arguments.model == "auto" ? *read.model : *check::parse_model(arguments.model);
-  options.dialect =
-      arguments.dialect == "auto" ? *read.dialect : *check::parse_dialect(arguments.dialect);
-  options.initial = read.initial;
-  if (arguments.initial_option->count() > 0) {
-    options.initial = parse_initial(arguments.initial, read.history);
-  }
-  options.limits.steps = arguments.steps;
-  options.limits.memory_bytes = arguments.memory_mib << 20;
-  const std::string error = check::unsupported(read.history, options.model);
-  if (!error.empty()) return refuse_input(arguments.path, error + " (see --model)");
-  const check::Judgement judgement = check::check(read.history, options);
-  if (arguments.json) {
-    return print_verdict(judgement.verdict, to_json(arguments, read, options, judgement));
-  }
-  return print_verdict(arguments, judgement.verdict, to_text(read, options, judgement));
-}
-
-int judge(CheckArguments arguments) {
+int judge(const CheckArguments& arguments) {
   std::optional<std::string> bytes = read_input(arguments.path);
   if (!bytes) return kExitBadInput;
-  if (arguments.model == "auto") {
-    const std::string_view guess = check::guess_model(*bytes, arguments.reading().format);
-    if (!guess.empty()) arguments.model = guess;
+  const check::Judged judged = check::judge(std::move(*bytes), arguments.request());
+  if (!judged.error.empty()) return refuse_history(arguments, judged);
+  if (const auto* found = std::get_if<check::JudgedTransactions>(&judged.found)) {
+    return print_transactions(arguments, judged, *found);
   }
-  if (arguments.negative_balances && arguments.model != "bank") {
-    return refuse_input(arguments.path, "only a bank has balances (see --negative-balances)");
+  if (const auto* found = std::get_if<check::JudgedObject>(&judged.found)) {
+    return print_object(arguments, judged, *found);
   }
-  if (is_transaction_model(arguments.model)) {
-    return check_transactions_history(arguments, std::move(*bytes));
-  }
-  if (is_object_model(arguments.model)) return check_object_history(arguments, std::move(*bytes));
-  return check_linearizable(arguments, std::move(*bytes));
+  const auto& keys = std::get<check::JudgedKeys>(judged.found);
+  if (arguments.json)
+    return print_verdict(keys.judgement.verdict, to_json(arguments, judged, keys));
+  return print_verdict(arguments, keys.judgement.verdict, to_text(judged, keys));
 }
 
 int run(const CheckArguments& arguments) {
@@ -187,22 +135,26 @@ void add_check_command(CLI::App& app, int& exit_code) {
       ->add_option(
           "--consistency", arguments->consistency,
           "Of transactions: the consistency model that is promised, from weak to strong: " +
-              consistency_models())
+              check::consistency_models())
       ->capture_default_str();
   command
       ->add_option("--dialect", arguments->dialect,
                    "knossos: failed operations are dropped, a nil read constrains nothing, the "
                    "register starts at 0; jepsen-log: a failed cas saw another value, a nil read "
-                   "saw none, the register starts absent (auto: by the label; EDN of registers "
-                   "is knossos, everything else jepsen-log). Of transactions, elle: a "
+                   "saw none, the register starts absent (auto: by the label, else by the "
+                   "errors of failed operations; unknown where it matters and they do not tell). "
+                   "Of transactions, elle: a "
                    "value that nobody wrote says nothing, and registers go through their values in "
                    "any order")
       ->check(CLI::IsMember({"auto", "knossos", "jepsen-log", "elle"}))
       ->capture_default_str();
-  arguments->initial_option = command->add_option(
-      "--initial", arguments->initial,
-      "Value before the first operation: nil, an integer or a string (default: the dialect's)");
-  command->add_option("--format", arguments->format, "How the file is written")
+  arguments->initial_option =
+      command->add_option("--initial", arguments->initial,
+                          "Value before the first operation: nil, an integer or a string (default: "
+                          "the label's or the dialect's, else inferred from the operations)");
+  command
+      ->add_option("--format", arguments->format,
+                   "How the file is written (jsonl: also Porcupine's rows)")
       ->check(CLI::IsMember({"auto", "edn", "jepsen-log", "jsonl"}))
       ->capture_default_str();
   command

@@ -72,8 +72,16 @@ int print_and_exit(check::Verdict verdict, const std::string& text) {
 
 }  // namespace
 
-check::ReadOptions CheckArguments::reading() const {
-  return {*check::parse_format(format), *check::parse_event_sorting(order)};
+check::JudgeRequest CheckArguments::request() const {
+  check::JudgeRequest request;
+  request.model = model;
+  request.dialect = dialect;
+  if (initial_option->count() > 0) request.initial = initial;
+  request.consistency = consistency;
+  request.negative_balances = negative_balances;
+  request.reading = {*check::parse_format(format), *check::parse_event_sorting(order)};
+  request.limits = {steps, memory_mib << 20};
+  return request;
 }
 
 std::optional<std::string> read_input(const std::string& path) {
@@ -96,9 +104,9 @@ int refuse_input(const std::string& path, const std::string& message) {
   return kExitBadInput;
 }
 
-int refuse_events(const CheckArguments& arguments, const check::EventsResult& events) {
-  std::string hint;
-  switch (events.trouble) {
+int refuse_history(const CheckArguments& arguments, const check::Judged& judged) {
+  std::string hint = judged.option.empty() ? "" : " (see --" + judged.option + ")";
+  switch (judged.trouble) {
     case check::Trouble::kText:
       break;
     case check::Trouble::kFormat:
@@ -108,15 +116,28 @@ int refuse_events(const CheckArguments& arguments, const check::EventsResult& ev
       hint = " (see --order)";
       break;
     case check::Trouble::kModel:
-      hint = " (read with the model " + arguments.model + "; see --model)";
+      hint = " (read with the model " + judged.model + "; see --model)";
       break;
   }
-  return refuse_input(arguments.path, events.error + hint);
+  return refuse_input(arguments.path, judged.error + hint);
 }
 
 std::string notes_of(const check::EventsResult& events) {
   std::string out;
   for (const std::string& note : events.notes) out += "  " + note + "\n";
+  return out;
+}
+
+std::string advice_of(const check::Judged& judged) {
+  return judged.option.empty() ? "" : "  say which with --" + judged.option + "\n";
+}
+
+nlohmann::ordered_json json_head(const CheckArguments& arguments, const check::Judged& judged) {
+  nlohmann::ordered_json out = {{"history", arguments.path},
+                                {"model", judged.model},
+                                {"format", check::name(judged.format)},
+                                {"notes", judged.notes}};
+  if (!judged.option.empty()) out["depends_on"] = "--" + judged.option;
   return out;
 }
 

@@ -9,8 +9,7 @@
 #include <string>
 
 #include "cmd/sim/exit_codes.h"
-#include "sim/check/check.h"
-#include "sim/check/events.h"
+#include "sim/check/judge/judge.h"
 
 namespace synchrodb::sim {
 
@@ -28,7 +27,7 @@ struct CheckArguments {
   bool json = false;
   CLI::Option* initial_option = nullptr;
 
-  check::ReadOptions reading() const;
+  check::JudgeRequest request() const;
 };
 
 // Of standard input for "-". Nothing if it cannot be read or cannot be a history, which is then
@@ -38,11 +37,17 @@ std::optional<std::string> read_input(const std::string& path);
 // Says on standard error what is wrong with the input at `path`; returns kExitBadInput.
 int refuse_input(const std::string& path, const std::string& message);
 
-// The same for what reading it gave, with the option that may help.
-int refuse_events(const CheckArguments& arguments, const check::EventsResult& events);
+// The same for an error of `judge`, with the option that may help.
+int refuse_history(const CheckArguments& arguments, const check::Judged& judged);
 
 // "  2 events of the nemesis skipped\n", …
 std::string notes_of(const check::EventsResult& events);
+
+// "  say which with --initial\n" where readings disagree; else empty.
+std::string advice_of(const check::Judged& judged);
+
+// The fields that the JSON of every kind begins with.
+nlohmann::ordered_json json_head(const CheckArguments& arguments, const check::Judged& judged);
 
 // Print the verdict and give the exit code: kExitOk valid, kExitViolation invalid, kExitUnknown
 // unknown; kExitBadInput if standard output did not take it.

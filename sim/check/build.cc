@@ -4,7 +4,9 @@
 #include <array>
 #include <optional>
 #include <string_view>
+#include <utility>
 
+#include "sim/check/failures.h"
 #include "sim/check/printable.h"
 
 namespace synchrodb::check {
@@ -65,6 +67,14 @@ std::string HistoryBuilder::look(const EventFields& event, const Edn& map) {
   const std::optional<Function> function = function_of(event);
   if (!function) return "unknown operation " + printable(*event.function, 40);
   key_fields_ |= key_of(map) != nullptr;
+  if (event.type == EventType::kFail) {
+    std::string words = error_words(map);
+    const FailureCause cause = cause_of(words);
+    missed_a_key_ |= cause == FailureCause::kNoSuchKey;
+    if (cause == FailureCause::kUnclear && *function != Function::kCas) {
+      other_errors_.insert(std::move(words));
+    }
+  }
   if (event.type != EventType::kInvoke) return "";
   any_ = true;
   ++invocations_;
@@ -137,15 +147,39 @@ std::string HistoryBuilder::complete(const EventFields& event, const Edn& map, F
     // A recorder that leaves out empty fields may have meant nil, 0 or "".
     if (event.value == nullptr) return "a read that succeeded needs a value; nil if there was none";
     result = to_value(history_, payload(*event.value));
+    if (leniency_.blind_nil && result.is_absent()) result = Value();
   }
   const Edn* told = map.find("result");
   if (!read && told != nullptr) result = to_value(history_, *told);
-  const Edn* error = map.find("error");
-  const bool refused =
-      event.type == EventType::kFail && error != nullptr && error->text == "refused";
-  history_.complete(operation.id, refused ? Outcome::kRefused : outcome_of(event.type), result,
-                    event.time_ns, witness_of(map));
+  const Outcome outcome = event.type == EventType::kFail ? failure_of(map, history_[operation.id])
+                                                         : outcome_of(event.type);
+  history_.complete(operation.id, outcome, result, event.time_ns, witness_of(map));
   return "";
+}
+
+Outcome HistoryBuilder::failure_of(const Edn& map, const Operation& operation) {
+  const std::string words = error_words(map);
+  if (operation.function != Function::kCas) {
+    return words == "refused" ? Outcome::kRefused : Outcome::kFail;
+  }
+  switch (cause_of(words)) {
+    case FailureCause::kNotExecuted:
+      return Outcome::kRefused;
+    case FailureCause::kMismatch:
+      return Outcome::kFail;
+    case FailureCause::kNoSuchKey:
+      // No value is another one than expected, unless none was.
+      return operation.expected.is_absent() ? Outcome::kRefused : Outcome::kFail;
+    case FailureCause::kUnclear:
+      break;
+  }
+  if (map.find("result") != nullptr) return Outcome::kFail;  // it tells what it saw
+  if (leniency_.cas == UnclearCas::kNoEffect ||
+      (leniency_.cas == UnclearCas::kInferred && other_errors_.contains(words))) {
+    return Outcome::kRefused;
+  }
+  ++unclear_failures_;
+  return Outcome::kFail;
 }
 
 }  // namespace synchrodb::check

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
 #include <string>
@@ -12,11 +13,27 @@
 
 namespace synchrodb::check {
 
+// What becomes of a compare-and-set that failed without an error that tells why (failures.h).
+enum class UnclearCas : std::uint8_t {
+  kAsRecorded,  // it failed; the dialect says what that means
+  kInferred,    // the same, unless other operations fail like it, which compare nothing: refused
+  kNoEffect,    // refused
+};
+
+// How much of what a file leaves unclear is taken to say nothing.
+struct Leniency {
+  UnclearCas cas = UnclearCas::kAsRecorded;
+  bool blind_nil = false;  // a read of nil constrains nothing
+};
+
 // Sees all events (`look`, in any order) before it takes them in order of time: whether values are
 // pairs of a key and its value only shows in all of them.
 class HistoryBuilder {
  public:
-  explicit HistoryBuilder(History* history) : history_(*history) {}
+  HistoryBuilder(History* history, Leniency leniency) : history_(*history), leniency_(leniency) {}
+
+  // For a file that says how it is to be judged.
+  void take_as_recorded() { leniency_ = {}; }
 
   // Both: empty, or what is wrong with the event.
   std::string look(const EventFields& event, const Edn& map);
@@ -24,6 +41,10 @@ class HistoryBuilder {
 
   // Whether the operations name their keys in a field of their own.
   bool has_key_fields() const { return key_fields_; }
+  // Compare-and-sets that are kept as failed though nothing says that they compared.
+  std::size_t unclear_failures() const { return unclear_failures_; }
+  // Whether an operation failed because its key did not exist.
+  bool missed_a_key() const { return missed_a_key_; }
 
  private:
   struct Open {
@@ -36,8 +57,13 @@ class HistoryBuilder {
   const Edn& payload(const Edn& value) const;
   std::string invoke(const EventFields& event, const Edn& map, Function function, std::size_t line);
   std::string complete(const EventFields& event, const Edn& map, Function function);
+  Outcome failure_of(const Edn& map, const Operation& operation);
 
   History& history_;
+  Leniency leniency_;
+  absl::flat_hash_set<std::string> other_errors_;  // unclear ones of operations other than cas
+  std::size_t unclear_failures_ = 0;
+  bool missed_a_key_ = false;
   absl::flat_hash_map<std::int32_t, Open> open_;
   std::size_t invocations_ = 0;
   bool any_ = false;

@@ -110,6 +110,17 @@ std::optional<EventTime> parse_date(std::string_view text) {
   return EventTime{seconds * kBillion + fraction, 0};
 }
 
+// By Jepsen's name, or by one that other recorders give it.
+const Edn* find_time(const Edn& map) {
+  for (const std::string_view field :
+       {"time", "timestamp", "Time", "Timestamp", "ts", "time_ns", "time_us", "time_ms"}) {
+    if (const Edn* form = map.find(field)) return form;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
 std::optional<EventTime> parse_time(const Edn& form) {
   if (form.is_integer()) return EventTime{form.integer, 0};
   if (form.kind != Edn::Kind::kOther && form.kind != Edn::Kind::kString) return std::nullopt;
@@ -126,17 +137,6 @@ std::optional<EventTime> parse_time(const Edn& form) {
   if (const auto whole = parse_integer(form)) return EventTime{*whole, 0};
   return parse_date(form.text);
 }
-
-// By Jepsen's name, or by one that other recorders give it.
-const Edn* find_time(const Edn& map) {
-  for (const std::string_view field :
-       {"time", "timestamp", "Time", "Timestamp", "ts", "time_ns", "time_us", "time_ms"}) {
-    if (const Edn* form = map.find(field)) return form;
-  }
-  return nullptr;
-}
-
-}  // namespace
 
 std::int64_t EventTime::as_ns(bool in_seconds) const {
   const bool fits = whole >= -kMostSeconds && whole <= kMostSeconds;

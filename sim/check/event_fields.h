@@ -45,6 +45,9 @@ struct EventTime {
   friend auto operator<=>(const EventTime&, const EventTime&) = default;
 };
 
+// Nothing if it is neither a number nor a date.
+std::optional<EventTime> parse_time(const Edn& form);
+
 // Views the map.
 struct EventFields {
   EventType type = EventType::kInvoke;

@@ -7,6 +7,7 @@
 #include "sim/check/json_forms.h"
 #include "sim/check/lines.h"
 #include "sim/check/log_forms.h"
+#include "sim/check/porcupine_forms.h"
 
 namespace synchrodb::check {
 namespace {
@@ -93,6 +94,11 @@ bool FormReader::fail(std::size_t line, std::string_view message) {
   return false;
 }
 
+bool FormReader::fail_as(const FormReader& other) {
+  error_ = other.error_;
+  return false;
+}
+
 std::string_view name(Format format) {
   return kFormats[static_cast<std::size_t>(format)];
 }
@@ -131,8 +137,13 @@ Format detect_format(std::string_view text) {
 std::unique_ptr<FormReader> make_form_reader(std::string_view text, Format format,
                                              std::size_t first_line) {
   if (format == Format::kJepsenLog) return make_log_reader(text, first_line);
-  if (format == Format::kJsonLines) return make_json_reader(text, first_line);
-  return std::make_unique<EdnForms>(text, first_line);
+  if (format != Format::kJsonLines) return std::make_unique<EdnForms>(text, first_line);
+  Edn first;
+  FormPlace place;
+  const bool rows =
+      make_json_reader(text, first_line)->next(&first, &place) && is_porcupine_row(first);
+  std::unique_ptr<FormReader> reader = make_json_reader(text, first_line);
+  return rows ? make_porcupine_reader(std::move(reader)) : std::move(reader);
 }
 
 }  // namespace synchrodb::check

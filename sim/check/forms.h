@@ -21,7 +21,7 @@ enum class Format : std::uint8_t {
   // lines of a log are skipped.
   kJepsenLog,
   // Objects with the same fields as EDN: one a line, one after the other over several lines, or in
-  // an array.
+  // an array. Or Porcupine's rows (porcupine_forms.h).
   kJsonLines,
 };
 
@@ -53,6 +53,8 @@ class FormReader {
  protected:
   FormReader() = default;
   bool fail(std::size_t line, std::string_view message);
+  // With the error of another.
+  bool fail_as(const FormReader& other);
 
  private:
   std::string error_;

@@ -39,13 +39,15 @@ class Guess {
     }
     if (word == "transfer") return "bank";
     if (word == "enqueue" || word == "dequeue" || word == "drain") return "queue";
-    if (word != "read" && word != "add") return "";
+    const bool counts = word == "increment" || word == "decrement";
+    if (word != "read" && word != "add" && !counts) return "";
+    const Edn* key = event.find("key");
+    // What the checker of counters would not look at.
+    beyond_counters_ |= (key != nullptr && !key->is_nil()) || event.find("result") != nullptr;
+    if (counts && (value == nullptr || !value->is_pair())) ++increments_;
     if (value == nullptr) return std::nullopt;
-    if (word == "add") {
-      ++(value->is_pair() ? adds_of_pairs_ : adds_);
-    } else {
-      note_read(*value);
-    }
+    if (word == "add") ++(value->is_pair() ? adds_of_pairs_ : adds_);
+    if (word == "read") note_read(event, *value);
     if (adds_ > 0 && reads_lists_ + reads_pairs_ > 0) return "set";
     if (adds_of_pairs_ > 0 && reads_lists_ > 0) return "set";
     // Counters with keys.
@@ -55,12 +57,22 @@ class Guess {
 
   std::string_view at_end() const {
     if (transactions_) return "list-append";
+    if (adds_ + increments_ > 0 && adds_of_pairs_ == 0 && !beyond_counters_) {
+      // A counter that is nil at first is a key of a store.
+      if (reads_numbers_ > 0) return reads_nil_ > 0 ? "" : "counter";
+      // Adds that nobody has read fit both, and nothing can be said of such a set.
+      if (increments_ == 0 && reads_others_ == 0) return "set";
+    }
     // Accounts and their balances, and no transfer; a register would have been written.
     return reads_maps_ > 0 && adds_ + adds_of_pairs_ == 0 ? "bank" : "";
   }
 
  private:
-  void note_read(const Edn& value) {
+  void note_read(const Edn& event, const Edn& value) {
+    const Edn* type = event.find("type");
+    if (type != nullptr && folded(type->text) == "ok") {
+      ++(value.is_integer() ? reads_numbers_ : value.is_nil() ? reads_nil_ : reads_others_);
+    }
     if (value.kind == Edn::Kind::kMap) ++reads_maps_;
     if (value.kind != Edn::Kind::kVector) return;
     if (value.is_pair() && value.items[1].is_nil()) return;  // of a key, not answered yet
@@ -70,11 +82,17 @@ class Guess {
   }
 
   bool transactions_ = false;
+  bool beyond_counters_ = false;
+  std::size_t increments_ = 0;
   std::size_t adds_ = 0;
   std::size_t adds_of_pairs_ = 0;
   std::size_t reads_lists_ = 0;
   std::size_t reads_pairs_ = 0;  // a key and a number, or a set of two
   std::size_t reads_maps_ = 0;
+  // Of those that succeeded.
+  std::size_t reads_numbers_ = 0;
+  std::size_t reads_nil_ = 0;
+  std::size_t reads_others_ = 0;
 };
 
 bool is_of_nemesis(const Edn& event) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <string>
 #include <string_view>
 
 namespace synchrodb::check {
@@ -22,6 +23,16 @@ inline std::string_view trimmed(std::string_view text) {
   }
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
+}
+
+// Its letters and digits, in lower case: the same for ClientId, client_id and :client-id.
+inline std::string folded(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    if (c >= 'A' && c <= 'Z') out += static_cast<char>(c - 'A' + 'a');
+    if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')) out += c;
+  }
+  return out;
 }
 
 // Takes the next line off `rest`. A carriage return ends one too, as on old Macintoshes.

@@ -10,9 +10,13 @@ namespace {
 
 class Reader : public EventSink {
  public:
+  explicit Reader(Leniency leniency) : builder_(&result_.history, leniency) {}
+
   ReadResult run(std::string_view bytes, const ReadOptions& options) {
     static_cast<EventsResult&>(result_) = read_events(bytes, options, *this);
     if (result_.error.empty()) imply();
+    result_.unclear_failures = builder_.unclear_failures();
+    result_.missed_a_key = builder_.missed_a_key();
     return std::move(result_);
   }
 
@@ -37,6 +41,9 @@ class Reader : public EventSink {
                         : initial->is_integer() ? Value::integer(initial->integer)
                                                 : result_.history.text(initial->text);
     }
+    result_.states_dialect = result_.dialect.has_value();
+    result_.states_initial = result_.initial.has_value();
+    if (result_.states_dialect) builder_.take_as_recorded();
     return "";
   }
 
@@ -49,28 +56,27 @@ class Reader : public EventSink {
       mutex |= f == Function::kAcquire || f == Function::kRelease;
       key_value |= f == Function::kAppend || f == Function::kIncrement || f == Function::kDelete;
     }
-    const bool labelled = result_.dialect.has_value();
     if (!result_.model) {
       result_.model = mutex ? Model::kMutex : key_value ? Model::kKeyValue : Model::kCasRegister;
     }
-    if (!labelled) {
+    if (!result_.states_dialect) {
       result_.dialect = result_.format == Format::kEdn && *result_.model != Model::kKeyValue
                             ? Dialect::kKnossos
                             : Dialect::kJepsenLog;
-      if (builder_.has_key_fields() && result_.format == Format::kEdn) {
+      if (!result_.initial && builder_.has_key_fields() && result_.format == Format::kEdn) {
         result_.initial = result_.history.text("");
       }
     }
   }
 
   ReadResult result_;
-  HistoryBuilder builder_{&result_.history};
+  HistoryBuilder builder_;
 };
 
 }  // namespace
 
-ReadResult read_history(std::string_view bytes, const ReadOptions& options) {
-  return Reader().run(bytes, options);
+ReadResult read_history(std::string_view bytes, const ReadOptions& options, Leniency leniency) {
+  return Reader(leniency).run(bytes, options);
 }
 
 }  // namespace synchrodb::check

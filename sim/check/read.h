@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "sim/check/build.h"
 #include "sim/check/check.h"
 #include "sim/check/events.h"
 #include "sim/check/history.h"
@@ -18,6 +19,12 @@ struct ReadResult : EventsResult {
   std::optional<Model> model;
   std::optional<Dialect> dialect;
   std::optional<Value> initial;
+  // Whether the file itself says these.
+  bool states_dialect = false;
+  bool states_initial = false;
+  // As of HistoryBuilder.
+  std::size_t unclear_failures = 0;
+  bool missed_a_key = false;
 };
 
 // Never crashes: whatever the bytes are, there is a history or an error.
@@ -28,7 +35,10 @@ struct ReadResult : EventsResult {
 // What the form implies, where there is no label: Jepsen logs are of the dialect jepsen-log, EDN
 // of the dialect knossos; operations on named keys, appends, increments and deletes mean the model
 // kv; keys in a field `:key` start as the empty string (Porcupine's convention); acquire and
-// release mean the model mutex.
-ReadResult read_history(std::string_view bytes, const ReadOptions& options = {});
+// release mean the model mutex. These are conventions: judge/judge.h does not let them decide.
+//
+// `leniency` holds unless the file says its dialect.
+ReadResult read_history(std::string_view bytes, const ReadOptions& options = {},
+                        Leniency leniency = {});
 
 }  // namespace synchrodb::check

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/check/edn.h"
+#include "sim/check/judge/judge.h"
 #include "sim/check/write.h"
 #include "tests/check/support/generate.h"
 
@@ -312,6 +313,30 @@ TEST(ReadTest, DamagedFilesNeverCrash) {
     }
   }
   EXPECT_GT(refused, 1'000);
+}
+
+// Any word of a row in place of any other: a verdict or an error.
+TEST(ReadTest, DamagedRowsOfPorcupineNeverCrash) {
+  const std::string rows[] = {
+      R"({"ClientId":0,"Input":{"op":2,"arg1":0,"arg2":1},"Call":1,"Output":{"ok":true},"Return":4}
+         {"ClientId":1,"Input":{"op":"get"},"Call":2,"Output":{"value":1},"Return":3})",
+      R"({"Kind":"call","Id":1,"Value":{"op":"put","key":"k","value":0}}
+         {"Kind":"return","Id":1,"Value":{"err":null}})"};
+  const char* words[] = {"null", "true", "-1", "0.5", "9223372036854775807", "[]", "{}", "\"txn\""};
+  int verdicts = 0;
+  for (const std::string& text : rows) {
+    ASSERT_EQ(judge(text).error, "");
+    for (std::size_t at = text.find(':'); at != std::string::npos; at = text.find(':', at + 1)) {
+      const std::size_t end = text.find_first_of(text[at + 1] == '{' ? "}" : ",}", at);
+      for (const char* word : words) {
+        const std::size_t rest = end + (text[at + 1] == '{' ? 1 : 0);
+        const Judged judged = judge(text.substr(0, at + 1) + word + text.substr(rest));
+        EXPECT_EQ(judged.error.empty(), judged.found.index() != 0);
+        verdicts += judged.error.empty() ? 1 : 0;
+      }
+    }
+  }
+  EXPECT_GT(verdicts, 50);
 }
 
 }  // namespace read_test

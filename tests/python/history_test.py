@@ -83,7 +83,7 @@ def test_the_verdict_of_the_command_line(tmp_path):
         if "contradiction" in theirs:
             assert mine.detail == theirs["contradiction"]["words"], path
         words.add(mine.word)
-    assert words == {"valid", "invalid"}
+    assert words == {"valid", "invalid", "unknown"}  # the last where it shows that it starts at 0
 
 
 def test_clients_one_after_the_other_are_sorted_by_time():

@@ -15,7 +15,6 @@ void bind_events(py::module_& module);
 void bind_check(py::module_& module);
 void bind_run(py::module_& module);
 void bind_protocol(py::module_& module);
-void bind_transactions(py::module_& module);
 void bind_objects(py::module_& module);
 void bind_own_object(py::module_& module);
 void bind_shrink(py::module_& module);

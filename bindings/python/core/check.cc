@@ -1,60 +1,41 @@
-// The checkers of sim/check over any history.
-#include "sim/check/check.h"
+// The checkers of sim/check over any history, as `synchrodb-sim check` uses them.
+#include <pybind11/stl.h>
+
+#include <nlohmann/json.hpp>
 
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
 #include "bindings/python/core/history.h"
 #include "bindings/python/core/interruption.h"
+#include "sim/check/judge/judge.h"
+#include "sim/check/transactions/report.h"
+#include "sim/check/write.h"
 
 namespace synchrodb::python {
 namespace {
 
-constexpr std::int64_t kMostMemoryMib = 1'048'576;
-
-check::Options options_from(const HistoryObject& history, const py::object& model,
-                            const py::object& dialect) {
-  check::Options options;
-  options.model = history.model;
-  options.dialect = history.dialect;
-  options.initial = history.initial;
-  if (!model.is_none()) {
-    const std::string word = to_text(model, "model");
-    const auto parsed = check::parse_model(word);
-    if (!parsed) {
-      refuse_value("model", "unknown model \"" + word +
-                                "\"; there are register, cas-register, "
-                                "mutex and kv");
-    }
-    options.model = *parsed;
-  }
-  if (!dialect.is_none()) {
-    const std::string word = to_text(dialect, "dialect");
-    const auto parsed = check::parse_dialect(word);
-    if (!parsed) {
-      refuse_value("dialect", "unknown dialect \"" + word + "\"; there are knossos and jepsen-log");
-    }
-    options.dialect = *parsed;
-  }
-  return options;
+py::object facts_of(const nlohmann::ordered_json& json) {
+  return py::module_::import("json").attr("loads")(
+      json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
-py::dict describe(const HistoryObject& history, const check::Options& options,
-                  const check::Judgement& judgement) {
+py::dict describe(const check::JudgedKeys& keys) {
+  const auto& [history, options, judgement] = keys;
   py::dict told;
   told["verdict"] = name(judgement.verdict);
   told["model"] = name(options.model);
   told["dialect"] = name(options.dialect);
+  told["initial"] = from_text(check::to_edn(history, *options.initial));
   told["algorithm"] = name(judgement.algorithm);
   told["steps"] = judgement.steps;
   told["keys"] = judgement.keys;
   told["operations"] = judgement.operations;
   told["exhausted"] = judgement.exhausted;
-  const check::Value key =
-      judgement.key ? history.history.key_name(*judgement.key) : check::Value();
+  const check::Value key = judgement.key ? history.key_name(*judgement.key) : check::Value();
   told["key"] = py::none();
   if (key.is_integer()) told["key"] = key.number();
-  if (key.is_text()) told["key"] = from_bytes(history.history.bytes(key));
+  if (key.is_text()) told["key"] = from_bytes(history.bytes(key));
   told["contradiction"] = py::none();
   if (judgement.contradiction) {
     const check::Contradiction& found = *judgement.contradiction;
@@ -70,32 +51,69 @@ py::dict describe(const HistoryObject& history, const check::Options& options,
   return told;
 }
 
-py::dict check_history(const std::shared_ptr<HistoryObject>& history, const py::object& model,
-                       const py::object& dialect, const py::object& steps,
-                       const py::object& memory_mib) {
-  check::Options options = options_from(*history, model, dialect);
-  options.limits.steps = static_cast<std::uint64_t>(
-      to_integer(steps, "steps", 1, std::numeric_limits<std::int64_t>::max()));
-  options.limits.memory_bytes =
+// As Python spells it.
+std::string argument_of(const check::Judged& judged) {
+  return judged.option == "negative-balances" ? "negative_balances" : judged.option;
+}
+
+py::dict describe(const check::Judged& judged) {
+  py::dict told;
+  told["model"] = judged.model;
+  told["depends_on"] = argument_of(judged);
+  py::list notes;
+  for (const std::string& note : judged.notes) notes.append(from_text(note));
+  told["notes"] = notes;
+  if (const auto* found = std::get_if<check::JudgedTransactions>(&judged.found)) {
+    told["kind"] = "transactions";
+    told["words"] = from_text(to_text(found->history, found->options, found->judgement));
+    told["facts"] = facts_of(to_json(found->history, found->options, found->judgement));
+  } else if (const auto* object = std::get_if<check::JudgedObject>(&judged.found)) {
+    told["kind"] = "object";
+    told["facts"] = facts_of(to_json(object->history, object->judgement));
+  } else {
+    told["kind"] = "keys";
+    told["facts"] = describe(std::get<check::JudgedKeys>(judged.found));
+  }
+  return told;
+}
+
+py::dict judge_text(const py::object& text, const std::string& format, const std::string& order,
+                    const py::object& model, const py::object& dialect,
+                    const std::optional<std::string>& initial, const py::object& consistency,
+                    const py::object& negative_balances, const py::object& steps,
+                    const py::object& memory_mib) {
+  constexpr std::int64_t kMostMemoryMib = 1'048'576;
+  check::JudgeRequest request;
+  if (!model.is_none()) request.model = to_text(model, "model");
+  if (!dialect.is_none()) request.dialect = to_text(dialect, "dialect");
+  request.initial = initial;
+  request.consistency = to_text(consistency, "consistency");
+  request.negative_balances = to_bool(negative_balances, "negative_balances");
+  request.reading = to_read_options(format, order);
+  request.limits.steps = static_cast<std::uint64_t>(to_integer(steps, "steps", 1));
+  request.limits.memory_bytes =
       static_cast<std::size_t>(to_integer(memory_mib, "memory_mib", 1, kMostMemoryMib)) << 20;
-  options.poll = Interruption();
+  request.poll = Interruption();
+  std::string bytes = to_history_bytes(text);
   const ThrowingAssertions assertions;
-  check::Judgement judgement;
+  check::Judged judged;
   {
     const py::gil_scoped_release released;
-    judgement = check::check(history->history, options);
+    judged = check::judge(std::move(bytes), request);
   }
-  return describe(*history, options, judgement);
+  if (!judged.error.empty()) {
+    refuse_value(judged.option.empty() ? "history" : argument_of(judged), judged.error);
+  }
+  return describe(judged);
 }
 
 }  // namespace
 
 void bind_check(py::module_& module) {
-  const check::Limits limits;
-  module.def("check", &check_history, py::arg("history"), py::arg("model") = py::none(),
-             py::arg("dialect") = py::none(), py::arg("steps") = limits.steps,
-             py::arg("memory_mib") = limits.memory_bytes >> 20,
-             "Judges a History; a dict of what was found.");
+  module.def("judge", &judge_text, py::arg("text"), py::arg("format"), py::arg("order"),
+             py::kw_only(), py::arg("model"), py::arg("dialect"), py::arg("initial"),
+             py::arg("consistency"), py::arg("negative_balances"), py::arg("steps"),
+             py::arg("memory_mib"), "Judges the text of any history; a dict of what was found.");
 }
 
 }  // namespace synchrodb::python

@@ -3,6 +3,7 @@
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
+#include "bindings/python/core/history.h"
 
 namespace synchrodb::python {
 namespace {
@@ -71,11 +72,13 @@ class EventList final : public check::EventSink {
  public:
   std::string take(const check::EventFields& fields, const Edn& map,
                    std::size_t /*line*/) override {
-    if (fields.function == nullptr) return "an event has no :f";
+    // Elle's transactions need none.
+    const bool is_transaction = fields.value != nullptr && fields.value->kind == Edn::Kind::kVector;
+    if (fields.function == nullptr && !is_transaction) return "an event has no :f";
     py::dict event = to_dict(map);
     event["type"] = word_of(fields.type);
     event["process"] = fields.process;
-    event["f"] = from_text(*fields.function);
+    event["f"] = from_text(fields.function == nullptr ? "txn" : *fields.function);
     event["time"] = fields.time_ns;
     events.append(event);
     return "";
@@ -84,15 +87,10 @@ class EventList final : public check::EventSink {
   py::list events;
 };
 
-py::list read_events(const py::object& text, const std::string& word) {
-  const auto format = check::parse_format(word);
-  if (!format) refuse_value("format", "\"" + word + "\" is none of auto, edn, jepsen-log, jsonl");
-  const bool is_text = py::isinstance<py::str>(text);
-  if (!is_text && !py::isinstance<py::bytes>(text)) refuse_type("history", "a text or bytes", text);
-  const py::object raw = is_text ? text.attr("encode")("utf-8", "surrogateescape") : text;
-  const auto bytes = raw.cast<std::string>();
+py::list read_events(const py::object& text, const std::string& format, const std::string& order) {
+  const check::ReadOptions options = to_read_options(format, order);
   EventList sink;
-  const check::EventsResult read = check::read_events(bytes, *format, sink);
+  const check::EventsResult read = check::read_events(to_history_bytes(text), options, sink);
   if (!read.error.empty()) throw Failure(Error{ErrorCode::kInvalid, "history: " + read.error});
   return sink.events;
 }
@@ -101,6 +99,7 @@ py::list read_events(const py::object& text, const std::string& word) {
 
 void bind_events(py::module_& module) {
   module.def("read_events", &read_events, py::arg("text"), py::arg("format") = "auto",
+             py::arg("order") = "auto",
              "The events of clients in a history of any object, as dicts.");
 }
 

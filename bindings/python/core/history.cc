@@ -122,6 +122,10 @@ py::dict objects(const HistoryObject& self) {
   return all;
 }
 
+// A guess must not decide later either: the label of such a history has only the version.
+constexpr const char* kBareEdnLabel = ";; synchrodb-history {:version 1}\n";
+constexpr const char* kBareJsonLabel = "{\"synchrodb-history\":{\"version\":1}}\n";
+
 check::Label label_of(const HistoryObject& self) {
   check::Label label;
   label.model = self.model;
@@ -132,25 +136,13 @@ check::Label label_of(const HistoryObject& self) {
 
 std::shared_ptr<HistoryObject> read_history(const py::object& text, const std::string& format,
                                             const std::string& order) {
-  std::string bytes;
-  if (py::isinstance<py::str>(text)) {
-    bytes = text.attr("encode")("utf-8", "surrogateescape").cast<std::string>();
-  } else if (py::isinstance<py::bytes>(text)) {
-    bytes = text.cast<std::string>();
-  } else {
-    refuse_type("history", "a text or bytes", text);
-  }
-  const auto chosen = check::parse_format(format);
-  if (!chosen) refuse_value("format", "unknown format \"" + format + "\"");
-  const auto sorting = check::parse_event_sorting(order);
-  if (!sorting) {
-    refuse_value("order", "\"" + order + "\" is none of auto, lines, index and time");
-  }
+  const std::string bytes = to_history_bytes(text);
+  const check::ReadOptions options = to_read_options(format, order);
   const ThrowingAssertions assertions;
   check::ReadResult read;
   {
     const py::gil_scoped_release released;
-    read = check::read_history(bytes, {*chosen, *sorting});
+    read = check::read_history(bytes, options);
   }
   if (!read.error.empty()) refuse_value("history", read.error);
   auto made = std::make_shared<HistoryObject>();
@@ -158,6 +150,7 @@ std::shared_ptr<HistoryObject> read_history(const py::object& text, const std::s
   made->model = read.model.value_or(check::Model::kCasRegister);
   made->dialect = read.dialect.value_or(check::Dialect::kJepsenLog);
   made->initial = read.initial;
+  made->guessed = !read.states_dialect;
   made->notes = std::move(read.notes);
   return made;
 }
@@ -175,16 +168,33 @@ class LineSink : public check::EventSink {
 
 // Positions among the lines of events, in order of time.
 py::list event_order(const std::string& json_lines, const std::string& order) {
-  const auto sorting = check::parse_event_sorting(order);
-  if (!sorting) refuse_value("order", "\"" + order + "\" is none of auto, lines, index and time");
   LineSink sink;
   const check::EventsResult read =
-      check::read_events(json_lines, {check::Format::kJsonLines, *sorting}, sink);
+      check::read_events(json_lines, to_read_options("jsonl", order), sink);
   if (!read.error.empty()) refuse_value("events", read.error);
   return sink.lines;
 }
 
 }  // namespace
+
+std::string to_history_bytes(const py::object& text) {
+  if (py::isinstance<py::str>(text)) {
+    return text.attr("encode")("utf-8", "surrogateescape").cast<std::string>();
+  }
+  if (!py::isinstance<py::bytes>(text)) refuse_type("history", "a text or bytes", text);
+  return text.cast<std::string>();
+}
+
+check::ReadOptions to_read_options(const std::string& format, const std::string& order) {
+  const auto chosen = check::parse_format(format);
+  if (!chosen) {
+    refuse_value("format",
+                 "unknown format \"" + format + "\"; there are auto, edn, jepsen-log and jsonl");
+  }
+  const auto sorting = check::parse_event_sorting(order);
+  if (!sorting) refuse_value("order", "\"" + order + "\" is none of auto, lines, index and time");
+  return {*chosen, *sorting};
+}
 
 void bind_history(py::module_& module) {
   py::class_<HistoryObject, std::shared_ptr<HistoryObject>>(
@@ -205,9 +215,11 @@ void bind_history(py::module_& module) {
       .def("objects", &objects, "A dict of lists: key, value, result.")
       .def("to_edn",
            [](const HistoryObject& self) {
+             if (self.guessed) return from_bytes(kBareEdnLabel + write_edn(self.history));
              return from_bytes(write_edn(self.history, label_of(self)));
            })
       .def("to_json_lines", [](const HistoryObject& self) {
+        if (self.guessed) return from_bytes(kBareJsonLabel + write_json_lines(self.history));
         return from_bytes(write_json_lines(self.history, label_of(self)));
       });
   module.def("read_history", &read_history, py::arg("text"), py::arg("format") = "auto",

@@ -1,12 +1,15 @@
 // Histories as Python sees them.
 #pragma once
 
+#include <pybind11/pybind11.h>
+
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/check/check.h"
+#include "sim/check/events.h"
 #include "sim/check/history.h"
 
 namespace synchrodb::python {
@@ -18,6 +21,12 @@ struct HistoryObject {
   check::Dialect dialect = check::Dialect::kJepsenLog;
   std::optional<check::Value> initial{};
   std::vector<std::string> notes;  // as of check::EventsResult
+  bool guessed = false;  // its source says nothing: model, dialect and initial are guesses
 };
+
+// Of a text or bytes; raises for anything else.
+std::string to_history_bytes(const pybind11::object& text);
+// Raises for unknown words.
+check::ReadOptions to_read_options(const std::string& format, const std::string& order);
 
 }  // namespace synchrodb::python

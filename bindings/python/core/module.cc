@@ -16,7 +16,6 @@ PYBIND11_MODULE(_core, module) {
   bind_script(module);
   bind_shrink(module);
   bind_explain(module);
-  bind_transactions(module);
   bind_objects(module);
   bind_own_object(module);
   bind_protocol(module);

@@ -31,8 +31,12 @@ class History:
         self._core = core
         self._events = events
         self._operations: Table | None = None
+        # What `parse` was given: the checkers weigh its other readings too.
+        self._source: tuple[str | bytes, str, str] | None = None
 
     def __reduce__(self) -> tuple[Any, ...]:
+        if self._source is not None:
+            return History.parse, self._source
         if self._core is not None:
             return History.parse, (self._core.to_json_lines(), "jsonl", "lines")
         return History, (None, self._events)
@@ -54,7 +58,8 @@ class History:
 
     @classmethod
     def parse(cls, text: str | bytes, format: str = "auto", order: str = "auto") -> History:
-        """Reads Jepsen's EDN or log lines, or JSON: lines, indented or an array.
+        """Reads Jepsen's EDN or log lines, or JSON: lines, indented or an array, of Jepsen's
+        events or Porcupine's rows.
 
         `format`: `"auto"`, `"edn"`, `"jepsen-log"` or `"jsonl"`. `order`: what tells the order of
         the events, `"lines"`, `"index"` or `"time"`; `"auto"`: each event's own index, else the
@@ -65,7 +70,9 @@ class History:
         ...     "{:process 0 :type :ok :f :read :value 3}")]
         ['invoke', 'ok']
         """
-        return cls(_core.read_history(text, format, order))
+        history = cls(_core.read_history(text, format, order))
+        history._source = (text, format, order)
+        return history
 
     @property
     def from_core(self) -> bool:
@@ -153,11 +160,13 @@ class History:
             return self._core.to_edn()
         return "".join(_edn_map(plain_event(event)) + "\n" for event in self.events)
 
-    def _as_core(self) -> _core.History:
-        """For the C++ checkers."""
+    def _as_text(self) -> tuple[str | bytes, str, str]:
+        """For the C++ checkers: a text, its format and its order."""
+        if self._source is not None:
+            return self._source
         if self._core is not None:
-            return self._core
-        return _core.read_history(self.to_json_lines(), "jsonl", "lines")
+            return self._core.to_edn(), "edn", "lines"
+        return self.to_json_lines(), "jsonl", "lines"
 
     def __repr__(self) -> str:
         if self._core is not None:

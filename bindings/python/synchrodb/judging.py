@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from numbers import Integral
+from types import EllipsisType
 from typing import Any
 
 from . import _core
-from .checkers.base import Verdict
+from .checkers.base import NEMESIS, VALID, Verdict, unless_nothing_succeeded
 from .checkers.models import Model
 from .checkers.sequential import judge
-from .checkers.transactions import transactions
 from .history import History
 
 
@@ -20,16 +21,21 @@ STEPS, MEMORY_MIB = 20_000_000, 512
 def check(history: History | str | bytes | Iterable[dict] | Any, *,
           model: str | Model | type[Model] | None = None,
           dialect: str | None = None, steps: int | None = None,
-          memory_mib: int | None = None) -> Verdict:
-    """Is there an order of the operations that a single correct object could have served?
+          memory_mib: int | None = None, initial: int | str | None | EllipsisType = ...,
+          consistency: str = "strict-serializable", negative_balances: bool = False,
+          format: str = "auto", order: str = "auto") -> Verdict:
+    """Could a single correct object have served these operations? As `synchrodb-sim check` says.
 
-    `history`: a `History`, a run (its history), a text (Jepsen's EDN or log lines, JSON lines), or
-    events as dicts, sorted as `History.parse` does. `model`: `"register"`, `"cas-register"`,
-    `"mutex"` or `"kv"`, or an object of your own, see `synchrodb.checkers.Model`; `dialect`:
-    `"knossos"` or `"jepsen-log"`; without them, what the history itself says, or its form implies.
-    `steps` and `memory_mib` limit the search for each key: beyond them the verdict is unknown.
-    Events of transactions (`f` is `"txn"`) are judged strictly serializable, as by
-    `synchrodb.checkers.transactions`.
+    `history`: a `History`, a run (its history), a text (Jepsen's EDN or log lines, JSON lines,
+    Porcupine's rows), or events as dicts; `format` and `order` as for `History.parse`. `model`:
+    `"register"`, `"cas-register"`, `"mutex"`, `"kv"`, `"list-append"`, `"rw-register"`, `"set"`,
+    `"queue"`, `"counter"` or `"bank"`, or an object of your own, see `synchrodb.checkers.Model`.
+    `dialect`: `"knossos"` or `"jepsen-log"`, of transactions `"elle"`. `initial`: the value before
+    the first operation, None for nil. Without these three, what the history itself says, or its
+    operations imply; where readings that fit disagree the verdict is unknown, and names the
+    argument that decides. `consistency`: what transactions promise. `negative_balances`: a bank's
+    accounts may be overdrawn. `steps` and `memory_mib` limit the search for each key: beyond them
+    the verdict is unknown, as it is where no operation succeeded.
 
     The verdict's `detail` has the smallest contradiction that was found, in words; its `facts` have
     the rest, `contradiction` with its `edn` too. Ctrl-C ends a long search.
@@ -52,50 +58,60 @@ def check(history: History | str | bytes | Iterable[dict] | Any, *,
     if isinstance(model, type) and issubclass(model, Model):
         model = model()
     if isinstance(given, (str, bytes)) and isinstance(model, Model):
-        given = History.from_events(keyed(_core.read_events(given)))
-    elif isinstance(given, (str, bytes)):
-        given = _parsed(given)
-    elif not isinstance(given, History):
+        given = History.from_events(keyed(_core.read_events(given, format, order)), order="lines")
+    elif not isinstance(given, (str, bytes, History)):
         if not isinstance(given, Iterable):
             raise TypeError("history: must be a History, a run, a text or a list of events, not "
                             f"{type(given).__name__}")
-        given = History.from_events(given, order="auto")
+        given = History.from_events(given, order=order)
+    steps, memory_mib = _limit("steps", steps, STEPS), _limit("memory_mib", memory_mib, MEMORY_MIB)
     if isinstance(model, Model):
         if dialect is not None:
             raise _core.InvalidInput("dialect: a Model of your own says what operations mean")
-        return judge(given, model, steps=_limit("steps", steps, STEPS),
-                     memory_mib=_limit("memory_mib", memory_mib, MEMORY_MIB))
-    if model is None and (kind := _kind_of_transactions(given)) is not None:
-        return transactions(kind).check(given.events)
-    limits = {name: value for name, value in (("steps", steps), ("memory_mib", memory_mib))
-              if value is not None}
-    found = _core.check(given._as_core(), model, dialect, **limits)
-    contradiction = found["contradiction"]
-    detail = contradiction["words"] if contradiction else found["exhausted"]
-    valid = {"valid": True, "invalid": False, "unknown": None}[found["verdict"]]
-    accused = contradiction["operations"] if contradiction else ()
-    return Verdict("linearizability", valid, detail, found, accused)
+        if initial is not ...:
+            raise _core.InvalidInput("initial: a Model of your own says how it begins")
+        return unless_nothing_succeeded(judge(given, model, steps, memory_mib), given)
+    source = given._as_text() if isinstance(given, History) else (given, format, order)
+    told = _core.judge(*source, model=model, dialect=dialect, initial=_word_of(initial),
+                       consistency=consistency, negative_balances=negative_balances, steps=steps,
+                       memory_mib=memory_mib)
+    facts = {"model": told["model"], "notes": told["notes"], "contradiction": None, **told["facts"]}
+    valid = VALID.get(facts["verdict"])
+    if told["kind"] == "transactions":
+        if valid is not False:
+            detail = facts.get("checked_in_part", "") if valid else told["words"].strip()
+            return Verdict(consistency, valid, detail, facts)
+        events = given.events if isinstance(given, History) else _core.read_events(*source)
+        return Verdict(consistency, valid, told["words"].strip(), facts, _accused(events, facts))
+    name = "linearizability" if told["kind"] == "keys" else told["model"]
+    if valid is False:
+        proof = facts["contradiction"] or facts["examples"][0]
+        return Verdict(name, valid, proof["words"], facts, proof["operations"])
+    advice = f"; say which with {told['depends_on']}=" if told["depends_on"] else ""
+    return Verdict(name, valid, facts.get("exhausted", "") + advice, facts)
 
 
-def _parsed(text: str | bytes) -> History:
-    try:
-        return History.parse(text)
-    except _core.InvalidInput:
-        # The parser knows the operations of objects; transactions are judged by their events.
-        if (b"txn" if isinstance(text, bytes) else "txn") not in text:
-            raise
-        return History.from_events(_core.read_events(text), order="auto")
+def _accused(events: list[dict], facts: dict[str, Any]) -> list[dict]:
+    """The invocations of the transactions that make up the first anomaly; in a history without
+    invocations, their completions.
+
+    >>> _accused([{"type": "ok", "process": 4}], {"cases": [{"transactions": [{"id": 0}]}]})
+    [{'type': 'ok', 'process': 4}]
+    """
+    clients = [event for event in events if event["process"] not in NEMESIS]
+    asked = [event for event in clients if event["type"] == "invoke"] or clients
+    return [asked[each["id"]] for each in facts["cases"][0]["transactions"]]
 
 
-def _kind_of_transactions(history: History) -> str | None:
-    """None: its operations are others."""
-    if history.from_core:
+def _word_of(initial: Any) -> str | None:
+    """As the command line has it."""
+    if initial is ...:
         return None
-    asked = [event.get("value") for event in history.events if event.get("f") == "txn"]
-    if not asked:
-        return None
-    appends = any(step[0] == "append" for steps in asked for step in steps or ())
-    return "list-append" if appends else "rw-register"
+    if isinstance(initial, str):
+        return f'"{initial}"'
+    if isinstance(initial, bool) or not isinstance(initial, (Integral, type(None))):
+        raise TypeError(f"initial: must be None, an integer or a text, not {type(initial).__name__}")
+    return "nil" if initial is None else str(initial)
 
 
 def keyed(events: list[dict[str, Any]]) -> list[dict[str, Any]]:

@@ -36,21 +36,45 @@ constexpr Word kWords[] = {
 
 class ObjectReader : public EventSink {
  public:
-  explicit ObjectReader(ObjectModel model) : history_(model) {}
+  ObjectReader(ObjectModel model, CountedReads reads) : history_(model), reads_(reads) {}
 
   ObjectsResult run(std::string_view bytes, const ReadOptions& options) {
     EventsResult events = read_events(bytes, options, *this);
-    return {std::move(events), std::move(history_)};
+    if (only_final_) {
+      events.notes.emplace_back(
+          "only the reads marked :final? are judged, as of a counter that is eventually "
+          "consistent; name the model to judge all");
+    }
+    return {std::move(events), std::move(history_), only_final_};
   }
 
  private:
   struct Open {
     OperationId id = 0;
     std::size_t line = 0;
+    bool counts = true;
   };
 
+  static bool is_final(const Edn& event) {
+    const Edn* mark = event.find("final?");
+    return mark != nullptr && mark->text == "true";
+  }
+
+  std::string look(const EventFields& event, const Edn& map) override {
+    only_final_ |= reads_ == CountedReads::kFinal && is_final(map);
+    if (const Edn* key = map.find("key"); key != nullptr && !key->is_nil()) {
+      if (key_.empty()) key_ = key->print();
+      if (key_ != key->print()) {
+        return "the operations have several keys: these are several " +
+               std::string(name(history_.model())) +
+               "s, and each is judged from a history of its own";
+      }
+    }
+    return look_for_pairs(event);
+  }
+
   // Sets told apart by a key, as Jepsen's independent keys are: add [key 5], read [key [5 6]].
-  std::string look(const EventFields& event, const Edn& /*map*/) override {
+  std::string look_for_pairs(const EventFields& event) {
     if (history_.model() != ObjectModel::kSet || event.value == nullptr ||
         event.function == nullptr || !event.value->is_pair()) {
       return "";
@@ -64,7 +88,7 @@ class ObjectReader : public EventSink {
            "is judged from a history of its own";
   }
 
-  std::string take(const EventFields& event, const Edn& /*map*/, std::size_t line) override {
+  std::string take(const EventFields& event, const Edn& map, std::size_t line) override {
     if (event.function == nullptr) return "the operation has no :f";
     const Word* known = nullptr;
     for (const Word& one : kWords) {
@@ -76,23 +100,24 @@ class ObjectReader : public EventSink {
     }
     static const Edn nothing;
     const Edn& value = event.value == nullptr ? nothing : *event.value;
-    if (event.type == EventType::kInvoke) return invoke(*known, event, value, line);
-    return complete(*known, event, value);
+    const bool counts = !only_final_ || known->function != ObjectFunction::kRead || is_final(map);
+    if (event.type == EventType::kInvoke) return invoke(*known, event, value, line, counts);
+    return complete(*known, event, value, counts);
   }
 
   std::string invoke(const Word& known, const EventFields& event, const Edn& value,
-                     std::size_t line) {
+                     std::size_t line, bool counts) {
     const auto open = open_.find(event.process);
     if (open != open_.end()) return invokes_while_open(event.process, open->second.line);
     values_.clear();
     std::string problem = take_arguments(known, value);
     if (!problem.empty()) return problem;
     open_[event.process] = {history_.invoke(event.process, known.function, values_, event.time_ns),
-                            line};
+                            line, counts};
     return "";
   }
 
-  std::string complete(const Word& known, const EventFields& event, const Edn& value) {
+  std::string complete(const Word& known, const EventFields& event, const Edn& value, bool counts) {
     const auto open = open_.find(event.process);
     if (open == open_.end()) {
       // Jepsen's threads may report on themselves.
@@ -106,7 +131,7 @@ class ObjectReader : public EventSink {
              " invoked a " + std::string(name(history_[id].function));
     }
     values_.clear();
-    const Outcome outcome = outcome_of(event.type);
+    const Outcome outcome = counts || open->second.counts ? outcome_of(event.type) : Outcome::kInfo;
     std::string problem = outcome == Outcome::kOk ? take_results(known.function, value) : "";
     if (!problem.empty()) return problem;
     history_.complete(id, outcome, values_, event.time_ns);
@@ -194,6 +219,9 @@ class ObjectReader : public EventSink {
   }
 
   ObjectHistory history_;
+  CountedReads reads_;
+  bool only_final_ = false;
+  std::string key_;  // as EDN; empty until an event has one
   absl::flat_hash_map<std::int32_t, Open> open_;
   bool keyed_adds_ = false;
   bool keyed_reads_ = false;
@@ -202,8 +230,9 @@ class ObjectReader : public EventSink {
 
 }  // namespace
 
-ObjectsResult read_objects(std::string_view bytes, ObjectModel model, const ReadOptions& options) {
-  return ObjectReader(model).run(bytes, options);
+ObjectsResult read_objects(std::string_view bytes, ObjectModel model, const ReadOptions& options,
+                           CountedReads reads) {
+  return ObjectReader(model, reads).run(bytes, options);
 }
 
 }  // namespace synchrodb::check

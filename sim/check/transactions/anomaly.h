@@ -1,7 +1,9 @@
 // What can be wrong with a history of transactions, and what each rules out.
 //
 // Names and lattice: Adya's thesis (1999) for G0 to G2; Cerone, Bernardi and Gotsman (2015) for
-// internal; Kingsbury and Alvaro's Elle (VLDB 2020) for the rest and for -process and -realtime.
+// internal and the models from read-atomic to parallel-snapshot-isolation; Bailis et al. (VLDB
+// 2014) for monotonic-atomic-view; Kingsbury and Alvaro's Elle (VLDB 2020) for the rest and for
+// -process and -realtime.
 #pragma once
 
 #include <cstddef>
@@ -12,8 +14,8 @@
 
 namespace synchrodb::check {
 
-// In order of severity. All dependencies on items of data are on keys, never on predicates: every
-// G-single and G-nonadjacent here is a G2-item too.
+// In order of severity, but for the last five. All dependencies on items of data are on keys, never
+// on predicates: every G-single and G-nonadjacent here is a G2-item too.
 enum class Anomaly : std::uint8_t {
   kGarbageRead,        // a value that no transaction wrote
   kDuplicateElements,  // an element twice in one list
@@ -24,7 +26,7 @@ enum class Anomaly : std::uint8_t {
   kDirtyUpdate,        // a committed append on top of an aborted one
   kIncompatibleOrder,  // two lists of one key, neither the beginning of the other
   kG1b,                // intermediate read
-  kLostUpdate,         // two that read the same version, and both wrote the next
+  kLostUpdate,         // it read a version and wrote the key, but another wrote in between
   kG0,                 // a cycle of ww
   kG1c,                // of ww and wr
   kGSingle,            // with one rw
@@ -40,9 +42,16 @@ enum class Anomaly : std::uint8_t {
   kGSingleRealtime,
   kGNonadjacentRealtime,
   kG2ItemRealtime,
+  // What the weak models forbid. Where the order of versions is known, one of the cycles above is
+  // found with each.
+  kVanishedTransaction,  // it saw a write of another, and later missed one (OTV)
+  kFracturedRead,        // the same in any order
+  kCausalityViolation,   // it missed a write of one that it saw through others
+  kSnapshotGap,          // it saw one, and missed another that had committed before that
+  kLongFork,             // several saw writes in different orders
 };
 
-inline constexpr std::size_t kAnomalies = 25;
+inline constexpr std::size_t kAnomalies = 30;
 
 // From weak to strong, as far as they can be ordered.
 enum class ConsistencyModel : std::uint8_t {

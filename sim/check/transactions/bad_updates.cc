@@ -44,6 +44,7 @@ struct Update {
   VersionId read;
   TransactionId transaction;
   std::uint32_t key;
+  VersionId written;  // its first
 };
 
 std::vector<Update> find_updates(const VersionIndex& index) {
@@ -54,15 +55,31 @@ std::vector<Update> find_updates(const VersionIndex& index) {
     const MicroOperation& first = history.micros()[micros.front()];
     const VersionId version = index.version_of(micros.front());
     if (!first.is_known_read() || version == kNoVersion) return;
-    const bool writes = std::any_of(micros.begin(), micros.end(), [&](std::uint32_t micro) {
+    const auto write = std::find_if(micros.begin(), micros.end(), [&](std::uint32_t micro) {
       return !history.micros()[micro].is_read();
     });
-    if (writes) updates.push_back({version, id, first.key()});
+    if (write == micros.end()) return;
+    updates.push_back({version, id, first.key(), index.version_of(*write)});
   });
   std::sort(updates.begin(), updates.end(), [](const Update& a, const Update& b) {
     return a.read != b.read ? a.read < b.read : a.transaction < b.transaction;
   });
   return updates;
+}
+
+// Lists also show a writer in between that had not read the key.
+void find_append_in_between(const VersionIndex& index, const Update& update, PhenomenonSink& sink) {
+  const TransactionHistory& history = index.history();
+  if (history.kind() != TransactionKind::kListAppend || history.has_divergent(update.key)) return;
+  const VersionId next = update.read + 1;
+  if (next > index.last_ordered(update.key) || update.written <= next) return;
+  const TransactionId other = index.possible_writer(next);
+  if (other == kNoTransaction || other == update.transaction) return;
+  sink.report(Anomaly::kLostUpdate, update.key, {update.transaction, other}, [&] {
+    return "T1 read " + print_key(history, update.key) + " without T2's " +
+           history.print(index.value(next)) + ", and appended " +
+           history.print(index.value(update.written)) + " after it: T2 wrote in between";
+  });
 }
 
 }  // namespace
@@ -76,7 +93,10 @@ void find_lost_updates(const VersionIndex& index, PhenomenonSink& sink) {
     for (; i < updates.size() && updates[i].read == first.read; ++i) {
       all.push_back(updates[i].transaction);
     }
-    if (all.size() < 2) continue;
+    if (all.size() < 2) {
+      find_append_in_between(index, first, sink);
+      continue;
+    }
     const std::size_t count = all.size();
     sink.report(Anomaly::kLostUpdate, first.key, std::move(all), [&] {
       const std::string who = count == 2 ? "T1 and T2 both" : "T1 to T" + std::to_string(count);

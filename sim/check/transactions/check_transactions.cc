@@ -8,6 +8,8 @@
 #include "sim/check/transactions/dependency_graph.h"
 #include "sim/check/transactions/phenomena.h"
 #include "sim/check/transactions/register_order.h"
+#include "sim/check/transactions/snapshot_cycle.h"
+#include "sim/check/transactions/visibility.h"
 #include "sim/check/transactions/words.h"
 
 namespace synchrodb::check {
@@ -35,9 +37,7 @@ class TransactionCheck : public PhenomenonSink {
     index_ = &index;
     poll();
     if (!index.error().empty()) {
-      result_.verdict = Verdict::kUnknown;
-      result_.exhausted = index.error();
-      result_.undecided = ~ConsistencyModelSet{0} >> (32 - kConsistencyModels);
+      result_.give_up(index.error());
       return std::move(result_);
     }
     std::unique_ptr<RegisterOrder> order;
@@ -106,6 +106,27 @@ class TransactionCheck : public PhenomenonSink {
       undecided_ |= found.undecided;
       for (const Cycle& cycle : found.cycles) add(subgraph, cycle, order);
     }
+    judge_weak_models(graph, order);
+  }
+
+  bool is_ruled_out(ConsistencyModel model) const {
+    return (ruled_out_by(result_.anomalies) & set_of(model)) != 0;
+  }
+
+  void judge_weak_models(const DependencyGraph& graph, const RegisterOrder* order) {
+    // Lists show the order of their versions, so that what these models forbid makes a cycle.
+    const bool cyclic = result_.components > 0;
+    if ((order == nullptr && !cyclic) || is_ruled_out(ConsistencyModel::kReadCommitted)) return;
+    undecided_ |= find_missed_writes(*index_, options_, *this);
+    if (!cyclic || is_ruled_out(ConsistencyModel::kCausal)) return;
+    poll();
+    const std::vector<SnapshotEdge> cycle = find_snapshot_cycle(*index_, graph);
+    const auto misses = std::count_if(cycle.begin(), cycle.end(), [](const SnapshotEdge& edge) {
+      return edge.kind.dependency() == Dependency::kRw;
+    });
+    if (misses == 0) return;
+    add_cycle(misses == 1 ? Anomaly::kSnapshotGap : Anomaly::kLongFork, cycle, order,
+              [](TransactionId id) { return id; });
   }
 
   // In order of their first transactions.
@@ -123,13 +144,19 @@ class TransactionCheck : public PhenomenonSink {
   }
 
   void add(const Subgraph& subgraph, const Cycle& cycle, const RegisterOrder* order) {
-    if (!wants_example(cycle.anomaly)) return;
-    AnomalyCase one{cycle.anomaly, {}, {}, std::nullopt, ""};
-    for (const Subgraph::Edge& edge : cycle.edges) {
-      const TransactionId from = subgraph.transaction(edge.from);
+    add_cycle(cycle.anomaly, cycle.edges, order,
+              [&subgraph](Subgraph::Node node) { return subgraph.transaction(node); });
+  }
+
+  template <typename Edge, typename TransactionOf>
+  void add_cycle(Anomaly anomaly, const std::vector<Edge>& edges, const RegisterOrder* order,
+                 TransactionOf transaction_of) {
+    if (!wants_example(anomaly)) return;
+    AnomalyCase one{anomaly, {}, {}, std::nullopt, ""};
+    for (const Edge& edge : edges) {
+      const TransactionId from = transaction_of(edge.from);
       one.transactions.push_back(from);
-      one.steps.push_back(
-          explain_step(*index_, order, from, subgraph.transaction(edge.to), edge.kind));
+      one.steps.push_back(explain_step(*index_, order, from, transaction_of(edge.to), edge.kind));
     }
     if (options_.explain) explain_cycle(*index_, &one);
     result_.cases.push_back(std::move(one));
@@ -174,6 +201,36 @@ TransactionOptions elle_dialect(TransactionOptions options) {
 std::vector<ConsistencyModel> TransactionJudgement::strongest() const {
   const ConsistencyModelSet all = ~ConsistencyModelSet{0} >> (32 - kConsistencyModels);
   return strongest_of(all & ~ruled_out & ~undecided);
+}
+
+void TransactionJudgement::give_up(std::string why) {
+  verdict = Verdict::kUnknown;
+  exhausted = std::move(why);
+  undecided = (~ConsistencyModelSet{0} >> (32 - kConsistencyModels)) & ~ruled_out;
+}
+
+std::string_view unchecked_part(ConsistencyModel model, TransactionKind kind) {
+  switch (model) {
+    case ConsistencyModel::kMonotonicView:
+    case ConsistencyModel::kMonotonicSnapshotRead:
+      return "only as far as monotonic-atomic-view: what a transaction must see because of others "
+             "that it depends on is not checked";
+    case ConsistencyModel::kForwardConsistentView:
+      return "only as far as consistent-view: the database's own order of starts and commits is "
+             "not in the history";
+    case ConsistencyModel::kCausal:
+      return "causes are what transactions read; the order of a process counts only in the "
+             "strong-session models";
+    case ConsistencyModel::kReadCommitted:
+    case ConsistencyModel::kMonotonicAtomicView:
+    case ConsistencyModel::kReadAtomic:
+      return "";
+    default:
+      break;
+  }
+  if (kind == TransactionKind::kListAppend) return "";
+  return "registers do not show the order of their values, and an anomaly that needs more of it "
+         "than can be inferred is missed";
 }
 
 TransactionJudgement check_transactions(const TransactionHistory& history,

@@ -15,6 +15,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/check/check.h"
@@ -99,7 +100,12 @@ struct TransactionJudgement {
   // The strongest models that are not ruled out, and the weakest that are.
   std::vector<ConsistencyModel> strongest() const;
   std::vector<ConsistencyModel> weakest_ruled_out() const { return weakest_of(ruled_out); }
+  // Makes the verdict unknown, and undecided all that is not ruled out.
+  void give_up(std::string why);
 };
+
+// What of the model is not checked on such histories, in words; empty if all is.
+std::string_view unchecked_part(ConsistencyModel model, TransactionKind kind);
 
 TransactionJudgement check_transactions(const TransactionHistory& history,
                                         const TransactionOptions& options = {});

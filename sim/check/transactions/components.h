@@ -89,4 +89,34 @@ Components strong_components(std::uint32_t nodes, Next next) {
   return result;
 }
 
+// A node, and the `position` that `next` left when it gave the successor.
+struct Hop {
+  std::uint32_t node;
+  std::uint32_t position;
+};
+
+// A shortest cycle through the first node that lies on any; empty if none does. `components` are
+// those of `next`.
+template <typename Next>
+std::vector<Hop> first_cycle(const Components& components, Next next) {
+  if (components.nontrivial.empty()) return {};
+  std::uint32_t start = 0;
+  while (!components.is_nontrivial(start)) ++start;
+  std::vector<Hop> before(components.number.size(), {kNoNode, 0});
+  std::vector<std::uint32_t> queue = {start};
+  for (std::size_t head = 0; before[start].node == kNoNode; ++head) {
+    const std::uint32_t node = queue[head];
+    std::uint32_t position = 0;
+    for (std::uint32_t to = next(node, &position); to != kNoNode; to = next(node, &position)) {
+      if (!components.same(start, to) || before[to].node != kNoNode) continue;
+      before[to] = {node, position};
+      queue.push_back(to);
+    }
+  }
+  std::vector<Hop> cycle = {before[start]};
+  while (cycle.back().node != start) cycle.push_back(before[cycle.back().node]);
+  std::reverse(cycle.begin(), cycle.end());
+  return cycle;
+}
+
 }  // namespace synchrodb::check

@@ -13,7 +13,7 @@ std::string to_text(const TransactionHistory& history, const TransactionOptions&
                     const TransactionJudgement& judgement);
 
 // {"verdict": …, "required": …, "strongest": […], "not": […], "also_not": […], "undecided": […],
-//  "anomalies": {"G-single": 3, …},
+//  "anomalies": {"G-single": 3, …}, "checked_in_part": … (if it is),
 //  "cases": [{"anomaly": …, "key": …, "words": …,
 //             "transactions": [{"name": "T1", "id": 7, "process": …, "type": …, "value": "[…]",
 //                               "invoke_time": …, "complete_time": …}, …],

@@ -18,7 +18,7 @@ TransactionHistory lists(std::string_view script) {
 // Keys are the numbers of their letters: x is 120.
 TEST(TransactionReportTest, ProvesACycleStepByStep) {
   const TransactionJudgement judgement = check_transactions(lists("rx1ry | ax1ay1"));
-  ASSERT_EQ(judgement.cases.size(), 1U);
+  ASSERT_EQ(judgement.cases.size(), 2U);
   EXPECT_EQ(judgement.cases[0].words,
             "Let:\n"
             "  T1 = {:process 100, :type :ok, :f :txn, :value [[:r 120 [1]] [:r 121 []]]}\n"

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 NEMESIS = ("nemesis", ":nemesis")
+#: `Verdict.valid` by its word; "unknown" is None.
+VALID = {"valid": True, "invalid": False}
 
 
 @dataclass(frozen=True)
@@ -108,7 +110,7 @@ class Checker:
 
 def of_clients(check: Callable[[Any, list[dict]], Verdict]) -> Callable[[Any, Any], Verdict]:
     """For a checker's `check`: it gets the events of clients in order of time, as `History.parse`
-    finds it. Without any the verdict is unknown.
+    finds it. Without any, or without a success, the verdict is not valid.
 
     >>> class Glad(Checker):
     ...     @of_clients
@@ -124,9 +126,22 @@ def of_clients(check: Callable[[Any, list[dict]], Verdict]) -> Callable[[Any, An
         events = in_order([event for event in history if event["process"] not in NEMESIS])
         if not events:
             return Verdict(self.name, None, "the history has no operations")
-        return check(self, events)
+        return unless_nothing_succeeded(check(self, events), events)
 
     return judged
+
+
+def unless_nothing_succeeded(verdict: Verdict, events: Iterable[dict]) -> Verdict:
+    """The verdict; but unknown instead of valid where no operation succeeded.
+
+    >>> unless_nothing_succeeded(Verdict("set", True), [{"type": "invoke", "process": 0}])
+    <set: unknown: no operation succeeded>
+    """
+    if not verdict.valid or any(
+            event["type"] == "ok" and event["process"] not in NEMESIS for event in events):
+        return verdict
+    facts = {**verdict.facts, "verdict": "unknown"} if "verdict" in verdict.facts else verdict.facts
+    return replace(verdict, valid=None, detail="no operation succeeded", facts=facts)
 
 
 def verdict_of(checker: Checker, history: Iterable[dict]) -> Verdict:

@@ -38,7 +38,7 @@ class linearizable(Checker):  # noqa: N801 (a value's constructor reads like a f
     @of_clients
     def check(self, history):
         """Invalid: with a few operations that contradict each other; unknown: too hard."""
-        from .. import _core, judging
+        from .. import judging
         from ..history import History
 
         if isinstance(self.model, Model):
@@ -46,8 +46,7 @@ class linearizable(Checker):  # noqa: N801 (a value's constructor reads like a f
         lines = [json.dumps({"synchrodb-history": {
             "version": 1, "model": self.model, "dialect": "jepsen-log", "initial": None}})]
         lines += [json.dumps(_line(event, index)) for index, event in enumerate(history)]
-        given = _core.read_history("\n".join(lines) + "\n", "jsonl", "lines")
-        return judging.check(History(given), **self.limits)
+        return judging.check("\n".join(lines), format="jsonl", order="lines", **self.limits)
 
 
 def _line(event, index):

@@ -7,8 +7,6 @@ import json
 from .. import _core
 from .base import Checker, Verdict, of_clients
 
-VALID = {"valid": True, "invalid": False}
-
 
 def _as_json(events: list[dict]) -> str:
     """An array with one event to a line, so that an error's line counts events. One call of the

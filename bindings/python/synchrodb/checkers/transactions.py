@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import json
+import re
+from dataclasses import replace
 
 from .. import _core
-from .base import Checker, Verdict, of_clients
+from .base import Checker, of_clients
 
 KINDS = ("list-append", "rw-register")
 
@@ -16,7 +17,8 @@ class transactions(Checker):  # noqa: N801 (a value's constructor reads like a f
     ``kind``: ``"list-append"`` (values ``["append", key, element]`` and ``["r", key, list]``) or
     ``"rw-register"`` (``["w", key, value]`` and ``["r", key, value]``). ``required``: the model,
     such as ``"strict-serializable"`` or ``"snapshot-isolation"``. The verdict's ``detail`` is a
-    proof in words, its ``facts`` have the anomalies, their cycles, and what they rule out.
+    proof in words, its ``facts`` have the anomalies, their cycles, and what they rule out. The
+    ``detail`` of a valid verdict says so if the model is checked only in part.
 
     >>> events = [{"type": "invoke", "process": 0, "f": "txn", "value": [["append", "x", 1]]},
     ...           {"type": "ok", "process": 0, "f": "txn", "value": [["append", "x", 1]]},
@@ -37,26 +39,17 @@ class transactions(Checker):  # noqa: N801 (a value's constructor reads like a f
     @of_clients
     def check(self, history):
         """Invalid: an anomaly that the model rules out; unknown: the search gave up."""
-        lines = [
-            json.dumps({"index": index, "type": event["type"], "process": event["process"],
-                        "f": "txn", "value": event["value"], "time": event.get("time", index)})
-            for index, event in enumerate(history)
-        ]
-        word, words, told = _core.check_transactions(
-            "\n".join(lines) + "\n", self.kind, self.required)
-        valid = {"valid": True, "invalid": False}.get(word)
-        facts = json.loads(told)
-        return Verdict(self.name, valid, "" if valid else words.strip(), facts,
-                       _accused(history, facts) if valid is False else ())
+        from .. import judging
 
-
-def _accused(history, facts):
-    """The invocations of the transactions that make up the first anomaly."""
-    asked = {(event["process"], event.get("time", index)): event
-             for index, event in enumerate(history) if event["type"] == "invoke"}
-    cases = facts.get("cases") or [{"transactions": []}]
-    marks = [(each["process"], each["invoke_time"]) for each in cases[0]["transactions"]]
-    return [asked[mark] for mark in marks if mark in asked]
+        events = [{"type": event["type"], "process": event["process"], "f": "txn",
+                   "value": event["value"], "time": event.get("time", index), "index": index}
+                  for index, event in enumerate(history)]
+        try:
+            verdict = judging.check(events, model=self.kind, consistency=self.required,
+                                    order="lines")
+        except _core.InvalidInput as error:
+            raise _core.InvalidInput(re.sub("^consistency:", "required:", str(error))) from None
+        return replace(verdict, operations=[history[each["index"]] for each in verdict.operations])
 
 
 def list_append(required: str = "strict-serializable") -> transactions:

@@ -1,0 +1,176 @@
+// Registers, mutexes and keys, by each reading that fits their operations.
+#include <charconv>
+#include <utility>
+
+#include "sim/check/judge/kinds.h"
+#include "sim/check/problem.h"
+#include "sim/check/read.h"
+#include "sim/check/write.h"
+
+namespace synchrodb::check {
+namespace {
+
+Value parse_initial(std::string word, History& history) {
+  if (word == "nil" || word == "null" || word == "absent") return Value::absent();
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
+  if (!word.empty() && error == std::errc() && end == word.data() + word.size()) {
+    return Value::integer(number);
+  }
+  if (word.size() >= 2 && word.front() == '"' && word.back() == '"') {
+    word = word.substr(1, word.size() - 2);
+  }
+  return history.text(word);
+}
+
+// What the operations of a history show of its beginning.
+struct Evidence {
+  explicit Evidence(const ReadResult& read) : empty(read.missed_a_key) {
+    for (const Operation& one : read.history.operations()) {
+      increments |= one.function == Function::kIncrement;
+      failed_cas |= one.function == Function::kCas && one.outcome == Outcome::kFail;
+      if (one.outcome != Outcome::kOk) continue;
+      const bool is_read = one.function == Function::kRead;
+      const Value met = is_read ? one.result : one.expected;
+      empty |= met.is_absent();
+      nil_read |= is_read && met.is_absent();
+      empty_string |= met.is_text() && read.history.bytes(met).empty();
+      zero |= met == Value::integer(0) || (met.is_text() && read.history.bytes(met) == "0");
+    }
+  }
+
+  bool empty;  // somebody met no value, so that none was there from the start
+  bool nil_read = false;
+  bool empty_string = false;
+  bool zero = false;
+  bool increments = false;
+  bool failed_cas = false;
+};
+
+class KeysJudge {
+ public:
+  KeysJudge(std::string bytes, const JudgeRequest& request, Judged* judged)
+      : bytes_(std::move(bytes)), request_(request), judged_(*judged) {}
+
+  void run() {
+    const bool asked = request_.dialect != "auto";
+    ReadResult read = read_history(bytes_, request_.reading,
+                                   {asked ? UnclearCas::kAsRecorded : UnclearCas::kInferred});
+    if (!take_events(read, &judged_)) return;
+    options_.model = parse_model(request_.model).value_or(*read.model);
+    if (std::string why = unsupported(read.history, options_.model); !why.empty()) {
+      return refuse_option("model", std::move(why), &judged_);
+    }
+    options_.dialect = parse_dialect(request_.dialect).value_or(*read.dialect);
+    options_.initial = read.initial;
+    if (request_.initial) options_.initial = parse_initial(*request_.initial, read.history);
+    options_.limits = request_.limits;
+    options_.poll = request_.poll;
+    if (!asked && !read.states_dialect) infer(read);
+    options_.initial = initial_value(options_);
+    if (!is_lenient()) std::string().swap(bytes_);
+    JudgedKeys found{std::move(read.history), options_, {}};
+    found.judgement = check(found.history, options_);
+    if (found.judgement.verdict != Verdict::kValid) weigh_other_readings(&found);
+    if (found.judgement.verdict == Verdict::kValid && found.history.count(Outcome::kOk) == 0) {
+      found.judgement.verdict = Verdict::kUnknown;
+      found.judgement.exhausted = kNothingSucceeded;
+    }
+    judged_.found = std::move(found);
+  }
+
+ private:
+  bool is_lenient() const { return lenient_.blind_nil || lenient_.cas == UnclearCas::kNoEffect; }
+
+  // Takes the strictest reading, and notes what others fit.
+  void infer(ReadResult& read) {
+    if (options_.model == Model::kMutex) return;
+    const Evidence seen(read);
+    // Knossos, whose files are EDN, takes nil for a read whose answer is not known.
+    lenient_.blind_nil = seen.nil_read && *read.dialect == Dialect::kKnossos;
+    lenient_.cas = read.unclear_failures > 0 ? UnclearCas::kNoEffect : UnclearCas::kInferred;
+    if (seen.nil_read || seen.failed_cas) options_.dialect = Dialect::kJepsenLog;
+    if (request_.initial || read.states_initial) return;
+    options_.initial = Value::absent();
+    if (seen.empty) return;
+    if (seen.empty_string) {
+      options_.initial = read.history.text("");  // how Go's programs say that there is none
+    } else if (seen.zero && seen.increments) {
+      options_.initial = Value::integer(0);
+    } else {
+      may_start_at_zero_ = seen.zero;
+    }
+  }
+
+  // Of a history that the strictest reading did not acquit: it is invalid only if all convict it.
+  void weigh_other_readings(JudgedKeys* found) {
+    if (!is_lenient() && !may_start_at_zero_) return;
+    const bool convicted = found->judgement.verdict == Verdict::kInvalid;
+    if (is_lenient()) {
+      History strict =
+          std::exchange(found->history, read_history(bytes_, request_.reading, lenient_).history);
+      // Strings have numbers within one history.
+      if (options_.initial->is_text()) {
+        found->options.initial = found->history.text(strict.bytes(*options_.initial));
+      }
+      if (acquits(found)) return doubt(convicted, "dialect", dialect_words(*found), found);
+      if (found->judgement.verdict == Verdict::kUnknown) return;
+    } else if (!convicted) {
+      return;
+    }
+    if (!may_start_at_zero_) return;
+    found->options.initial = Value::integer(0);
+    if (!acquits(found)) return;
+    doubt(true, "initial",
+          "the verdict depends on the initial value: invalid if it is nil, but not if it is 0",
+          found);
+  }
+
+  static bool acquits(JudgedKeys* found) {
+    found->judgement = check(found->history, found->options);
+    return found->judgement.verdict == Verdict::kValid;
+  }
+
+  std::string dialect_words(const JudgedKeys& found) const {
+    std::string what = lenient_.blind_nil ? "a read of nil saw no value" : "";
+    if (lenient_.cas == UnclearCas::kNoEffect) {
+      what += std::string(what.empty() ? "" : " and ") + "a failed cas saw another value";
+    }
+    return "the verdict depends on the dialect: invalid if " + what +
+           " (jepsen-log), valid if that says nothing (knossos, initially " +
+           to_edn(found.history, *found.options.initial) + ")";
+  }
+
+  // Another reading acquits; the strictest one convicted, or else gave up.
+  void doubt(bool convicted, std::string_view option, std::string why, JudgedKeys* found) {
+    judged_.option = option;
+    found->judgement.verdict = Verdict::kUnknown;
+    found->judgement.exhausted =
+        convicted ? std::move(why)
+                  : "steps or memory in the dialect jepsen-log; it is valid in the dialect knossos";
+  }
+
+  std::string bytes_;
+  const JudgeRequest& request_;
+  Judged& judged_;
+  Options options_;
+  Leniency lenient_;  // of the most lenient reading that fits
+  bool may_start_at_zero_ = false;
+};
+
+}  // namespace
+
+void judge_keys(std::string bytes, const JudgeRequest& request, Judged* judged) {
+  if (request.dialect == "elle") {
+    return refuse_option("model", "the dialect elle is one of transactions", judged);
+  }
+  if (request.dialect != "auto" && !parse_dialect(request.dialect)) {
+    return refuse_option(
+        "dialect",
+        "unknown dialect \"" + request.dialect + "\"; there are knossos, jepsen-log and elle",
+        judged);
+  }
+  KeysJudge(std::move(bytes), request, judged).run();
+}
+
+}  // namespace synchrodb::check
