@@ -339,8 +339,7 @@ class PorcupineReader : public FormReader {
 
 bool is_porcupine_row(const Edn& form) {
   if (says(form.find("type"), "invoke")) return false;
-  const Edn* call = call_time(form);
-  const bool timed = call != nullptr && parse_time(*call) &&
+  const bool timed = call_time(form) != nullptr &&
                      (return_time(form) != nullptr || row_field(form, {"input"}) != nullptr);
   return timed || is_return_event(form).has_value();
 }

@@ -153,7 +153,7 @@ TEST(CheckCommandTest, LinesOutOfOrderAndTheNemesisAreMentioned) {
   EXPECT_EQ(outcome.code, 1);
   EXPECT_NE(outcome.out.find("sorted by :time"), std::string::npos) << outcome.out;
   EXPECT_NE(outcome.out.find("1 event of the nemesis skipped"), std::string::npos) << outcome.out;
-  EXPECT_EQ(run_command({"check", path, "--order", "lines"}).code, 0);
+  EXPECT_EQ(run_command({"check", path, "--order", "lines", "--initial", "0"}).code, 0);
   EXPECT_EQ(nlohmann::json::parse(run_command({"check", path, "--json"}).out)["notes"].size(), 2U);
 }
 

@@ -109,7 +109,8 @@ def test_it_judges_as_brute_force_does(kind):
     for _ in range(250):
         events = drawn(draw, kind(), ASKS[kind], draw.randrange(1, 7), 3, draw.choice([0, 0.2]))
         verdict = linearizable(kind).check(events)
-        assert verdict.valid is by_brute_force(kind(), events), events
+        succeeded = any(event["type"] == "ok" for event in events)
+        assert verdict.valid is (by_brute_force(kind(), events) if succeeded else None), events
         seen.add(verdict.valid)
         if verdict.valid is False:
             # What is shown is a contradiction by itself, but for what might have happened besides.

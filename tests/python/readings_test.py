@@ -235,6 +235,7 @@ PUT, GET = event(False, 0, Op="put", Value=5), event(False, 1, Op="get")
     ([PUT, event(True, 0), GET, event("return", 1, Value=None)], "invalid"),
     ([PUT, event(True, 1)], "history: line 2: the id 1 returns without a call"),
     ([put(1, 2), put(9, 5)], "history: line 2: the operation returns before it is called"),
+    ([put(None, 2)], "history: line 1: the row needs the time of its call"),
     ([row(1, 2, Op=7)], "history: line 1: the input needs an op"),
     ([row(1, 2, Op=0, Value="a")], "history: line 1: this op is a get in Porcupine's models"),
     ([row(1, 2, {}, Op="get")], "history: line 1: a read that succeeded needs a value"),

@@ -73,7 +73,8 @@ def test_a_test_is_a_value():
 def test_every_builtin_workload_runs(name):
     run = TEST.replace(workload=workloads.builtin(name, keys=3, rate=200)).simulate(2)
     assert run.verdict == "ok" and run.counts["ok"] > 100
-    assert sdb.check(run).valid
+    # Workloads that the simulator judges by its own oracles record no history.
+    assert sdb.check(run).valid is (True if len(run.history) else None)
 
 
 def test_a_mix_is_kept():

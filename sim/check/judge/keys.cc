@@ -74,7 +74,8 @@ class KeysJudge {
     if (found.judgement.verdict != Verdict::kValid) weigh_other_readings(&found);
     if (found.judgement.verdict == Verdict::kValid && found.history.count(Outcome::kOk) == 0) {
       found.judgement.verdict = Verdict::kUnknown;
-      found.judgement.exhausted = kNothingSucceeded;
+      found.judgement.exhausted =
+          found.history.empty() ? "the history has no operations" : kNothingSucceeded;
     }
     judged_.found = std::move(found);
   }
@@ -121,6 +122,7 @@ class KeysJudge {
     if (!may_start_at_zero_) return;
     found->options.initial = Value::integer(0);
     if (!acquits(found)) return;
+    found->options.initial = Value::absent();
     doubt(true, "initial",
           "the verdict depends on the initial value: invalid if it is nil, but not if it is 0",
           found);
