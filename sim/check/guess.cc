@@ -1,5 +1,7 @@
 #include "sim/check/guess.h"
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <memory>
@@ -25,6 +27,11 @@ std::optional<std::string_view> model_of_transaction(const Edn& value) {
   return std::nullopt;
 }
 
+bool is_of_type(const Edn& event, std::string_view word) {
+  const Edn* type = event.find("type");
+  return type != nullptr && folded(type->text) == word;
+}
+
 class Guess {
  public:
   // Nothing as long as events are missing to tell.
@@ -47,6 +54,9 @@ class Guess {
     if (counts && (value == nullptr || !value->is_pair())) ++increments_;
     if (value == nullptr) return std::nullopt;
     if (word == "add") ++(value->is_pair() ? adds_of_pairs_ : adds_);
+    if (word == "add" && value->is_integer() && !repeats_ && is_of_type(event, "invoke")) {
+      repeats_ = !amounts_.insert(value->integer).second;
+    }
     if (word == "read") note_read(event, *value);
     if (adds_ > 0 && reads_lists_ + reads_pairs_ > 0) return "set";
     if (adds_of_pairs_ > 0 && reads_lists_ > 0) return "set";
@@ -59,8 +69,9 @@ class Guess {
     if (transactions_) return "list-append";
     if (adds_ + increments_ > 0 && adds_of_pairs_ == 0 && !beyond_counters_) {
       // A counter that is nil at first is a key of a store.
-      if (reads_numbers_ > 0) return reads_nil_ > 0 ? "" : "counter";
-      // Adds that nobody has read fit both, and nothing can be said of such a set.
+      if (reads_numbers_ > 0 || (repeats_ && reads_others_ == 0))
+        return reads_nil_ > 0 ? "" : "counter";
+      // Distinct adds that nobody has read fit both, and nothing can be said of such a set.
       if (increments_ == 0 && reads_others_ == 0) return "set";
     }
     // Accounts and their balances, and no transfer; a register would have been written.
@@ -69,8 +80,7 @@ class Guess {
 
  private:
   void note_read(const Edn& event, const Edn& value) {
-    const Edn* type = event.find("type");
-    if (type != nullptr && folded(type->text) == "ok") {
+    if (is_of_type(event, "ok")) {
       ++(value.is_integer() ? reads_numbers_ : value.is_nil() ? reads_nil_ : reads_others_);
     }
     if (value.kind == Edn::Kind::kMap) ++reads_maps_;
@@ -83,6 +93,8 @@ class Guess {
 
   bool transactions_ = false;
   bool beyond_counters_ = false;
+  absl::flat_hash_set<std::int64_t> amounts_;
+  bool repeats_ = false;  // a number is added twice, which tests of sets never do
   std::size_t increments_ = 0;
   std::size_t adds_ = 0;
   std::size_t adds_of_pairs_ = 0;

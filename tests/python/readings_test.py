@@ -101,6 +101,7 @@ READINGS = {
     "counters by key": (op("read", [1, None], [1, 0]) + op("add", [1, 2])
                         + op("read", [1, None], [1, 2]), {}, "valid"),
     "adds that nobody read": (op("add", 1), {}, "unknown"),
+    "the same amount twice": (op("add", 3) + op("add", 3), {}, "valid"),
     "a set": (op("add", 7) + op("add", 8) + read([7, 8]), {}, "valid"),
     "a set that loses": (op("add", 7) + op("add", 8) + read([8]), {}, "invalid"),
     "a queue": (op("enqueue", 1) + op("dequeue", None, 2), {}, "invalid"),
@@ -157,6 +158,10 @@ def test_both_agree_on_the_histories_of_others():
     for listed in json.loads((folder / "verdicts.json").read_text()):
         text = (folder / listed["file"]).read_text()
         word = judged(text)
+        if "valid" in listed:
+            if ":txn" in text:
+                word = judged(text, dialect=listed["dialect"])
+            assert word == ("valid" if listed["valid"] else "invalid"), listed["file"]
         if "linearizable" in listed and listed["model"] != "multi-register":
             expected = "valid" if listed["linearizable"] else "invalid"
             assert word == (expected if ":ok" in text else "unknown"), listed["file"]
