@@ -11,7 +11,8 @@ ANOTHER_VALUE = "another value"
 
 
 class stats(Checker):  # noqa: N801 (a value's constructor reads like a function)
-    """Unknown if any kind of operation never succeeded: then its checker had nothing to judge.
+    """Unknown if any kind of operation never succeeded, or there was none: then its checker had
+    nothing to judge.
 
     Every run of a workload in Python is judged by it too. A compare-and-set that found another
     value counts as answered. The verdict's ``facts`` have ``ok``, ``fail`` and ``info`` of each
@@ -37,7 +38,7 @@ class stats(Checker):  # noqa: N801 (a value's constructor reads like a function
             if op.type == "ok" or error == ANOTHER_VALUE:
                 answered.add(op.f)
             errors[op.f] = error or errors.get(op.f, "")
-        said = []
+        said = [] if counts else ["there was no operation"]
         for f, count in counts.items():
             if f not in answered:
                 last = f"; the last one: {errors[f]}" if errors[f] else ""
