@@ -31,9 +31,9 @@ Limit limit_on(int resource, const char* name) {
 }
 
 Limit tightest_limit() {
-  return std::ranges::min({limit_on(RLIMIT_AS, "address space (ulimit -v, systemd's LimitAS)"),
-                           limit_on(RLIMIT_DATA, "data size (ulimit -d, systemd's LimitDATA)")},
-                          {}, &Limit::bytes);
+  const Limit space = limit_on(RLIMIT_AS, "address space (ulimit -v, systemd's LimitAS)");
+  const Limit data = limit_on(RLIMIT_DATA, "data size (ulimit -d, systemd's LimitDATA)");
+  return data.bytes < space.bytes ? data : space;
 }
 
 bool can_map(std::size_t bytes) {
