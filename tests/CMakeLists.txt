@@ -160,7 +160,7 @@ foreach(side clients limits large peers tls certificates disks quiet memory name
               $<TARGET_FILE:synchrodb-cli>)
   label(edge edge.${side})
 endforeach()
-add_library(name_server MODULE edge/name_server.cc)
+add_library(name_server MODULE net/name_server.cc)
 target_compile_features(name_server PRIVATE cxx_std_20)
 environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
 

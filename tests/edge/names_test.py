@@ -1,4 +1,4 @@
-"""Name servers that are slow or down: name_server.cc, which $NAME_SERVER_LIBRARY names.
+"""Name servers that are slow or down: tests/net/name_server.cc, which $NAME_SERVER_LIBRARY names.
 
 usage: names_test.py SERVER CLI
 """
