@@ -16,7 +16,7 @@ void Raft::form_batch(Effects& effects) {
   const bool write_hard_state = hard_state_ != handed_hard_state_;
   const role::Leader* leader = leader_state();
   const Index last = leader != nullptr ? leader->batch.after : log_.last();
-  std::optional<SnapshotPiece> piece = staging_ ? staging_->chunks.take_piece() : std::nullopt;
+  std::optional<SnapshotPiece> piece = take_piece();
   if (!write_hard_state && handed_ == last && !piece && !install_) return;
   AppendBatch& batch = effects.append.emplace();
   batch.id = io_.next();

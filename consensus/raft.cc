@@ -227,6 +227,7 @@ void Raft::drain(const Now& now, Effects& effects) {
 
 Instant Raft::deadline(const Now& now) const {
   if (log_.base() < compaction_target(now) || more_to_apply()) return now.mono;
+  if (staging_ && staging_->chunks.has_next()) return now.mono;
   if (asleep_) return kNever;
   if (const auto* leader = std::get_if<role::Leader>(&role_)) return leader_deadline(now, *leader);
   if (!may_campaign()) return leader_ ? election_deadline_ : kNever;

@@ -19,7 +19,7 @@
 #include "consensus/protocol.h"
 #include "consensus/quorum_rule.h"
 #include "consensus/random_stream.h"
-#include "consensus/snapshot_reassembly.h"
+#include "consensus/snapshot_inbox.h"
 
 namespace synchrodb {
 
@@ -171,7 +171,7 @@ class Raft final : public Protocol {
     std::size_t bytes;  // of its entries
   };
   struct Staging {
-    SnapshotReassembly chunks;
+    SnapshotInbox chunks;
     Term term = {};  // in which the last chunk came, and its round
     std::uint64_t round = 0;
   };
@@ -265,6 +265,7 @@ class Raft final : public Protocol {
   void on_message(const Now& now, NodeId from, const SnapshotChunk& chunk);
   void on_message(const Now& now, NodeId from, const SnapshotReply& reply);
   void on_piece_wanted(const Now& now, Progress& peer, const SnapshotReply& reply) const;
+  std::optional<SnapshotPiece> take_piece();
   void install_snapshot(const SnapshotMeta& meta);
   void reply_snapshot(NodeId to, Index index, SnapshotReply::Status status,
                       std::uint64_t next_offset, std::uint64_t round);

@@ -102,18 +102,28 @@ void Raft::on_message(const Now& now, NodeId from, const SnapshotChunk& chunk) {
   }
   // What is staged completely must not be disturbed before it is judged, and installed.
   if (install_ || (staging_ && staging_->chunks.complete())) return;
-  if (staging_ && staging_->chunks.owns(chunk)) {
-    staging_->chunks.add(chunk);
-  } else if (chunk.offset == 0) {
-    staging_ = Staging{SnapshotReassembly(chunk, options_.max_inflight_bytes)};
-  } else {
-    return reply_snapshot(from, chunk.meta.index, Status::kWant, 0, chunk.round);
+  if (!staging_ || !staging_->chunks.owns(chunk)) {
+    if (chunk.offset != 0) {
+      return reply_snapshot(from, chunk.meta.index, Status::kWant, 0, chunk.round);
+    }
+    staging_ = Staging{SnapshotInbox(chunk, options_.max_inflight_bytes)};
   }
   staging_->term = term();
   staging_->round = chunk.round;
-  if (!staging_->chunks.complete()) {
+  staging_->chunks.add(chunk);
+  if (!staging_->chunks.has_next()) {
     reply_snapshot(from, chunk.meta.index, Status::kWant, staging_->chunks.next(), chunk.round);
   }
+}
+
+// One a batch. The next is asked for only now, so that the sender's window is the inbox's bound.
+std::optional<SnapshotPiece> Raft::take_piece() {
+  std::optional<SnapshotPiece> piece = staging_ ? staging_->chunks.take_piece() : std::nullopt;
+  if (piece && !staging_->chunks.complete() && leader_ && staging_->term == term()) {
+    reply_snapshot(leader_, piece->meta.index, SnapshotReply::Status::kWant,
+                   staging_->chunks.next(), staging_->round);
+  }
+  return piece;
 }
 
 void Raft::on_snapshot_staged(const Now&, const SnapshotMeta& meta, bool intact) {

@@ -18,9 +18,12 @@
 // virtual machine the first touch of one can take 4 ms. That thread merges free slabs under a lock
 // that the loop needs, which took up to 50 ms after a large collection: larger slabs are fewer.
 // The requests of one turn are allocated and freed together, more than the usual cache holds.
+// Freed blocks that have merged are split again however large they are: otherwise the pieces of a
+// snapshot would each take fresh pages.
 extern "C" const char* malloc_conf;
 const char* malloc_conf =
-    "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16,tcache_nslots_small_max:1024";
+    "oversize_threshold:0,background_thread:true,slab_sizes:1-4096:16,tcache_nslots_small_max:1024,"
+    "lg_extent_max_active_fit:63";
 
 int main(int argc, char** argv) {
   using namespace synchrodb::net;

@@ -26,10 +26,7 @@ WriterClient& Writer::client(GroupId group) {
 
 void Writer::submit(GroupId group, AppendBatch batch) {
   SYNCHRODB_ASSERT(queue_.empty() || queue_.back().batch.id < batch.id, "io ids rise");
-  if (batch.piece) {
-    ++pieces_;
-    piece_bytes_ += batch.piece->data->size();
-  }
+  if (batch.piece) ++pieces_;
   queue_.push_back(GroupBatch{group, std::move(batch)});
   work_.set();
 }
@@ -49,7 +46,7 @@ Result<> Writer::keep_busy(Result<> (Writer::*work)()) {
 Result<> Writer::write_batches() {
   writing_.clear();
   writing_.swap(queue_);
-  pieces_ = piece_bytes_ = 0;
+  pieces_ = 0;
   staged_.clear();
   if (Result<> ready = prepare_for_batches(); !ready) return ready;
   if (Result<> written = storage_.write(writing_, staged_); !written) return written;

@@ -66,7 +66,7 @@ class Writer {
   // Ids must rise over all groups, as IoSequence makes them.
   void submit(GroupId group, AppendBatch batch);
   // So many pieces of received snapshots wait for the disk that no more should be asked for.
-  bool pieces_pile_up() const { return pieces_ > kMostPieces || piece_bytes_ > kMostPieceBytes; }
+  bool pieces_pile_up() const { return pieces_ > kMostPieces; }
   // At most one a group at a time.
   void submit(SnapshotJob job);
 
@@ -80,7 +80,6 @@ class Writer {
 
  private:
   static constexpr std::size_t kMostPieces = 64;
-  static constexpr std::size_t kMostPieceBytes = std::size_t{4} << 20;
 
   // Runs one of the following.
   Result<> keep_busy(Result<> (Writer::*work)());
@@ -100,7 +99,6 @@ class Writer {
   std::vector<GroupBatch> queue_;
   std::vector<GroupBatch> writing_;
   std::size_t pieces_ = 0;  // of received snapshots, in `queue_`
-  std::size_t piece_bytes_ = 0;
   std::deque<SnapshotJob> jobs_;
   bool begun_ = false;  // the first of them
   std::string piece_;

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "consensus/snapshot_reassembly.h"
+#include "consensus/snapshot_inbox.h"
 #include "tests/consensus/support/test_cluster.h"
 
 namespace synchrodb::test {
@@ -23,9 +23,9 @@ SnapshotChunk chunk_of(const std::string& whole, std::size_t offset, std::size_t
   return chunk;
 }
 
-RC_GTEST_PROP(SnapshotReassembly, GivesEachByteOnceAndInOrder, ()) {
+RC_GTEST_PROP(SnapshotInbox, GivesEachByteOnceAndInOrder, ()) {
   const auto whole = *rc::gen::nonEmpty<std::string>();
-  SnapshotReassembly chunks(chunk_of(whole, 0, 1), *rc::gen::inRange<std::size_t>(0, 40));
+  SnapshotInbox chunks(chunk_of(whole, 0, 1), *rc::gen::inRange<std::size_t>(0, 40));
   std::string taken;
   const auto take = [&] {
     const std::optional<SnapshotPiece> piece = chunks.take_piece();
@@ -39,14 +39,17 @@ RC_GTEST_PROP(SnapshotReassembly, GivesEachByteOnceAndInOrder, ()) {
     chunks.add(chunk_of(whole, offset, *rc::gen::inRange<std::size_t>(1, 9)));
     if (*rc::gen::arbitrary<bool>()) take();
   }
-  take();
   RC_ASSERT(taken == whole);
 }
 
-TEST(SnapshotReassembly, KeepsEarlyChunksUpToTheWindow) {
+TEST(SnapshotInbox, KeepsEarlyChunksUpToTheWindow) {
   const std::string whole = "0123456789";
-  SnapshotReassembly chunks(chunk_of(whole, 0, 2), 4);
-  for (const std::size_t offset : {4U, 6U, 8U, 2U}) chunks.add(chunk_of(whole, offset, 2));
+  SnapshotInbox chunks(chunk_of(whole, 0, 2), 4);
+  for (const std::size_t offset : {4U, 6U, 8U, 0U, 2U}) {
+    chunks.add(chunk_of(whole, offset, 2));
+    while (chunks.take_piece()) {
+    }
+  }
   EXPECT_EQ(chunks.next(), 8U);
 }
 
