@@ -59,7 +59,9 @@ void Readiness::follow(const Replica& replica, Group& group, Instant now) {
 std::string Readiness::find_obstacle(Instant now) const {
   const std::vector<Replica*>& replicas = node_.replicas();
   if (replicas.empty()) return "recovering";
-  if (const Duration busy = node_.writer()->busy_for(now); busy > kStaysWithin) {
+  // A write that began a moment after the node was last level is the cause of its lag.
+  const Duration busy = node_.writer()->busy_for(now);
+  if (busy > kStaysWithin || (busy > kReadyWithin && lag_ > kStaysWithin)) {
     return "the disk has not finished a write for " + std::to_string(busy.ns / seconds(1).ns) +
            " s";
   }

@@ -240,6 +240,7 @@ class ThreeNodes(ClusterTest):
         try:
             for i in range(500):
                 writer.call([b"SET", b"k", b"%d" % i])
+            time.sleep(1)  # an election timeout: the leader keeps nothing for it any more
             for other in others:
                 self.connect(other).call([b"SAVE"])  # the entries are forgotten with it
         finally:

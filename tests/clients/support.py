@@ -34,7 +34,7 @@ class Cluster(SynchroDb):
         self.program = str(Path(server).resolve(strict=True))
 
     # A machine that does other things meanwhile takes seconds for 16 MiB.
-    options = ["--command-timeout-ms", 30000, "--loglevel", "debug"]
+    options = ["--command-timeout-ms", 30000, "--loglevel", "debug", "--compaction-tail", 0]
 
     def commands(self, binary):
         return [[*command, *self.options] for command in super().commands(self.program)]

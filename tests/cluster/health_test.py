@@ -95,7 +95,7 @@ def test_a_leader_whose_disk_hangs_hands_over_and_says_so(cluster_of):
         status, why = get(hung, "/readyz")
         assert status == 503 and "disk" in why
         assert "disk" in said_of(hung, by=other)
-        assert metric(hung, "disk_pending_sync_seconds") > 5
+        assert metric(hung, "disk_pending_sync_seconds") > 1
         assert metric(hung, "raft_is_leader") == 0
         assert other.call("INCR", "meanwhile") == 2
         cluster.kill(hung.id)
@@ -129,7 +129,8 @@ def peak_bytes(node):
 
 @pytest.mark.parametrize("command", ["SET", "HSET one"])
 def test_catching_up_by_snapshot_does_not_hold_the_data_twice(cluster_of, command):
-    with cluster_of(3, fault_injection=False, compaction_tail=0, election_timeout_ms=800) as cluster:
+    with cluster_of(3, fault_injection=False, compaction_tail=0,
+                    election_timeout_ms=800) as cluster:
         leader, late, _ = leader_and_followers(cluster)
         client = connect(leader)
         for n in range(320):
@@ -156,7 +157,8 @@ def test_subscribers_of_a_removed_node_are_closed_and_refused(cluster_of):
         subscriber = connect(removed)
         subscriber.call("PSUBSCRIBE", "news.*")
         cluster.remove(removed.id, via=leader.id)
-        cluster.wait(lambda: b"cmd=psubscribe" not in removed.call("CLIENT", "LIST"), "it is closed")
+        cluster.wait(lambda: b"cmd=psubscribe" not in removed.call("CLIENT", "LIST"),
+                     "it is closed")
         with pytest.raises(ServerError, match="not a member"):
             removed.call("SUBSCRIBE", "news")
         assert "not a member" in get(removed, "/readyz")[1]

@@ -62,7 +62,7 @@ def shows_no_map(node):
 
 
 def test_a_node_does_not_guess_the_master_of_slots(cluster_of):
-    with cluster_of(4, groups=3) as cluster:
+    with cluster_of(4, groups=3, follower_mode="moved") as cluster:
         settle(cluster)
         leaders = [group["leader"] for group in cluster.groups()]
         (replica,) = set(cluster.nodes) - set(leaders)
@@ -193,6 +193,8 @@ def test_redis_cli_reshards_and_rebalances(cli, shared):
     assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]
     keys = [f"key{i}" for i in range(5000)]
     connect(node).call("MSET", *(word for key in keys for word in (key, key)))
+    for each in shared.running():
+        each.call("CONFIG", "SET", "follower-mode", "moved")
     names = [shared.nodes[group["leader"]].call("CLUSTER", "MYID").decode()
              for group in shared.groups()]
 
@@ -207,6 +209,7 @@ def test_redis_cli_reshards_and_rebalances(cli, shared):
     manage("rebalance", "--cluster-threshold", "0.01")
     assert sorted(slot_counts(shared)) == [5461, 5461, 5462]
     manage("check")
+    node.call("CONFIG", "SET", "follower-mode", "forward")
     assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
     for words, said in [([16384, "STABLE"], "out of range slot"),
                         ([1, "NODE", "f" * 40], "Unknown node"),

@@ -2,6 +2,7 @@
 be."""
 
 import subprocess
+import time
 
 import pytest
 
@@ -136,3 +137,22 @@ def check_no_way_back(cluster, released):
     cluster.wait(lambda: "which knows feature level 0, and its cluster uses 1" in newcomer.log(),
                  "the newcomer is told why it cannot join")
     cluster.forget(4)
+
+
+@pytest.mark.parametrize("late_is_older", [True, False])
+def test_a_snapshot_travels_between_releases(cluster, binaries, released, late_is_older):
+    cluster.options["compaction-tail"] = 0
+    cluster.begin_with(binaries.server if late_is_older else released)
+    cluster.nodes[3].program = released if late_is_older else binaries.server
+    with cluster:
+        cluster.terminate(3)
+        cluster.wait_until_serving()
+        for n in range(100):
+            cluster.nodes[1].call("SET", f"key{n}", "v" * 50_000)
+        time.sleep(1)  # node 3 counts as absent
+        for node_id in (1, 2):
+            cluster.nodes[node_id].cli("cluster", "snapshot")
+        cluster.restart(3)
+        cluster.wait_until_level(10)
+        assert "snapshot-installed" in cluster.nodes[3].log()
+        assert cluster.nodes[3].status()["keys"] == cluster.nodes[1].status()["keys"]
