@@ -266,7 +266,7 @@ TEST(LiveNemesis, StrikesWhatItSeesAndThePlanWithItsActionsGivesTheSameRun) {
   PlanShape shape;
   shape.time = seconds(30);
   shape.workload = "register";
-  Plan plan = generate_plan(4, shape);
+  Plan plan = generate_plan(5, shape);
   RunOptions options;
   std::vector<std::string> live;
   std::string live_history;

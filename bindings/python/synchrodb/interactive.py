@@ -24,7 +24,7 @@ from .generators.base import Context, Generator, Pending
 from .history import History
 from .interpreter import WAIT, Interpreter
 from .nemesis.arguments import hyphenated, seconds
-from .run import Run, from_recording
+from .run import Run, concluded, from_recording
 from .scripted import RunRandom
 from .workloads.base import Call, ErrorReply, Outcome, Workload
 
@@ -391,7 +391,11 @@ class SimulatedCluster:
         whole = plan.replace(faults=[*plan.faults, *_core.begun(recording.result)])
         run = from_recording(recording, whole, History.from_events(player.history, order="lines"),
                              lambda **wishes: self._played(plan, strikes, wishes),
-                             checked=player.verdict, script=self._workload.name)
+                             checked=player.verdict)
+        run.script = self._workload.name
+        # A program that makes no call only watches the nodes, and those were checked.
+        if player.history:
+            concluded(run)
         # Under another plan, which has the faults that orders began.
         run._other = lambda other: self._played(other, False, {})
         run._state = lambda time: _core.contents(self._play(plan, strikes, stop_at=time)[0].result)
