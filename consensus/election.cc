@@ -12,6 +12,8 @@ namespace {}  // namespace
 // A node whose own latest configuration leaves it out may still be needed until that configuration
 // is committed: nobody else may have a log that is long enough (thesis 4.2.2).
 bool Raft::may_campaign() const {
+  // Its driver may be loading that snapshot already, and voters without logs could elect it.
+  if (options_.volatile_log && staging_ && staging_->chunks.complete()) return false;
   return !recovering() && configurations_.votes_since(commit_, self_);
 }
 
@@ -64,6 +66,7 @@ void Raft::become_follower(const Now& now, Term term, NodeId leader) {
     hard_state_.term = term;
     hard_state_.voted_for = {};  // only here: a vote lives as long as its term
   }
+  if (leader != leader_) leader_commit_ = {};
   leader_ = leader;
   role_.emplace<role::Follower>();
   if (news) {
@@ -155,6 +158,7 @@ void Raft::become_leader(const Now& now) {
   declined_ = false;
   absences_ = 0;
   heard_leader_.reset();
+  leader_commit_ = {};
   staging_.reset();
   leader.elected = now.mono;
   leader.check_quorum_at = now.mono + options_.election_timeout;

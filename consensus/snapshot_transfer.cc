@@ -44,7 +44,10 @@ void Raft::on_piece_wanted(const Now& now, Progress& peer, const SnapshotReply& 
   if (defect(Defect::kSnapshotPieceByPiece)) peer.snapshot_window = 0;
   peer.snapshot_offset = reply.next_offset;
   peer.snapshot_sent = std::max(peer.snapshot_sent, reply.next_offset);
-  peer.snapshot_retry = now.mono + options_.election_timeout / 2;
+  // Heartbeats wait in the same queue as the pieces, behind those of other groups too.
+  const Duration election = options_.election_timeout;
+  peer.snapshot_retry =
+      now.mono + std::clamp(peer.round_trip.expected(now.mono) * 2, election / 2, election * 4);
 }
 
 void Raft::on_message(const Now& now, NodeId from, const SnapshotReply& reply) {

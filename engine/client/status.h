@@ -9,9 +9,9 @@
 namespace synchrodb {
 
 // One attempt. A kOk reply has the leader that the node knows, its term and its applied index. A
-// leader adds an array: how much of the committed log each other member has, as an index. (Not a
-// leader of the first two releases.) With `behind`, the node passes the question on to that one.
-// Parks.
+// leader adds an array of indexes: its commit index, then how much of that each other member has.
+// It is empty until the leader knows its commit index, and nil from the first two releases. With
+// `behind`, the node passes the question on to that one. Parks.
 Result<ClientReply> ask_status(Fibers& fibers, Transport& transport, NodeId node, GroupId group,
                                Instant deadline, NodeId behind = {});
 

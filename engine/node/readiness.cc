@@ -8,6 +8,10 @@
 namespace synchrodb {
 namespace {
 
+bool is_learner(const Replica& replica) {
+  return replica.protocol().status().role == Role::kLearner;
+}
+
 std::string lack_of(const Replica& replica) {
   const ProtocolStatus status = replica.protocol().status();
   if (status.recovering) {
@@ -43,7 +47,10 @@ void Readiness::follow(const Replica& replica, Group& group, Instant now) {
   const ProtocolStatus status = replica.protocol().status();
   if (status.leader) {
     const Index held = std::min(status.durable, group.close ? status.commit : status.applied);
-    if (!group.goal || held >= status.leader_commit) group.goal = Goal{status.leader_commit, now};
+    // A new leader may know of less than its predecessor.
+    if (!group.goal || held >= status.leader_commit || group.goal->commit > status.leader_commit) {
+      group.goal = Goal{status.leader_commit, now};
+    }
     if (held >= group.goal->commit) {
       group.level = group.goal->heard;
       group.goal = Goal{status.leader_commit, now};
@@ -67,9 +74,11 @@ std::string Readiness::find_obstacle(Instant now) const {
   }
   const std::uint64_t founded = replicas.front()->state_machine().shards().directory.groups();
   for (std::size_t i = 0; i < replicas.size(); ++i) {
-    if (groups_[i].close) continue;
+    const bool awaits_vote = !is_learner(*replicas.front()) && is_learner(*replicas[i]);
+    if (groups_[i].close && !awaits_vote) continue;
     const std::string group = "group " + std::to_string(replicas[i]->group().value) + ": ";
-    return (replicas.size() > 1 ? group : "") + lack_of(*replicas[i]);
+    return (replicas.size() > 1 ? group : "") +
+           (groups_[i].close ? "this node has no vote yet" : lack_of(*replicas[i]));
   }
   const bool was_ready = why_not_.empty();
   return was_ready || replicas.size() >= founded ? "" : "this node is starting its groups";

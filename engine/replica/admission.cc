@@ -37,12 +37,16 @@ bool is_unlock(const ClientRequest& request) {
   return step && step->kind == ShardStep::Kind::kFinish;
 }
 
-Reply committed_at_peers(const Protocol& leader) {
+// See ask_status().
+Reply committed_at_members(const Protocol& leader, bool commit_is_known) {
   const Index commit = leader.status().commit;
   std::vector<Reply> indexes;
-  for (const PeerStatus& peer : leader.peers()) {
-    indexes.push_back(
-        Reply::integer(static_cast<std::int64_t>(std::min(peer.match, commit).value)));
+  const auto add = [&](Index index) {
+    indexes.push_back(Reply::integer(static_cast<std::int64_t>(std::min(index, commit).value)));
+  };
+  if (commit_is_known) {
+    add(commit);
+    for (const PeerStatus& peer : leader.peers()) add(peer.match);
   }
   return Reply::array(std::move(indexes));
 }
@@ -142,7 +146,9 @@ void Replica::handle(const Now& now, Asked&& asked) {
       answer.status = ClientReply::Status::kOk;
       answer.term = status.term;
       answer.index = status.applied;
-      if (status.role == Role::kLeader) answer.reply = committed_at_peers(*protocol_);
+      if (status.role == Role::kLeader) {
+        answer.reply = committed_at_members(*protocol_, own_term_applied());
+      }
       asked.responder->reply(std::move(answer));
       return;
     }

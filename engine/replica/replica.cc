@@ -299,6 +299,11 @@ void Replica::hand_on(Effects& effects) {
 }
 
 void Replica::send(NodeId to, Message message) {
+  // The snapshots of all groups travel over one connection, and heartbeats behind them.
+  if (auto* reply = std::get_if<SnapshotReply>(&message)) {
+    reply->window = std::max(share_of_one_group(reply->window, writer_.log_totals().groups),
+                             reply->window / 16);
+  }
   const WallTime time = stamps_.time_for(message);
   env_.transport.send(PeerMessage{group_, env_.self, to, std::move(message), time});
 }

@@ -62,6 +62,11 @@ void Sleepers::hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat)
   const auto member = peers_.find(from);
   if (member == peers_.end()) return;
   Peer& peer = member->second;
+  // A virtual machine that was restored with its memory takes itself for level. Only a group's own
+  // heartbeat tells it what it has acknowledged.
+  for (std::size_t i = 1; peer.said == nullptr && i < groups_.size(); ++i) {
+    if (groups_[i].undisturbed && groups_[i].summary.leads) host_.replicas()[i]->wake();
+  }
   news_ = news_ || peer.said == nullptr || *peer.said != *heartbeat;
   peer.said = std::move(heartbeat);
   peer.heard = env_.clock.now();

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <limits>
-#include <vector>
+#include <memory>
+#include <utility>
 
 #include "engine/client/status.h"
 
@@ -19,46 +20,57 @@ std::size_t CopyCount::known() const {
 }
 
 std::optional<std::size_t> CopyCount::ask(std::size_t enough, Instant deadline) {
-  std::size_t least = std::numeric_limits<std::size_t>::max();
-  const std::uint64_t groups = std::max<std::uint64_t>(parts_.node.replicas().size(), 1);
-  for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
-    Group& group = groups_[id];
-    if (group.copies < enough && !ask_leader(id, group, deadline)) return std::nullopt;
-    least = std::min(least, group.copies);
+  for (const auto& [id, told] : ask_leaders(enough, deadline)) {
+    if (told.kind() != Reply::Kind::kArray) return std::nullopt;
+    count(groups_[id], told.elements());
   }
+  std::size_t least = groups_.empty() ? 0 : std::numeric_limits<std::size_t>::max();
+  for (const auto& [id, group] : groups_) least = std::min(least, group.copies);
   return std::max(least, known());
 }
 
-// False: that leader does not tell.
-bool CopyCount::ask_leader(GroupId id, Group& group, Instant deadline) const {
-  const NodeId leader = parts_.leader(id);
-  if (!leader || monotonic_now() >= deadline) return true;
-  if (!group.index) group.index = index_in(id, deadline);
-  if (!group.index) return true;
-  const Result<ClientReply> status =
-      ask_status(parts_.loop, parts_.transport, leader, id,
-                 std::min(deadline, monotonic_now() + kStatusTimeout));
-  if (!status || status.value().status != ClientReply::Status::kOk ||
-      status.value().leader != leader) {
-    return true;
-  }
-  const Reply& peers = status.value().reply;
-  if (peers.kind() != Reply::Kind::kArray) return false;
-  const auto has_it = [wanted = static_cast<std::int64_t>(group.index->value)](const Reply& index) {
-    return index.kind() == Reply::Kind::kInteger && index.number() >= wanted;
+// All at once: there may be a thousand groups. A question for the status wakes none that sleeps.
+std::map<GroupId, Reply> CopyCount::ask_leaders(std::size_t enough, Instant deadline) {
+  struct Answers {
+    explicit Answers(Fibers& fibers) : all_in(fibers) {}
+    Event all_in;
+    std::size_t open = 0;
+    std::map<GroupId, Reply> told;
   };
-  group.copies = static_cast<std::size_t>(std::ranges::count_if(peers.elements(), has_it));
-  return true;
+  // Shared with the callbacks, which outlive this fiber if its client leaves.
+  const auto answers = std::make_shared<Answers>(parts_.loop);
+  for (const Replica* replica : parts_.node.replicas()) {
+    const GroupId id = replica->group();
+    const NodeId leader = parts_.leader(id);
+    if (groups_[id].copies >= enough || !leader) continue;
+    ClientRequest request;
+    request.kind = ClientRequest::Kind::kStatus;
+    request.group = id;
+    ++answers->open;
+    parts_.transport.call(leader, std::move(request),
+                          std::min(deadline, monotonic_now() + kStatusTimeout),
+                          [answers, id, leader](Result<ClientReply> status) {
+                            if (status && status.value().status == ClientReply::Status::kOk &&
+                                status.value().leader == leader) {
+                              answers->told.emplace(id, std::move(status.value().reply));
+                            }
+                            if (--answers->open == 0) answers->all_in.set();
+                          });
+  }
+  while (answers->open > 0) answers->all_in.wait();
+  return std::move(answers->told);
 }
 
-std::optional<Index> CopyCount::index_in(GroupId id, Instant deadline) const {
-  if (!parts_.sharded()) return last_write_;
-  ClientOptions options;
-  options.call_timeout = std::min(deadline, monotonic_now() + kStatusTimeout) - monotonic_now();
-  const Outcome read = Client(parts_.clock, parts_.loop, parts_.transport, parts_.random, options,
-                              {parts_.identity.node})
-                           .read_index(id);
-  return read.kind == Outcome::Kind::kOk ? std::optional(read.index) : std::nullopt;
+void CopyCount::count(Group& group, const std::vector<Reply>& indexes) const {
+  const auto is_integer = [](const Reply& index) { return index.kind() == Reply::Kind::kInteger; };
+  if (indexes.empty() || !std::ranges::all_of(indexes, is_integer)) return;
+  if (!group.index) {
+    group.index =
+        parts_.sharded() ? indexes.front().number() : static_cast<std::int64_t>(last_write_.value);
+  }
+  const auto has_it = [&group](const Reply& index) { return index.number() >= *group.index; };
+  group.copies =
+      static_cast<std::size_t>(std::count_if(indexes.begin() + 1, indexes.end(), has_it));
 }
 
 }  // namespace synchrodb::net

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "net/server/server_parts.h"
 
@@ -23,12 +25,12 @@ class CopyCount {
 
  private:
   struct Group {
-    std::optional<Index> index;  // that members must have
+    std::optional<std::int64_t> index;  // that members must have
     std::size_t copies = 0;
   };
 
-  bool ask_leader(GroupId id, Group& group, Instant deadline) const;
-  std::optional<Index> index_in(GroupId id, Instant deadline) const;
+  std::map<GroupId, Reply> ask_leaders(std::size_t enough, Instant deadline);
+  void count(Group& group, const std::vector<Reply>& indexes) const;
 
   const ServerParts& parts_;
   Index last_write_;

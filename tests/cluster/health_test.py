@@ -164,9 +164,11 @@ def test_subscribers_of_a_removed_node_are_closed_and_refused(cluster_of):
         assert "not a member" in get(removed, "/readyz")[1]
 
 
-@pytest.mark.parametrize("groups", [1, 3])
+@pytest.mark.parametrize("groups", [1, 64])
 def test_wait_counts_the_same_at_every_node(cluster_of, groups):
     with cluster_of(3, groups=groups) as cluster:
+        cluster.wait(lambda: len(cluster.groups()) == groups, "the groups are founded")
+        cluster.wait_for_slots()
         leader, follower, third = leader_and_followers(cluster)
         for node in (leader, follower, third):
             client = connect(node)

@@ -63,6 +63,21 @@ TEST(VolatileLog, AFollowerThatComesBackEmptyCatchesUpUnderTheSameLeader) {
   EXPECT_FALSE(cluster.violation) << *cluster.violation;
 }
 
+TEST(VolatileLog, ANodeThatIsLoadingASnapshotDoesNotCampaign) {
+  TestCluster cluster = led_cluster();
+  Raft& loading = *cluster.node(kRestarted).raft;
+  SnapshotChunk whole;
+  whole.term = loading.term();
+  whole.meta = {Index{50}, loading.term(), cluster.founders, Index{1}};
+  whole.total = 1;
+  whole.data = std::make_shared<const std::string>("s");
+  cluster.deliver({kLeader, kRestarted, whole});
+  cluster.advance(seconds(10));
+  cluster.timeout(kRestarted);
+  EXPECT_EQ(loading.status().role, Role::kFollower);
+  EXPECT_EQ(loading.status().leader_commit, loading.commit()) << "that leader's word is void";
+}
+
 TEST(VolatileLog, ALateReplyWithAKnownNonceWakesNoLeader) {
   TestCluster cluster = led_cluster();
   cluster.advance(cluster.options.heartbeat_interval);

@@ -19,7 +19,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
  protected:
   static constexpr GroupId kSecond{2};
 
-  // A node with its own disk. It is its own transport, which takes a moment and loses nothing.
+  // A node with its own disk. It is its own transport, which takes a moment.
   class Member final : public Transport, public Buggify {
    public:
     Member(ThreeNodes& world, NodeId id)
@@ -29,6 +29,8 @@ class ThreeNodes : public ::testing::Test, protected Machine {
           node_(env_, options(), {{kFirstGroup, founders()}}) {}
 
     bool send(PeerMessage message) override {
+      if (message.group == kSecond) ++sent_in_second;
+      if (silent) return true;
       world_.fibers.spawn("message", [this, message = std::move(message)] {
         world_.wait(delay);
         if (PeerHandler* to = world_.member(message.to).handler_) to->on_message(message);
@@ -50,6 +52,8 @@ class ThreeNodes : public ::testing::Test, protected Machine {
 
     Duration delay = microseconds(50);
     bool applies_slowly = false;
+    bool silent = false;
+    int sent_in_second = 0;
 
    private:
     struct Answer final : Responder {
@@ -130,6 +134,25 @@ TEST_F(ThreeNodes, FollowersThatAreStillApplyingKeepTheirIdleLeader) {
     wait(seconds(15));
     EXPECT_EQ(leader.status().term, before.term);
     EXPECT_TRUE(leader.status().asleep && follower.status().asleep);
+  });
+}
+
+// Its machine may have been restored from a copy with its memory.
+TEST_F(ThreeNodes, ASleepingLeaderChecksAMemberThatReturnsFromSilence) {
+  run_client([&] {
+    const NodeId leads = member(NodeId{1}).status().leader;
+    const NodeId leads_first = members_.front().node().summary(0).leader;
+    Member& away =
+        member(NodeId{leads.value % 3 + 1 == leads_first.value ? (leads.value + 1) % 3 + 1
+                                                               : leads.value % 3 + 1});
+    away.silent = true;
+    wait(seconds(3));
+    ASSERT_TRUE(member(leads).status().asleep);
+    const int before = member(leads).sent_in_second;
+    away.silent = false;
+    wait(seconds(2));
+    EXPECT_GT(member(leads).sent_in_second, before);
+    EXPECT_TRUE(member(leads).status().asleep);
   });
 }
 
