@@ -14,6 +14,7 @@ namespace synchrodb {
 namespace {
 
 constexpr std::size_t kLargestPrefetched = 4096;
+constexpr Duration kLongestRunOfReads = seconds(1);
 
 bool asks_for_members(const StateMachine& state, std::string_view request) {
   const std::optional<ShardStep> step = state.shards().in_use() ? step_in(request) : std::nullopt;
@@ -178,10 +179,16 @@ void Replica::stop(const std::string& why) {
 
 void Replica::serve_ready_reads() {
   const Index applied = state_machine_.applied();
+  Instant yield_at = kNever;
   // Some may be answered in the pauses of those before them.
   for (std::size_t i = 0, count = reads_.ready(applied); i < count; ++i) {
     leave_gap();
     if (!reads_.any_ready(applied)) return;
+    // Entries were committed in a pause: a backlog of long reads must not keep them for long.
+    if (!to_apply_.empty()) {
+      yield_at = std::min(yield_at, env_.clock.now() + kLongestRunOfReads);
+      if (env_.clock.now() >= yield_at) return;
+    }
     if (i % StateMachine::kPrefetchedAtOnce == 0) {
       prefetch(reads_.ready(applied), [this](std::size_t ahead) -> std::string_view {
         return reads_.at(ahead).read.request;
