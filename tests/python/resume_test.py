@@ -5,6 +5,7 @@ import os
 import pickle
 import subprocess
 import sys
+import types
 
 import cloudpickle
 import pytest
@@ -165,6 +166,23 @@ def test_modules_count_as_workers_find_them_on_disk(tmp_path, monkeypatch):
     (tmp_path / "edited_late.py").write_text("SLACK = 0")
     with pytest.raises(sdb.InvalidInput, match="before a change to 'bound', 'watch'"):
         resume()
+
+
+@pytest.mark.parametrize("body, noticed", [
+    ("node.rules = mine", True), ("return [mine]", True), ("node.rules = mine.inner", True),
+    ("import mine as alias; keep(alias)", True), ("from mine import inner as it; keep(it)", True),
+    ("global late; import mine as late", True), ("held = mine; return lambda: held", True),
+    ("return mine.__dict__[node]", True), ("return mine.inner.other()", False),
+    ("import mine; return mine.inner.other", False), ("from mine import inner; inner.other", False)])
+def test_a_module_that_is_handed_on_counts_as_a_whole(body, noticed, monkeypatch):
+    def with_answer(answer):
+        mine = types.ModuleType("mine")
+        mine.inner = types.ModuleType("mine.inner")
+        exec(f"def answer(): return {answer}\ndef other(): pass", vars(mine.inner))
+        monkeypatch.setitem(sys.modules, "mine", mine)
+        return fingerprint(subject_of(f"import mine\ndef test(node): {body}"))
+
+    assert ("answer" in differences(with_answer(1), with_answer(2))) == noticed
 
 
 def test_a_file_of_a_released_version_resumes_with_a_warning_and_errors_run_again(tmp_path):

@@ -16,6 +16,7 @@ import dis
 import functools
 import hashlib
 import importlib
+import itertools
 import os
 import sys
 import sysconfig
@@ -25,6 +26,7 @@ from pathlib import Path
 from typing import Any
 
 _ATOMS = (type(None), bool, float, complex, str, bytes, type(...), type(NotImplemented))
+_ATTRIBUTE_LOADS = ("LOAD_ATTR", "LOAD_METHOD")
 # What Python notes in a class without a bearing on what it does; some of it only when asked.
 _BOOKKEEPING = {"__doc__", "__module__", "__dict__", "__weakref__", "__annotations__",
                 "__slotnames__", "__dataclass_fields__", "__firstlineno__", "_abc_impl"}
@@ -130,16 +132,16 @@ class _Walk:
             return self.words([kind, value.__func__])
         return self.words([kind, _state(value)])
 
-    def _named(self, value: Any, names: list[str], above: tuple[Any, ...] = ()) -> str:
-        """A value as code sees it that uses these names: of the user's own module only those
-        attributes, unless the code computes names."""
+    def _named(self, value: Any, name: str, uses: _Uses, above: tuple[Any, ...] = ()) -> str:
+        """A value as code sees it under a name: of the user's own module only the attributes that
+        it names, unless it computes names or hands the module on."""
         if (not isinstance(value, types.ModuleType) or self.library(value.__name__)
-                or "getattr" in names):
+                or uses.may_reach_all(name)):
             return self.words(value)
         if value in above:
             return value.__name__
-        return str([(name, self._named(vars(value)[name], names, (*above, value)))
-                    for name in names if name in vars(value)])
+        return str([(each, self._named(vars(value)[each], each, uses, (*above, value)))
+                    for each in uses.names if each in vars(value)])
 
     def define(self, value: Any) -> None:
         """Notes what a function or a class is."""
@@ -154,24 +156,57 @@ class _Walk:
         return [self.words([type(cls), cls.__bases__, members])]
 
     def _function(self, function: types.FunctionType) -> list[str]:
-        enclosed = []
-        for cell in function.__closure__ or ():
+        enclosed = {}
+        for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (),
+                              strict=True):
             with contextlib.suppress(ValueError):  # not assigned yet
-                enclosed.append(cell.cell_contents)
+                enclosed[name] = cell.cell_contents
         # Not by its own __module__: a library's decorator copies that of the user's function.
         if self.library(function.__globals__.get("__name__")):
-            return [self.words(enclosed)] if enclosed else []
-        codes = list(_nested(function.__code__))
-        names = sorted({name for code in codes for name in code.co_names})
-        steps = [step for code in codes for step in dis.get_instructions(code)]
-        for name in sorted({step.argval for step in steps
+            return [self.words([*enclosed.values()])] if enclosed else []
+        uses = _Uses(function.__code__)
+        for name in sorted({step.argval for step in uses.steps
                             if step.opname in ("LOAD_GLOBAL", "LOAD_NAME")}):
             if name in function.__globals__:
-                words = self._named(function.__globals__[name], names)
+                words = self._named(function.__globals__[name], name, uses)
                 self.note(name, f"in {self._label(function)} {words}")
-        reached = [*enclosed, *_imported(steps, function.__globals__.get("__package__"))]
+        reached = [*enclosed.items(),
+                   *_imported(uses.steps, function.__globals__.get("__package__"))]
         return [self.words([function.__code__, function.__defaults__, function.__kwdefaults__,
-                            vars(function)]), *(self._named(each, names) for each in reached)]
+                            vars(function)]),
+                *(self._named(each, name, uses) for name, each in reached)]
+
+
+class _Uses:
+    """What a function, with those within it, does with names."""
+
+    def __init__(self, code: types.CodeType) -> None:
+        codes = list(_nested(code))
+        self.names = sorted({name for each in codes for name in each.co_names})
+        self.steps = [step for each in codes for step in dis.get_instructions(each)
+                      if step.opname != "EXTENDED_ARG"]
+        pairs = list(itertools.pairwise(self.steps))
+        # Loaded for something else than an attribute: stored, passed or returned.
+        self._handed_on = {name for step, after in pairs for name in _loaded(step)
+                           if name != step.argval or after.opname not in _ATTRIBUTE_LOADS}
+        # What an import binds is handed on with its alias, and whenever others see that.
+        for step, after in pairs:
+            if step.opname in ("IMPORT_NAME", "IMPORT_FROM") and (
+                    after.opname in ("STORE_GLOBAL", "STORE_NAME")
+                    or after.opname.startswith("STORE_") and after.argval in self._handed_on):
+                self._handed_on.add(step.argval)
+
+    def may_reach_all(self, name: str) -> bool:
+        """Whether any attribute of a module of this name may be used, here or elsewhere."""
+        return name in self._handed_on or "getattr" in self.names or "__dict__" in self.names
+
+
+def _loaded(step: dis.Instruction) -> tuple[str, ...]:
+    """The names that an instruction loads; from Python 3.13 on there may be two."""
+    if "LOAD_" not in step.opname or step.opname in ("LOAD_CONST", "LOAD_CLOSURE"):
+        return ()
+    names = step.argval if isinstance(step.argval, tuple) else (step.argval,)
+    return tuple(name for name in names if isinstance(name, str))
 
 
 def _checksum(words: str) -> str:
@@ -198,14 +233,14 @@ def _nested(code: types.CodeType) -> Iterator[types.CodeType]:
             yield from _nested(constant)
 
 
-def _imported(steps: list[dis.Instruction], package: str | None) -> Iterator[types.ModuleType]:
-    """The modules that a function's own import statements give it."""
-    steps = [step for step in steps if step.opname != "EXTENDED_ARG"]
+def _imported(steps: list[dis.Instruction],
+              package: str | None) -> Iterator[tuple[str, types.ModuleType]]:
+    """The modules that a function's own import statements give it, and the names in those."""
     for level, wanted, step in zip(steps, steps[1:], steps[2:], strict=False):
         if step.opname == "IMPORT_NAME":
             with contextlib.suppress(ImportError):  # a run that gets there will say so
-                yield importlib.__import__(step.argval, {"__package__": package}, None,
-                                           wanted.argval or (), level.argval)
+                yield step.argval, importlib.__import__(step.argval, {"__package__": package}, None,
+                                                        wanted.argval or (), level.argval)
 
 
 def _is_importable(cls: type) -> bool:
