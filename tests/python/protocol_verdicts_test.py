@@ -60,6 +60,19 @@ def test_a_protocol_that_stops_serving_is_not_ok(say, words):
     assert protocol.simulate(test.protocol, Mixed(), run.plan).result.verdict == "unknown"
 
 
+@pytest.mark.parametrize("clients", [1, 3])
+def test_a_protocol_that_hangs_is_not_ok_however_long_its_clients_wait(clients):
+    def invoke(self, op):
+        return workloads.completed(op, (yield protocol.ask(op["f"], node=0, timeout=25)))
+
+    patient = type("Patient", (Mixed,), {"invoke": invoke, "clients": clients})
+    test = sdb.Test(nodes=3, time_limit=20, protocol=Serving, workload=patient())
+    assert test.simulate(1).verdict == "ok"
+    hanging = saying(lambda node, f: None if age(node) > 2 else "yes")
+    run = test.replace(protocol=hanging).simulate(1)
+    assert run.verdict == "unknown" and "no operation succeeded after" in run.detail
+
+
 def test_an_outage_counts_although_the_clients_give_up_before_the_faults_end():
     few = generators.time_limit(10, Mixed().generator())
     silent = saying(lambda node, f: None if node.restarted else "yes")

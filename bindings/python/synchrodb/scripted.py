@@ -266,7 +266,8 @@ def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
     history = [] if script is None else script.history
     # The world knows what the engine promises, but not whether a protocol's answer is a success.
     if nodes is not None and recording.result.verdict == "ok":
-        verdicts = [script.verdict, stats().check(history), recovered(history, plan.faulty_time)]
+        verdicts = [script.verdict, stats().check(history),
+                    recovered(history, plan.faulty_time, recording.result.virtual_seconds)]
         doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
         if doubts:
             recording.doubt("\n".join(dict.fromkeys(doubts)))
