@@ -96,7 +96,10 @@ int judge(const CheckArguments& arguments) {
     return print_transactions(arguments, judged, *found);
   }
   if (const auto* found = std::get_if<check::JudgedObject>(&judged.found)) {
-    return print_object(arguments, judged, *found);
+    const bool as_keys = arguments.json && found->as_keys;
+    return print_object(
+        arguments, judged, *found,
+        as_keys ? to_json(arguments, judged, *found->as_keys) : json_head(arguments, judged));
   }
   const auto& keys = std::get<check::JudgedKeys>(judged.found);
   if (arguments.json)

@@ -6,7 +6,8 @@
 namespace synchrodb::sim {
 
 // Prints the verdict; returns the exit code.
+// `out`: the fields that the JSON begins with.
 int print_object(const CheckArguments& arguments, const check::Judged& judged,
-                 const check::JudgedObject& found);
+                 const check::JudgedObject& found, nlohmann::ordered_json out);
 
 }  // namespace synchrodb::sim

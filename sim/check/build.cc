@@ -71,7 +71,10 @@ std::string HistoryBuilder::look(const EventFields& event, const Edn& map) {
     std::string words = error_words(map);
     const FailureCause cause = cause_of(words);
     missed_a_key_ |= cause == FailureCause::kNoSuchKey;
-    if (cause == FailureCause::kUnclear && *function != Function::kCas) {
+    // Any read that gets no answer may be recorded as failed: without an error it tells nothing.
+    const bool tells =
+        *function != Function::kCas && (*function != Function::kRead || !words.empty());
+    if (cause == FailureCause::kUnclear && tells) {
       other_errors_.insert(std::move(words));
     }
   }
@@ -120,10 +123,17 @@ std::string HistoryBuilder::invoke(const EventFields& event, const Edn& map, Fun
       if (event.value == nullptr) return std::string(name(function)) + " needs a value";
       invocation.argument = to_value(history_, value);
       break;
+    case Function::kDelete:
+      if (!leniency_.empty_for_none) break;
+      invocation.function = Function::kWrite;
+      invocation.argument = history_.text("");
+      break;
     default:
       break;
   }
-  open_[event.process] = {history_.invoke(invocation, event.time_ns), function, line};
+  const OperationId id = history_.invoke(invocation, event.time_ns);
+  open_[event.process] = {id, function, line};
+  if (is_marked_final(map)) remarks_[id].is_final = true;
   return "";
 }
 
@@ -150,7 +160,13 @@ std::string HistoryBuilder::complete(const EventFields& event, const Edn& map, F
     if (leniency_.blind_nil && result.is_absent()) result = Value();
   }
   const Edn* told = map.find("result");
-  if (!read && told != nullptr) result = to_value(history_, *told);
+  const bool rewritten = history_[operation.id].function != function;
+  if (!read && !rewritten && told != nullptr) result = to_value(history_, *told);
+  if (is_marked_final(map)) remarks_[operation.id].is_final = true;
+  if (event.type == EventType::kFail) {
+    std::string error = error_text(map);
+    if (!error.empty()) remarks_[operation.id].error = std::move(error);
+  }
   const Outcome outcome = event.type == EventType::kFail ? failure_of(map, history_[operation.id])
                                                          : outcome_of(event.type);
   history_.complete(operation.id, outcome, result, event.time_ns, witness_of(map));

@@ -6,10 +6,12 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "sim/check/edn.h"
 #include "sim/check/event_fields.h"
 #include "sim/check/history.h"
+#include "sim/check/remarks.h"
 
 namespace synchrodb::check {
 
@@ -23,7 +25,8 @@ enum class UnclearCas : std::uint8_t {
 // How much of what a file leaves unclear is taken to say nothing.
 struct Leniency {
   UnclearCas cas = UnclearCas::kAsRecorded;
-  bool blind_nil = false;  // a read of nil constrains nothing
+  bool blind_nil = false;       // a read of nil constrains nothing
+  bool empty_for_none = false;  // a delete writes "", which is how the file says that there is none
 };
 
 // Sees all events (`look`, in any order) before it takes them in order of time: whether values are
@@ -45,6 +48,7 @@ class HistoryBuilder {
   std::size_t unclear_failures() const { return unclear_failures_; }
   // Whether an operation failed because its key did not exist.
   bool missed_a_key() const { return missed_a_key_; }
+  Remarks take_remarks() { return std::move(remarks_); }
 
  private:
   struct Open {
@@ -62,6 +66,7 @@ class HistoryBuilder {
   History& history_;
   Leniency leniency_;
   absl::flat_hash_set<std::string> other_errors_;  // unclear ones of operations other than cas
+  Remarks remarks_;
   std::size_t unclear_failures_ = 0;
   bool missed_a_key_ = false;
   absl::flat_hash_map<std::int32_t, Open> open_;

@@ -15,10 +15,12 @@ enum class FailureCause : std::uint8_t {
   kNoSuchKey,    // key-does-not-exist, not-found, …
 };
 
-// The error of an event, in lower case and without punctuation; empty if it has none.
+// The error of an event; empty if it has none.
+std::string error_text(const Edn& event);
+// The same in lower case and without punctuation.
 std::string error_words(const Edn& event);
 
-// By the first known phrase in what `error_words` gave.
+// By the known phrases in what `error_words` gave; unclear if they are of different causes.
 FailureCause cause_of(const std::string& words);
 
 }  // namespace synchrodb::check

@@ -1,7 +1,5 @@
 #include "sim/check/guess.h"
 
-#include <absl/container/flat_hash_set.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <memory>
@@ -10,6 +8,7 @@
 
 #include "sim/check/encoding.h"
 #include "sim/check/lines.h"
+#include "sim/check/remarks.h"
 
 namespace synchrodb::check {
 namespace {
@@ -36,7 +35,10 @@ class Guess {
  public:
   // Nothing as long as events are missing to tell.
   std::optional<std::string_view> look(const Edn& event) {
-    if (event.find(kLabelKey) != nullptr) return "";
+    if (const Edn* label = event.find(kLabelKey)) {
+      if (label->find("implied") == nullptr) return "";
+      return std::nullopt;
+    }
     const Edn* function = event.find("f");
     const Edn* value = event.find("value");
     const std::string_view word = function == nullptr ? "txn" : std::string_view(function->text);
@@ -52,11 +54,10 @@ class Guess {
     // What the checker of counters would not look at.
     beyond_counters_ |= (key != nullptr && !key->is_nil()) || event.find("result") != nullptr;
     if (counts && (value == nullptr || !value->is_pair())) ++increments_;
+    finals_ |= is_marked_final(event);
     if (value == nullptr) return std::nullopt;
     if (word == "add") ++(value->is_pair() ? adds_of_pairs_ : adds_);
-    if (word == "add" && value->is_integer() && !repeats_ && is_of_type(event, "invoke")) {
-      repeats_ = !amounts_.insert(value->integer).second;
-    }
+    adds_others_ |= word == "add" && !value->is_integer() && !value->is_nil();
     if (word == "read") note_read(event, *value);
     if (adds_ > 0 && reads_lists_ + reads_pairs_ > 0) return "set";
     if (adds_of_pairs_ > 0 && reads_lists_ > 0) return "set";
@@ -68,10 +69,10 @@ class Guess {
   std::string_view at_end() const {
     if (transactions_) return "list-append";
     if (adds_ + increments_ > 0 && adds_of_pairs_ == 0 && !beyond_counters_) {
-      // A counter that is nil at first is a key of a store.
-      if (reads_numbers_ > 0 || (repeats_ && reads_others_ == 0))
-        return reads_nil_ > 0 ? "" : "counter";
-      // Distinct adds that nobody has read fit both, and nothing can be said of such a set.
+      // A counter that is nil at first is a key of a store, unless its reads may lag.
+      if (reads_numbers_ > 0 || (!adds_others_ && reads_others_ == 0)) {
+        return reads_nil_ > 0 && !finals_ ? "" : "counter";
+      }
       if (increments_ == 0 && reads_others_ == 0) return "set";
     }
     // Accounts and their balances, and no transfer; a register would have been written.
@@ -93,8 +94,8 @@ class Guess {
 
   bool transactions_ = false;
   bool beyond_counters_ = false;
-  absl::flat_hash_set<std::int64_t> amounts_;
-  bool repeats_ = false;  // a number is added twice, which tests of sets never do
+  bool finals_ = false;
+  bool adds_others_ = false;  // than numbers
   std::size_t increments_ = 0;
   std::size_t adds_ = 0;
   std::size_t adds_of_pairs_ = 0;

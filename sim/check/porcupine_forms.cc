@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sim/check/event_fields.h"
+#include "sim/check/failures.h"
 #include "sim/check/lines.h"
 #include "sim/check/printable.h"
 
@@ -87,6 +88,9 @@ class RowOperation {
     if (numbered_ && is("get") && has_argument) {
       return "this op is a get in Porcupine's models, but it has a value: give ops by name";
     }
+    if (numbered_ && is("append") && !has_argument) {
+      return "this op is an append in Porcupine's models, but it has no value: give ops by name";
+    }
     return "";
   }
 
@@ -133,9 +137,15 @@ class RowOperation {
   const Edn* told_error() const {
     const Edn* error = told({"error", "err"});
     const bool none = error == nullptr || error->is_nil() || says(error, "ok") ||
-                      says(error, "false") ||
+                      says(error, "false") || (error->is_integer() && error->integer == 0) ||
                       (error->kind == Edn::Kind::kString && says(error, ""));
     return none ? nullptr : error;
+  }
+
+  // Such an error is the answer of a get.
+  bool found_no_key() const {
+    const Edn* error = is("get") ? told_error() : nullptr;
+    return error != nullptr && cause_of(folded(error->print())) == FailureCause::kNoSuchKey;
   }
 
   // Of a cas; nothing if it is not told.
@@ -149,6 +159,7 @@ class RowOperation {
 
   // An error leaves open whether the operation took effect, unless the row says that it failed.
   std::string_view outcome() const {
+    if (found_no_key()) return "ok";
     const Edn* status = told({"outcome", "status"});
     const Edn* type = row_field(back_, {"type"});
     if (says(status, "fail") || says(type, "fail")) return "fail";
@@ -161,12 +172,14 @@ class RowOperation {
       if (swapped()) return *swapped() ? "ok" : "fail";
       return fine ? "ok" : "info";
     }
-    return !is("get") && says(told({"ok", "success"}), "false") ? "info" : "ok";
+    // The `ok` of a get is Go's word for whether there was a value.
+    const Edn* done = is("get") ? told({"success"}) : told({"ok", "success"});
+    return says(done, "false") ? "info" : "ok";
   }
 
   // Nothing if the output has no value.
   std::optional<Edn> seen() const {
-    if (says(told({"exists", "found"}), "false")) return Edn();
+    if (found_no_key() || says(told({"exists", "found"}), "false")) return Edn();
     const bool nested = output_ != nullptr && output_->kind == Edn::Kind::kMap;
     const Edn* value = nested ? row_field(*output_, {"value"}) : output_;
     return value == nullptr ? std::nullopt : std::optional(*value);

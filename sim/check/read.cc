@@ -17,6 +17,7 @@ class Reader : public EventSink {
     if (result_.error.empty()) imply();
     result_.unclear_failures = builder_.unclear_failures();
     result_.missed_a_key = builder_.missed_a_key();
+    result_.remarks = builder_.take_remarks();
     return std::move(result_);
   }
 
@@ -41,6 +42,7 @@ class Reader : public EventSink {
                         : initial->is_integer() ? Value::integer(initial->integer)
                                                 : result_.history.text(initial->text);
     }
+    if (const Edn* implied = label.find("implied")) implied_ = parse_dialect(implied->text);
     result_.states_dialect = result_.dialect.has_value();
     result_.states_initial = result_.initial.has_value();
     if (result_.states_dialect) builder_.take_as_recorded();
@@ -63,6 +65,7 @@ class Reader : public EventSink {
       result_.dialect = result_.format == Format::kEdn && *result_.model != Model::kKeyValue
                             ? Dialect::kKnossos
                             : Dialect::kJepsenLog;
+      if (implied_) result_.dialect = implied_;
       if (!result_.initial && builder_.has_key_fields() && result_.format == Format::kEdn) {
         result_.initial = result_.history.text("");
       }
@@ -71,6 +74,7 @@ class Reader : public EventSink {
 
   ReadResult result_;
   HistoryBuilder builder_;
+  std::optional<Dialect> implied_;  // by the form of the file that this one was saved from
 };
 
 }  // namespace

@@ -25,6 +25,7 @@ struct ReadResult : EventsResult {
   // As of HistoryBuilder.
   std::size_t unclear_failures = 0;
   bool missed_a_key = false;
+  Remarks remarks;
 };
 
 // Never crashes: whatever the bytes are, there is a history or an error.

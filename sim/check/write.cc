@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/check/printable.h"
+#include "sim/check/remarks.h"
 
 namespace synchrodb::check {
 namespace {
@@ -62,7 +63,7 @@ std::string witness_of(const Witness& witness, const Syntax& syntax) {
 }
 
 void write_event(const History& history, const Operation& operation, bool completion,
-                 EventOrder order, const Syntax& syntax, std::string* out) {
+                 EventOrder order, const Remark& remark, const Syntax& syntax, std::string* out) {
   const bool refused = operation.outcome == Outcome::kRefused;
   const std::string_view type = !completion ? "invoke" : refused ? "fail" : name(operation.outcome);
   const bool answered =
@@ -74,7 +75,10 @@ void write_event(const History& history, const Operation& operation, bool comple
           syntax.field("process") + std::to_string(operation.process) + syntax.between() +
           syntax.field("f") + syntax.word(name(operation.function)) + syntax.between() +
           syntax.field("value") + value_of(history, operation, completion, syntax);
-  if (completion && refused) {
+  if (remark.is_final) *out += syntax.between() + syntax.field("final?") + "true";
+  if (completion && !remark.error.empty() && remark.error != "refused") {
+    *out += syntax.between() + syntax.field("error") + check::quoted(remark.error);
+  } else if (completion && refused) {
     *out += syntax.between() + syntax.field("error") + syntax.word("refused");
   }
   if (completion && operation.function != Function::kRead && !operation.result.is_none()) {
@@ -105,7 +109,7 @@ std::uint64_t place_of_info(const History& history, const Operation& operation,
 }
 
 void write_events(const History& history, std::span<const OperationId> ids, const Syntax& syntax,
-                  std::string* out) {
+                  std::string* out, const Remarks& remarks = {}) {
   std::vector<Event> events;
   events.reserve(2 * ids.size());
   absl::flat_hash_map<std::int32_t, EventOrder> next_invocation;
@@ -126,7 +130,9 @@ void write_events(const History& history, std::span<const OperationId> ids, cons
             [](const Event& x, const Event& y) { return x.place < y.place; });
   for (const Event& event : events) {
     const auto order = static_cast<EventOrder>(event.place / 2);
-    write_event(history, history[event.id], event.completion, order, syntax, out);
+    const auto remark = remarks.find(event.id);
+    write_event(history, history[event.id], event.completion, order,
+                remark == remarks.end() ? Remark() : remark->second, syntax, out);
   }
 }
 
@@ -141,6 +147,11 @@ std::string label_of(const History& history, const Label& label, const Syntax& s
          syntax.word(name(label.model)) + syntax.between() + syntax.field("dialect") +
          syntax.word(name(label.dialect)) + syntax.between() + syntax.field("initial") +
          form(history, label.initial, syntax) + "}";
+}
+
+std::string label_of(Dialect implied, const Syntax& syntax) {
+  return "{" + syntax.field("version") + "1" + syntax.between() + syntax.field("implied") +
+         syntax.word(name(implied)) + "}";
 }
 
 constexpr Syntax kEdn{false};
@@ -169,6 +180,18 @@ std::string write_json_lines(const History& history, const std::optional<Label>&
   std::string out;
   if (label) out = "{\"synchrodb-history\":" + label_of(history, *label, kJson) + "}\n";
   write_events(history, everything(history), kJson, &out);
+  return out;
+}
+
+std::string rewrite_edn(const History& history, const Remarks& remarks, Dialect implied) {
+  std::string out = ";; synchrodb-history " + label_of(implied, kEdn) + "\n";
+  write_events(history, everything(history), kEdn, &out, remarks);
+  return out;
+}
+
+std::string rewrite_json_lines(const History& history, const Remarks& remarks, Dialect implied) {
+  std::string out = "{\"synchrodb-history\":" + label_of(implied, kJson) + "}\n";
+  write_events(history, everything(history), kJson, &out, remarks);
   return out;
 }
 

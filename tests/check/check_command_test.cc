@@ -120,7 +120,7 @@ TEST(CheckCommandTest, ExitCodesTellTheVerdict) {
 TEST(CheckCommandTest, TheInitialValueCounts) {
   const std::string path = file_with(
       "{:process 0 :type :invoke :f :read}{:process 0 :type :ok :f :read :value 3}", "initial");
-  EXPECT_EQ(run_command({"check", path}).code, 1);
+  EXPECT_EQ(run_command({"check", path}).code, 3);
   EXPECT_EQ(run_command({"check", path, "--initial", "3"}).code, 0);
   EXPECT_EQ(run_command({"check", path, "--initial", "nil"}).code, 1);
 }

@@ -71,8 +71,10 @@ READINGS = {
     "said to start at 0": (ZERO_FIRST, {"initial": 0}, "valid"),
     "said to start empty": (ZERO_FIRST, {"initial": None}, "invalid"),
     "said to be of knossos": (ZERO_FIRST, {"dialect": "knossos"}, "valid"),
-    "0 where another key starts empty": (
-        op("read", [1, None]) + op("read", [2, None], [2, 0]), {}, "invalid"),
+    "a first read of 6": (read(6) + op("write", 3) + read(3), {}, "unknown --initial"),
+    "a first cas from 6": (op("cas", [6, 3]) + read(3), {}, "unknown --initial"),
+    "a 6 that comes back": (read(6) + op("write", 3) + read(6), {}, "invalid"),
+    "a 6 whose write failed": (op("write", 6, end="fail") + read(6), {}, "invalid"),
     "0 where another key does not exist": (
         op("read", [1, None], end="fail", error="key-does-not-exist")
         + op("read", [2, None], [2, 0]), {}, "invalid"),
@@ -85,6 +87,12 @@ READINGS = {
     "nor in any dialect": (failed_cas(error="timeout"), {"dialect": "jepsen-log"}, "valid"),
     "a cas that compared": (failed_cas(error="precondition-failed"), {}, "invalid"),
     "a cas that found no key": (failed_cas(error="key-does-not-exist"), {}, "invalid"),
+    "an error of two causes": (failed_cas(error="code = FailedPrecondition: no leader"), {},
+                               "unknown --dialect"),
+    "another kind of mismatch": (failed_cas(error="epoch mismatch"), {}, "unknown --dialect"),
+    "a mismatch of values": (failed_cas(error="value mismatch at k"), {}, "invalid"),
+    "no error is no likeness": (failed_cas() + read(None, end="fail"), {}, "unknown --dialect"),
+    "unless writes just fail too": (failed_cas() + op("write", 6, end="fail"), {}, "valid"),
     "a cas that just failed": (failed_cas(), {}, "unknown --dialect"),
     "with an error of its own": (failed_cas(error="e17"), {}, "unknown --dialect"),
     "as writes do": (failed_cas(error="e17") + op("write", 6, end="fail", error="e17"), {},
@@ -95,6 +103,12 @@ READINGS = {
     "a counter": (COUNTER, {}, "valid"),
     "a counter that is wrong": (COUNTER + read(5), {}, "invalid"),
     "a counter that starts at 9": (read(9) + op("add", 1) + read(10), {}, "unknown --initial"),
+    "counts that are all 9 ahead": (op("add", 2) + read(11) + op("add", 3) + read(14), {},
+                                    "unknown --initial"),
+    "counts that are all behind": (op("add", 2) + read(0) + op("add", 3) + read(3), {}, "invalid"),
+    "one count that is ahead": (op("add", 2) + read(4), {}, "invalid"),
+    "adds with a dialect": (op("add", 2) + read(2), {"dialect": "knossos"}, "valid"),
+    "adds to nil": (op("add", 2) + read(2), {"initial": None}, "valid"),
     "said to start at 9": (read(9) + op("add", 1) + read(10), {"initial": 9}, "valid"),
     "a counter in bounds only": (PENDING_ADD + read(5) + read(0), {}, "unknown --model"),
     "said to be a counter": (PENDING_ADD + read(5) + read(0), {"model": "counter"}, "valid"),
@@ -102,8 +116,13 @@ READINGS = {
                         + op("read", [1, None], [1, 2]), {}, "valid"),
     "adds that nobody read": (op("add", 1), {}, "unknown"),
     "the same amount twice": (op("add", 3) + op("add", 3), {}, "valid"),
+    "a counter that gave no answer": (op("add", 3) + op("add", 3) + read(None, end="fail"), {},
+                                      "unknown"),
     "a set": (op("add", 7) + op("add", 8) + read([7, 8]), {}, "valid"),
     "a set that loses": (op("add", 7) + op("add", 8) + read([8]), {}, "invalid"),
+    "a set that lags": (op("add", 7) + read([]) + read([7]), {}, "unknown --model"),
+    "said to be up to date": (op("add", 7) + read([]) + read([7]), {"model": "set"}, "invalid"),
+    "a set that lags and invents": (op("add", 7) + read([]) + read([7, 9]), {}, "invalid"),
     "a queue": (op("enqueue", 1) + op("dequeue", None, 2), {}, "invalid"),
     "a bank": (read({"a": 2, "b": 3}) + read({"a": 1, "b": 4}), {}, "valid"),
     "transactions": (op("txn", [["append", 1, 1]]) + op("txn", [["r", 1, []]], process=1),
@@ -132,6 +151,51 @@ def test_final_reads_mark_a_counter_that_may_lag():
     assert judged(as_json(events + read(1, **{"final?": True}))) == "invalid"
 
 
+def test_an_empty_key_tells_how_others_start_unless_nil_may_say_nothing():
+    events = op("read", [1, None]) + op("read", [2, None], [2, 0])
+    assert judged(as_json(events)) == "invalid"
+    for each in (events, read(0) + op("write", 2) + read(None) + read(2)):
+        assert judged(as_edn(each)) == "unknown --dialect"
+        assert judged(as_edn(each), dialect="knossos") == "valid"
+
+
+FINAL = {"final?": True}
+
+
+@pytest.mark.parametrize("events, expected", [
+    (op("add", 2) + read(7) + read(2, **FINAL), "invalid"),
+    (op("add", 2) + read(-1) + read(2, **FINAL), "invalid"),
+    (op("add", 2) + op("add", -3) + read(-3) + read(2) + read(-1, **FINAL), "valid"),
+    (read(None) + op("add", 2) + read(None) + read(2, **FINAL), "valid"),
+    (read(8) + op("add", 2) + read(8) + read(10, **FINAL), "unknown --initial"),
+    (op("add", 2) + read(2) + read(None, end="info", **FINAL), "unknown"),
+    (op("add", "a") + read([]) + read(["a"], **FINAL), "valid"),
+    (op("add", "a") + read(["b"]) + read(["a"], **FINAL), "invalid"),
+    (op("add", "a") + read([], **FINAL) + read(["a"], **FINAL), "invalid"),
+    (op("transfer", {"from": 0, "to": 1, "amount": 1}) + read(None, end="fail"), "unknown"),
+])
+def test_reads_may_lag_but_not_invent_and_some_must_count(events, expected):
+    assert judged(as_json(events)) == expected
+
+
+@pytest.mark.parametrize("count", [2, 3])
+def test_a_guessed_counter_has_the_fields_of_keys_too(count):
+    text = as_json(op("add", 2) + read(count))
+    told = json.loads(subprocess.run([os.environ["SYNCHRODB_SIM"], "check", "-", "--json"],
+                                     input=text, capture_output=True, text=True).stdout)
+    assert told["operations"] == {"ok": 2, "fail": 0, "info": 0}
+    assert {"dialect", "keys", "algorithm", "steps", "initial", "findings"} <= set(told)
+    facts = sdb.check(text).facts
+    assert {"steps", "keys", "key", "exhausted", "findings"} <= set(facts)
+    assert ("contradiction" in told) == bool(facts["contradiction"]) == (count == 3)
+
+
+def test_the_elements_of_a_queue_may_carry_keys():
+    events = [{**event, "key": key} for key in (4, 5) for event in op("enqueue", key)]
+    assert judged(as_json(events + op("drain", None, [4, 5])), model="queue") == "valid"
+    assert "several queues" in judged(as_json(events + op("drain", None, [4], key=4)))
+
+
 def test_sets_of_several_keys_are_not_taken_for_one():
     events = [{**event, "key": key} for key in (1, 2) for event in op("add", key) + read([key])]
     assert "several sets" in judged(as_json(events))
@@ -149,6 +213,19 @@ def test_parsing_and_saving_turn_no_guess_into_a_fact():
     for again in (history, pickle.loads(pickle.dumps(history)), history.to_edn(),
                   history.to_json_lines()):
         assert sdb.check(again).word == "unknown"
+
+
+@pytest.mark.parametrize("write", [as_edn, as_json])
+@pytest.mark.parametrize("events", [
+    failed_cas(error="precondition-failed"), failed_cas(error=["no-such-key", 'a "b"']),
+    failed_cas(error="e17") + op("write", 6, end="fail", error="e17"), failed_cas(),
+    op("write", 1) + read(None), COUNTER, op("add", 2) + read(0) + read(2, **FINAL)])
+def test_saving_keeps_the_verdict(write, events):
+    history = sdb.History.parse(write(events))
+    expected = judged(write(events))
+    assert judged(history.to_edn()) == judged(history.to_json_lines()) == expected
+    if write is as_json:
+        assert sdb.check(history.events).word == expected.split()[0]
 
 
 def test_both_agree_on_the_histories_of_others():
@@ -241,6 +318,13 @@ PUT, GET = event(False, 0, Op="put", Value=5), event(False, 1, Op="get")
     ([PUT, event(True, 1)], "history: line 2: the id 1 returns without a call"),
     ([put(1, 2), put(9, 5)], "history: line 2: the operation returns before it is called"),
     ([put(None, 2)], "history: line 1: the row needs the time of its call"),
+    ([put(1, 2), row(3, 4, Op="delete", Key="k"), get(5, 6, "")], "valid"),
+    ([put(1, 2), row(3, 4, Op="delete", Key="k"), get(5, 6, ""), get(7, 8, "a")], "invalid"),
+    ([put(1, 2), row(3, 4, {"Value": "", "Success": False}, Op=0, Key="k")], "valid"),
+    ([put(1, 2), row(3, 4, {"Value": "", "Err": "ErrNoKey"}, Op=0, Key="k")], "invalid"),
+    ([row(1, 2, {"Err": "ErrNoKey"}, Op=0, Key="k"), put(3, 4), get(5, 6, "a")], "valid"),
+    ([put(1, 2, output={"Err": 0}), get(3, 4, "")], "invalid"),
+    ([row(1, 2, Op=2, Key="k", Value="")], "history: line 1: this op is an append in Porcupine's"),
     ([row(1, 2, Op=7)], "history: line 1: the input needs an op"),
     ([row(1, 2, Op=0, Value="a")], "history: line 1: this op is a get in Porcupine's models"),
     ([row(1, 2, {}, Op="get")], "history: line 1: a read that succeeded needs a value"),

@@ -69,7 +69,10 @@ py::dict describe(const check::Judged& judged) {
     told["facts"] = facts_of(to_json(found->history, found->options, found->judgement));
   } else if (const auto* object = std::get_if<check::JudgedObject>(&judged.found)) {
     told["kind"] = "object";
-    told["facts"] = facts_of(to_json(object->history, object->judgement));
+    py::dict facts = object->as_keys ? describe(*object->as_keys) : py::dict();
+    facts.attr("update")(facts_of(to_json(object->history, object->judgement)));
+    facts["model"] = judged.model;
+    told["facts"] = facts;
   } else {
     told["kind"] = "keys";
     told["facts"] = describe(std::get<check::JudgedKeys>(judged.found));

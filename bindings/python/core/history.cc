@@ -122,9 +122,14 @@ py::dict objects(const HistoryObject& self) {
   return all;
 }
 
-// A guess must not decide later either: the label of such a history has only the version.
-constexpr const char* kBareEdnLabel = ";; synchrodb-history {:version 1}\n";
-constexpr const char* kBareJsonLabel = "{\"synchrodb-history\":{\"version\":1}}\n";
+// By operation: (error, whether it is marked as final).
+py::dict remarks(const HistoryObject& self) {
+  py::dict all;
+  for (const auto& [id, remark] : self.remarks) {
+    all[py::int_(id)] = py::make_tuple(from_text(remark.error), remark.is_final);
+  }
+  return all;
+}
 
 check::Label label_of(const HistoryObject& self) {
   check::Label label;
@@ -151,6 +156,7 @@ std::shared_ptr<HistoryObject> read_history(const py::object& text, const std::s
   made->dialect = read.dialect.value_or(check::Dialect::kJepsenLog);
   made->initial = read.initial;
   made->guessed = !read.states_dialect;
+  if (made->guessed) made->remarks = std::move(read.remarks);
   made->notes = std::move(read.notes);
   return made;
 }
@@ -213,13 +219,16 @@ void bind_history(py::module_& module) {
                              })
       .def("columns", &columns, "A dict of numpy arrays; of words, pairs (codes, categories).")
       .def("objects", &objects, "A dict of lists: key, value, result.")
+      .def("remarks", &remarks, "By operation, pairs (error, whether it is marked as final).")
       .def("to_edn",
            [](const HistoryObject& self) {
-             if (self.guessed) return from_bytes(kBareEdnLabel + write_edn(self.history));
+             if (self.guessed)
+               return from_bytes(rewrite_edn(self.history, self.remarks, self.dialect));
              return from_bytes(write_edn(self.history, label_of(self)));
            })
       .def("to_json_lines", [](const HistoryObject& self) {
-        if (self.guessed) return from_bytes(kBareJsonLabel + write_json_lines(self.history));
+        if (self.guessed)
+          return from_bytes(rewrite_json_lines(self.history, self.remarks, self.dialect));
         return from_bytes(write_json_lines(self.history, label_of(self)));
       });
   module.def("read_history", &read_history, py::arg("text"), py::arg("format") = "auto",

@@ -11,6 +11,7 @@
 #include "sim/check/check.h"
 #include "sim/check/events.h"
 #include "sim/check/history.h"
+#include "sim/check/remarks.h"
 
 namespace synchrodb::python {
 
@@ -21,7 +22,8 @@ struct HistoryObject {
   check::Dialect dialect = check::Dialect::kJepsenLog;
   std::optional<check::Value> initial{};
   std::vector<std::string> notes;  // as of check::EventsResult
-  bool guessed = false;  // its source says nothing: model, dialect and initial are guesses
+  bool guessed = false;    // its source says nothing: model, dialect and initial are guesses
+  check::Remarks remarks;  // of such a source
 };
 
 // Of a text or bytes; raises for anything else.

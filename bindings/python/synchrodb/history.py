@@ -236,13 +236,16 @@ def _columns_of(core: _core.History) -> dict[str, Any]:
 
 def _events_of(core: _core.History) -> list[dict]:
     columns, objects = core.columns(), core.objects()
-    types, functions = columns["type"], columns["f"]
+    types, functions, remarks = columns["type"], columns["f"], core.remarks()
     events = []
     for i, (key, value, result) in enumerate(
             zip(objects["key"], objects["value"], objects["result"], strict=True)):
         f = functions[1][functions[0][i]]
         kind = types[1][types[0][i]]
         common = {"process": int(columns["process"][i]), "f": f, "key": key}
+        error, final = remarks.get(i, ("", False))
+        if final:
+            common["final?"] = True
         asked = None if f == "read" else value
         events.append((int(columns["invoke_order"][i]),
                        {"time": int(columns["invoke_time"][i]), "type": "invoke", **common,
@@ -255,8 +258,8 @@ def _events_of(core: _core.History) -> list[dict]:
                  "value": value if kind == "ok" else asked}
         if result is not None:
             event["result"] = result
-        if kind == "refused":
-            event["error"] = "refused"
+        if error or kind == "refused":
+            event["error"] = error or "refused"
         events.append((completed, event))
     events.sort(key=lambda pair: pair[0])
     return [{"index": index, **event} for index, (_, event) in enumerate(events)]

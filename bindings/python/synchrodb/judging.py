@@ -85,7 +85,7 @@ def check(history: History | str | bytes | Iterable[dict] | Any, *,
         return Verdict(consistency, valid, told["words"].strip(), facts, _accused(events, facts))
     name = "linearizability" if told["kind"] == "keys" else told["model"]
     if valid is False:
-        proof = facts["contradiction"] or facts["examples"][0]
+        proof = facts["contradiction"] if told["kind"] == "keys" else facts["examples"][0]
         return Verdict(name, valid, proof["words"], facts, proof["operations"])
     advice = f"; say which with {told['depends_on']}=" if told["depends_on"] else ""
     return Verdict(name, valid, facts.get("exhausted", "") + advice, facts)

@@ -1,5 +1,6 @@
 #include "sim/check/judge/judge.h"
 
+#include <charconv>
 #include <utility>
 
 #include "sim/check/guess.h"
@@ -39,14 +40,27 @@ void judge_transactions(std::string bytes, TransactionKind kind, const JudgeRequ
       JudgedTransactions{std::move(read.history), std::move(options), std::move(judgement)};
 }
 
+// Whether it has options that only the model kv knows, of the two that fit adds and reads.
+bool asks_for_keys(const JudgeRequest& request) {
+  return request.dialect != "auto" || (request.initial && !integer_of_word(*request.initial));
+}
+
 }  // namespace
+
+std::optional<std::int64_t> integer_of_word(std::string_view word) {
+  std::int64_t number = 0;
+  const char* end = word.data() + word.size();
+  const auto parsed = std::from_chars(word.data(), end, number);
+  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
+  return number;
+}
 
 Judged judge(std::string bytes, const JudgeRequest& request) {
   Judged judged;
   judged.model = request.model;
   if (request.model == "auto") {
     const std::string_view guess = guess_model(bytes, request.reading.format);
-    if (!guess.empty()) judged.model = guess;
+    if (!guess.empty() && !(guess == "counter" && asks_for_keys(request))) judged.model = guess;
   }
   if (request.negative_balances && judged.model != "bank") {
     refuse_option("negative-balances", "only a bank has balances", &judged);

@@ -41,6 +41,9 @@ struct JudgedKeys {
 struct JudgedObject {
   ObjectHistory history;
   ObjectJudgement judgement;
+  // A counter that was guessed, as a key of the model kv, for programs that read the fields of that
+  // judgement. It names a key or a contradiction only if `judgement` is invalid too.
+  std::optional<JudgedKeys> as_keys{};
 };
 
 struct JudgedTransactions {

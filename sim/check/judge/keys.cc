@@ -1,6 +1,9 @@
 // Registers, mutexes and keys, by each reading that fits their operations.
-#include <charconv>
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "sim/check/judge/kinds.h"
 #include "sim/check/problem.h"
@@ -12,11 +15,7 @@ namespace {
 
 Value parse_initial(std::string word, History& history) {
   if (word == "nil" || word == "null" || word == "absent") return Value::absent();
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-  if (!word.empty() && error == std::errc() && end == word.data() + word.size()) {
-    return Value::integer(number);
-  }
+  if (const auto number = integer_of_word(word)) return Value::integer(*number);
   if (word.size() >= 2 && word.front() == '"' && word.back() == '"') {
     word = word.substr(1, word.size() - 2);
   }
@@ -25,17 +24,18 @@ Value parse_initial(std::string word, History& history) {
 
 // What the operations of a history show of its beginning.
 struct Evidence {
-  explicit Evidence(const ReadResult& read) : empty(read.missed_a_key) {
-    for (const Operation& one : read.history.operations()) {
+  Evidence(const History& history, bool missed_a_key) : empty(missed_a_key) {
+    for (const Operation& one : history.operations()) {
       increments |= one.function == Function::kIncrement;
+      deletes |= one.function == Function::kDelete;
       failed_cas |= one.function == Function::kCas && one.outcome == Outcome::kFail;
       if (one.outcome != Outcome::kOk) continue;
       const bool is_read = one.function == Function::kRead;
       const Value met = is_read ? one.result : one.expected;
       empty |= met.is_absent();
       nil_read |= is_read && met.is_absent();
-      empty_string |= met.is_text() && read.history.bytes(met).empty();
-      zero |= met == Value::integer(0) || (met.is_text() && read.history.bytes(met) == "0");
+      empty_string |= met.is_text() && history.bytes(met).empty();
+      zero |= met == Value::integer(0) || (met.is_text() && history.bytes(met) == "0");
     }
   }
 
@@ -44,8 +44,38 @@ struct Evidence {
   bool empty_string = false;
   bool zero = false;
   bool increments = false;
+  bool deletes = false;
   bool failed_cas = false;
 };
+
+// A value that somebody met before any change of its key was over, and that nobody had tried to
+// write by then. Only the first that each key shows is looked at.
+std::optional<Value> value_from_before(const History& history) {
+  struct Beginning {
+    EventOrder changed = kNeverCompleted;
+    bool shown = false;
+  };
+  const auto all = history.operations();
+  absl::flat_hash_map<KeyId, Beginning> keys;
+  absl::flat_hash_map<KeyId, std::vector<const Operation*>> writes;
+  for (const Operation& one : all) {
+    if (one.function != Function::kRead) writes[one.key].push_back(&one);
+  }
+  for (const Operation& one : all) {
+    if (one.outcome != Outcome::kOk) continue;
+    Beginning& key = keys[one.key];
+    const bool is_read = one.function == Function::kRead;
+    const bool early = one.invoke_order < key.changed;
+    if (!is_read) key.changed = std::min(key.changed, one.complete_order);
+    const Value met = is_read ? one.result : one.expected;
+    if (!early || !(met.is_integer() || met.is_text()) || std::exchange(key.shown, true)) continue;
+    const auto explains = [&](const Operation* write) {
+      return write != &one && write->argument == met && write->invoke_order < one.complete_order;
+    };
+    if (std::ranges::none_of(writes[one.key], explains)) return met;
+  }
+  return std::nullopt;
+}
 
 class KeysJudge {
  public:
@@ -86,26 +116,37 @@ class KeysJudge {
   // Takes the strictest reading, and notes what others fit.
   void infer(ReadResult& read) {
     if (options_.model == Model::kMutex) return;
-    const Evidence seen(read);
+    missed_a_key_ = read.missed_a_key;
+    const Evidence seen(read.history, missed_a_key_);
     // Knossos, whose files are EDN, takes nil for a read whose answer is not known.
     lenient_.blind_nil = seen.nil_read && *read.dialect == Dialect::kKnossos;
     lenient_.cas = read.unclear_failures > 0 ? UnclearCas::kNoEffect : UnclearCas::kInferred;
     if (seen.nil_read || seen.failed_cas) options_.dialect = Dialect::kJepsenLog;
-    if (request_.initial || read.states_initial) return;
-    options_.initial = Value::absent();
-    if (seen.empty) return;
-    if (seen.empty_string) {
-      options_.initial = read.history.text("");  // how Go's programs say that there is none
-    } else if (seen.zero && seen.increments) {
+    if (!request_.initial && !read.states_initial) infer_initial(seen, read.history);
+    const Value initial = initial_value(options_);
+    if (seen.deletes && seen.empty_string && !seen.empty && initial.is_text() &&
+        read.history.bytes(initial).empty()) {
+      lenient_.empty_for_none = true;
+      read.history =
+          read_history(bytes_, request_.reading, {UnclearCas::kInferred, false, true}).history;
+      options_.initial = read.history.text("");
+      judged_.notes.emplace_back("keys start as \"\", so a delete counts as a write of \"\"");
+    }
+  }
+
+  void infer_initial(const Evidence& seen, History& history) {
+    if (!seen.empty && seen.empty_string) {
+      options_.initial = history.text("");  // how Go's programs say that there is none
+    } else if (!seen.empty && seen.zero && seen.increments) {
       options_.initial = Value::integer(0);
     } else {
-      may_start_at_zero_ = seen.zero;
+      options_.initial = Value::absent();
+      may_start_otherwise_ = true;
     }
   }
 
   // Of a history that the strictest reading did not acquit: it is invalid only if all convict it.
   void weigh_other_readings(JudgedKeys* found) {
-    if (!is_lenient() && !may_start_at_zero_) return;
     const bool convicted = found->judgement.verdict == Verdict::kInvalid;
     if (is_lenient()) {
       History strict =
@@ -119,12 +160,25 @@ class KeysJudge {
     } else if (!convicted) {
       return;
     }
-    if (!may_start_at_zero_) return;
-    found->options.initial = Value::integer(0);
+    if (may_start_otherwise_) weigh_other_start(convicted, found);
+  }
+
+  // In the most lenient reading, where a read of nil may be no sign of an empty beginning.
+  void weigh_other_start(bool convicted, JudgedKeys* found) {
+    const Evidence seen(found->history, missed_a_key_);
+    if (seen.empty) return;
+    std::optional<Value> start = value_from_before(found->history);
+    if (!start && seen.zero) start = Value::integer(0);
+    if (!start) return;
+    found->options.initial = start;
     if (!acquits(found)) return;
+    if (lenient_.blind_nil && *start == Value::integer(0)) {
+      return doubt(convicted, "dialect", dialect_words(*found), found);
+    }
     found->options.initial = Value::absent();
     doubt(true, "initial",
-          "the verdict depends on the initial value: invalid if it is nil, but not if it is 0",
+          "the verdict depends on the initial value: invalid if it is nil, but not if it is " +
+              to_edn(found->history, *start),
           found);
   }
 
@@ -157,7 +211,8 @@ class KeysJudge {
   Judged& judged_;
   Options options_;
   Leniency lenient_;  // of the most lenient reading that fits
-  bool may_start_at_zero_ = false;
+  bool missed_a_key_ = false;
+  bool may_start_otherwise_ = false;  // than empty
 };
 
 }  // namespace

@@ -1,6 +1,8 @@
 // The parts of `judge`, one for each kind of history. Each fills in `judged`, which has the model.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +23,9 @@ inline bool take_events(const EventsResult& read, Judged* judged) {
   static_cast<EventsResult&>(*judged) = read;
   return read.error.empty();
 }
+
+// Nothing unless the whole word is one.
+std::optional<std::int64_t> integer_of_word(std::string_view word);
 
 void judge_keys(std::string bytes, const JudgeRequest& request, Judged* judged);
 void judge_object(std::string bytes, ObjectModel model, const JudgeRequest& request,

@@ -1,9 +1,10 @@
-// Sets, queues, counters and banks; counters by each reading that fits their operations.
+// Sets, queues, counters and banks; sets and counters by each reading that fits their operations.
 #include <algorithm>
-#include <charconv>
+#include <set>
 #include <utility>
 
 #include "sim/check/judge/kinds.h"
+#include "sim/check/objects/findings.h"
 #include "sim/check/objects/read_objects.h"
 #include "sim/check/read.h"
 
@@ -18,14 +19,8 @@ std::string take_initial(const std::string& word, ObjectModel model, ObjectOptio
   const std::string object = "a " + std::string(name(model));
   if (model != ObjectModel::kCounter && model != ObjectModel::kBank)
     return object + " starts empty";
-  std::int64_t number = 0;
-  const char* end = word.data() + word.size();
-  const auto parsed = std::from_chars(word.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end) {
-    return object + " starts with an integer, not \"" + word + "\"";
-  }
-  options->initial = number;
-  return "";
+  options->initial = integer_of_word(word);
+  return options->initial ? "" : object + " starts with an integer, not \"" + word + "\"";
 }
 
 // What a read saw that was over before anybody added to the counter.
@@ -41,40 +36,169 @@ std::optional<std::int64_t> count_before_adds(const ObjectHistory& history) {
   return read == add ? std::nullopt : std::optional(history.results(*read)[0].number());
 }
 
-void doubt_object(std::string_view option, std::string why, JudgedObject* found, Judged* judged) {
-  judged->option = option;
-  found->judgement.verdict = Verdict::kUnknown;
-  found->judgement.exhausted = std::move(why);
+bool reads_several_counts(const ObjectHistory& history) {
+  std::optional<Value> first;
+  for (const ObjectOperation& one : history.operations()) {
+    if (!one.is_ok(ObjectFunction::kRead)) continue;
+    if (!first) first = history.results(one)[0];
+    if (*first != history.results(one)[0]) return true;
+  }
+  return false;
 }
 
-// Of a counter that is invalid if it starts at 0.
-void weigh_other_start(JudgedObject* found, Judged* judged) {
-  ObjectOptions options;
-  options.initial = count_before_adds(found->history);
-  if (!options.initial) return;
-  ObjectJudgement other = check_objects(found->history, options);
-  if (other.verdict != Verdict::kValid) return;
-  found->judgement = std::move(other);
-  doubt_object("initial",
-               "the verdict depends on the initial value: invalid if it is 0, valid if it is " +
-                   std::to_string(*options.initial),
-               found, judged);
+std::size_t count_of(const ObjectJudgement& judgement, FindingKind kind) {
+  return judgement.counts[static_cast<std::size_t>(kind)];
 }
 
-// Adds and reads are operations of the model kv too, which asks for more than bounds.
-bool is_not_linearizable(std::string_view bytes, const JudgeRequest& request,
-                         std::int64_t initial) {
-  const ReadResult read = read_history(bytes, request.reading);
-  if (!read.error.empty()) return false;
-  Options options;
-  options.model = Model::kKeyValue;
-  options.initial = Value::integer(initial);
-  options.limits = {std::min(request.limits.steps, kMostStepsForCounters),
-                    request.limits.memory_bytes};
-  options.explain = false;
-  options.poll = request.poll;
-  return check(read.history, options).verdict == Verdict::kInvalid;
+// Whether a read saw what no delay explains.
+bool saw_the_impossible(const ObjectJudgement& lagging) {
+  return count_of(lagging, FindingKind::kUnexpected) + count_of(lagging, FindingKind::kDuplicated) +
+             count_of(lagging, FindingKind::kOutOfBounds) >
+         0;
 }
+
+class ObjectJudge {
+ public:
+  ObjectJudge(const JudgeRequest& request, const ObjectOptions& options, Judged* judged)
+      : request_(request), options_(options), judged_(*judged) {}
+
+  void run(std::string bytes, ObjectModel model) {
+    const bool counter = model == ObjectModel::kCounter;
+    const bool guessed = request_.model == "auto" && (counter || model == ObjectModel::kSet);
+    if (!read(bytes, model, guessed ? CountedReads::kFinal : CountedReads::kAll)) return;
+    if (!guessed || !counter) std::string().swap(bytes);
+    found_.judgement = judge_from(options_.initial);
+    if (found_.judgement.verdict != Verdict::kInvalid) {
+      demand_evidence();
+    } else if (counter && !request_.initial) {
+      weigh_other_start();
+    } else if (guessed && !counter && !lagging_) {
+      weigh_delay();
+    }
+    if (guessed && counter) weigh_as_keys(bytes);
+    // Findings name strings by their numbers in one history.
+    if (lagging_convicts_) found_.history = std::move(*lagging_);
+    judged_.found = std::move(found_);
+  }
+
+ private:
+  bool read(std::string_view bytes, ObjectModel model, CountedReads reads) {
+    ObjectsResult counted = read_objects(bytes, model, request_.reading, reads);
+    if (!take_events(counted, &judged_)) return false;
+    found_.history = std::move(counted.history);
+    if (!counted.only_final_reads) return true;
+    ObjectsResult all = read_objects(bytes, model, request_.reading, CountedReads::kLagging);
+    if (!all.error.empty()) return take_events(all, &judged_);
+    lagging_ = std::move(all.history);
+    return true;
+  }
+
+  ObjectJudgement judge_from(std::optional<std::int64_t> initial) {
+    ObjectOptions options = options_;
+    options.initial = initial;
+    ObjectJudgement strict = check_objects(found_.history, options);
+    if (!lagging_ || strict.verdict != Verdict::kValid || !has_read(found_.history)) return strict;
+    options.linearizable = false;
+    ObjectJudgement lagging = check_objects(*lagging_, options);
+    if (!saw_the_impossible(lagging)) return strict;
+    lagging_convicts_ = true;
+    return lagging;
+  }
+
+  void demand_evidence() {
+    const auto all = found_.history.operations();
+    const auto is_ok = [](const ObjectOperation& one) { return one.outcome == Outcome::kOk; };
+    if (std::none_of(all.begin(), all.end(), is_ok)) {
+      doubt("", std::string(kNothingSucceeded));
+    } else if (found_.history.model() != ObjectModel::kQueue && !has_read(found_.history) &&
+               !only_counts()) {
+      doubt("", lagging_ ? "no final read completed" : "no read completed");
+    }
+  }
+
+  // A test of a counter that asks for no read is valid, as in Jepsen. Distinct adds may as well be
+  // those of a set, which is not.
+  bool only_counts() const {
+    const ObjectHistory& history = found_.history;
+    if (history.model() != ObjectModel::kCounter) return false;
+    std::set<std::int64_t> amounts;
+    for (const ObjectOperation& one : history.operations()) {
+      if (one.function != ObjectFunction::kAdd) return false;
+      amounts.insert(history.arguments(one)[0].number());
+    }
+    return request_.model != "auto" || amounts.size() < history.size();
+  }
+
+  // Of a counter that is invalid if it starts at 0. One count alone fits some start whatever it is,
+  // and a start below 0 is what a lost add looks like: neither is a reason for doubt.
+  void weigh_other_start() {
+    const ObjectHistory& all = lagging_ ? *lagging_ : found_.history;
+    std::optional<std::int64_t> start = count_before_adds(all);
+    if (!start && reads_several_counts(all)) start = least_start(found_.history);
+    if (start.value_or(0) == 0) return;
+    ObjectJudgement other = judge_from(start);
+    if (other.verdict != Verdict::kValid) return;
+    found_.judgement = std::move(other);
+    doubt("initial",
+          "the verdict depends on the initial value: invalid if it is 0, valid if it is " +
+              std::to_string(*start));
+  }
+
+  // Of a set that is invalid if its reads must be up to date.
+  void weigh_delay() {
+    if (saw_the_impossible(found_.judgement) ||
+        count_of(found_.judgement, FindingKind::kLost) > 0) {
+      return;
+    }
+    doubt(
+        "model",
+        "the verdict depends on the model: invalid if reads must be up to date (set), but nothing "
+        "is lost if the set is eventually consistent (mark its last reads :final?)");
+  }
+
+  // Adds and reads are operations of the model kv too, which asks for more than bounds.
+  void weigh_as_keys(std::string_view bytes) {
+    ReadResult read = read_history(bytes, request_.reading);
+    if (!read.error.empty()) return;
+    JudgedKeys keys{std::move(read.history), {}, {}};
+    keys.options.model = Model::kKeyValue;
+    keys.options.initial = Value::integer(options_.initial.value_or(0));
+    keys.options.limits = {std::min(request_.limits.steps, kMostStepsForCounters),
+                           request_.limits.memory_bytes};
+    keys.options.explain = found_.judgement.verdict == Verdict::kInvalid && !lagging_;
+    keys.options.poll = request_.poll;
+    keys.judgement = check(keys.history, keys.options);
+    if (!keys.options.explain) keys.judgement.key.reset();
+    keys.judgement.exhausted.clear();
+    if (found_.judgement.verdict == Verdict::kValid && !lagging_ &&
+        keys.judgement.verdict == Verdict::kInvalid) {
+      doubt("model",
+            "the verdict depends on the model: each read is within its bounds (counter), but no "
+            "one order explains them all (kv)");
+    }
+    found_.as_keys = std::move(keys);
+  }
+
+  static bool has_read(const ObjectHistory& history) {
+    const auto all = history.operations();
+    return std::any_of(all.begin(), all.end(),
+                       [](const ObjectOperation& one) { return one.is_ok(ObjectFunction::kRead); });
+  }
+
+  void doubt(std::string_view option, std::string why) {
+    judged_.option = option;
+    found_.judgement.verdict = Verdict::kUnknown;
+    found_.judgement.exhausted = std::move(why);
+  }
+
+  const JudgeRequest& request_;
+  ObjectOptions options_;
+  Judged& judged_;
+  JudgedObject found_{ObjectHistory(), {}};
+  // With all reads, where some are marked as final: `found_` then has only those.
+  std::optional<ObjectHistory> lagging_;
+  bool lagging_convicts_ = false;
+};
 
 }  // namespace
 
@@ -87,28 +211,7 @@ void judge_object(std::string bytes, ObjectModel model, const JudgeRequest& requ
   if (request.dialect != "auto") {
     return refuse_option("dialect", "a " + judged->model + " knows no dialects", judged);
   }
-  const bool counter = model == ObjectModel::kCounter;
-  const bool guessed_counter = counter && request.model == "auto";
-  ObjectsResult read = read_objects(bytes, model, request.reading,
-                                    guessed_counter ? CountedReads::kFinal : CountedReads::kAll);
-  if (!guessed_counter) std::string().swap(bytes);
-  if (!take_events(read, judged)) return;
-  JudgedObject found{std::move(read.history), {}};
-  found.judgement = check_objects(found.history, options);
-  const auto all = found.history.operations();
-  const auto is_ok = [](const ObjectOperation& one) { return one.outcome == Outcome::kOk; };
-  if (found.judgement.verdict == Verdict::kInvalid) {
-    if (counter && !request.initial) weigh_other_start(&found, judged);
-  } else if (std::none_of(all.begin(), all.end(), is_ok)) {
-    doubt_object("", std::string(kNothingSucceeded), &found, judged);
-  } else if (guessed_counter && !read.only_final_reads &&
-             is_not_linearizable(bytes, request, options.initial.value_or(0))) {
-    doubt_object("model",
-                 "the verdict depends on the model: each read is within its bounds (counter), but "
-                 "no one order explains them all (kv)",
-                 &found, judged);
-  }
-  judged->found = std::move(found);
+  ObjectJudge(request, options, judged).run(std::move(bytes), model);
 }
 
 }  // namespace synchrodb::check

@@ -32,8 +32,8 @@ inline constexpr std::size_t kFindingKinds = 8;
 std::string_view name(FindingKind kind);
 
 struct ObjectOptions {
-  // Sets: a read must see what was there when it began; else it may be late, as long as the element
-  // is seen in the end.
+  // Sets and counters: a read must see what was there when it began; else it may be late, as long
+  // as each element of a set is seen in the end.
   bool linearizable = true;
   // Counters: the count at the beginning. Banks: the total; unset: that of the first read.
   std::optional<std::int64_t> initial{};

@@ -48,6 +48,18 @@ std::vector<Sums> sums_by_event(const ObjectHistory& history) {
 
 }  // namespace
 
+std::int64_t least_start(const ObjectHistory& history) {
+  const std::vector<Sums> sums = sums_by_event(history);
+  Wide start = 0;
+  for (const ObjectOperation& one : history.operations()) {
+    if (!one.is_ok(ObjectFunction::kRead)) continue;
+    const Wide added =
+        sums[one.complete_order].increments_begun + sums[one.invoke_order].decrements_done;
+    start = std::max(start, history.results(one)[0].number() - added);
+  }
+  return clamped(start);
+}
+
 void check_counter(const ObjectHistory& history, const ObjectOptions& options, Findings& findings) {
   const std::vector<Sums> sums = sums_by_event(history);
   const Wide initial = options.initial.value_or(0);
@@ -56,7 +68,8 @@ void check_counter(const ObjectHistory& history, const ObjectOptions& options, F
     const ObjectOperation& one = history[id];
     if (!one.is_ok(ObjectFunction::kRead)) continue;
     ++reads;
-    const Sums& before = sums[one.invoke_order];
+    // A read that may lag need not have seen any add.
+    const Sums& before = sums[options.linearizable ? one.invoke_order : 0];
     const Sums& after = sums[one.complete_order];
     const std::int64_t least = clamped(initial + before.increments_done + after.decrements_begun);
     const std::int64_t greatest =

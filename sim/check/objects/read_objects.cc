@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/check/printable.h"
+#include "sim/check/remarks.h"
 
 namespace synchrodb::check {
 namespace {
@@ -42,8 +43,8 @@ class ObjectReader : public EventSink {
     EventsResult events = read_events(bytes, options, *this);
     if (only_final_) {
       events.notes.emplace_back(
-          "only the reads marked :final? are judged, as of a counter that is eventually "
-          "consistent; name the model to judge all");
+          "only the reads marked :final? must be up to date, as of an object that is eventually "
+          "consistent; name the model to hold all reads to that");
     }
     return {std::move(events), std::move(history_), only_final_};
   }
@@ -55,20 +56,19 @@ class ObjectReader : public EventSink {
     bool counts = true;
   };
 
-  static bool is_final(const Edn& event) {
-    const Edn* mark = event.find("final?");
-    return mark != nullptr && mark->text == "true";
-  }
-
   std::string look(const EventFields& event, const Edn& map) override {
-    only_final_ |= reads_ == CountedReads::kFinal && is_final(map);
+    only_final_ |= reads_ == CountedReads::kFinal && is_marked_final(map);
     if (const Edn* key = map.find("key"); key != nullptr && !key->is_nil()) {
       if (key_.empty()) key_ = key->print();
-      if (key_ != key->print()) {
-        return "the operations have several keys: these are several " +
-               std::string(name(history_.model())) +
-               "s, and each is judged from a history of its own";
-      }
+      several_keys_ |= key_ != key->print();
+      reads_a_key_ |=
+          event.function != nullptr && (*event.function == "read" || *event.function == "drain");
+    }
+    // Otherwise the keys are only something that the elements carry.
+    if (several_keys_ && reads_a_key_) {
+      return "the operations have several keys: these are several " +
+             std::string(name(history_.model())) +
+             "s, and each is judged from a history of its own";
     }
     return look_for_pairs(event);
   }
@@ -100,7 +100,8 @@ class ObjectReader : public EventSink {
     }
     static const Edn nothing;
     const Edn& value = event.value == nullptr ? nothing : *event.value;
-    const bool counts = !only_final_ || known->function != ObjectFunction::kRead || is_final(map);
+    const bool counts =
+        !only_final_ || known->function != ObjectFunction::kRead || is_marked_final(map);
     if (event.type == EventType::kInvoke) return invoke(*known, event, value, line, counts);
     return complete(*known, event, value, counts);
   }
@@ -183,8 +184,9 @@ class ObjectReader : public EventSink {
       return take_balances(value);
     }
     if (history_.model() == ObjectModel::kCounter && function == ObjectFunction::kRead) {
-      if (!value.is_integer()) return "a counter's read needs an integer";
-      values_.push_back(Value::integer(value.integer));
+      const bool zero = value.is_nil() && reads_ != CountedReads::kAll;
+      if (!zero && !value.is_integer()) return "a counter's read needs an integer";
+      values_.push_back(Value::integer(zero ? 0 : value.integer));
       return "";
     }
     if (function == ObjectFunction::kDequeue && !value.is_nil()) values_.push_back(to_value(value));
@@ -222,6 +224,8 @@ class ObjectReader : public EventSink {
   CountedReads reads_;
   bool only_final_ = false;
   std::string key_;  // as EDN; empty until an event has one
+  bool several_keys_ = false;
+  bool reads_a_key_ = false;
   absl::flat_hash_map<std::int32_t, Open> open_;
   bool keyed_adds_ = false;
   bool keyed_reads_ = false;

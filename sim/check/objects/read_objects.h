@@ -18,6 +18,7 @@ enum class CountedReads : std::uint8_t {
   // If some are marked `:final? true`, only those: so Maelstrom records objects that are
   // eventually consistent.
   kFinal,
+  kLagging,  // all reads of such an object. For both, a counter that reads as nil is at 0
 };
 
 // Never crashes: whatever the bytes are, there is a history or an error. A counter understands
