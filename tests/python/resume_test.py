@@ -173,7 +173,8 @@ def test_modules_count_as_workers_find_them_on_disk(tmp_path, monkeypatch):
     ("import mine as alias; keep(alias)", True), ("from mine import inner as it; keep(it)", True),
     ("global late; import mine as late", True), ("held = mine; return lambda: held", True),
     ("return mine.__dict__[node]", True), ("return mine.inner.other()", False),
-    ("import mine; return mine.inner.other", False), ("from mine import inner; inner.other", False)])
+    ("import mine; return mine.inner.other", False),
+    ("from mine import inner; inner.other", False)])
 def test_a_module_that_is_handed_on_counts_as_a_whole(body, noticed, monkeypatch):
     def with_answer(answer):
         mine = types.ModuleType("mine")
