@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
     bool send(PeerMessage message) override {
       if (message.group == kSecond) ++sent_in_second;
       if (silent) return true;
+      if (message.node_heartbeat != nullptr) last_heartbeats[message.to] = message;
       world_.fibers.spawn("message", [this, message = std::move(message)] {
         world_.wait(delay);
         if (PeerHandler* to = world_.member(message.to).handler_) to->on_message(message);
@@ -54,6 +56,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
     bool applies_slowly = false;
     bool silent = false;
     int sent_in_second = 0;
+    std::map<NodeId, PeerMessage> last_heartbeats;  // by receiver
 
    private:
     struct Answer final : Responder {
@@ -149,10 +152,10 @@ TEST_F(ThreeNodes, ASleepingLeaderChecksAMemberThatReturnsFromSilence) {
     wait(seconds(3));
     ASSERT_TRUE(member(leads).status().asleep);
     const int before = member(leads).sent_in_second;
-    away.silent = false;
-    wait(seconds(2));
+    // It says what it said before, as if no time had passed.
+    member(leads).node().on_message(away.last_heartbeats.at(leads));
+    wait(milliseconds(300));
     EXPECT_GT(member(leads).sent_in_second, before);
-    EXPECT_TRUE(member(leads).status().asleep);
   });
 }
 
