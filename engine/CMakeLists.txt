@@ -1,11 +1,11 @@
 add_subdirectory(fibers)
-add_subdirectory(kv/scripts)
+add_subdirectory(scripting)
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
-list(FILTER sources EXCLUDE REGEX "/engine/(fibers|kv/scripts)/")
+list(FILTER sources EXCLUDE REGEX "/engine/(fibers|scripting|commands/scripts)/")
 file(GLOB schemas CONFIGURE_DEPENDS wire/*.capnp)
 
-synchrodb_lua_object(lua ${CMAKE_CURRENT_SOURCE_DIR}/kv/scripts/libc_for_lua.symbols)
+synchrodb_lua_object(lua ${CMAKE_CURRENT_SOURCE_DIR}/scripting/runtime/libc_for_lua.symbols)
 add_library(synchrodb_engine STATIC ${sources} ${lua} $<TARGET_OBJECTS:synchrodb_scripts>)
 target_link_libraries(synchrodb_engine PUBLIC synchrodb_consensus synchrodb_flat_hash_map
                                               synchrodb_fibers
@@ -23,4 +23,5 @@ if(schemas)
   target_link_libraries(synchrodb_engine PUBLIC synchrodb_wire_schema)
 endif()
 
-synchrodb_batch_with_client(synchrodb_engine)
+synchrodb_batch_with_client(synchrodb_engine TREES engine/commands engine/replica engine/state
+                                                   engine/types)

@@ -59,7 +59,7 @@ install(TARGETS synchrodb_client EXPORT synchrodb ARCHIVE COMPONENT development)
 execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sources_of.py
                         ${CMAKE_SOURCE_DIR} net/client/database.h
                 OUTPUT_VARIABLE client_headers COMMAND_ERROR_IS_FATAL ANY)
-foreach(header ${client_headers})
+foreach(header ${client_headers} engine/env/result.h)
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${CMAKE_SOURCE_DIR}/${header} COMPONENT development
           DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/synchrodb/${folder})

@@ -3,11 +3,13 @@
 
 # Makes batches of at most SIZE sources, of those that have none yet (UNITY_GROUP).
 #
+# Each folder of TREES shares its batches, and so its names, with its subfolders, which are small.
+#
 # Sources whose text matches APART go into batches of their own, whatever their folder. By default
 # these are the ones that see the defect switch: ccache then supplies all other batches to the build
 # with defects from the one without, and the other way round.
 function(synchrodb_batch target)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "SIZE;APART" "")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "SIZE;APART" "TREES")
   if(NOT arg_SIZE)
     set(arg_SIZE 24)
   endif()
@@ -29,6 +31,11 @@ function(synchrodb_batch target)
     file(STRINGS ${source} apart REGEX "${arg_APART}" LIMIT_COUNT 1)
     cmake_path(GET source PARENT_PATH folder)
     cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+    foreach(tree ${arg_TREES})
+      if(folder MATCHES "^${tree}/")
+        set(folder ${tree})
+      endif()
+    endforeach()
     string(MAKE_C_IDENTIFIER ${folder} family)
     if(apart)
       set(family apart)
@@ -60,5 +67,5 @@ list(TRANSFORM SYNCHRODB_CLIENT_SOURCES PREPEND ${CMAKE_SOURCE_DIR}/)
 # For a library that has some of them.
 function(synchrodb_batch_with_client target)
   set_source_files_properties(${SYNCHRODB_CLIENT_SOURCES} PROPERTIES UNITY_GROUP client)
-  synchrodb_batch(${target})
+  synchrodb_batch(${target} ${ARGN})
 endfunction()

@@ -1,4 +1,4 @@
-# Lua 5.1 of Debian as scripts on keys need it: the same result on every node (engine/kv/scripts/).
+# Lua 5.1 of Debian as scripts on keys need it: the same result on every node (engine/scripting/).
 #
 # What the archive asks of the C library is renamed to functions of ours (libc_for_lua.cc), which know
 # no locale and no processor's own way to round, and count what they copy. Everything but Lua's API

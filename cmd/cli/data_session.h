@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "cmd/cli/context.h"
-#include "engine/env/result.h"
-#include "engine/kv/reply.h"
+#include "cmd/cli/common/context.h"
+#include "engine/base/result.h"
+#include "engine/requests/reply.h"
 #include "net/client/resp_client.h"
 
 namespace synchrodb::cli {

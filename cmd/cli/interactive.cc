@@ -2,15 +2,15 @@
 
 #include <cstdlib>
 
-#include "cmd/cli/cluster/words.h"
+#include "cmd/cli/common/cluster_words.h"
+#include "cmd/cli/common/exit_codes.h"
+#include "cmd/cli/common/output.h"
 #include "cmd/cli/data_session.h"
-#include "cmd/cli/exit_codes.h"
 #include "cmd/cli/line_editor.h"
-#include "cmd/cli/output.h"
 #include "cmd/cli/runner.h"
 #include "cmd/cli/syntax.h"
 #include "cmd/cli/words.h"
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 
 namespace synchrodb::cli {
 namespace {

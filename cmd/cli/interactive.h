@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/context.h"
+#include "cmd/cli/common/context.h"
 
 namespace synchrodb::cli {
 

@@ -4,10 +4,10 @@
 #include <clocale>
 #include <iostream>
 
-#include "cmd/cli/exit_codes.h"
+#include "cmd/cli/common/exit_codes.h"
+#include "cmd/cli/common/options.h"
+#include "cmd/cli/common/output.h"
 #include "cmd/cli/interactive.h"
-#include "cmd/cli/options.h"
-#include "cmd/cli/output.h"
 #include "cmd/cli/runner.h"
 
 int main(int argc, char** argv) {

@@ -5,9 +5,9 @@
 #include <iterator>
 
 #include "cmd/cli/cluster/commands.h"
-#include "cmd/cli/cluster/words.h"
-#include "cmd/cli/exit_codes.h"
-#include "cmd/cli/output.h"
+#include "cmd/cli/common/cluster_words.h"
+#include "cmd/cli/common/exit_codes.h"
+#include "cmd/cli/common/output.h"
 #include "cmd/cli/watch_command.h"
 #include "cmd/cli/words.h"
 

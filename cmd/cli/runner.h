@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/cli/context.h"
+#include "cmd/cli/common/context.h"
 #include "cmd/cli/data_session.h"
 
 namespace synchrodb::cli {

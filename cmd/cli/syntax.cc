@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/cli/cluster/words.h"
-#include "engine/kv/ascii.h"
-#include "engine/kv/command_table.h"
+#include "cmd/cli/common/cluster_words.h"
+#include "engine/base/ascii.h"
+#include "engine/commands/table/command_table.h"
 
 namespace synchrodb::cli {
 namespace {

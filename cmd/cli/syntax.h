@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::cli {
 

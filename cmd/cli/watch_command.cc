@@ -3,8 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <vector>
 
-#include "cmd/cli/exit_codes.h"
-#include "cmd/cli/output.h"
+#include "cmd/cli/common/exit_codes.h"
+#include "cmd/cli/common/output.h"
 #include "net/client/database.h"
 
 namespace synchrodb::cli {

@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "cmd/cli/context.h"
+#include "cmd/cli/common/context.h"
 
 namespace synchrodb::cli {
 

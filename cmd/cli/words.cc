@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 
 namespace synchrodb::cli {
 namespace {

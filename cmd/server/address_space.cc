@@ -9,8 +9,8 @@
 #include <new>
 #include <string>
 
-#include "engine/kv/scripts/arena.h"
-#include "engine/kv/scripts/interpreter_pool.h"
+#include "engine/scripting/interpreter_pool.h"
+#include "engine/scripting/runtime/arena.h"
 
 namespace synchrodb {
 namespace {

@@ -12,7 +12,7 @@
 #include "cmd/sim/check_input.h"
 #include "cmd/sim/check_object_command.h"
 #include "cmd/sim/check_transactions_command.h"
-#include "sim/check/plural.h"
+#include "sim/check/history/plural.h"
 #include "sim/check/write.h"
 
 namespace synchrodb::sim {

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "cmd/sim/output.h"
-#include "sim/check/encoding.h"
-#include "sim/check/printable.h"
+#include "sim/check/formats/encoding.h"
+#include "sim/check/history/printable.h"
 
 namespace synchrodb::sim {
 namespace {

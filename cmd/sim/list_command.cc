@@ -6,12 +6,12 @@
 #include <string>
 
 #include "cmd/sim/shared.h"
-#include "sim/defect_table.h"
-#include "sim/fault_table.h"
-#include "sim/marks.h"
-#include "sim/options.h"
-#include "sim/oracle/property_table.h"
-#include "sim/workload/workload_table.h"
+#include "sim/base/marks.h"
+#include "sim/plan/defect_table.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
+#include "sim/plan/property_table.h"
+#include "sim/plan/workload_table.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -13,9 +13,9 @@
 #include "cmd/sim/search_command.h"
 #include "cmd/sim/shared.h"
 #include "cmd/sim/shrink_command.h"
-#include "sim/check/printable.h"
-#include "sim/defect_table.h"
-#include "sim/plan.h"
+#include "sim/check/history/printable.h"
+#include "sim/plan/defect_table.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 namespace {

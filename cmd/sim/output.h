@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::sim {
 

@@ -8,8 +8,8 @@
 #include "cmd/sim/exit_codes.h"
 #include "cmd/sim/output.h"
 #include "engine/version.h"
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

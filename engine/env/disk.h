@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb {
 

@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "consensus/protocol.h"
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "engine/env/sync.h"
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb {
 
 // A message of one group between two nodes.
-// Stands for the heartbeats of sleeping groups (engine/shards/sleepers.h). Both are sets of groups:
-// group g is bit g % 8 of byte g / 8.
+// Stands for the heartbeats of sleeping groups (engine/sharding/sleepers.h). Both are sets of
+// groups: group g is bit g % 8 of byte g / 8.
 struct NodeHeartbeat {
   static constexpr std::size_t kMostBytes = 4096;  // of each
   std::string leads;    // the sender leads them asleep, and the receiver lacks nothing of them
@@ -52,8 +52,8 @@ struct ClientRequest {
     kChange,     // membership change
     kTransfer,   // leadership transfer to `target`; 0: to whom the leader chooses
     kStatus,     // of this node, or relayed from `target`
-    kWait,  // a kWrite that is Waiting (engine/kv/command.h): the leader tries it once there is
-            // something to take, and answers kOk with errors::kNothingYet after `patience`
+    kWait,  // a kWrite that is Waiting (engine/requests/command.h): the leader tries it once there
+            // is something to take, and answers kOk with errors::kNothingYet after `patience`
     kReplyPiece,  // more of a reply that comes in pieces
   } kind = Kind::kRead;
   GroupId group;
@@ -62,7 +62,8 @@ struct ClientRequest {
   NodeId target;               // kTransfer, kStatus
   Duration patience;           // kWait; zero: none any more. kWrite: for a lock; zero: unstated
   Duration waited;             // kWait: for so long already; who has waited longest goes first
-  // A reply that outweighs so many elements (engine/kv/large_replies.h) comes in pieces. 0: never.
+  // A reply that outweighs so many elements (engine/requests/large_replies.h) comes in pieces. 0:
+  // never.
   std::uint32_t max_elements = 0;
   std::uint64_t reply_id = 0;      // kReplyPiece
   std::uint64_t reply_offset = 0;  // kReplyPiece

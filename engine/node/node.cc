@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
-#include "consensus/raft.h"
-#include "engine/client/status.h"
-#include "engine/kv/shards/shard_state.h"
-#include "engine/shards/cut.h"
+#include "consensus/raft/raft.h"
+#include "engine/placement/shard_state.h"
+#include "engine/router/status.h"
+#include "engine/sharding/cut.h"
 
 namespace synchrodb {
 

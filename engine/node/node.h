@@ -11,8 +11,8 @@
 #include "consensus/options.h"
 #include "engine/env/env.h"
 #include "engine/replica/replica.h"
-#include "engine/replica/writer.h"
-#include "engine/shards/steward.h"
+#include "engine/replica/snapshots/writer.h"
+#include "engine/sharding/steward.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -63,7 +63,7 @@ class Node final : public PeerHandler, private ShardHost {
   // Where slots are, by the newest that any replica of this node has applied.
   Routes& routes() { return routes_; }
   const Routes& routes() const { return routes_; }
-  // A backup of several groups (engine/shards/cut.h). From any fiber of the node; parks.
+  // A backup of several groups (engine/sharding/cut.h). From any fiber of the node; parks.
   Result<std::unique_ptr<SnapshotReader>> take_cut();
 
   void on_message(PeerMessage message) override;

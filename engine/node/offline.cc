@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "consensus/assert.h"
-#include "engine/kv/feature_level.h"
-#include "engine/replica/snapshot_intake.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/requests/feature_level.h"
 
 namespace synchrodb {
 namespace {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "consensus/protocol.h"
-#include "engine/kv/shards/merge.h"
+#include "engine/state/shards/merge.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -27,7 +27,7 @@ SnapshotMeta founding_snapshot(Index index, const Configuration& members);
 // leaves a group that has nothing.
 class FirstState {
  public:
-  // `total`: bytes of the sealed state (engine/replica/snapshot_seal.h).
+  // `total`: bytes of the sealed state (engine/replica/snapshots/snapshot_seal.h).
   FirstState(Storage& storage, GroupId group, SnapshotMeta meta, std::uint64_t total)
       : storage_(storage), group_(group), meta_(std::move(meta)), total_(total) {}
 

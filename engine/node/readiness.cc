@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "engine/kv/shards/shard_state.h"
 #include "engine/node/node.h"
+#include "engine/placement/shard_state.h"
 
 namespace synchrodb {
 namespace {

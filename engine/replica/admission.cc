@@ -3,13 +3,13 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/kv/absolute_expiry.h"
-#include "engine/kv/errors.h"
-#include "engine/kv/shards/shard_state.h"
-#include "engine/kv/shards/step.h"
-#include "engine/replica/client_replies.h"
+#include "engine/placement/shard_state.h"
+#include "engine/placement/step.h"
+#include "engine/replica/pending/client_replies.h"
 #include "engine/replica/replica.h"
 #include "engine/replica/successor.h"
+#include "engine/requests/absolute_expiry.h"
+#include "engine/requests/errors.h"
 
 namespace synchrodb {
 namespace {

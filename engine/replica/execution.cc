@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "engine/kv/large_replies.h"
-#include "engine/kv/shards/shard_state.h"
-#include "engine/replica/client_replies.h"
+#include "engine/placement/shard_state.h"
+#include "engine/replica/pending/client_replies.h"
 #include "engine/replica/replica.h"
+#include "engine/requests/large_replies.h"
 
 namespace synchrodb {
 namespace {

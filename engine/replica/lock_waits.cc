@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/shard_state.h"
 #include "engine/replica/replica.h"
 
 namespace synchrodb {

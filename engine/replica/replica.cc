@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "engine/kv/shards/shard_state.h"
-#include "engine/replica/client_replies.h"
+#include "engine/placement/shard_state.h"
+#include "engine/replica/pending/client_replies.h"
 #include "engine/replica/successor.h"
 
 namespace synchrodb {

@@ -1,9 +1,9 @@
 // The fiber that drives one Raft group on one node: take input, step, drain; persist, send, apply,
 // answer.
 //
-// A long command is applied, or read, in turns (engine/kv/turns.h). Between two of them the replica
-// goes on with consensus, so that no command, however long, costs the leadership. It applies
-// nothing else meanwhile, but answers requests for other keys (early_replies.h).
+// A long command is applied, or read, in turns (engine/base/turns.h). Between two of them the
+// replica goes on with consensus, so that no command, however long, costs the leadership. It
+// applies nothing else meanwhile, but answers requests for other keys (early_replies.h).
 #pragma once
 
 #include <algorithm>
@@ -16,23 +16,23 @@
 #include <vector>
 
 #include "consensus/protocol.h"
+#include "engine/base/turns.h"
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/state_machine.h"
-#include "engine/kv/turns.h"
-#include "engine/replica/apply_queue.h"
-#include "engine/replica/early_replies.h"
-#include "engine/replica/held_replies.h"
-#include "engine/replica/large_writes.h"
-#include "engine/replica/lock_queue.h"
-#include "engine/replica/locked_reads.h"
-#include "engine/replica/pending.h"
-#include "engine/replica/snapshots.h"
-#include "engine/replica/stamps.h"
-#include "engine/replica/waits.h"
-#include "engine/replica/write_queue.h"
-#include "engine/replica/writer.h"
+#include "engine/replica/admission/large_writes.h"
+#include "engine/replica/admission/write_queue.h"
+#include "engine/replica/apply/apply_queue.h"
+#include "engine/replica/apply/early_replies.h"
+#include "engine/replica/blocking/waits.h"
+#include "engine/replica/clock/stamps.h"
+#include "engine/replica/locks/lock_queue.h"
+#include "engine/replica/locks/locked_reads.h"
+#include "engine/replica/pending/held_replies.h"
+#include "engine/replica/pending/pending.h"
+#include "engine/replica/snapshots/snapshots.h"
+#include "engine/replica/snapshots/writer.h"
+#include "engine/requests/feature_level.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb {
 
@@ -52,8 +52,8 @@ struct ReplicaOptions {
   // A larger request enters the log in parts of this size: what others write then waits for a few
   // of those rather than for all of it.
   std::size_t part_bytes = 128 * 1024;
-  // What this node knows (engine/kv/feature_level.h): less than the build does where it stands for
-  // an earlier release, in simulations.
+  // What this node knows (engine/requests/feature_level.h): less than the build does where it
+  // stands for an earlier release, in simulations.
   std::uint32_t feature_level = kFeatureLevel;
 };
 

@@ -1,4 +1,4 @@
-# What a client asks of a node and what it answers: engine/env/transport.h and engine/kv/reply.h.
+# What a client asks of a node and what it answers: engine/env/transport.h and engine/requests/reply.h.
 # The rules for changing this file are in README.md.
 @0xe1ea3356685657f2;
 
@@ -8,7 +8,7 @@ $Cxx.namespace("synchrodb::wire");
 struct ClientRequest {
   kind @0 :Kind;
   group @1 :UInt64;
-  payload @2 :Data;  # write, wait, reads: a request of engine/kv/command.h
+  payload @2 :Data;  # write, wait, reads: a request of engine/requests/command.h
   change @3 :ConfigurationChange;  # change
   target @4 :UInt64;  # transfer
   patienceNs @5 :UInt64;  # wait; write: how long it may wait for a lock, 0: unstated

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb {
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "consensus/types.h"
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "engine/wire/frame.h"
 
 namespace synchrodb::wire {

@@ -40,7 +40,7 @@ struct Hello {
   # cluster yet, an older version).
   folder @7 :Data;
   # What the caller's software knows of what a log may hold, and what the log of its cluster may hold
-  # by now (engine/kv/feature_level.h): whoever knows less than is in use is refused.
+  # by now (engine/requests/feature_level.h): whoever knows less than is in use is refused.
   featureLevel @8 :UInt32;
   featureLevelInUse @9 :UInt32;
   # A node of another one is refused (net/disk/architecture.h).

@@ -63,7 +63,7 @@ enum EntryKind {
   noop @0;
   command @1;
   configuration @2;  # the payload is encode_configuration() of consensus/configuration.h
-  featureLevel @3;  # the payload is encode_feature_level() of engine/kv/feature_level.h
+  featureLevel @3;  # the payload is encode_feature_level() of engine/requests/feature_level.h
 }
 
 struct AppendReply {

@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "engine/kv/hash_slot.h"
+#include "engine/base/hash_slot.h"
 #include "net/client/database.h"
 
 namespace synchrodb::net {

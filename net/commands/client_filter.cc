@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 #include "net/commands/replies.h"
 
 namespace synchrodb::net {

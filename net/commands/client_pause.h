@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/session/session.h"
+#include "engine/connection/session.h"
 
 namespace synchrodb::net {
 

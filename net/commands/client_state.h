@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/session/session.h"
-#include "engine/session/subscriptions.h"
-#include "engine/session/tracking.h"
+#include "engine/connection/session.h"
+#include "engine/connection/subscriptions.h"
+#include "engine/connection/tracking.h"
 #include "net/commands/queued_commands.h"
 
 namespace synchrodb::net {

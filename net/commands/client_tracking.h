@@ -1,5 +1,5 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: the handlers of their rows in
-// client_commands.cc. What a client keeps is engine/session/tracking.h's business.
+// client_commands.cc. What a client keeps is engine/connection/tracking.h's business.
 #pragma once
 
 #include "net/commands/command_list.h"

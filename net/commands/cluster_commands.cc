@@ -6,8 +6,8 @@
 #include <iterator>
 #include <map>
 
-#include "engine/kv/hash_slot.h"
-#include "engine/kv/scan_cursor.h"
+#include "engine/base/hash_slot.h"
+#include "engine/requests/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"
@@ -279,7 +279,7 @@ bool is_of_another_shard(Call& call, std::int64_t slot) {
 template <class Visit>
 std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
   if (is_of_another_shard(call, slot)) return std::nullopt;
-  // A cursor is a slot above 49 bits of hash (engine/kv/keyspace.h); zero is the start.
+  // A cursor is a slot above 49 bits of hash (engine/keyspace/keyspace.h); zero is the start.
   std::string cursor = std::to_string(slot << 49);
   do {
     Reply page =

@@ -1,7 +1,7 @@
 // COMMAND: both tables, told to clients.
 #include <algorithm>
 
-#include "engine/kv/glob.h"
+#include "engine/base/glob.h"
 #include "net/commands/command_description.h"
 #include "net/commands/command_syntax.h"
 #include "net/commands/families.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/command_table.h"
+#include "engine/commands/table/command_table.h"
 #include "net/commands/command_list.h"
 
 namespace synchrodb::net {

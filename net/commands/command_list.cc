@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"
 

@@ -1,5 +1,5 @@
 // The commands about connections and the server: one table for dispatch, arity, COMMAND and help.
-// The commands about keys have theirs in engine/kv/command_table.h; COMMAND sees both.
+// The commands about keys have theirs in engine/commands/table/command_table.h; COMMAND sees both.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/command_table.h"
-#include "engine/kv/reply.h"
+#include "engine/commands/table/command_table.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::net {
 

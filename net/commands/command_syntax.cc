@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 
 namespace synchrodb::net {
 namespace {

@@ -1,6 +1,6 @@
 // The connection itself: AUTH HELLO SELECT QUIT RESET, READONLY READWRITE ASKING, TIME LOLWUT.
 // (PING and ECHO are the engine's.)
-#include "engine/kv/databases.h"
+#include "engine/keyspace/databases.h"
 #include "net/commands/client_filter.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "engine/kv/numbers.h"
-#include "engine/kv/scripts/sha.h"
+#include "engine/base/numbers.h"
+#include "engine/scripting/catalog/sha.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"
 #include "net/commands/server_commands.h"

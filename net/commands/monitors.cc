@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "engine/kv/quoted_words.h"
+#include "engine/base/quoted_words.h"
 
 namespace synchrodb::net {
 

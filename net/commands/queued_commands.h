@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::net {
 

@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb {
 

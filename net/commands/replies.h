@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/errors.h"
-#include "engine/kv/reply.h"
+#include "engine/base/ascii.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/reply.h"
 #include "net/commands/command_list.h"
 
 namespace synchrodb {

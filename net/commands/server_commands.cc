@@ -1,8 +1,8 @@
 #include "net/commands/server_commands.h"
 
 #include "consensus/assert.h"
-#include "engine/kv/databases.h"
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
+#include "engine/keyspace/databases.h"
 #include "net/commands/replies.h"
 #include "net/commands/subscriber_mode.h"
 

@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/env/result.h"
-#include "engine/kv/reply.h"
-#include "engine/kv/shards/slot_map.h"
-#include "engine/kv/state_machine.h"
-#include "engine/session/key_notifications.h"
-#include "engine/session/masters.h"
-#include "engine/session/tracking.h"
+#include "engine/base/result.h"
+#include "engine/connection/key_notifications.h"
+#include "engine/connection/masters.h"
+#include "engine/connection/tracking.h"
+#include "engine/placement/slot_map.h"
+#include "engine/requests/reply.h"
+#include "engine/state/state_machine.h"
 #include "net/commands/client_state.h"
 
 namespace synchrodb::net {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "engine/kv/command_table.h"
+#include "engine/commands/table/command_table.h"
 #include "net/commands/command_list.h"
 #include "net/commands/replies.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::net {
 

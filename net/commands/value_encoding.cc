@@ -1,6 +1,6 @@
 #include "net/commands/value_encoding.h"
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 #include "net/commands/server_context.h"
 
 namespace synchrodb::net {

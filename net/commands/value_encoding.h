@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 #include "net/commands/command_list.h"
 
 namespace synchrodb::net {

@@ -3,8 +3,8 @@
 #include <span>
 #include <string_view>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/errors.h"
+#include "engine/base/ascii.h"
+#include "engine/requests/errors.h"
 #include "net/config/option_table.h"
 #include "net/config/redis_parameters.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 #include "net/config/runtime_config.h"
 
 namespace synchrodb::net {

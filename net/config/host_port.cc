@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::net {
 namespace {

@@ -1,6 +1,6 @@
 #include "net/config/option_field.h"
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::net::option_field {
 namespace {

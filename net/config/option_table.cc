@@ -6,7 +6,7 @@
 #include <numeric>
 
 #include "consensus/assert.h"
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 #include "net/config/option_rows.h"
 
 namespace synchrodb::net {

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::net {
 

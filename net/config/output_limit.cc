@@ -1,6 +1,6 @@
 #include "net/config/output_limit.h"
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,7 +4,7 @@
 #include <array>
 #include <limits>
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "consensus/assert.h"
-#include "engine/kv/ascii.h"
-#include "engine/kv/glob.h"
+#include "engine/base/ascii.h"
+#include "engine/base/glob.h"
 #include "net/config/option_table.h"
 #include "net/config/output_limit.h"
 #include "net/config/redis_parameters.h"

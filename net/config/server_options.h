@@ -17,9 +17,9 @@
 #include "consensus/configuration.h"
 #include "consensus/options.h"
 #include "consensus/types.h"
+#include "engine/connection/key_notifications.h"
+#include "engine/connection/pipeline_order.h"
 #include "engine/node/node.h"
-#include "engine/session/key_notifications.h"
-#include "engine/session/pipeline_order.h"
 #include "net/config/host_port.h"
 #include "net/log/log_level.h"
 

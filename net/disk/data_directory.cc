@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "consensus/assert.h"
-#include "engine/kv/feature_level.h"
+#include "engine/requests/feature_level.h"
 #include "engine/storage/format.h"
 #include "net/disk/architecture.h"
 #include "net/disk/file_name.h"

@@ -39,7 +39,7 @@ struct ClusterId {
   static std::optional<ClusterId> from_hex(std::string_view hex);  // exactly those
 };
 
-// Of files whose log may have entries up to this feature level (engine/kv/feature_level.h).
+// Of files whose log may have entries up to this feature level (engine/requests/feature_level.h).
 constexpr std::uint32_t storage_format(std::uint32_t feature_level) {
   return storage::kFormatVersion + feature_level;
 }

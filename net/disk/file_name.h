@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::net {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "net/disk/cache_advisor.h"
 #include "net/disk/direct_io.h"
 #include "net/disk/posix_file.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::net {
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "net/client/database.h"
 
 namespace synchrodb::net {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "net/log/log_level.h"
 
 namespace synchrodb::net {

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "engine/kv/prefetch.h"
+#include "engine/base/prefetch.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "net/disk/directory_disk.h"
-#include "net/server/server_parts.h"
+#include "net/node/server_parts.h"
 
 namespace synchrodb::net {
 

@@ -5,13 +5,13 @@
 #include <system_error>
 #include <utility>
 
+#include "net/bootstrap/bootstrap.h"
+#include "net/bootstrap/cluster_name.h"
+#include "net/bootstrap/objections.h"
 #include "net/client/backup_file.h"
 #include "net/clock/real_clock.h"
+#include "net/node/server_parts.h"
 #include "net/offline/folder_work.h"
-#include "net/server/bootstrap.h"
-#include "net/server/cluster_name.h"
-#include "net/server/objections.h"
-#include "net/server/server_parts.h"
 
 namespace synchrodb::net {
 namespace {

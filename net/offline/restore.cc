@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "engine/node/offline.h"
-#include "engine/replica/snapshot_intake.h"
-#include "engine/shards/cut.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/sharding/cut.h"
+#include "net/bootstrap/bootstrap.h"
+#include "net/bootstrap/cluster_name.h"
 #include "net/disk/data_directory.h"
+#include "net/node/server_parts.h"
 #include "net/offline/folder_work.h"
-#include "net/server/bootstrap.h"
-#include "net/server/cluster_name.h"
-#include "net/server/server_parts.h"
 
 namespace synchrodb::net {
 namespace {

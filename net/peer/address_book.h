@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::net {
 

@@ -1,6 +1,6 @@
 #include "net/peer/cluster_identity.h"
 
-#include "engine/kv/feature_level.h"
+#include "engine/requests/feature_level.h"
 #include "engine/wire/frame.h"
 #include "net/config/host_port.h"
 #include "net/disk/architecture.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "consensus/types.h"
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "engine/wire/node.capnp.h"
 #include "net/peer/address_book.h"
 

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "engine/kv/errors.h"
+#include "engine/requests/errors.h"
 #include "net/loop/refusal.h"
 
 namespace synchrodb::net {

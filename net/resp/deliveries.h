@@ -10,9 +10,9 @@
 #include <string>
 #include <variant>
 
+#include "engine/connection/subscriptions.h"
 #include "engine/env/sync.h"
-#include "engine/kv/reply.h"
-#include "engine/session/subscriptions.h"
+#include "engine/requests/reply.h"
 #include "net/loop/loop.h"
 #include "net/resp/client_stream.h"
 #include "net/resp/printer.h"

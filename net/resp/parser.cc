@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "consensus/assert.h"
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::net {
 namespace {

@@ -25,8 +25,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/command.h"
-#include "engine/kv/quoted_words.h"
+#include "engine/base/quoted_words.h"
+#include "engine/requests/command.h"
 #include "net/resp/input_buffer.h"
 
 namespace synchrodb::net {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "consensus/assert.h"
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::net {
 namespace {

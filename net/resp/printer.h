@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::net {
 

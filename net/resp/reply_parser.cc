@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::net {
 namespace {

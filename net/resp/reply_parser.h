@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 #include "net/resp/input_buffer.h"
 
 namespace synchrodb::net {

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/client/yielding_turns.h"
+#include "engine/base/ascii.h"
 #include "engine/env/sync.h"
-#include "engine/kv/ascii.h"
-#include "engine/kv/large_replies.h"
-#include "engine/kv/large_requests.h"
+#include "engine/requests/large_replies.h"
+#include "engine/requests/large_requests.h"
+#include "engine/router/yielding_turns.h"
 #include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/resp/client_wait.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/session/connection.h"
+#include "engine/connection/connection.h"
 #include "net/resp/client_stream.h"
 #include "net/resp/deliveries.h"
 #include "net/resp/parser.h"

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/session/connection.h"
+#include "engine/connection/connection.h"
 #include "net/commands/server_commands.h"
 #include "net/config/server_options.h"
 #include "net/loop/loop.h"

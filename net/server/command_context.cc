@@ -12,13 +12,13 @@
 #include <fstream>
 
 #include "engine/env/sync.h"
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/shard_state.h"
+#include "net/admin/shard_administration.h"
 #include "net/config/host_port.h"
 #include "net/disk/hex.h"
+#include "net/node/copy_count.h"
 #include "net/resp/client_wait.h"
 #include "net/server/allocator.h"
-#include "net/server/copy_count.h"
-#include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {

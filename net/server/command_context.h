@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "net/commands/server_context.h"
-#include "net/server/server_parts.h"
+#include "net/node/server_parts.h"
 
 namespace synchrodb::net {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "engine/kv/shards/slot_map.h"
+#include "engine/placement/slot_map.h"
 
 namespace synchrodb::net {
 

@@ -4,11 +4,11 @@
 
 #include <utility>
 
-#include "engine/session/group_histories.h"
-#include "engine/session/key_news.h"
-#include "engine/session/key_notifications.h"
-#include "engine/session/subscriptions.h"
-#include "engine/session/tracking.h"
+#include "engine/connection/group_histories.h"
+#include "engine/connection/key_news.h"
+#include "engine/connection/key_notifications.h"
+#include "engine/connection/subscriptions.h"
+#include "engine/connection/tracking.h"
 
 namespace synchrodb::net {
 

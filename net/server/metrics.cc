@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/shard_state.h"
+#include "net/admin/shard_administration.h"
 #include "net/disk/hex.h"
-#include "net/server/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "net/server/server_parts.h"
+#include "net/node/server_parts.h"
 
 namespace synchrodb::net {
 

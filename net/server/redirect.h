@@ -2,8 +2,8 @@
 // (follower-mode moved), and a node that is kept out of its cluster says why (-CLUSTERDOWN).
 #pragma once
 
+#include "net/node/server_parts.h"
 #include "net/resp/resp_server.h"
-#include "net/server/server_parts.h"
 
 namespace synchrodb::net {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::net {
 

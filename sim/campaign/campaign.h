@@ -10,8 +10,8 @@
 
 #include "sim/campaign/row.h"
 #include "sim/campaign/summary.h"
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

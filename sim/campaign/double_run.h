@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

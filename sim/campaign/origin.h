@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "engine/env/result.h"
-#include "sim/plan.h"
+#include "engine/base/result.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "sim/duration_text.h"
+#include "sim/base/duration_text.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "sim/marks.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/campaign/row.h"
-#include "sim/fault_table.h"
+#include "sim/plan/fault_table.h"
 
 namespace synchrodb::sim {
 

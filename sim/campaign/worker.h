@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::sim {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 
 namespace synchrodb::check {
 namespace {

@@ -7,7 +7,7 @@
 #include <cstddef>
 
 #include "sim/check/check.h"
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "sim/check/assert.h"
 #include "sim/check/explain.h"
+#include "sim/check/history/assert.h"
 
 namespace synchrodb::check {
 namespace {

@@ -5,7 +5,7 @@
 #include <span>
 #include <vector>
 
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

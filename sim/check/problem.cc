@@ -1,6 +1,6 @@
 #include "sim/check/problem.h"
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 
 namespace synchrodb::check {
 

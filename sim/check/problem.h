@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/check/check.h"
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 #include "sim/check/state_space.h"
 
 namespace synchrodb::check {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "sim/check/check.h"
-#include "sim/check/edn.h"
-#include "sim/check/history.h"
+#include "sim/check/history/edn.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 
 namespace synchrodb::check {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 #include "sim/check/problem.h"
 
 namespace synchrodb::check {

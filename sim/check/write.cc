@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "sim/check/printable.h"
+#include "sim/check/history/printable.h"
 #include "sim/check/remarks.h"
 
 namespace synchrodb::check {

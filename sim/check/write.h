@@ -6,7 +6,7 @@
 #include <string>
 
 #include "sim/check/check.h"
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

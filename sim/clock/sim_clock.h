@@ -11,8 +11,8 @@
 #include <cstdint>
 
 #include "engine/env/clock.h"
-#include "sim/fault_counter.h"
 #include "sim/kernel/kernel.h"
+#include "sim/plan/fault_counter.h"
 
 namespace synchrodb::sim {
 

@@ -29,8 +29,8 @@
 #include "engine/env/disk.h"
 #include "sim/disk/disk_image.h"
 #include "sim/disk/inode.h"
-#include "sim/fault_counter.h"
 #include "sim/kernel/kernel.h"
+#include "sim/plan/fault_counter.h"
 #include "sim/random/streams.h"
 
 namespace synchrodb::sim {

@@ -8,8 +8,8 @@
 
 #include "sim/explain/anomaly.h"
 #include "sim/explain/happenings.h"
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

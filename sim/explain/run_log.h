@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

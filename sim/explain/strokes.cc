@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "sim/fault_table.h"
+#include "sim/plan/fault_table.h"
 
 namespace synchrodb::sim {
 namespace {

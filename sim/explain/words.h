@@ -5,7 +5,7 @@
 #include <string>
 
 #include "sim/explain/happenings.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/env/buggify.h"
-#include "sim/fault_counter.h"
+#include "sim/plan/fault_counter.h"
 #include "sim/random/streams.h"
 
 namespace synchrodb::sim {

@@ -22,10 +22,10 @@
 #include <vector>
 
 #include "engine/env/transport.h"
-#include "sim/fault_counter.h"
 #include "sim/kernel/kernel.h"
 #include "sim/network/link.h"
 #include "sim/network/partition.h"
+#include "sim/plan/fault_counter.h"
 #include "sim/random/streams.h"
 
 namespace synchrodb::sim {

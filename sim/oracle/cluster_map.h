@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "engine/session/masters.h"
+#include "engine/connection/masters.h"
 
 namespace synchrodb::sim {
 

@@ -1,6 +1,6 @@
 #include "sim/oracle/command_places.h"
 
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/shard_state.h"
 
 namespace synchrodb::sim {
 namespace {

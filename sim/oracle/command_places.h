@@ -8,9 +8,9 @@
 
 #include "consensus/entry.h"
 #include "consensus/types.h"
-#include "engine/kv/encoded_reply.h"
-#include "engine/kv/shards/step.h"
-#include "engine/kv/state_machine.h"
+#include "engine/placement/step.h"
+#include "engine/requests/encoded_reply.h"
+#include "engine/state/state_machine.h"
 #include "sim/oracle/committed_requests.h"
 
 namespace synchrodb::sim {

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "consensus/entry.h"
-#include "engine/kv/request_parts.h"
-#include "engine/kv/request_reader.h"
+#include "engine/requests/request_parts.h"
+#include "engine/requests/request_reader.h"
 
 namespace synchrodb::sim {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "sim/oracle/property_table.h"
-#include "sim/oracle/text.h"
+#include "sim/base/text.h"
+#include "sim/plan/property_table.h"
 
 namespace synchrodb::sim {
 Oracle::Oracle(std::function<void(Violation)> on_violation)

@@ -13,7 +13,7 @@
 
 #include "consensus/configuration.h"
 #include "consensus/protocol.h"
-#include "engine/kv/state_machine.h"
+#include "engine/state/state_machine.h"
 #include "sim/oracle/session_ledger.h"
 
 namespace synchrodb::sim {

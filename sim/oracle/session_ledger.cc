@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "consensus/assert.h"
-#include "engine/kv/shards/session_place.h"
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/session_place.h"
+#include "engine/placement/shard_state.h"
 
 namespace synchrodb::sim {
 
@@ -73,7 +73,8 @@ void SessionLedger::ask_to_close(Session& session, Index index, std::uint64_t mo
   uses_.back().closed = session.id;
 }
 
-// Before use() of the same entry. The rules: engine/shards/README.md, "Sessions that clients name".
+// Before use() of the same entry. The rules: engine/sharding/README.md, "Sessions that clients
+// name".
 void SessionLedger::follow_address(Session& session, const Entry& entry, std::uint64_t sequence,
                                    const StateMachine& applied) {
   const std::uint64_t latest = latest_of(session).sequence;

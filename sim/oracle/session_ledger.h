@@ -9,7 +9,7 @@
 
 #include "consensus/entry.h"
 #include "consensus/types.h"
-#include "engine/kv/state_machine.h"
+#include "engine/state/state_machine.h"
 #include "sim/oracle/committed_requests.h"
 
 namespace synchrodb::sim {

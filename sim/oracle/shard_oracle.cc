@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/kv/databases.h"
-#include "engine/kv/snapshot_format.h"
-#include "sim/marks.h"
+#include "engine/keyspace/databases.h"
+#include "engine/keyspace/snapshot_format.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/shards/shard_state.h"
+#include "engine/placement/shard_state.h"
 #include "sim/oracle/oracle.h"
 
 namespace synchrodb::sim {

@@ -3,9 +3,9 @@
 #include <string_view>
 
 #include "consensus/hash.h"
-#include "engine/kv/request_reader.h"
+#include "engine/requests/request_reader.h"
+#include "sim/base/text.h"
 #include "sim/oracle/oracle.h"
-#include "sim/oracle/text.h"
 
 namespace synchrodb::sim {
 namespace {

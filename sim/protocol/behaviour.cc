@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "sim/fault_table.h"
-#include "sim/options.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 namespace {

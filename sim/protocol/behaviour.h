@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/env/result.h"
-#include "sim/plan.h"
+#include "engine/base/result.h"
+#include "sim/plan/plan.h"
 #include "sim/random/streams.h"
 
 namespace synchrodb::sim {

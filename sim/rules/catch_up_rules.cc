@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/oracle/text.h"
+#include "sim/base/text.h"
 
 namespace synchrodb::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "consensus/invariants.h"
+#include "consensus/raft/invariants.h"
 #include "sim/rules/catch_up_rules.h"
 #include "sim/rules/election_rules.h"
 #include "sim/rules/read_rules.h"

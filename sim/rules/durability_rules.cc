@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sim/oracle/text.h"
+#include "sim/base/text.h"
 #include "sim/rules/replication_rules.h"
 
 namespace synchrodb::sim {

@@ -1,6 +1,6 @@
 #include "sim/rules/read_rules.h"
 
-#include "sim/oracle/text.h"
+#include "sim/base/text.h"
 
 namespace synchrodb::sim {
 

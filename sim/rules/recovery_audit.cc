@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "engine/replica/snapshot_intake.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
 
 namespace synchrodb::sim {
 namespace {

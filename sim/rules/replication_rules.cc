@@ -3,7 +3,7 @@
 #include <iterator>
 #include <utility>
 
-#include "sim/oracle/text.h"
+#include "sim/base/text.h"
 
 namespace synchrodb::sim {
 namespace {

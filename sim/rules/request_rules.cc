@@ -1,7 +1,7 @@
 #include "sim/rules/request_rules.h"
 
 #include "consensus/hash.h"
-#include "engine/kv/shards/step.h"
+#include "engine/placement/step.h"
 
 namespace synchrodb::sim {
 namespace {

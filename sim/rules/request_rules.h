@@ -8,7 +8,7 @@
 
 #include "engine/env/hash_map.h"
 #include "engine/env/transport.h"
-#include "engine/kv/command.h"
+#include "engine/requests/command.h"
 #include "sim/rules/rules.h"
 
 namespace synchrodb::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "consensus/raft.h"
+#include "consensus/raft/raft.h"
 
 namespace synchrodb::sim {
 

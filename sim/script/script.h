@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
 #include "sim/kernel/true_time.h"
 #include "sim/oracle/oracle.h"
 #include "sim/random/streams.h"

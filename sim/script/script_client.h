@@ -6,13 +6,13 @@
 #include <memory>
 #include <vector>
 
-#include "engine/client/client.h"
-#include "engine/session/session.h"
+#include "engine/connection/session.h"
+#include "engine/router/client.h"
 #include "sim/clock/sim_clock.h"
+#include "sim/cluster/process.h"
 #include "sim/kernel/sim_fibers.h"
 #include "sim/network/network.h"
 #include "sim/script/script.h"
-#include "sim/world/process.h"
 
 namespace synchrodb::sim {
 

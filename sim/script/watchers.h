@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
+#include "sim/cluster/view.h"
 #include "sim/oracle/oracle.h"
-#include "sim/plan.h"
-#include "sim/world/view.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <span>
 
-#include "sim/run.h"
-#include "sim/world/view.h"
+#include "sim/cluster/view.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

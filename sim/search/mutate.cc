@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/fault_table.h"
+#include "sim/plan/fault_table.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/parameters.h"
 

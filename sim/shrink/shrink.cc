@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/duration_text.h"
-#include "sim/options.h"
+#include "sim/base/duration_text.h"
+#include "sim/plan/options.h"
 #include "sim/shrink/shrinker.h"
 
 namespace synchrodb::sim {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "consensus/hash.h"
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/shrink/ddmin.h"
 
 namespace synchrodb::sim {

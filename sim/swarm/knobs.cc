@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 
 namespace synchrodb::sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 namespace {

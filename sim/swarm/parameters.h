@@ -5,8 +5,8 @@
 #include <map>
 #include <string>
 
-#include "sim/fault_table.h"
-#include "sim/plan.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/plan.h"
 #include "sim/swarm/draw.h"
 
 namespace synchrodb::sim {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/parameters.h"
 #include "sim/swarm/schedule.h"

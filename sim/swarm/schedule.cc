@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/parameters.h"
 

@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
-#include "sim/fault_table.h"
-#include "sim/plan.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 

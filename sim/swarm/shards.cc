@@ -4,9 +4,9 @@
 #include <array>
 
 #include "consensus/defects.h"
-#include "sim/defect_table.h"
-#include "sim/fault_table.h"
-#include "sim/options.h"
+#include "sim/plan/defect_table.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
 

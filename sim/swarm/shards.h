@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "sim/plan.h"
-#include "sim/workload/workload_table.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/workload_table.h"
 
 namespace synchrodb::sim {
 

@@ -5,10 +5,10 @@
 #include <initializer_list>
 #include <string>
 
-#include "sim/buggify_sites.h"
-#include "sim/options.h"
+#include "sim/plan/buggify_sites.h"
+#include "sim/plan/options.h"
+#include "sim/plan/workload_table.h"
 #include "sim/swarm/draw.h"
-#include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
 namespace {

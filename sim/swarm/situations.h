@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <set>
 
-#include "sim/fault_table.h"
-#include "sim/plan.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 

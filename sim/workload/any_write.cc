@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-#include "sim/workload/command_pattern.h"
+#include "sim/clients/command_pattern.h"
 
 namespace synchrodb::sim {
 namespace {

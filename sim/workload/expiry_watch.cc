@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/replica/group_clock.h"
-#include "sim/marks.h"
+#include "engine/replica/clock/group_clock.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -3,9 +3,9 @@
 // Each key is set once, with a time to live, and its time left is read until it is gone. What a
 // reading may say is bounded by the true time that has passed. A cluster cannot know that better
 // than its clocks do: the bounds allow for the rate at which its time is steered
-// (engine/replica/group_clock.h), and for the errors of all clocks but the worst, which a majority
-// outvotes; for the rest of the run, since time that was once ahead is taken back slowly, and in
-// part returns with each successor. The time left must never grow, whatever the clocks say.
+// (engine/replica/clock/group_clock.h), and for the errors of all clocks but the worst, which a
+// majority outvotes; for the rest of the run, since time that was once ahead is taken back slowly,
+// and in part returns with each successor. The time left must never grow, whatever the clocks say.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "sim/marks.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 namespace {

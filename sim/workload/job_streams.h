@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/types/stream_id.h"
-#include "sim/workload/workers.h"
+#include "engine/types/stream_id.h"
+#include "sim/clients/workers.h"
 
 namespace synchrodb::sim {
 

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
-#include "sim/marks.h"
+#include "sim/base/marks.h"
+#include "sim/clients/workers.h"
 #include "sim/workload/any_write.h"
-#include "sim/workload/workers.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "engine/client/client.h"
-#include "sim/workload/redis_client.h"
+#include "engine/router/client.h"
+#include "sim/clients/redis_client.h"
+#include "sim/clients/transactions.h"
 #include "sim/workload/reference.h"
-#include "sim/workload/transactions.h"
 
 namespace synchrodb::sim {
 

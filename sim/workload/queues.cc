@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "sim/marks.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/workload/workers.h"
+#include "sim/clients/workers.h"
 
 namespace synchrodb::sim {
 

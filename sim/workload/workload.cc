@@ -5,11 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include "engine/kv/errors.h"
-#include "sim/marks.h"
+#include "engine/requests/errors.h"
+#include "sim/base/marks.h"
+#include "sim/plan/workload_table.h"
 #include "sim/workload/job_streams.h"
 #include "sim/workload/queues.h"
-#include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -8,20 +8,20 @@
 #include <string>
 #include <vector>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
 #include "sim/check/check.h"
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
+#include "sim/clients/operation_count.h"
+#include "sim/clients/redis_client.h"
+#include "sim/clients/transactions.h"
+#include "sim/clients/workers.h"
 #include "sim/oracle/oracles.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/workload_table.h"
 #include "sim/workload/collections/collections.h"
 #include "sim/workload/expiry_watch.h"
-#include "sim/workload/operation_count.h"
 #include "sim/workload/own_keys.h"
-#include "sim/workload/redis_client.h"
 #include "sim/workload/service.h"
-#include "sim/workload/transactions.h"
-#include "sim/workload/workers.h"
-#include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
 

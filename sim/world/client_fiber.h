@@ -8,13 +8,13 @@
 #include <string>
 #include <vector>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
+#include "sim/clients/redis_client.h"
 #include "sim/clock/sim_clock.h"
+#include "sim/cluster/process.h"
 #include "sim/kernel/sim_fibers.h"
 #include "sim/network/network.h"
-#include "sim/workload/redis_client.h"
 #include "sim/workload/workload.h"
-#include "sim/world/process.h"
 
 namespace synchrodb::sim {
 

@@ -1,8 +1,8 @@
 // The end of the faulty phase: who stays up, and whether clients are served again.
 #include <algorithm>
 
-#include "sim/marks.h"
-#include "sim/options.h"
+#include "sim/base/marks.h"
+#include "sim/plan/options.h"
 #include "sim/world/world.h"
 
 namespace synchrodb::sim {
@@ -170,8 +170,8 @@ void World::judge_outage(std::string what) {
 }
 
 // A member whose disk cannot be used again cannot be waited for. Neither can one that still mends
-// its log where a majority does: the group stops rather than forget (consensus/recovery.cc). Only a
-// fault of its disk excuses either.
+// its log where a majority does: the group stops rather than forget (consensus/raft/recovery.cc).
+// Only a fault of its disk excuses either.
 bool World::lost_for_good(NodeId member) const {
   const Process* process = cluster_->find(member);
   if (process == nullptr) return true;

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/world/cluster_maps.h"
+#include "sim/cluster/cluster_maps.h"
 #include "sim/world/world.h"
 
 namespace synchrodb::sim {

@@ -1,11 +1,11 @@
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 #include <chrono>
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
-#include "sim/defect_table.h"
-#include "sim/marks.h"
+#include "sim/base/marks.h"
+#include "sim/plan/defect_table.h"
 #include "sim/world/world.h"
 
 namespace synchrodb::sim {

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "engine/wire/codec.h"
-#include "sim/marks.h"
-#include "sim/options.h"
-#include "sim/oracle/property_table.h"
+#include "sim/base/marks.h"
+#include "sim/cluster/cluster_maps.h"
+#include "sim/liveness/waiting.h"
+#include "sim/plan/options.h"
+#include "sim/plan/property_table.h"
 #include "sim/protocol/envelope.h"
 #include "sim/protocol/failure.h"
-#include "sim/world/cluster_maps.h"
-#include "sim/world/waiting.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -21,17 +21,17 @@
 #include <string>
 #include <vector>
 
-#include "sim/run.h"
+#include "sim/cluster/cluster.h"
+#include "sim/liveness/conditions.h"
+#include "sim/liveness/service_watch.h"
+#include "sim/liveness/standstill_watch.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/operators/admin.h"
+#include "sim/operators/shard_operator.h"
 #include "sim/script/script_runner.h"
 #include "sim/workload/workload.h"
-#include "sim/world/admin.h"
 #include "sim/world/client_fiber.h"
-#include "sim/world/cluster.h"
-#include "sim/world/conditions.h"
-#include "sim/world/nemesis.h"
-#include "sim/world/service_watch.h"
-#include "sim/world/shard_operator.h"
-#include "sim/world/standstill_watch.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "sim/check/check.h"
-#include "sim/check/read.h"
+#include "sim/check/formats/read.h"
 
 namespace synchrodb::check {
 namespace {

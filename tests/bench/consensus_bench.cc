@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "consensus/raft.h"
+#include "consensus/raft/raft.h"
 
 namespace synchrodb {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/command.h"
-#include "engine/kv/state_machine.h"
+#include "engine/requests/command.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb {
 namespace {

@@ -9,9 +9,9 @@
 #include <string>
 #include <utility>
 
-#include "engine/kv/command.h"
-#include "engine/kv/state_machine.h"
-#include "engine/replica/snapshot_intake.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/requests/command.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb {
 namespace {

@@ -2,7 +2,7 @@
 #include <benchmark/benchmark.h>
 #include <sys/resource.h>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

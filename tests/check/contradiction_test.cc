@@ -5,7 +5,7 @@
 
 #include "sim/check/brute_force.h"
 #include "sim/check/check.h"
-#include "sim/check/read.h"
+#include "sim/check/formats/read.h"
 #include "sim/check/write.h"
 #include "tests/check/support/draft.h"
 #include "tests/check/support/generate.h"

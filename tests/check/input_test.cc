@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "sim/check/check.h"
-#include "sim/check/guess.h"
+#include "sim/check/formats/guess.h"
+#include "sim/check/formats/read.h"
+#include "sim/check/history/printable.h"
 #include "sim/check/objects/check_objects.h"
 #include "sim/check/objects/read_objects.h"
-#include "sim/check/printable.h"
-#include "sim/check/read.h"
 #include "sim/check/transactions/check_transactions.h"
 #include "sim/check/transactions/read_transactions.h"
 

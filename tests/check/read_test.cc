@@ -1,12 +1,12 @@
 // Reading and writing: what others write is understood, what nobody should write is refused.
-#include "sim/check/read.h"
+#include "sim/check/formats/read.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "sim/check/edn.h"
+#include "sim/check/history/edn.h"
 #include "sim/check/judge/judge.h"
 #include "sim/check/write.h"
 #include "tests/check/support/generate.h"

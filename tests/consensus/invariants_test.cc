@@ -1,5 +1,5 @@
 // The judges are judged: each cluster-wide property is violated once, by nodes that were lied to.
-#include "consensus/invariants.h"
+#include "consensus/raft/invariants.h"
 
 #include <gtest/gtest.h>
 

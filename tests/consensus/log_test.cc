@@ -1,4 +1,4 @@
-#include "consensus/log.h"
+#include "consensus/raft/log.h"
 
 #include <gtest/gtest.h>
 

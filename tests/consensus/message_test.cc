@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "consensus/raft.h"
+#include "consensus/raft/raft.h"
 #include "tests/consensus/support/test_cluster.h"
 
 namespace synchrodb {

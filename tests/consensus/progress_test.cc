@@ -1,4 +1,4 @@
-#include "consensus/progress.h"
+#include "consensus/raft/progress.h"
 
 #include <gtest/gtest.h>
 

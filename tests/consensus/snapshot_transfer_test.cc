@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "consensus/snapshot_inbox.h"
+#include "consensus/raft/snapshot_inbox.h"
 #include "tests/consensus/support/test_cluster.h"
 
 namespace synchrodb::test {

@@ -1,10 +1,10 @@
 // How the client library goes on after each answer of a node, against nodes that answer by a list.
-#include "engine/client/client.h"
+#include "engine/router/client.h"
 
 #include <gtest/gtest.h>
 
-#include "engine/kv/errors.h"
-#include "engine/kv/shards/step.h"
+#include "engine/placement/step.h"
+#include "engine/requests/errors.h"
 #include "tests/engine/support/scripted_nodes.h"
 
 namespace synchrodb {

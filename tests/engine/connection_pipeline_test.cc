@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "engine/kv/shards/step.h"
-#include "engine/session/connection.h"
+#include "engine/connection/connection.h"
+#include "engine/placement/step.h"
 #include "tests/engine/support/scripted_nodes.h"
 
 namespace synchrodb {

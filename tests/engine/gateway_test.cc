@@ -1,14 +1,14 @@
 // Which node a gateway asks on behalf of its clients, and what it keeps from older nodes.
-#include "engine/session/gateway.h"
+#include "engine/connection/gateway.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "engine/client/retry.h"
-#include "engine/kv/errors.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/shards/step.h"
+#include "engine/placement/step.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/feature_level.h"
+#include "engine/router/retry.h"
 #include "tests/engine/support/scripted_nodes.h"
 
 namespace synchrodb {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/change_history.h"
+#include "engine/keyspace/change_history.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

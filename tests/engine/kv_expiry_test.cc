@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/absolute_expiry.h"
-#include "engine/kv/state_machine.h"
+#include "engine/requests/absolute_expiry.h"
+#include "engine/state/state_machine.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -1,13 +1,13 @@
 // What a log may hold, and what becomes of commands above that.
-#include "engine/kv/feature_level.h"
+#include "engine/requests/feature_level.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <string>
 
-#include "engine/kv/errors.h"
-#include "engine/kv/snapshot_format.h"
+#include "engine/keyspace/snapshot_format.h"
+#include "engine/requests/errors.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <variant>
 
-#include "engine/kv/scripts/function_libraries.h"
-#include "engine/kv/scripts/script_flags.h"
-#include "engine/session/session.h"
+#include "engine/connection/session.h"
+#include "engine/scripting/catalog/function_libraries.h"
+#include "engine/scripting/catalog/script_flags.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

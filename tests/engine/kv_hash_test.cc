@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "engine/kv/errors.h"
-#include "engine/kv/types/hash.h"
+#include "engine/requests/errors.h"
+#include "engine/types/hash.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

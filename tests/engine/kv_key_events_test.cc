@@ -1,5 +1,5 @@
 // What commands tell of the keys they touch, in Redis' words.
-#include "engine/kv/key_events.h"
+#include "engine/keyspace/key_events.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // The keyspace against ordinary containers, its digest, and what SCAN promises.
-#include "engine/kv/feature_level.h"
-#include "engine/kv/keyspace.h"
+#include "engine/keyspace/keyspace.h"
+#include "engine/requests/feature_level.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/kv/numbers.h"
-#include "engine/kv/slot_table.h"
+#include "engine/base/numbers.h"
+#include "engine/keyspace/slot_table.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -1,11 +1,11 @@
-#include "engine/kv/large_replies.h"
+#include "engine/requests/large_replies.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 
-#include "engine/kv/client_sessions.h"
-#include "engine/kv/long_vectors.h"
+#include "engine/base/long_vectors.h"
+#include "engine/state/client_sessions.h"
 #include "tests/engine/support/pause_count.h"
 
 namespace synchrodb {

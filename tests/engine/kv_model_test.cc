@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/kv/numbers.h"
+#include "engine/base/numbers.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

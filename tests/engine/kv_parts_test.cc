@@ -8,13 +8,13 @@
 #include <set>
 #include <string>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/command.h"
-#include "engine/kv/command_table.h"
-#include "engine/kv/glob.h"
-#include "engine/kv/hash_slot.h"
-#include "engine/kv/numbers.h"
-#include "engine/kv/reply.h"
+#include "engine/base/ascii.h"
+#include "engine/base/glob.h"
+#include "engine/base/hash_slot.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/table/command_table.h"
+#include "engine/requests/command.h"
+#include "engine/requests/reply.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -4,7 +4,7 @@
 #include <limits>
 #include <string>
 
-#include "engine/kv/command.h"
+#include "engine/requests/command.h"
 
 namespace synchrodb {
 namespace {

@@ -1,11 +1,11 @@
 // Large requests that stand in the log in parts.
-#include "engine/kv/request_parts.h"
+#include "engine/requests/request_parts.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "engine/kv/feature_level.h"
+#include "engine/requests/feature_level.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/scripts/interpreter.h"
+#include "engine/scripting/interpreter.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

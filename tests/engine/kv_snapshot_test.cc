@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/kv/keyspace_snapshot.h"
+#include "engine/keyspace/keyspace_snapshot.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/state_machine.h"
+#include "engine/state/state_machine.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

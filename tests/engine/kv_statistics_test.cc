@@ -1,5 +1,5 @@
-// engine/kv/key_statistics.h: what is counted, and that it is not part of the state.
-#include "engine/kv/key_statistics.h"
+// engine/keyspace/key_statistics.h: what is counted, and that it is not part of the state.
+#include "engine/keyspace/key_statistics.h"
 
 #include <gtest/gtest.h>
 

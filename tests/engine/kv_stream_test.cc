@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/rdb/dump.h"
-#include "engine/kv/types/stream.h"
+#include "engine/rdb/dump.h"
+#include "engine/types/stream.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

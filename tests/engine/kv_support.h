@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "consensus/entry.h"
-#include "engine/kv/command.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/state_machine.h"
-#include "engine/session/session.h"
+#include "engine/connection/session.h"
+#include "engine/requests/command.h"
+#include "engine/requests/feature_level.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb::testing {
 

@@ -1,5 +1,5 @@
 // A Text is the string that was written to it, whatever its size was before.
-#include "engine/kv/types/text.h"
+#include "engine/types/text.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "engine/kv/types/hash.h"
-#include "engine/kv/types/value.h"
+#include "engine/types/hash.h"
+#include "engine/types/value.h"
 
 namespace synchrodb {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/ascii.h"
+#include "engine/base/ascii.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "engine/kv/change_history.h"
-#include "engine/kv/turns.h"
+#include "engine/base/turns.h"
+#include "engine/keyspace/change_history.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

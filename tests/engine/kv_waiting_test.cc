@@ -1,9 +1,9 @@
 // Commands that wait for something to take, as the log has them.
 #include <gtest/gtest.h>
 
-#include "engine/kv/awaited.h"
-#include "engine/kv/errors.h"
-#include "engine/kv/types/blocking.h"
+#include "engine/commands/blocking.h"
+#include "engine/commands/table/awaited.h"
+#include "engine/requests/errors.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb {

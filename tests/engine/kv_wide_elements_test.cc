@@ -4,8 +4,8 @@
 #include <map>
 #include <random>
 
-#include "engine/kv/types/hash.h"
-#include "engine/kv/types/list.h"
+#include "engine/types/hash.h"
+#include "engine/types/list.h"
 #include "tests/engine/kv_support.h"
 #include "tests/engine/support/pause_count.h"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/raft.h"
+#include "consensus/raft/raft.h"
 #include "consensus/random_stream.h"
 #include "tests/engine/support/storage_model.h"
 

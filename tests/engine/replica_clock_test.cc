@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "engine/replica/group_clock.h"
+#include "engine/replica/clock/group_clock.h"
 
 namespace synchrodb {
 namespace {

@@ -1,8 +1,8 @@
-#include "engine/replica/held_replies.h"
+#include "engine/replica/pending/held_replies.h"
 
 #include <gtest/gtest.h>
 
-#include "engine/replica/client_replies.h"
+#include "engine/replica/pending/client_replies.h"
 
 namespace synchrodb {
 namespace {

@@ -1,4 +1,4 @@
-#include "engine/replica/pending.h"
+#include "engine/replica/pending/pending.h"
 
 #include <gtest/gtest.h>
 

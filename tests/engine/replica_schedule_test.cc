@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "engine/replica/snapshot_schedule.h"
+#include "engine/replica/snapshots/snapshot_schedule.h"
 
 namespace synchrodb {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/replica/snapshot_intake.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb {

@@ -1,12 +1,12 @@
 // Who gets what of those that wait, on a leader whose log commits when the test says so.
-#include "engine/replica/waits.h"
+#include "engine/replica/blocking/waits.h"
 
 #include <gtest/gtest.h>
 
 #include <deque>
 #include <map>
 
-#include "engine/kv/errors.h"
+#include "engine/requests/errors.h"
 #include "tests/engine/kv_support.h"
 #include "tests/engine/support/puppet_protocol.h"
 

@@ -1,4 +1,4 @@
-#include "engine/replica/write_queue.h"
+#include "engine/replica/admission/write_queue.h"
 
 #include <gtest/gtest.h>
 

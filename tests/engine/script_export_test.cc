@@ -1,5 +1,5 @@
 // Which scripts follow the slots of a move.
-#include "engine/shards/script_export.h"
+#include "engine/sharding/script_export.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

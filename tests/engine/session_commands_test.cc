@@ -1,11 +1,11 @@
 // A connection's state: what is answered at once, what is submitted, and how transactions queue.
-#include "engine/session/session.h"
+#include "engine/connection/session.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "engine/kv/types/blocking.h"
+#include "engine/commands/blocking.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

@@ -1,12 +1,12 @@
 // Which changes wake a client that is blocked in XREAD.
-#include "engine/session/key_news.h"
+#include "engine/connection/key_news.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <memory>
 
-#include "engine/kv/databases.h"
+#include "engine/keyspace/databases.h"
 #include "tests/engine/kv_support.h"
 
 namespace synchrodb::testing {

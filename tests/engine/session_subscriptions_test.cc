@@ -1,5 +1,5 @@
 // Who hears what.
-#include "engine/session/subscriptions.h"
+#include "engine/connection/subscriptions.h"
 
 #include <gtest/gtest.h>
 

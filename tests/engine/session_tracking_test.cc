@@ -1,5 +1,5 @@
 // Client-side caching: who is told what to forget, and when.
-#include "engine/session/tracking.h"
+#include "engine/connection/tracking.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <optional>
 #include <random>
 
-#include "engine/session/key_notifications.h"
-#include "engine/session/script_reads.h"
+#include "engine/connection/key_notifications.h"
+#include "engine/connection/script_reads.h"
 
 namespace synchrodb {
 namespace {

@@ -4,8 +4,8 @@
 #include <random>
 #include <string>
 
-#include "engine/kv/shards/parcel.h"
-#include "engine/kv/types/delta.h"
+#include "engine/state/shards/parcel.h"
+#include "engine/types/delta/delta.h"
 #include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <numeric>
 
-#include "engine/kv/shards/directory.h"
-#include "engine/kv/shards/reach.h"
-#include "engine/shards/balancer.h"
+#include "engine/commands/table/reach.h"
+#include "engine/placement/directory.h"
+#include "engine/sharding/balancer.h"
 
 namespace synchrodb {
 namespace {

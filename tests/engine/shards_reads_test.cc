@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
 #include "tests/engine/support/one_fiber.h"
 #include "tests/engine/support/two_groups.h"
 

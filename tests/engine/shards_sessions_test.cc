@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
 #include "tests/engine/support/one_fiber.h"
 #include "tests/engine/support/two_groups.h"
 

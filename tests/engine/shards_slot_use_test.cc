@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/shards/slot_use.h"
+#include "engine/state/shards/slot_use.h"
 #include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {

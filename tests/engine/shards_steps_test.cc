@@ -4,10 +4,10 @@
 #include <ctime>
 #include <random>
 
-#include "engine/kv/lookahead.h"
-#include "engine/kv/shards/parcel.h"
-#include "engine/kv/shards/session_place.h"
-#include "engine/shards/finished.h"
+#include "engine/placement/session_place.h"
+#include "engine/sharding/finished.h"
+#include "engine/state/lookahead.h"
+#include "engine/state/shards/parcel.h"
 #include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/kv/command.h"
+#include "engine/requests/command.h"
 #include "engine/wire/codec.h"
 
 namespace synchrodb::wire_test {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "consensus/entry.h"
-#include "engine/kv/numbers.h"
-#include "engine/kv/state_machine.h"
-#include "engine/session/session.h"
+#include "engine/base/numbers.h"
+#include "engine/connection/session.h"
+#include "engine/state/state_machine.h"
 #include "net/resp/parser.h"
 #include "net/resp/printer.h"
 #include "net/resp/reply_parser.h"

@@ -1,7 +1,7 @@
 // Snapshots of the key-value state machine, as a leader sends them.
 #include <string>
 
-#include "engine/kv/state_machine.h"
+#include "engine/state/state_machine.h"
 #include "tests/fuzz/support/target.h"
 
 namespace synchrodb::fuzz {

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "consensus/configuration.h"
-#include "engine/kv/command.h"
-#include "engine/kv/state_machine.h"
+#include "engine/requests/command.h"
+#include "engine/state/state_machine.h"
 #include "tests/engine/support/storage_model.h"
 #include "tests/engine/wire_samples.h"
 #include "tests/fuzz/support/storage_files.h"

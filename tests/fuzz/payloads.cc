@@ -4,11 +4,11 @@
 
 #include "consensus/configuration.h"
 #include "consensus/entry.h"
-#include "engine/kv/command.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/reply.h"
-#include "engine/kv/request_parts.h"
-#include "engine/kv/state_machine.h"
+#include "engine/requests/command.h"
+#include "engine/requests/feature_level.h"
+#include "engine/requests/reply.h"
+#include "engine/requests/request_parts.h"
+#include "engine/state/state_machine.h"
 #include "tests/fuzz/support/commands.h"
 #include "tests/fuzz/support/target.h"
 

@@ -61,14 +61,14 @@ LAYERS = {
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, *_WIRE], WORLDLY_STANDARD_HEADERS
     ),
     # Lua, and what makes it the same on every node: its memory, its stack, its numbers.
-    "engine/kv/scripts": Layer(
+    "engine/scripting": Layer(
         ["engine", "consensus"],
         [*_ENGINE_LIBRARIES, "lua.hpp", "boost/context/", "boost/multiprecision/", "openssl/sha.h",
          "locale.h", "strings.h", "sys/mman.h"],
         WORLDLY_STANDARD_HEADERS,
     ),
     # Redis' own formats, with their checksum.
-    "engine/kv/rdb": Layer(
+    "engine/rdb": Layer(
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, "boost/crc.hpp"], WORLDLY_STANDARD_HEADERS
     ),
     # Below both worlds, and no part of the engine.

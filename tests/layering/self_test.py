@@ -38,13 +38,13 @@ class TreeCase(unittest.TestCase):
 class Includes(TreeCase):
     GUILTY = [
         ("consensus/a.h", '#include "engine/env/disk.h"'),
-        ("consensus/a.h", '#include "sim/plan.h"'),
+        ("consensus/a.h", '#include "sim/plan/plan.h"'),
         ("consensus/a.cc", "#include <boost/fiber/all.hpp>"),
         ("consensus/a.cc", "#include <thread>"),
         ("consensus/a.cc", "#  include <chrono>"),
         ("consensus/a.cc", "#include <unistd.h>"),
         ("consensus/a.cc", '#include "raft.h"'),
-        ("consensus/a.cc", "#include <consensus/raft.h>"),
+        ("consensus/a.cc", "#include <consensus/raft/raft.h>"),
         ("consensus/a.cc", "#include HEADER"),
         ("engine/kv/a.cc", '#include "sim/world.h"'),
         ("engine/kv/a.cc", '#include "net/loop.h"'),
@@ -55,15 +55,15 @@ class Includes(TreeCase):
         ("sim/a.cc", '#include "net/loop.h"'),
         ("sim/a.cc", "#include <kj/async-io.h>"),
         ("sim/a.cc", "#include <random>"),
-        ("sim/check/a.cc", '#include "sim/plan.h"'),
+        ("sim/check/a.cc", '#include "sim/plan/plan.h"'),
         ("sim/check/a.cc", '#include "consensus/types.h"'),
         ("sim/check/a.cc", "#include <boost/fiber/all.hpp>"),
-        ("net/a.cc", '#include "sim/plan.h"'),
+        ("net/a.cc", '#include "sim/plan/plan.h"'),
         ("cmd/sim/main.cc", '#include "net/loop.h"'),
-        ("cmd/server/main.cc", '#include "sim/plan.h"'),
-        ("tests/check/a_test.cc", '#include "sim/plan.h"'),
+        ("cmd/server/main.cc", '#include "sim/plan/plan.h"'),
+        ("tests/check/a_test.cc", '#include "sim/plan/plan.h"'),
         ("tests/consensus/a_test.cc", '#include "engine/env/disk.h"'),
-        ("tests/elsewhere/a_test.cc", '#include "consensus/raft.h"'),
+        ("tests/elsewhere/a_test.cc", '#include "consensus/raft/raft.h"'),
         ("sim/script/a.cc", "#include <pybind11/pybind11.h>"),
         ("sim/run.cc", '#include "bindings/python/core/errors.h"'),
         ("engine/kv/a.cc", "#include <Python.h>"),
@@ -71,16 +71,16 @@ class Includes(TreeCase):
         ("bindings/python/core/a.cc", '#include "tests/sim/support/a.h"'),
     ]
     INNOCENT = [
-        ("consensus/a.cc", '#include "consensus/raft.h"\n#include <vector>'),
+        ("consensus/a.cc", '#include "consensus/raft/raft.h"\n#include <vector>'),
         ("consensus/a.cc", "#include <boost/smart_ptr/intrusive_ptr.hpp>"),
         ("consensus/a.cc", '// #include "engine/env/disk.h"\n/*\n#include <thread>\n*/'),
-        ("engine/kv/a.cc", '#include "consensus/raft.h"\n#include "engine/env/disk.h"'),
+        ("engine/kv/a.cc", '#include "consensus/raft/raft.h"\n#include "engine/env/disk.h"'),
         ("engine/wire/a.cc", "#include <capnp/message.h>"),
-        ("sim/a.cc", '#include "sim/check/history.h"\n#include <boost/fiber/all.hpp>'),
-        ("sim/check/a.cc", '#include "sim/check/history.h"\n#include <nlohmann/json.hpp>'),
+        ("sim/a.cc", '#include "sim/check/history/history.h"\n#include <boost/fiber/all.hpp>'),
+        ("sim/check/a.cc", '#include "sim/check/history/history.h"\n#include <nlohmann/json.hpp>'),
         ("net/a.cc", '#include "engine/env/disk.h"\n#include <kj/async-io.h>'),
-        ("tests/check/a_test.cc", '#include "sim/check/history.h"\n#include <gtest/gtest.h>'),
-        ("bindings/python/core/a.cc", '#include "sim/run.h"\n#include <pybind11/pybind11.h>'),
+        ("tests/check/a_test.cc", '#include "sim/check/history/history.h"\n#include <gtest/gtest.h>'),
+        ("bindings/python/core/a.cc", '#include "sim/world/run.h"\n#include <pybind11/pybind11.h>'),
         ("bindings/python/core/client.cc", '#include "net/client/client.h"\n#include <kj/async.h>'),
     ]
 
@@ -203,7 +203,7 @@ class Folders(TreeCase):
             self.plant(name, "What lives here, what may not, and where to start reading. " * 5)
 
     def test_sound(self):
-        self.assertEqual(folders.check(self.root, ["consensus/raft.cc", "README.md"]), [])
+        self.assertEqual(folders.check(self.root, ["consensus/raft/raft.cc", "README.md"]), [])
 
     def test_planted(self):
         self.assertTrue(folders.check(self.root, ["scripts/build.sh"]))

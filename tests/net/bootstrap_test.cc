@@ -1,5 +1,5 @@
 // How a process becomes a node: the id of its data folder.
-#include "net/server/bootstrap.h"
+#include "net/bootstrap/bootstrap.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include <ctime>
 #include <string>
 
-#include "engine/kv/hash_slot.h"
-#include "engine/kv/scan_cursor.h"
+#include "engine/base/hash_slot.h"
+#include "engine/requests/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "tests/net/support/commands_support.h"
 

@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/feature_level.h"
+#include "engine/base/ascii.h"
+#include "engine/requests/feature_level.h"
 #include "net/commands/command_description.h"
 #include "tests/net/support/commands_support.h"
 

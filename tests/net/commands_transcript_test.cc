@@ -6,8 +6,8 @@
 #include <regex>
 #include <string>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/feature_level.h"
+#include "engine/base/ascii.h"
+#include "engine/requests/feature_level.h"
 #include "tests/net/support/commands_support.h"
 
 namespace synchrodb::net::testing {

@@ -9,11 +9,11 @@
 #include <string>
 
 #include "consensus/entry.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/state_machine.h"
+#include "engine/requests/feature_level.h"
+#include "engine/state/state_machine.h"
 #include "net/client/collection_messages.h"
 #include "net/client/database_messages.h"
-#include "net/server/database_requests.h"
+#include "net/rpc/database_requests.h"
 
 namespace synchrodb::net {
 namespace {

@@ -1,5 +1,5 @@
 // Parameters of the client API as strangers send them, and what the state machine is asked for.
-#include "net/server/database_requests.h"
+#include "net/rpc/database_requests.h"
 
 #include <capnp/message.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include <string>
 
 #include "consensus/entry.h"
-#include "engine/kv/state_machine.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb::net {
 namespace {

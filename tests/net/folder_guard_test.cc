@@ -1,5 +1,5 @@
 // A node whose folder was lost must not vote: who says so, whose word counts, what follows.
-#include "net/server/folder_guard.h"
+#include "net/bootstrap/folder_guard.h"
 
 #include <capnp/message.h>
 #include <gmock/gmock.h>

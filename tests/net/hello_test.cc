@@ -2,7 +2,7 @@
 #include <capnp/message.h>
 #include <gtest/gtest.h>
 
-#include "engine/kv/feature_level.h"
+#include "engine/requests/feature_level.h"
 #include "net/disk/architecture.h"
 #include "net/peer/address_book.h"
 #include "net/peer/cluster_identity.h"

@@ -1,5 +1,5 @@
 // Lists of members that are spelled otherwise, or have changed with the cluster.
-#include "net/server/member_list.h"
+#include "net/bootstrap/member_list.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Who is let in at a node's RPC port.
-#include "net/server/node_service.h"
+#include "net/rpc/node_service.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -15,8 +15,8 @@
 
 #include "engine/env/sync.h"
 #include "engine/wire/codec.h"
-#include "net/server/node_service.h"
-#include "net/server/rpc_server.h"
+#include "net/rpc/node_service.h"
+#include "net/rpc/rpc_server.h"
 
 namespace synchrodb::net {
 namespace {

@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "sim/run.h"
 #include "sim/workload/collections/audience.h"
 #include "sim/workload/collections/replay.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "sim/plan.h"
-#include "sim/run.h"
+#include "sim/plan/plan.h"
 #include "sim/script/script.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/group_leaders.h"
 #include "tests/sim/support/plans.h"
 

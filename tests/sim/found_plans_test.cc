@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -1,11 +1,11 @@
-#include "engine/kv/lookahead.h"
+#include "engine/state/lookahead.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 
-#include "engine/kv/errors.h"
-#include "engine/kv/request_parts.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/request_parts.h"
 #include "sim/random/streams.h"
 #include "sim/workload/any_write.h"
 #include "tests/engine/kv_support.h"

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "engine/client/client.h"
-#include "engine/kv/errors.h"
 #include "engine/node/node.h"
+#include "engine/requests/errors.h"
+#include "engine/router/client.h"
 #include "sim/network/network.h"
 #include "tests/sim/support/machine.h"
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/client/client.h"
-#include "engine/kv/shards/shard_state.h"
 #include "engine/node/node.h"
+#include "engine/placement/shard_state.h"
+#include "engine/router/client.h"
 #include "tests/sim/support/machine.h"
 
 namespace synchrodb::sim {

@@ -7,8 +7,8 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/run.h"
-#include "sim/world/view.h"
+#include "sim/cluster/view.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/run.h"
-#include "sim/world/view.h"
+#include "sim/cluster/view.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -3,7 +3,7 @@
 #include <limits>
 #include <set>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 namespace {

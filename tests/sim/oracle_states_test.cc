@@ -5,9 +5,9 @@
 #include <array>
 #include <optional>
 
-#include "engine/kv/command.h"
-#include "engine/kv/feature_level.h"
-#include "engine/kv/shards/session_place.h"
+#include "engine/placement/session_place.h"
+#include "engine/requests/command.h"
+#include "engine/requests/feature_level.h"
 #include "sim/oracle/oracle.h"
 #include "tests/engine/support/puppet_protocol.h"
 

@@ -7,9 +7,9 @@
 #include <set>
 #include <sstream>
 
-#include "sim/buggify_sites.h"
-#include "sim/duration_text.h"
-#include "sim/plan.h"
+#include "sim/base/duration_text.h"
+#include "sim/plan/buggify_sites.h"
+#include "sim/plan/plan.h"
 #include "sim/swarm/schedule.h"
 
 namespace synchrodb::sim {

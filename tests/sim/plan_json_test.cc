@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sim/buggify_sites.h"
-#include "sim/plan.h"
+#include "sim/plan/buggify_sites.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string>
 
-#include "sim/nearest_word.h"
-#include "sim/plan.h"
+#include "sim/base/nearest_word.h"
+#include "sim/plan/plan.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -1,8 +1,8 @@
-#include "engine/replica/large_writes.h"
+#include "engine/replica/admission/large_writes.h"
 
 #include <gtest/gtest.h>
 
-#include "engine/kv/request_parts.h"
+#include "engine/requests/request_parts.h"
 #include "tests/engine/support/puppet_protocol.h"
 
 namespace synchrodb {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "engine/replica/snapshots.h"
+#include "engine/replica/snapshots/snapshots.h"
 #include "tests/engine/support/puppet_protocol.h"
 #include "tests/sim/support/machine.h"
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

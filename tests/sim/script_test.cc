@@ -7,7 +7,7 @@
 #include <numeric>
 #include <tuple>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

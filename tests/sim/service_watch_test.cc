@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "sim/run.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/group_leaders.h"
 
 namespace synchrodb::sim {

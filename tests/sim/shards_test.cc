@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "sim/run.h"
-#include "sim/workload/workload_table.h"
+#include "sim/plan/workload_table.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

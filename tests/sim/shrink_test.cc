@@ -7,7 +7,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "sim/options.h"
+#include "sim/plan/options.h"
 #include "sim/shrink/ddmin.h"
 
 namespace synchrodb::sim {

@@ -3,8 +3,8 @@
 
 #include <tuple>
 
-#include "sim/options.h"
-#include "sim/run.h"
+#include "sim/plan/options.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -5,14 +5,14 @@
 #include <set>
 #include <string>
 
-#include "sim/defect_table.h"
-#include "sim/fault_table.h"
-#include "sim/options.h"
-#include "sim/plan.h"
+#include "sim/plan/defect_table.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/workload_table.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/schedule.h"
 #include "sim/swarm/situations.h"
-#include "sim/workload/workload_table.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "sim/explain/explanation.h"
-#include "sim/run.h"
+#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

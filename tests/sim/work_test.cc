@@ -3,9 +3,9 @@
 
 #include <string_view>
 
+#include "sim/cluster/work.h"
 #include "sim/kernel/kernel.h"
-#include "sim/run.h"
-#include "sim/world/work.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

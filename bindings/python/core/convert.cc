@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "bindings/python/core/errors.h"
-#include "sim/duration_text.h"
+#include "sim/base/duration_text.h"
 
 namespace synchrodb::python {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 
 namespace synchrodb::python {
 

@@ -1,5 +1,5 @@
 // Histories of any object, event by event: for models that only Python knows.
-#include "sim/check/events.h"
+#include "sim/check/formats/events.h"
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"

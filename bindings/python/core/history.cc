@@ -6,7 +6,7 @@
 #include "bindings/python/core/columns.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
-#include "sim/check/read.h"
+#include "sim/check/formats/read.h"
 #include "sim/check/write.h"
 
 namespace synchrodb::python {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sim/check/check.h"
-#include "sim/check/events.h"
-#include "sim/check/history.h"
+#include "sim/check/formats/events.h"
+#include "sim/check/history/history.h"
 #include "sim/check/remarks.h"
 
 namespace synchrodb::python {

@@ -1,5 +1,5 @@
 // Plans and their parts, as immutable values: what exists is valid.
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 #include <algorithm>
 

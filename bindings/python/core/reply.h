@@ -3,7 +3,7 @@
 
 #include <pybind11/pybind11.h>
 
-#include "engine/kv/reply.h"
+#include "engine/requests/reply.h"
 
 namespace synchrodb::python {
 

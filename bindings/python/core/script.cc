@@ -10,7 +10,7 @@
 #include "bindings/python/core/protocol.h"
 #include "bindings/python/core/recording.h"
 #include "bindings/python/core/script_call.h"
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::python {
 namespace {

@@ -4,9 +4,9 @@
 #include <pybind11/pybind11.h>
 
 #include "bindings/python/core/reply.h"
-#include "engine/client/client.h"
+#include "engine/router/client.h"
+#include "sim/cluster/view.h"
 #include "sim/script/script.h"
-#include "sim/world/view.h"
 
 namespace synchrodb::python {
 

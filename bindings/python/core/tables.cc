@@ -1,11 +1,11 @@
 // The fault table, the options, the workloads and the properties, as lists of dicts.
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
-#include "sim/defect_table.h"
-#include "sim/fault_table.h"
-#include "sim/options.h"
-#include "sim/oracle/property_table.h"
-#include "sim/workload/workload_table.h"
+#include "sim/plan/defect_table.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
+#include "sim/plan/property_table.h"
+#include "sim/plan/workload_table.h"
 
 namespace synchrodb::python {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <stdexcept>
 
-#include "engine/env/result.h"
+#include "engine/base/result.h"
 #include "net/client/dialer.h"
 
 namespace synchrodb::python {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "cmd/cli/cluster/words.h"
-#include "cmd/cli/exit_codes.h"
+#include "cmd/cli/common/cluster_words.h"
+#include "cmd/cli/common/exit_codes.h"
 
 namespace synchrodb::cli {
 

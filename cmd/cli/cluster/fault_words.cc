@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "cmd/cli/cluster/commands.h"
-#include "cmd/cli/number_range.h"
+#include "cmd/cli/common/number_range.h"
 
 namespace synchrodb::cli {
 namespace {

@@ -1,7 +1,7 @@
 #include "cmd/cli/cluster/operator.h"
 
-#include "cmd/cli/exit_codes.h"
-#include "cmd/cli/number_range.h"
+#include "cmd/cli/common/exit_codes.h"
+#include "cmd/cli/common/number_range.h"
 
 namespace synchrodb::cli {
 

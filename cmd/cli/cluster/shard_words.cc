@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "cmd/cli/cluster/commands.h"
-#include "engine/kv/hash_slot.h"
-#include "engine/kv/shards/slot_map.h"
+#include "engine/base/hash_slot.h"
+#include "engine/placement/slot_map.h"
 
 namespace synchrodb::cli {
 namespace {

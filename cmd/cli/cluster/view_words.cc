@@ -4,7 +4,7 @@
 
 #include "cmd/cli/cluster/commands.h"
 #include "cmd/cli/cluster/status.h"
-#include "cmd/cli/exit_codes.h"
+#include "cmd/cli/common/exit_codes.h"
 
 namespace synchrodb::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "sim/check/guess.h"
+#include "sim/check/formats/guess.h"
 #include "sim/check/judge/kinds.h"
 #include "sim/check/transactions/read_transactions.h"
 

@@ -12,7 +12,7 @@
 #include <variant>
 
 #include "sim/check/check.h"
-#include "sim/check/events.h"
+#include "sim/check/formats/events.h"
 #include "sim/check/objects/check_objects.h"
 #include "sim/check/transactions/check_transactions.h"
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/check/formats/read.h"
 #include "sim/check/judge/kinds.h"
 #include "sim/check/problem.h"
-#include "sim/check/read.h"
 #include "sim/check/write.h"
 
 namespace synchrodb::check {

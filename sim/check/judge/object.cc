@@ -3,10 +3,10 @@
 #include <set>
 #include <utility>
 
+#include "sim/check/formats/read.h"
 #include "sim/check/judge/kinds.h"
 #include "sim/check/objects/findings.h"
 #include "sim/check/objects/read_objects.h"
-#include "sim/check/read.h"
 
 namespace synchrodb::check {
 namespace {

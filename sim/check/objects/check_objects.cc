@@ -3,8 +3,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "sim/check/history/plural.h"
 #include "sim/check/objects/findings.h"
-#include "sim/check/plural.h"
 
 namespace synchrodb::check {
 

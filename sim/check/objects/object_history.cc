@@ -3,8 +3,8 @@
 #include <array>
 #include <cstdio>
 
-#include "sim/check/assert.h"
-#include "sim/check/edn.h"
+#include "sim/check/history/assert.h"
+#include "sim/check/history/edn.h"
 
 namespace synchrodb::check {
 namespace {

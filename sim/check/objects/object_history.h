@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

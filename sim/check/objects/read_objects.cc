@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/check/printable.h"
+#include "sim/check/history/printable.h"
 #include "sim/check/remarks.h"
 
 namespace synchrodb::check {

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "sim/check/events.h"
+#include "sim/check/formats/events.h"
 #include "sim/check/objects/object_history.h"
 
 namespace synchrodb::check {

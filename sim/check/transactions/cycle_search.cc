@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 
 namespace synchrodb::check {
 namespace {

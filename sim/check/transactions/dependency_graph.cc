@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 #include "sim/check/transactions/next_versions.h"
 
 namespace synchrodb::check {

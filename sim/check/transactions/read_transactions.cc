@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/check/printable.h"
+#include "sim/check/history/printable.h"
 
 namespace synchrodb::check {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/check/events.h"
+#include "sim/check/formats/events.h"
 #include "sim/check/transactions/transaction_history.h"
 
 namespace synchrodb::check {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/check/assert.h"
-#include "sim/check/edn.h"
+#include "sim/check/history/assert.h"
+#include "sim/check/history/edn.h"
 
 namespace synchrodb::check {
 namespace {

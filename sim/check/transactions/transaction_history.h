@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check {
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdio>
 
-#include "sim/check/assert.h"
+#include "sim/check/history/assert.h"
 #include "sim/check/transactions/next_versions.h"
 
 namespace synchrodb::check {

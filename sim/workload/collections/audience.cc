@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/marks.h"
+#include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 

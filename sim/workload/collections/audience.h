@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/changes.h"
-#include "engine/session/subscriptions.h"
+#include "engine/connection/subscriptions.h"
+#include "engine/keyspace/changes.h"
 #include "sim/workload/collections/replay.h"
 
 namespace synchrodb::sim {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/marks.h"
-#include "sim/workload/command_pattern.h"
-#include "sim/workload/workers.h"
+#include "sim/base/marks.h"
+#include "sim/clients/command_pattern.h"
+#include "sim/clients/workers.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "engine/client/client.h"
+#include "engine/router/client.h"
+#include "sim/clients/transactions.h"
 #include "sim/oracle/oracles.h"
 #include "sim/workload/collections/audience.h"
 #include "sim/workload/collections/commands.h"
 #include "sim/workload/collections/replay.h"
-#include "sim/workload/transactions.h"
 
 namespace synchrodb::sim {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/workload/command_pattern.h"
+#include "sim/clients/command_pattern.h"
 
 namespace synchrodb::sim {
 namespace {

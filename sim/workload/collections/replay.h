@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/kv/shards/slot_map.h"
+#include "engine/placement/slot_map.h"
 #include "sim/workload/collections/model.h"
 
 namespace synchrodb::sim {

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "sim/check/read.h"
+#include "sim/check/formats/read.h"
 
 namespace synchrodb::check::testing {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/check/check.h"
-#include "sim/check/history.h"
+#include "sim/check/history/history.h"
 
 namespace synchrodb::check::testing {
 

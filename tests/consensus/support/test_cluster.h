@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "consensus/invariants.h"
-#include "consensus/raft.h"
+#include "consensus/raft/invariants.h"
+#include "consensus/raft/raft.h"
 
 namespace synchrodb::test {
 

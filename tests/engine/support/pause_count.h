@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "engine/kv/turns.h"
+#include "engine/base/turns.h"
 
 namespace synchrodb::testing {
 

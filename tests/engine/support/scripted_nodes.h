@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/client/client.h"
-#include "engine/kv/errors.h"
-#include "engine/session/gateway.h"
+#include "engine/connection/gateway.h"
+#include "engine/requests/errors.h"
+#include "engine/router/client.h"
 #include "tests/engine/kv_support.h"
 #include "tests/engine/support/one_fiber.h"
 

@@ -3,13 +3,13 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/kv/shards/loan.h"
-#include "engine/kv/shards/merge.h"
-#include "engine/kv/shards/shard_state.h"
+#include "engine/connection/watch_cursor.h"
 #include "engine/node/offline.h"
-#include "engine/session/watch_cursor.h"
-#include "engine/shards/cut.h"
-#include "engine/shards/slot_export.h"
+#include "engine/placement/loan.h"
+#include "engine/placement/shard_state.h"
+#include "engine/sharding/cut.h"
+#include "engine/sharding/slot_export.h"
+#include "engine/state/shards/merge.h"
 #include "tests/engine/kv_support.h"
 #include "tests/engine/support/pause_count.h"
 

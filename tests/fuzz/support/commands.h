@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/kv/ascii.h"
-#include "engine/kv/numbers.h"
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
 
 namespace synchrodb::fuzz {
 

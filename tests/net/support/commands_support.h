@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "consensus/entry.h"
-#include "engine/kv/command.h"
-#include "engine/kv/glob.h"
-#include "engine/kv/state_machine.h"
+#include "engine/base/glob.h"
+#include "engine/requests/command.h"
+#include "engine/state/state_machine.h"
 #include "net/commands/server_commands.h"
 
 namespace synchrodb::net::testing {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/run.h"
+#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/oracle/property_table.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/property_table.h"
 
 namespace synchrodb::sim {
 

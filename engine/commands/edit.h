@@ -1,0 +1,85 @@
+// The changes that one command makes to the collection of a key. A key comes into being with its
+// first element, and goes with its last.
+#pragma once
+
+#include <string_view>
+
+#include "engine/commands/context.h"
+
+namespace synchrodb {
+
+// A write to a large collection takes as long as several lookups (Turns).
+inline constexpr std::size_t kUnitsPerWrite = 8;
+template <class Context>
+void count_write(const Context& context) {
+  if (context.turns != nullptr) context.turns->worked(kUnitsPerWrite);
+}
+
+// As count_write() for pauses, but a script is charged one unit: it may trim or restore millions of
+// elements.
+inline void count_bulk_write(const WriteContext& context) {
+  context.step();
+  if (context.turns != nullptr) context.turns->worked_here(kUnitsPerWrite - 1);
+}
+
+// For what writes to a collection or a consumer group have copied of its shared pieces.
+template <class InPieces>
+void count_copies(Turns* turns, InPieces& pieces, std::size_t element_bytes = 0) {
+  const std::size_t copied = turns != nullptr ? pieces.take_copied() : 0;
+  if (copied == 0) return;
+  turns->note_unshared(copied);
+  // Beside its bytes, copying an element takes half as long as a lookup.
+  turns->worked_here(copied / 2 + copied * element_bytes / Turns::kBytesPerUnit);
+}
+
+class CollectionEdit {
+ public:
+  // At most one at a time for a key.
+  CollectionEdit(WriteContext& context, std::string_view key, Type type)
+      : context_(context), key_(key), record_(context.find(key_)), type_(type) {}
+  ~CollectionEdit() { finish(); }
+  CollectionEdit(const CollectionEdit&) = delete;
+  CollectionEdit& operator=(const CollectionEdit&) = delete;
+
+  // The key holds another type: nothing else may be asked then.
+  bool wrong_type() const { return !suits(record_, type_); }
+  // Null: there is no such key.
+  const Value* value() const { return record_ != nullptr ? &record_->value : nullptr; }
+  // To be changed. Whoever asks for it has a reason: from here on the key counts as written.
+  // `units`: what a script is charged for a write to a large collection.
+  Value& write(std::size_t units = kUnitsPerWrite);
+  // What has happened to the key (WriteContext::tell); before the changes end.
+  void tell(EventClass of, std::string_view event) const { context_.tell(of, event, key_.key); }
+  // Deletes the key, which is there. Nothing may be asked afterwards.
+  void remove();
+  // Ends the changes before the object ends; for who needs the key in order then.
+  void finish();
+
+ private:
+  void erase();
+
+  WriteContext& context_;
+  KeyRef key_;
+  Record* record_;
+  Type type_;
+  bool writing_ = false;
+};
+
+// Makes the key hold this collection, which is told as `event`, or deletes it if there is no
+// element; answers with their number.
+Reply store_collection(WriteContext& context, std::string_view key, Value collection, EventClass of,
+                       std::string_view event);
+
+// Frees the pieces of a collection or a consumer group. `turns` may be null.
+template <class InPieces>
+void free_in_turns(Turns* turns, InPieces& pieces) {
+  for (bool more = true; more;) {
+    std::size_t limit = Collection::kMostPerPiece;
+    more = !pieces.free_some(limit);
+    if (turns != nullptr) turns->worked_here(Collection::kMostPerPiece - limit);
+  }
+}
+// Frees an intermediate result, which may be large, in turns.
+void discard(const ReadContext& context, Value collection);
+
+}  // namespace synchrodb

@@ -1,0 +1,242 @@
+// HSET HSETNX HMSET HGET HMGET HGETALL HKEYS HVALS HLEN HSTRLEN HEXISTS HDEL HINCRBY HINCRBYFLOAT
+// HRANDFIELD HSCAN
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "consensus/defects.h"
+#include "engine/base/ascii.h"
+#include "engine/base/extended.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/edit.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/replies.h"
+#include "engine/commands/reply_trial.h"
+#include "engine/commands/scan_names.h"
+#include "engine/commands/scan_options.h"
+#include "engine/requests/errors.h"
+#include "engine/types/draws.h"
+#include "engine/types/hash.h"
+
+namespace synchrodb::commands {
+namespace {
+
+std::optional<std::string_view> value_of(const Record* hash, std::string_view field) {
+  return hash != nullptr ? hash::find(hash->value, field) : std::nullopt;
+}
+
+// How many fields are new; nothing if the key holds another type.
+std::optional<std::int64_t> set_fields(WriteContext& context, Args args) {
+  CollectionEdit edit(context, args[1], Type::kHash);
+  if (edit.wrong_type()) return std::nullopt;
+  std::int64_t added = 0;
+  for (std::size_t i = 2; i < args.size(); i += 2) {
+    context.step();
+    added += hash::set(edit.write(), args[i], args[i + 1]);
+  }
+  edit.tell(EventClass::kHash, "hset");
+  return added;
+}
+
+// The fields, the values or both of a hash, in the reply that `make` makes of them.
+Reply all_of(const ReadContext& context, Args args, bool fields, bool values,
+             Reply (*make)(std::vector<Reply>)) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  std::vector<Reply> found;
+  if (record != nullptr) {
+    found.reserve(hash::size(record->value) * (fields + values));
+    hash::for_each(record->value, [&](std::string_view field, std::string_view value) {
+      context.step();
+      if (fields) add_element(context.turns, found, bulk(field));
+      if (values) add_element(context.turns, found, bulk(value));
+    });
+  }
+  return make(std::move(found));
+}
+
+}  // namespace
+
+Reply hset(WriteContext& context, Args args) {
+  if (args.size() % 2 != 0) return errors::wrong_arity("hset");
+  const auto added = set_fields(context, args);
+  return added ? Reply::integer(*added) : errors::wrong_type();
+}
+
+Reply hmset(WriteContext& context, Args args) {
+  if (args.size() % 2 != 0) return errors::wrong_arity("hmset");
+  return set_fields(context, args) ? Reply::ok() : errors::wrong_type();
+}
+
+Reply hsetnx(WriteContext& context, Args args) {
+  CollectionEdit edit(context, args[1], Type::kHash);
+  if (edit.wrong_type()) return errors::wrong_type();
+  if (edit.value() != nullptr && hash::find(*edit.value(), args[2])) return Reply::integer(0);
+  hash::set(edit.write(), args[2], args[3]);
+  edit.tell(EventClass::kHash, "hset");
+  return Reply::integer(1);
+}
+
+Reply hget(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  return bulk_or_nil(value_of(record, args[2]));
+}
+
+Reply hmget(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  return reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> values;
+    values.reserve(args.size() - 2);
+    for (std::size_t i = 2; i < args.size() && !trial.exceeded(); ++i) {
+      pass.step();
+      const std::optional<std::string_view> value = value_of(record, args[i]);
+      if (trial.keeps(value ? value->size() : 0))
+        add_element(pass.turns, values, bulk_or_nil(value));
+    }
+    return Reply::array(std::move(values));
+  });
+}
+
+Reply hgetall(const ReadContext& context, Args args) {
+  return all_of(context, args, true, true, &Reply::map);
+}
+
+Reply hkeys(const ReadContext& context, Args args) {
+  return all_of(context, args, true, false, &Reply::array);
+}
+
+Reply hvals(const ReadContext& context, Args args) {
+  return all_of(context, args, false, true, &Reply::array);
+}
+
+Reply hlen(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  return size_of(record != nullptr ? &record->value : nullptr);
+}
+
+Reply hstrlen(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  const auto value = value_of(record, args[2]);
+  return Reply::integer(value ? static_cast<std::int64_t>(value->size()) : 0);
+}
+
+Reply hexists(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  return Reply::integer(value_of(record, args[2]).has_value());
+}
+
+Reply hdel(WriteContext& context, Args args) {
+  CollectionEdit edit(context, args[1], Type::kHash);
+  if (edit.wrong_type()) return errors::wrong_type();
+  std::int64_t gone = 0;
+  for (const std::string_view field : args.subspan(2)) {
+    context.step();
+    if (edit.value() == nullptr || !hash::find(*edit.value(), field)) continue;
+    gone += hash::erase(edit.write(), field);
+    if (defect(Defect::kRepeatedFieldCountedTwice)) {
+      gone += std::count(args.begin() + 2, args.end(), field) - 1;
+    }
+  }
+  if (gone > 0) edit.tell(EventClass::kHash, "hdel");
+  return Reply::integer(gone);
+}
+
+Reply hincrby(WriteContext& context, Args args) {
+  const auto increment = parse_integer(args[3]);
+  if (!increment) return errors::not_integer();
+  CollectionEdit edit(context, args[1], Type::kHash);
+  if (edit.wrong_type()) return errors::wrong_type();
+  const auto text = edit.value() != nullptr ? hash::find(*edit.value(), args[2]) : std::nullopt;
+  const auto old = parse_integer(text.value_or("0"));
+  if (!old) return Reply::error("ERR hash value is not an integer");
+  const auto sum = checked_add(*old, *increment);
+  if (!sum) return errors::increment_overflow();
+  hash::set(edit.write(), args[2], std::to_string(*sum));
+  edit.tell(EventClass::kHash, "hincrby");
+  return Reply::integer(*sum);
+}
+
+Reply hincrbyfloat(WriteContext& context, Args args) {
+  const auto increment = parse_long_double(args[3]);
+  if (!increment) return errors::not_float();
+  if (std::isinf(*increment)) return Reply::error("ERR value is NaN or Infinity");
+  CollectionEdit edit(context, args[1], Type::kHash);
+  if (edit.wrong_type()) return errors::wrong_type();
+  const auto text = edit.value() != nullptr ? hash::find(*edit.value(), args[2]) : std::nullopt;
+  const auto old = parse_long_double(text.value_or("0"));
+  if (!old) return Reply::error("ERR hash value is not a float");
+  const long double sum = extended::add(*old, *increment);
+  if (std::isnan(sum) || std::isinf(sum)) {
+    return Reply::error("ERR increment would produce NaN or Infinity");
+  }
+  std::string written = format_long_double(sum);
+  hash::set(edit.write(), args[2], written);
+  edit.tell(EventClass::kHash, "hincrbyfloat");
+  return Reply::bulk(std::move(written));
+}
+
+Reply hrandfield(const ReadContext& context, Args args) {
+  const auto count = args.size() > 2 ? parse_integer(args[2]) : 1;
+  if (!count) return errors::not_integer();
+  if (*count == std::numeric_limits<std::int64_t>::min()) return errors::too_negative();
+  const bool with_values = args.size() == 4 && equals_ignoring_case(args[3], "withvalues");
+  if (args.size() > 4 || (args.size() == 4 && !with_values)) return errors::syntax();
+  if (with_values && std::abs(*count) > std::numeric_limits<std::int64_t>::max() / 2) {
+    return errors::out_of_range();
+  }
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
+  if (*count < -Draws::kMostRepeated) return errors::out_of_range();
+
+  Draws draws(context.entropy);
+  const std::vector<std::size_t> ranks =
+      draws.ranks(*count, hash::size(record->value), [&] { context.step(); });
+  Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> found;
+    const auto add = [&](std::string_view text) {
+      if (trial.keeps(text.size())) add_element(pass.turns, found, bulk(text));
+    };
+    hash::for_ranks(record->value, ranks, [&](std::string_view field, std::string_view value) {
+      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      add(field);
+      if (with_values) add(value);
+    });
+    return with_values ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+  });
+  return args.size() == 2 ? only_element(std::move(drawn)) : std::move(drawn);
+}
+
+Reply hscan(const ReadContext& context, Args args) {
+  const auto cursor = parse_cursor(args[2].empty() ? "0" : args[2]);
+  if (!cursor) return Reply::error("ERR invalid cursor");
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kHash)) return errors::wrong_type();
+  if (record == nullptr) return scan_reply(0, {});
+  ScanOptions options;
+  if (auto error = parse_scan_options(args.subspan(3), options)) return std::move(*error);
+  if (options.type) return errors::syntax();
+
+  std::vector<Reply> found;
+  const auto visit = [&](std::string_view field, std::string_view value) {
+    context.step();
+    if (!options.matches(field)) return;
+    add_bulk(context.turns, found, field);
+    add_bulk(context.turns, found, value);
+  };
+  std::uint64_t rest = 0;
+  if (record->value.packed() != nullptr) {
+    hash::for_each(record->value, visit);
+  } else {
+    rest = scan_names(record->value.as<LargeHash>().fields(), *cursor, options.count,
+                      [&](const auto& field) { visit(field.first.name, field.second); });
+  }
+  return scan_reply(rest, std::move(found));
+}
+
+}  // namespace synchrodb::commands

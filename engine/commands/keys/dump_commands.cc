@@ -1,0 +1,92 @@
+// DUMP RESTORE
+#include <optional>
+#include <utility>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/edit.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/streams/stream_errors.h"
+#include "engine/rdb/dump.h"
+#include "engine/requests/errors.h"
+
+namespace synchrodb::commands {
+namespace {
+
+struct Restoration {
+  bool replace = false;
+  bool absolute = false;
+};
+
+// Redis' own hints for eviction, which is not done here, are checked and forgotten.
+std::optional<Reply> check_hint(std::string_view text, bool idle) {
+  const auto number = parse_integer(text);
+  if (!number) return errors::not_integer();
+  if (idle && *number < 0) return Reply::error("ERR Invalid IDLETIME value, must be >= 0");
+  if (!idle && (*number < 0 || *number > 255)) {
+    return Reply::error("ERR Invalid FREQ value, must be >= 0 and <= 255");
+  }
+  return std::nullopt;
+}
+
+std::optional<Reply> parse(Args args, Restoration& restoration) {
+  bool hinted = false;
+  for (std::size_t i = 4; i < args.size(); ++i) {
+    const bool idle = equals_ignoring_case(args[i], "idletime");
+    if (equals_ignoring_case(args[i], "replace")) {
+      restoration.replace = true;
+    } else if (equals_ignoring_case(args[i], "absttl")) {
+      restoration.absolute = true;
+    } else if ((idle || equals_ignoring_case(args[i], "freq")) && i + 1 < args.size() && !hinted) {
+      if (auto error = check_hint(args[++i], idle)) return error;
+      hinted = true;
+    } else {
+      return errors::syntax();
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Reply dump(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (record == nullptr) return Reply::nil();
+  return Reply::bulk(rdb::dump(record->value, [&] { context.step(); }));
+}
+
+Reply restore(WriteContext& context, Args args) {
+  Restoration wanted;
+  if (auto error = parse(args, wanted)) return std::move(*error);
+  const KeyRef key(args[1]);
+  if (!wanted.replace && context.find(key) != nullptr) {
+    return Reply::error("BUSYKEY Target key name already exists.");
+  }
+  const auto ttl = parse_integer(args[2]);
+  if (!ttl) return errors::not_integer();
+  if (*ttl < 0) return Reply::error("ERR Invalid TTL value, must be >= 0");
+  rdb::Fault fault = rdb::Fault::kNone;
+  std::optional<Value> value = rdb::restore(
+      args[3], [&] { count_bulk_write(context); }, fault);
+  if (!value) {
+    if (fault == rdb::Fault::kTooManyGroups) return errors::too_many_groups();
+    return Reply::error(fault == rdb::Fault::kNotADump
+                            ? "ERR DUMP payload version or checksum are wrong"
+                            : "ERR Bad data format");
+  }
+  const auto expiry = *ttl == 0         ? kNoExpiry
+                      : wanted.absolute ? *ttl
+                                        : checked_add(*ttl, context.now_ms).value_or(kNoExpiry);
+  if (expiry != kNoExpiry && expiry < context.now_ms) {
+    if (context.find(key) != nullptr) {
+      context.keys.erase(key);
+      context.tell(EventClass::kGeneric, "del", args[1]);
+    }
+    return Reply::ok();
+  }
+  context.put_anew(key, *std::move(value), expiry);
+  context.tell(EventClass::kGeneric, "restore", args[1]);
+  return Reply::ok();
+}
+
+}  // namespace synchrodb::commands

@@ -1,0 +1,218 @@
+// DEL UNLINK EXISTS TOUCH TYPE RENAME RENAMENX COPY MOVE DBSIZE FLUSHALL FLUSHDB SWAPDB
+// SYNCHRODB.VERSIONS SYNCHRODB.VALUE SYNCHRODB.REQUIRE
+#include <algorithm>
+#include <array>
+
+#include "consensus/defects.h"
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/handlers.h"
+#include "engine/keyspace/databases.h"
+#include "engine/keyspace/keys_ahead.h"
+#include "engine/requests/errors.h"
+
+namespace synchrodb::commands {
+namespace {
+
+Reply move_key(WriteContext& context, Args args, bool only_if_new) {
+  const KeyRef from(args[1]);
+  const KeyRef to(args[2]);
+  Record* source = context.find(from);
+  if (source == nullptr) return errors::no_such_key();
+  if (from.key == to.key) return only_if_new ? Reply::integer(0) : Reply::ok();
+  if (only_if_new && context.find(to) != nullptr) return Reply::integer(0);
+  const std::int64_t expiry_ms = defect(Defect::kRenameDropsExpiry) ? kNoExpiry : source->expiry_ms;
+  context.put_anew(to, context.keys.take(from), expiry_ms);
+  context.tell(EventClass::kGeneric, "rename_from", args[1]);
+  context.tell(EventClass::kGeneric, "rename_to", args[2]);
+  return only_if_new ? Reply::integer(1) : Reply::ok();
+}
+
+// Null on success, else the error to answer with.
+std::optional<Reply> find_database(WriteContext& context, std::string_view text,
+                                   Keyspace*& database) {
+  const auto number = parse_integer(text);
+  if (!number) return errors::not_integer();
+  if (*number != static_cast<std::int32_t>(*number)) {
+    return Reply::error("ERR value is out of range, value must between -2147483648 and 2147483647");
+  }
+  // The first release has one.
+  const std::int64_t count = context.feature_level > 0 ? kDatabases : 1;
+  if (*number < 0 || *number >= count) return Reply::error("ERR DB index is out of range");
+  if (context.databases == nullptr) {
+    return Reply::error("ERR a script cannot reach another database");
+  }
+  database = &context.databases->at(static_cast<std::size_t>(*number));
+  return std::nullopt;
+}
+
+bool knows_how_to_flush(Args args) {
+  return args.size() == 1 || (args.size() == 2 && (equals_ignoring_case(args[1], "async") ||
+                                                   equals_ignoring_case(args[1], "sync")));
+}
+
+}  // namespace
+
+Reply exists(const ReadContext& context, Args args) {
+  std::int64_t count = 0;
+  KeysAhead ahead(context.keys, args, 1);
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    count += context.find(ahead.at(i)) != nullptr;
+  }
+  return Reply::integer(count);
+}
+
+// Nothing here depends on when a key was last used, so touching is counting.
+Reply touch(const ReadContext& context, Args args) {
+  return exists(context, args);
+}
+
+Reply type(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  return Reply::status(record != nullptr ? std::string(to_string(record->value.type())) : "none");
+}
+
+// As in Redis, keys that have expired and await their removal are counted.
+Reply dbsize(const ReadContext& context, Args) {
+  return Reply::integer(static_cast<std::int64_t>(context.keys.size()));
+}
+
+Reply value(const ReadContext& context, Args args) {
+  const Record* record = context.peek(args[1]);
+  if (record == nullptr) return Reply::nil();
+  const Value& held = record->value;
+  std::vector<Reply> facts;
+  facts.push_back(Reply::bulk(std::string(to_string(held.type()))));
+  facts.push_back(Reply::bulk(std::string(held.encoding())));
+  facts.push_back(Reply::integer(static_cast<std::int64_t>(held.size())));
+  facts.push_back(Reply::integer(static_cast<std::int64_t>(held.heap_bytes())));
+  return Reply::array(std::move(facts));
+}
+
+Reply versions(const ReadContext& context, Args args) {
+  std::vector<Reply> found;
+  for (const std::string_view key : args.subspan(1)) {
+    const Record* record = context.peek(key);
+    found.push_back(
+        Reply::integer(record != nullptr ? static_cast<std::int64_t>(record->version) : 0));
+  }
+  return Reply::array(std::move(found));
+}
+
+Reply require(const ReadContext& context, Args args) {
+  const Record* record = context.peek(args[1]);
+  const std::string_view what = args[2];
+  if (args.size() == 3 && equals_ignoring_case(what, "absent")) {
+    return Reply::integer(record == nullptr);
+  }
+  if (args.size() == 3 && equals_ignoring_case(what, "present")) {
+    return Reply::integer(record != nullptr);
+  }
+  if (args.size() == 4 && equals_ignoring_case(what, "value")) {
+    const bool is_text = record != nullptr && record->value.is_text();
+    return Reply::integer(is_text && record->value.text() == args[3]);
+  }
+  if (args.size() != 4 || !equals_ignoring_case(what, "version")) return errors::syntax();
+  const auto version = parse_integer(args[3]);
+  if (!version) return errors::not_integer();
+  const std::uint64_t found = record != nullptr ? record->version : 0;
+  return Reply::integer(*version >= 0 && found == static_cast<std::uint64_t>(*version));
+}
+
+Reply del(WriteContext& context, Args args) {
+  std::int64_t count = 0;
+  KeysAhead ahead(context.keys, args, 1);
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    const KeyRef& key = ahead.at(i);
+    if (context.find(key) == nullptr) continue;
+    context.keys.erase(key);
+    context.tell(EventClass::kGeneric, "del", args[i]);
+    ++count;
+  }
+  return Reply::integer(count);
+}
+
+Reply rename(WriteContext& context, Args args) {
+  return move_key(context, args, false);
+}
+
+Reply renamenx(WriteContext& context, Args args) {
+  return move_key(context, args, true);
+}
+
+Reply copy(WriteContext& context, Args args) {
+  bool replace = false;
+  Keyspace* target = &context.keys;
+  for (std::size_t i = 3; i < args.size(); ++i) {
+    if (equals_ignoring_case(args[i], "replace")) {
+      replace = true;
+    } else if (equals_ignoring_case(args[i], "db") && i + 1 < args.size()) {
+      if (auto error = find_database(context, args[++i], target)) return std::move(*error);
+    } else {
+      return errors::syntax();
+    }
+  }
+  const KeyRef from(args[1]);
+  const KeyRef to(args[2]);
+  if (from.key == to.key && target == &context.keys) {
+    return Reply::error("ERR source and destination objects are the same");
+  }
+  const Record* source = context.find(from);
+  if (source == nullptr) return Reply::integer(0);
+  WriteContext there = context.with(*target);
+  if (there.find(to) != nullptr && !replace) return Reply::integer(0);
+  there.put_anew(to, context.copy_of(source->value), source->expiry_ms);
+  there.tell(EventClass::kGeneric, "copy_to", args[2]);
+  return Reply::integer(1);
+}
+
+// To another database.
+Reply move(WriteContext& context, Args args) {
+  Keyspace* target = &context.keys;
+  if (auto error = find_database(context, args[2], target)) return std::move(*error);
+  if (target == &context.keys) {
+    return Reply::error("ERR source and destination objects are the same");
+  }
+  const KeyRef key(args[1]);
+  const Record* source = context.find(key);
+  WriteContext there = context.with(*target);
+  if (source == nullptr || there.find(key) != nullptr) return Reply::integer(0);
+  const std::int64_t expiry_ms = source->expiry_ms;
+  there.put_value(key, context.keys.take(key), expiry_ms);
+  context.tell(EventClass::kGeneric, "move_from", args[1]);
+  there.tell(EventClass::kGeneric, "move_to", args[1]);
+  return Reply::integer(1);
+}
+
+Reply swapdb(WriteContext& context, Args args) {
+  std::array<std::size_t, 2> numbers{};
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    const auto number = parse_integer(args[i + 1]);
+    if (!number || *number != static_cast<std::int32_t>(*number)) {
+      return Reply::error(i == 0 ? "ERR invalid first DB index" : "ERR invalid second DB index");
+    }
+    numbers[i] = static_cast<std::size_t>(*number);  // a negative one is out of range, too
+  }
+  if (std::max(numbers[0], numbers[1]) >= kDatabases) {
+    return Reply::error("ERR DB index is out of range");
+  }
+  if (context.databases == nullptr) {
+    return Reply::error("ERR a script cannot reach another database");
+  }
+  if (numbers[0] != numbers[1]) context.databases->swap(numbers[0], numbers[1]);
+  return Reply::ok();
+}
+
+Reply flushall(WriteContext& context, Args args) {
+  if (!knows_how_to_flush(args)) return errors::syntax();
+  context.databases->clear();
+  return Reply::ok();
+}
+
+Reply flushdb(WriteContext& context, Args args) {
+  if (!knows_how_to_flush(args)) return errors::syntax();
+  context.keys.clear();
+  return Reply::ok();
+}
+
+}  // namespace synchrodb::commands

@@ -1,0 +1,282 @@
+// LPUSH RPUSH LPUSHX RPUSHX LPOP RPOP LLEN LINDEX LRANGE LSET LINSERT LREM LTRIM LPOS
+#include <algorithm>
+#include <limits>
+#include <optional>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/edit.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/lists/list_pop.h"
+#include "engine/commands/ranges.h"
+#include "engine/commands/replies.h"
+#include "engine/requests/errors.h"
+#include "engine/types/list.h"
+
+namespace synchrodb::commands {
+namespace {
+
+Reply push(WriteContext& context, Args args, bool at_head, bool only_if_there) {
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.wrong_type()) return errors::wrong_type();
+  if (only_if_there && edit.value() == nullptr) return Reply::integer(0);
+  for (const std::string_view element : args.subspan(2)) {
+    context.step();
+    Value& list = edit.write();
+    list::insert(list, at_head ? 0 : list.size(), element);
+  }
+  edit.tell(EventClass::kList, at_head ? "lpush" : "rpush");
+  return size_of(edit.value());
+}
+
+Reply pop(WriteContext& context, Args args, std::string_view name, bool at_head) {
+  if (args.size() > 3) return errors::wrong_arity(name);
+  const bool many = args.size() == 3;
+  const auto count = many ? parse_integer(args[2]) : 1;
+  if (!count || *count < 0) return errors::not_positive();
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.value() == nullptr) return many ? Reply::nil_array() : Reply::nil();
+  if (edit.wrong_type()) return errors::wrong_type();
+  std::vector<Reply> popped =
+      pop_elements(context, edit, static_cast<std::size_t>(*count), at_head);
+  return many ? Reply::array(std::move(popped)) : std::move(popped[0]);
+}
+
+std::vector<Reply> pop_one_by_one(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                                  bool at_head) {
+  std::vector<Reply> popped;
+  for (; count > 0; --count) {
+    context.step();
+    Value& list = edit.write();
+    const std::size_t index = at_head ? 0 : list.size() - 1;
+    add_element(context.turns, popped, bulk(list::at(list, index)));
+    list::erase(list, index);
+  }
+  return popped;
+}
+
+// The tail of a packed list is found from its head, so one by one would take quadratic time.
+std::vector<Reply> pop_packed(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                              bool at_head) {
+  const std::size_t size = edit.value()->size();
+  std::vector<Reply> popped;
+  list::for_each_from(*edit.value(), at_head ? 0 : size - 1, at_head,
+                      [&](std::string_view element) {
+                        context.step();
+                        add_bulk(context.turns, popped, element);
+                        return popped.size() < count;
+                      });
+  list::keep_packed(edit.write(), at_head ? count : 0, size - count);
+  return popped;
+}
+
+// What LPOS is asked for.
+struct Search {
+  std::int64_t rank = 1;
+  std::optional<std::int64_t> count;
+  std::int64_t most_compared = 0;  // 0: all
+};
+
+// Null on success, else the error to answer with.
+std::optional<Reply> parse_search(Args args, Search& search) {
+  for (std::size_t i = 0; i < args.size(); i += 2) {
+    if (i + 1 == args.size()) return errors::syntax();
+    const auto number = parse_integer(args[i + 1]);
+    const bool rank = equals_ignoring_case(args[i], "rank");
+    const bool count = equals_ignoring_case(args[i], "count");
+    if (!rank && !count && !equals_ignoring_case(args[i], "maxlen")) return errors::syntax();
+    if (rank) {
+      if (!number) return errors::not_integer();
+      if (*number == std::numeric_limits<std::int64_t>::min()) return errors::too_negative();
+      if (*number == 0) {
+        return Reply::error(
+            "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or "
+            "use negative to start from the end of the list");
+      }
+      search.rank = *number;
+    } else if (!number || *number < 0) {
+      return Reply::error(count ? "ERR COUNT can't be negative" : "ERR MAXLEN can't be negative");
+    } else if (count) {
+      search.count = *number;
+    } else {
+      search.most_compared = *number;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<Reply> pop_elements(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                                bool at_head) {
+  count = std::min(count, edit.value()->size());
+  const bool at_once = count > 1 && edit.value()->packed() != nullptr;
+  std::vector<Reply> popped = at_once ? pop_packed(context, edit, count, at_head)
+                                      : pop_one_by_one(context, edit, count, at_head);
+  if (!popped.empty()) edit.tell(EventClass::kList, at_head ? "lpop" : "rpop");
+  return popped;
+}
+
+Reply lpush(WriteContext& context, Args args) {
+  return push(context, args, true, false);
+}
+Reply rpush(WriteContext& context, Args args) {
+  return push(context, args, false, false);
+}
+Reply lpushx(WriteContext& context, Args args) {
+  return push(context, args, true, true);
+}
+Reply rpushx(WriteContext& context, Args args) {
+  return push(context, args, false, true);
+}
+Reply lpop(WriteContext& context, Args args) {
+  return pop(context, args, "lpop", true);
+}
+Reply rpop(WriteContext& context, Args args) {
+  return pop(context, args, "rpop", false);
+}
+
+Reply llen(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kList)) return errors::wrong_type();
+  return size_of(record != nullptr ? &record->value : nullptr);
+}
+
+Reply lindex(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kList)) return errors::wrong_type();
+  if (record == nullptr) return Reply::nil();
+  const auto index = parse_integer(args[2]);
+  if (!index) return errors::not_integer();
+  const auto at = index_in(*index, record->value.size());
+  return at ? bulk(list::at(record->value, *at)) : Reply::nil();
+}
+
+Reply lrange(const ReadContext& context, Args args) {
+  const auto start = parse_integer(args[2]);
+  const auto stop = parse_integer(args[3]);
+  if (!start || !stop) return errors::not_integer();
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kList)) return errors::wrong_type();
+  if (record == nullptr) return Reply::array({});
+  std::vector<Reply> found;
+  const RankRange range = range_in(*start, *stop, record->value.size());
+  if (range.empty()) return Reply::array({});
+  found.reserve(range.size());
+  list::for_each_from(record->value, range.first, true, [&](std::string_view element) {
+    context.step();
+    add_bulk(context.turns, found, element);
+    return found.size() < range.size();
+  });
+  return Reply::array(std::move(found));
+}
+
+Reply lset(WriteContext& context, Args args) {
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.value() == nullptr) return errors::no_such_key();
+  if (edit.wrong_type()) return errors::wrong_type();
+  const auto index = parse_integer(args[2]);
+  if (!index) return errors::not_integer();
+  const auto at = index_in(*index, edit.value()->size());
+  if (!at) return Reply::error("ERR index out of range");
+  list::set(edit.write(), *at, args[3]);
+  edit.tell(EventClass::kList, "lset");
+  return Reply::ok();
+}
+
+Reply linsert(WriteContext& context, Args args) {
+  const bool after = equals_ignoring_case(args[2], "after");
+  if (!after && !equals_ignoring_case(args[2], "before")) return errors::syntax();
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.value() == nullptr) return Reply::integer(0);
+  if (edit.wrong_type()) return errors::wrong_type();
+  std::size_t index = 0;
+  list::for_each_from(*edit.value(), 0, true, [&](std::string_view element) {
+    context.step();
+    if (element == args[3]) return false;
+    ++index;
+    return true;
+  });
+  if (index == edit.value()->size()) return Reply::integer(-1);
+  list::insert(edit.write(), index + after, args[4]);
+  edit.tell(EventClass::kList, "linsert");
+  return size_of(edit.value());
+}
+
+Reply lrem(WriteContext& context, Args args) {
+  const auto count = parse_integer(args[2]);
+  if (!count) return errors::not_integer();
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.value() == nullptr) return Reply::integer(0);
+  if (edit.wrong_type()) return errors::wrong_type();
+  const bool forwards = *count >= 0;
+  constexpr auto kAll = std::numeric_limits<std::int64_t>::max();
+  const auto most =
+      static_cast<std::size_t>(*count == 0 ? kAll : std::abs(std::max(*count, -kAll)));
+  std::vector<std::size_t> gone;
+  std::size_t index = forwards ? 0 : edit.value()->size() - 1;
+  list::for_each_from(*edit.value(), index, forwards, [&](std::string_view element) {
+    context.step();
+    if (element == args[3]) append_in_turns(context.turns, gone, index);
+    index += forwards ? 1 : std::size_t{0} - 1;
+    return gone.size() < most;
+  });
+  // From the end, so that the other indexes stay right.
+  if (forwards) std::reverse(gone.begin(), gone.end());
+  if (!gone.empty()) {
+    list::erase_all(edit.write(), gone, context.turns);
+    edit.tell(EventClass::kList, "lrem");
+  }
+  return Reply::integer(static_cast<std::int64_t>(gone.size()));
+}
+
+Reply ltrim(WriteContext& context, Args args) {
+  const auto start = parse_integer(args[2]);
+  const auto stop = parse_integer(args[3]);
+  if (!start || !stop) return errors::not_integer();
+  CollectionEdit edit(context, args[1], Type::kList);
+  if (edit.value() == nullptr) return Reply::ok();
+  if (edit.wrong_type()) return errors::wrong_type();
+  const std::size_t size = edit.value()->size();
+  const RankRange range = range_in(*start, *stop, size);
+  edit.tell(EventClass::kList, "ltrim");
+  if (range.empty()) {
+    edit.remove();
+    return Reply::ok();
+  }
+  // A write even if all elements stay.
+  if (Value& list = edit.write(); list.packed() != nullptr) {
+    list::keep_packed(list, range.first, range.size());
+    return Reply::ok();
+  }
+  for (std::size_t end = size; end > range.last + 1; --end) list::erase(edit.write(1), end - 1);
+  for (std::size_t i = 0; i < range.first; ++i) list::erase(edit.write(1), 0);
+  return Reply::ok();
+}
+
+Reply lpos(const ReadContext& context, Args args) {
+  Search search;
+  if (auto error = parse_search(args.subspan(3), search)) return std::move(*error);
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kList)) return errors::wrong_type();
+  std::vector<Reply> found;
+  if (record != nullptr) {
+    const bool forwards = search.rank > 0;
+    std::int64_t to_skip = std::abs(search.rank) - 1;
+    std::int64_t compared = 0;
+    std::size_t index = forwards ? 0 : record->value.size() - 1;
+    const auto wanted = static_cast<std::size_t>(search.count.value_or(1));
+    list::for_each_from(record->value, index, forwards, [&](std::string_view element) {
+      context.step();
+      if (element == args[2] && --to_skip < 0) {
+        add_element(context.turns, found, Reply::integer(static_cast<std::int64_t>(index)));
+      }
+      index += forwards ? 1 : std::size_t{0} - 1;
+      return ++compared != search.most_compared && (wanted == 0 || found.size() < wanted);
+    });
+  }
+  if (search.count) return Reply::array(std::move(found));
+  return found.empty() ? Reply::nil() : std::move(found[0]);
+}
+
+}  // namespace synchrodb::commands

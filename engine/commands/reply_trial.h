@@ -1,0 +1,91 @@
+// Replies that may repeat values, and so may be far larger than the data (reply_limit.h). They are
+// measured before they take much memory.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "engine/commands/context.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/large_replies.h"
+#include "engine/requests/reply_limit.h"
+
+namespace synchrodb {
+
+// Of memory that a reply may take before its size is known.
+inline constexpr std::size_t kMostUnmeasuredBytes = std::size_t{16} << 20;
+
+// One pass over the elements of a reply. It keeps the first ones, and only counts the rest.
+class ReplyTrial {
+ public:
+  explicit ReplyTrial(ReplyLimit limit) : limit_(limit) {}
+  // For a reply that is known to fit.
+  static ReplyTrial keeping_all() { return ReplyTrial(ReplyLimit(0), SIZE_MAX); }
+
+  // Counts an element with so many bytes of text. True: the caller adds it to the reply.
+  bool keeps(std::size_t bytes) {
+    limit_.add(bytes);
+    memory_ += bytes + sizeof(Reply);
+    return kept_all();
+  }
+  bool kept_all() const { return memory_ <= most_memory_; }
+  bool exceeded() const { return limit_.exceeded(); }
+
+ private:
+  ReplyTrial(ReplyLimit limit, std::size_t most_memory)
+      : limit_(limit), most_memory_(most_memory) {}
+
+  ReplyLimit limit_;
+  std::size_t most_memory_ = kMostUnmeasuredBytes;
+  std::size_t memory_ = 0;
+};
+
+// For a second pass, which pauses like the first, but is neither a hit nor a script's step: where
+// a script ends is part of what the log means.
+class UncountedPass final : private Turns {
+ public:
+  explicit UncountedPass(const ReadContext& counted) : others_(counted.turns), context_(counted) {
+    context_.statistics = nullptr;
+    if (others_ != nullptr) context_.turns = this;
+  }
+  UncountedPass(const UncountedPass&) = delete;
+  UncountedPass& operator=(const UncountedPass&) = delete;
+
+  const ReadContext& context() const { return context_; }
+
+ private:
+  bool time_slice_is_over() override { return true; }  // whether to pause is up to the others
+  void pause() override { others_->worked_here(take_work()); }
+
+  Turns* others_;
+  ReadContext context_;
+};
+
+// What `make(context, trial)` gives, or kReplyOverLimit. `make` changes nothing, and is called
+// twice for a large reply. `limit` may have counted something already.
+template <class Make>
+Reply reply_within(ReplyLimit limit, const ReadContext& context, Make make) {
+  ReplyTrial trial(limit);
+  Reply reply = make(context, trial);
+  if (trial.kept_all() && !trial.exceeded()) return reply;
+  discard(reply, context.turns);
+  if (trial.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
+  const UncountedPass again(context);
+  trial = ReplyTrial::keeping_all();
+  return make(again.context(), trial);
+}
+
+template <class Make>
+Reply reply_within_limit(const ReadContext& context, Make make) {
+  return reply_within(ReplyLimit(context.feature_level), context, make);
+}
+
+// Of a command that was asked for one element without a count; an error stays what it is.
+inline Reply only_element(Reply reply) {
+  if (reply.is_error()) return reply;
+  return std::move(std::move(reply).elements().front());
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,40 @@
+#include "engine/commands/scan_options.h"
+
+#include <charconv>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/requests/errors.h"
+
+namespace synchrodb {
+
+std::optional<Reply> parse_scan_options(Args args, ScanOptions& options) {
+  for (std::size_t i = 0; i < args.size(); i += 2) {
+    if (i + 1 >= args.size()) return errors::syntax();
+    const std::string_view value = args[i + 1];
+    if (equals_ignoring_case(args[i], "count")) {
+      const auto count = parse_integer(value);
+      if (!count) return errors::not_integer();
+      if (*count < 1) return errors::syntax();
+      options.count = static_cast<std::size_t>(*count);
+    } else if (equals_ignoring_case(args[i], "match")) {
+      options.pattern = value;
+    } else if (equals_ignoring_case(args[i], "type")) {
+      options.type = value;
+    } else {
+      return errors::syntax();
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> parse_cursor(std::string_view text) {
+  const bool negative = !text.empty() && text.front() == '-';
+  if (!text.empty() && (text.front() == '-' || text.front() == '+')) text.remove_prefix(1);
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return negative ? ~value + 1 : value;
+}
+
+}  // namespace synchrodb

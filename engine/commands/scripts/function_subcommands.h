@@ -1,0 +1,37 @@
+// The subcommands of FUNCTION: those that change the libraries, and those that tell of them, for
+// which the log needs no entry.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+
+#include "engine/commands/context.h"
+#include "engine/requests/reply.h"
+
+namespace synchrodb::commands::functions {
+
+// function_changes.cc
+Reply load(WriteContext& context, Args argv);
+Reply remove(WriteContext& context, Args argv);
+Reply flush(WriteContext& context, Args argv);
+Reply restore(WriteContext& context, Args argv);
+
+// function_queries.cc
+Reply list(const ReadContext& context, Args argv);
+Reply dump(const ReadContext& context, Args argv);
+Reply stats(const ReadContext& context, Args argv);
+Reply kill(const ReadContext& context, Args argv);
+Reply help(const ReadContext& context, Args argv);
+
+// function_commands.cc
+
+// What is wrong with a subcommand of so many arguments, the two names among them, whatever they
+// say.
+std::optional<Reply> mistake_in(std::string_view subcommand, std::size_t arguments);
+// Whether a subcommand changes nothing. That holds for an unknown one, which is an error.
+bool queries(std::string_view subcommand);
+// The answer where a subcommand has too many arguments, but takes different numbers of them.
+Reply wrong_use(std::string_view subcommand);
+
+}  // namespace synchrodb::commands::functions

@@ -1,0 +1,147 @@
+#include "engine/commands/scripts/script_execution.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/streams/stream_read.h"
+#include "engine/commands/table/command_table.h"
+#include "engine/keyspace/undo.h"
+#include "engine/placement/shard_state.h"
+#include "engine/requests/errors.h"
+#include "engine/scripting/catalog/script_flags.h"
+
+namespace synchrodb {
+namespace {
+
+// The clock of a script is that of the log.
+Reply time_of(std::int64_t now_ms) {
+  return Reply::array({Reply::bulk(std::to_string(now_ms / 1000)),
+                       Reply::bulk(std::to_string(now_ms % 1000 * 1000))});
+}
+
+bool reads_streams_with_block(const CommandSpec& command, Args argv) {
+  if (command.read != &commands::xread && command.write != &commands::xreadgroup) return false;
+  StreamReading reading;
+  (void)parse_reading(argv, command.write != nullptr, reading);  // the command reports mistakes
+  return reading.patience_ms.has_value();
+}
+
+// Why a script cannot use a command at all.
+std::optional<Reply> refusal(const CommandSpec* command, Args argv, std::uint32_t feature_level) {
+  // Ours tell of memory, which is not the same on every node.
+  if (command == nullptr || command->feature_level > feature_level || command->since.empty()) {
+    return Reply::error("ERR Unknown Redis command called from script");
+  }
+  if (!command->accepts(argv.size())) {
+    return Reply::error("ERR Wrong number of args calling Redis command from script");
+  }
+  // No undo.h knows what they remove.
+  const bool beyond_undo =
+      command->write == &commands::flushall || command->write == &commands::flushdb;
+  // Of those that wait, Redis lets a script use the ones that say how many keys they have.
+  const bool waits = command->has(kBlocking) && command->key_count_at == 0;
+  if (beyond_undo || waits || command->has(kSession) ||
+      command->group == CommandGroup::kScripting) {
+    return Reply::error("ERR This Redis command is not allowed from script");
+  }
+  if (reads_streams_with_block(*command, argv)) {
+    return Reply::error("ERR " + std::string(argv[0]) +
+                        " command is not allowed with BLOCK option from scripts");
+  }
+  return std::nullopt;
+}
+
+Reply read_only() {
+  return Reply::error("ERR Write commands are not allowed from read-only scripts.");
+}
+
+class WritingCommands final : public ScriptCommands {
+ public:
+  WritingCommands(WriteContext& context, std::uint8_t flags)
+      : context_(context),
+        may_write_((flags & kNoWrites) == 0),
+        may_grow_(context.may_grow || (flags & kAllowOom) != 0) {}
+
+  Reply call(Args argv, Turns& turns) override {
+    if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
+    const CommandSpec* command = find_command(argv[0]);
+    if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
+    if (context_.guard != nullptr) context_.guard->admit(*command, argv);
+    WriteContext context = context_;
+    context.turns = &turns;
+    context.databases = nullptr;  // nor does it know what happens in another one
+    context.entropy = ++context_.entropy;
+    if (command->write == nullptr) return command->read(context.reading(), argv);
+    if (!may_write_) return read_only();
+    if (command->has(kDenyOom) && !may_grow_)
+      return Reply::error(std::string(errors::kOutOfMemory));
+    may_grow_ = true;  // as in Redis: a script that has written is not stopped half way
+    return command->write(context, argv);
+  }
+
+ private:
+  WriteContext& context_;
+  bool may_write_;
+  bool may_grow_;
+};
+
+class ReadingCommands final : public ScriptCommands {
+ public:
+  explicit ReadingCommands(const ReadContext& context) : context_(context) {}
+
+  Reply call(Args argv, Turns& turns) override {
+    if (equals_ignoring_case(argv[0], "time")) {
+      // The log's time stands still while nobody writes.
+      return time_of(std::max(context_.now_ms, context_.clock_ms));
+    }
+    const CommandSpec* command = find_command(argv[0]);
+    if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (command->write != nullptr) return read_only();
+    if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
+    if (context_.guard != nullptr) context_.guard->admit(*command, argv);
+    context_.turns = &turns;
+    ++context_.entropy;
+    return command->read(context_, argv);
+  }
+
+ private:
+  ReadContext context_;
+};
+
+}  // namespace
+
+std::optional<Reply> take_arguments(Args argv, Reply no_number, ScriptCall& call) {
+  const std::optional<std::int64_t> keys = parse_integer(argv[2]);
+  if (!keys) return no_number;
+  const Args rest = argv.subspan(3);
+  if (*keys > static_cast<std::int64_t>(rest.size())) return errors::fewer_arguments();
+  if (*keys < 0) return Reply::error("ERR Number of keys can't be negative");
+  call.keys = rest.first(static_cast<std::size_t>(*keys));
+  call.arguments = rest.subspan(static_cast<std::size_t>(*keys));
+  return std::nullopt;
+}
+
+Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t flags) {
+  WritingCommands commands(context, flags);
+  Undo undo(context.keys);
+  const std::size_t published = context.published->size();
+  ScriptResult result = Interpreter::Lease(context.turns)->run(call, commands, context.turns);
+  if (!result.within_bounds) {
+    undo.apply(context.version, context.turns);
+    context.published->resize(published);
+  }
+  undo.forget(context.turns);
+  return std::move(result.reply);
+}
+
+Reply run_script(const ReadContext& context, const ScriptCall& call) {
+  ReadingCommands commands(context);
+  return Interpreter::Lease(context.turns)->run(call, commands, context.turns).reply;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,318 @@
+// ZADD ZINCRBY ZREM ZCARD ZSCORE ZMSCORE ZRANK ZREVRANK ZPOPMIN ZPOPMAX ZMPOP ZRANDMEMBER ZSCAN,
+// and those that wait: BZPOPMIN BZPOPMAX BZMPOP
+#include <cmath>
+#include <limits>
+#include <optional>
+
+#include "consensus/defects.h"
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/blocking.h"
+#include "engine/commands/edit.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/replies.h"
+#include "engine/commands/reply_trial.h"
+#include "engine/commands/scan_names.h"
+#include "engine/commands/scan_options.h"
+#include "engine/requests/errors.h"
+#include "engine/types/sorted_set.h"
+
+namespace synchrodb::commands {
+namespace {
+
+struct AddOptions {
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+  bool changed = false;    // CH: count changed scores, too
+  bool increment = false;  // INCR: answer with the new score
+};
+
+// Returns how many arguments are options.
+std::size_t parse_add_options(Args args, AddOptions& options) {
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    if (equals_ignoring_case(args[i], "nx")) {
+      options.nx = true;
+    } else if (equals_ignoring_case(args[i], "xx")) {
+      options.xx = true;
+    } else if (equals_ignoring_case(args[i], "gt")) {
+      options.gt = true;
+    } else if (equals_ignoring_case(args[i], "lt")) {
+      options.lt = true;
+    } else if (equals_ignoring_case(args[i], "ch")) {
+      options.changed = true;
+    } else if (equals_ignoring_case(args[i], "incr")) {
+      options.increment = true;
+    } else {
+      return i;
+    }
+  }
+  return args.size();
+}
+
+std::optional<Reply> clash(const AddOptions& options, std::size_t pairs) {
+  if (options.nx && options.xx) {
+    return Reply::error("ERR XX and NX options at the same time are not compatible");
+  }
+  if ((options.gt && options.lt) || (options.nx && (options.gt || options.lt))) {
+    return Reply::error("ERR GT, LT, and/or NX options at the same time are not compatible");
+  }
+  if (options.increment && pairs > 1) {
+    return Reply::error("ERR INCR option supports a single increment-element pair");
+  }
+  return std::nullopt;
+}
+
+// Scores and members in turn.
+Reply add(WriteContext& context, std::string_view key, Args pairs, const AddOptions& options) {
+  std::vector<double> scores;
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    context.step();
+    const auto score = parse_double(pairs[i]);
+    if (!score) return errors::not_float();
+    scores.push_back(*score);
+  }
+  CollectionEdit edit(context, key, Type::kSortedSet);
+  if (edit.wrong_type()) return errors::wrong_type();
+  std::int64_t added = 0;
+  std::int64_t changed = 0;
+  std::optional<double> last;
+  for (std::size_t i = 0; i < scores.size(); ++i) {
+    context.step();
+    const std::string_view member = pairs[2 * i + 1];
+    const auto old =
+        edit.value() != nullptr ? sorted_set::score(*edit.value(), member) : std::nullopt;
+    const bool is_new = !old;
+    if (is_new ? options.xx : options.nx) continue;
+    const double before = old.value_or(0);
+    const double score = options.increment ? before + scores[i] : scores[i];
+    if (std::isnan(score)) return Reply::error("ERR resulting score is not a number (NaN)");
+    const bool declined = (options.gt && score <= before) || (options.lt && score >= before);
+    const bool compares =
+        is_new ? defect(Defect::kZaddComparesNewMember)
+               : !(defect(Defect::kLargeZaddIgnoresComparison) && edit.value()->large() != nullptr);
+    if (compares && declined) continue;
+    last = score;
+    if (!is_new && before == score) continue;
+    ++(is_new ? added : changed);
+    sorted_set::set(edit.write(), member, score);
+  }
+  if (added + changed > 0) {
+    edit.tell(EventClass::kSortedSet, options.increment ? "zincr" : "zadd");
+  }
+  if (options.increment) return last ? Reply::real(*last) : Reply::nil();
+  return Reply::integer(options.changed ? added + changed : added);
+}
+
+Reply rank(const ReadContext& context, Args args, bool reverse) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  const auto score = record != nullptr ? sorted_set::score(record->value, args[2]) : std::nullopt;
+  if (!score) return Reply::nil();
+  const std::size_t before = sorted_set::rank_of(record->value, {*score, false, args[2]});
+  const std::size_t found = reverse ? record->value.size() - 1 - before : before;
+  return Reply::integer(static_cast<std::int64_t>(found));
+}
+
+enum class Layout : std::uint8_t { kFlat, kNested };
+
+// Members and scores, the outermost first: in turn, or an array for each pair.
+std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t count, bool least,
+                       Layout layout = Layout::kFlat) {
+  const bool nested = layout == Layout::kNested;
+  std::vector<Reply> popped;
+  const std::size_t size = edit.value()->size();
+  const std::size_t most = std::min(size, count);
+  popped.reserve(nested ? most : 2 * most);
+  const auto add = [&](std::string_view member, double score) {
+    context.step();
+    if (nested) {
+      add_element(context.turns, popped,
+                  Reply::array(replies_of(bulk(member), Reply::real(score))));
+    } else {
+      add_bulk(context.turns, popped, member);
+      add_element(context.turns, popped, Reply::real(score));
+    }
+  };
+  sorted_set::for_range(*edit.value(), least ? 0 : size - 1, most, least, add);
+  for (std::size_t i = 0; i < most; ++i) {
+    context.step();
+    const Reply& member = nested ? popped[i].elements()[0] : popped[2 * i];
+    sorted_set::remove(edit.write(), member.text());
+  }
+  if (!popped.empty()) edit.tell(EventClass::kSortedSet, least ? "zpopmin" : "zpopmax");
+  return popped;
+}
+
+Reply pop_end(WriteContext& context, Args args, bool least) {
+  if (args.size() > 3) return errors::syntax();
+  const auto count = args.size() == 3 ? parse_integer(args[2]) : 1;
+  if (!count || *count < 0) return errors::not_positive();
+  CollectionEdit edit(context, args[1], Type::kSortedSet);
+  if (edit.wrong_type()) return errors::wrong_type();
+  if (edit.value() == nullptr) return Reply::array({});
+  std::vector<Reply> popped = pop(context, edit, static_cast<std::size_t>(*count), least);
+  return args.size() == 3 ? Reply::pairs(std::move(popped)) : Reply::array(std::move(popped));
+}
+
+// Out of the first sorted set that there is. `args` begins with the number of keys.
+Reply pop_many_members(WriteContext& context, Args args, std::optional<std::string_view> timeout) {
+  ManyPops pops;
+  if (auto error = parse_pops(args, "min", "max", pops)) return std::move(*error);
+  if (timeout) {
+    if (auto error = check_timeout(*timeout)) return std::move(*error);
+  }
+  return take_from_first(context, pops.keys, Type::kSortedSet, [&](CollectionEdit& edit) {
+    // Nested for RESP2, too.
+    return replies_of(
+        Reply::array(pop(context, edit, pops.count, pops.first_end, Layout::kNested)));
+  });
+}
+
+Reply pop_member_or_wait(WriteContext& context, Args args, bool least) {
+  if (auto error = check_timeout(args.back())) return std::move(*error);
+  return take_from_first(context, args.subspan(1, args.size() - 2), Type::kSortedSet,
+                         [&](CollectionEdit& edit) { return pop(context, edit, 1, least); });
+}
+
+// ZINCRBY is ZADD with INCR, and understands its other options, too.
+Reply parse_and_add(WriteContext& context, Args args, AddOptions options) {
+  const std::size_t taken = parse_add_options(args.subspan(2), options);
+  const Args pairs = args.subspan(2 + taken);
+  if (pairs.empty() || pairs.size() % 2 != 0) return errors::syntax();
+  if (auto error = clash(options, pairs.size() / 2)) return std::move(*error);
+  return add(context, args[1], pairs, options);
+}
+
+}  // namespace
+
+Reply zadd(WriteContext& context, Args args) {
+  return parse_and_add(context, args, {});
+}
+
+Reply zincrby(WriteContext& context, Args args) {
+  AddOptions options;
+  options.increment = true;
+  return parse_and_add(context, args, options);
+}
+
+Reply zrem(WriteContext& context, Args args) {
+  CollectionEdit edit(context, args[1], Type::kSortedSet);
+  if (edit.wrong_type()) return errors::wrong_type();
+  std::int64_t gone = 0;
+  for (const std::string_view member : args.subspan(2)) {
+    context.step();
+    if (edit.value() == nullptr || !sorted_set::score(*edit.value(), member)) continue;
+    gone += sorted_set::remove(edit.write(), member);
+  }
+  if (gone > 0) edit.tell(EventClass::kSortedSet, "zrem");
+  return Reply::integer(gone);
+}
+
+Reply zcard(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  return size_of(record != nullptr ? &record->value : nullptr);
+}
+
+Reply zscore(const ReadContext& context, Args args) {
+  const Reply scores = zmscore(context, args);
+  return scores.is_error() ? scores : scores.elements()[0];
+}
+
+Reply zmscore(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  std::vector<Reply> scores;
+  for (const std::string_view member : args.subspan(2)) {
+    context.step();
+    const auto score = record != nullptr ? sorted_set::score(record->value, member) : std::nullopt;
+    add_element(context.turns, scores, score ? Reply::real(*score) : Reply::nil());
+  }
+  return Reply::array(std::move(scores));
+}
+
+Reply zrank(const ReadContext& context, Args args) {
+  return rank(context, args, false);
+}
+Reply zrevrank(const ReadContext& context, Args args) {
+  return rank(context, args, true);
+}
+Reply zpopmin(WriteContext& context, Args args) {
+  return pop_end(context, args, true);
+}
+Reply zpopmax(WriteContext& context, Args args) {
+  return pop_end(context, args, false);
+}
+
+Reply zmpop(WriteContext& context, Args args) {
+  return pop_many_members(context, args.subspan(1), std::nullopt);
+}
+
+Reply bzmpop(WriteContext& context, Args args) {
+  return pop_many_members(context, args.subspan(2), args[1]);
+}
+
+Reply bzpopmin(WriteContext& context, Args args) {
+  return pop_member_or_wait(context, args, true);
+}
+Reply bzpopmax(WriteContext& context, Args args) {
+  return pop_member_or_wait(context, args, false);
+}
+
+Reply zrandmember(const ReadContext& context, Args args) {
+  const auto count = args.size() > 2 ? parse_integer(args[2]) : 1;
+  if (!count) return errors::not_integer();
+  if (*count == std::numeric_limits<std::int64_t>::min()) return errors::too_negative();
+  const bool with_scores = args.size() == 4 && equals_ignoring_case(args[3], "withscores");
+  if (args.size() > 4 || (args.size() == 4 && !with_scores)) return errors::syntax();
+  if (with_scores && std::abs(*count) > std::numeric_limits<std::int64_t>::max() / 2) {
+    return errors::out_of_range();
+  }
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
+  if (*count < -Draws::kMostRepeated) return errors::out_of_range();
+  const std::vector<std::size_t> ranks =
+      Draws(context.entropy).ranks(*count, record->value.size(), [&] { context.step(); });
+  Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
+    std::vector<Reply> found;
+    sorted_set::for_ranks(record->value, ranks, [&](std::string_view member, double score) {
+      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      if (!trial.keeps(member.size())) return;
+      add_element(pass.turns, found, bulk(member));
+      if (with_scores) add_element(pass.turns, found, Reply::real(score));
+    });
+    return with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+  });
+  return args.size() == 2 ? only_element(std::move(drawn)) : std::move(drawn);
+}
+
+Reply zscan(const ReadContext& context, Args args) {
+  const auto cursor = parse_cursor(args[2].empty() ? "0" : args[2]);
+  if (!cursor) return Reply::error("ERR invalid cursor");
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  if (record == nullptr) return scan_reply(0, {});
+  ScanOptions options;
+  if (auto error = parse_scan_options(args.subspan(3), options)) return std::move(*error);
+  if (options.type) return errors::syntax();
+  std::vector<Reply> found;
+  const auto visit = [&](std::string_view member, double score) {
+    context.step();
+    if (!options.matches(member)) return;
+    add_bulk(context.turns, found, member);
+    add_element(context.turns, found, Reply::bulk(format_double(score)));
+  };
+  std::uint64_t rest = 0;
+  if (record->value.packed() != nullptr) {
+    sorted_set::for_range(record->value, 0, record->value.size(), true, visit);
+  } else {
+    rest = scan_names(record->value.as<LargeSortedSet>().scores(), *cursor, options.count,
+                      [&](const auto& member) { visit(member.first.name, member.second); });
+  }
+  return scan_reply(rest, std::move(found));
+}
+
+}  // namespace synchrodb::commands

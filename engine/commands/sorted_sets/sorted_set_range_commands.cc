@@ -1,0 +1,186 @@
+// ZRANGE ZREVRANGE ZRANGEBYSCORE ZREVRANGEBYSCORE ZRANGEBYLEX ZREVRANGEBYLEX ZRANGESTORE
+// ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREMRANGEBYLEX ZCOUNT ZLEXCOUNT
+#include <utility>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "engine/commands/edit.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/replies.h"
+#include "engine/commands/sorted_sets/sorted_set_ranges.h"
+#include "engine/requests/errors.h"
+
+namespace synchrodb::commands {
+namespace {
+
+struct RangeQuery {
+  RangeKind kind = RangeKind::kRank;
+  bool reverse = false;
+  bool with_scores = false;
+  std::int64_t skip = 0;
+  std::int64_t most = -1;  // negative: all
+  SortedRange range = {};
+};
+
+// What a command's name says already, and which options it has.
+struct RangeSyntax {
+  RangeKind kind;
+  bool reverse;
+  bool chooses;  // ZRANGE's own options: BYSCORE, BYLEX, REV
+  bool scores;   // WITHSCORES
+};
+
+// Null on success, else the error to answer with. `args` begins with the range.
+std::optional<Reply> parse_query(Args args, const RangeSyntax& syntax, RangeQuery& query) {
+  query.kind = syntax.kind;
+  query.reverse = syntax.reverse;
+  for (std::size_t i = 2; i < args.size(); ++i) {
+    const bool free = syntax.chooses && query.kind == RangeKind::kRank;
+    if (syntax.scores && equals_ignoring_case(args[i], "withscores")) {
+      query.with_scores = true;
+    } else if (equals_ignoring_case(args[i], "limit") && i + 2 < args.size()) {
+      const auto skip = parse_integer(args[i + 1]);
+      const auto most = parse_integer(args[i + 2]);
+      if (!skip || !most) return errors::not_integer();
+      query.skip = *skip;
+      query.most = *most;
+      i += 2;
+    } else if (free && equals_ignoring_case(args[i], "byscore")) {
+      query.kind = RangeKind::kScore;
+    } else if (free && equals_ignoring_case(args[i], "bylex")) {
+      query.kind = RangeKind::kMember;
+    } else if (syntax.chooses && !query.reverse && equals_ignoring_case(args[i], "rev")) {
+      query.reverse = true;
+    } else {
+      return errors::syntax();
+    }
+  }
+  if (query.kind == RangeKind::kRank) query.skip = 0;
+  if (query.kind == RangeKind::kRank && query.most != -1) {
+    return Reply::error(
+        "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
+  }
+  if (query.with_scores && query.kind == RangeKind::kMember) {
+    return Reply::error("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
+  }
+  const bool swapped = query.reverse && query.kind != RangeKind::kRank;
+  return parse_range(query.kind, args[swapped ? 1 : 0], args[swapped ? 0 : 1], query.range);
+}
+
+// Calls visit(member, score) for what the query asks for.
+template <class Visit>
+void run(const RangeQuery& query, const Value* set, Visit&& visit) {
+  const RankRange range = query.range.in(set, query.reverse);
+  if (range.empty() || query.skip < 0 || static_cast<std::uint64_t>(query.skip) >= range.size()) {
+    return;
+  }
+  const auto skip = static_cast<std::size_t>(query.skip);
+  std::size_t count = range.size() - skip;
+  if (query.most >= 0) count = std::min(count, static_cast<std::size_t>(query.most));
+  const std::size_t first = query.reverse ? range.last - skip : range.first + skip;
+  sorted_set::for_range(*set, first, count, !query.reverse, visit);
+}
+
+Reply answer_range(const ReadContext& context, Args args, const RangeSyntax& syntax) {
+  RangeQuery query;
+  if (auto error = parse_query(args.subspan(2), syntax, query)) return std::move(*error);
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  std::vector<Reply> found;
+  constexpr std::size_t kUsualRange = 16;
+  if (record != nullptr) found.reserve(kUsualRange);
+  run(query, record != nullptr ? &record->value : nullptr,
+      [&](std::string_view member, double score) {
+        context.step();
+        add_bulk(context.turns, found, member);
+        if (query.with_scores) add_element(context.turns, found, Reply::real(score));
+      });
+  return query.with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
+}
+
+Reply count_range(const ReadContext& context, Args args, RangeKind kind) {
+  SortedRange range;
+  if (auto error = parse_range(kind, args[2], args[3], range)) return std::move(*error);
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
+  const RankRange found = range.in(record != nullptr ? &record->value : nullptr, false);
+  return Reply::integer(static_cast<std::int64_t>(found.size()));
+}
+
+Reply remove_range(WriteContext& context, Args args, RangeKind kind, std::string_view event) {
+  SortedRange range;
+  if (auto error = parse_range(kind, args[2], args[3], range)) return std::move(*error);
+  CollectionEdit edit(context, args[1], Type::kSortedSet);
+  if (edit.wrong_type()) return errors::wrong_type();
+  const RankRange found = range.in(edit.value(), false);
+  if (found.empty()) return Reply::integer(0);
+  constexpr std::size_t kAtOnce = 1000;
+  std::vector<std::string> gone;
+  for (std::size_t left = found.size(); left > 0; left -= gone.size()) {
+    gone.clear();
+    sorted_set::for_range(*edit.value(), found.first, std::min(left, kAtOnce), true,
+                          [&](std::string_view member, double) { gone.emplace_back(member); });
+    for (const std::string& member : gone) {
+      context.step();
+      sorted_set::remove(edit.write(), member);
+    }
+  }
+  edit.tell(EventClass::kSortedSet, event);
+  return Reply::integer(static_cast<std::int64_t>(found.size()));
+}
+
+}  // namespace
+
+Reply zrange(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kRank, false, true, true});
+}
+Reply zrevrange(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kRank, true, false, true});
+}
+Reply zrangebyscore(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kScore, false, false, true});
+}
+Reply zrevrangebyscore(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kScore, true, false, true});
+}
+Reply zrangebylex(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kMember, false, false, false});
+}
+Reply zrevrangebylex(const ReadContext& context, Args args) {
+  return answer_range(context, args, {RangeKind::kMember, true, false, false});
+}
+
+Reply zrangestore(WriteContext& context, Args args) {
+  RangeQuery query;
+  if (auto error = parse_query(args.subspan(3), {RangeKind::kRank, false, true, false}, query)) {
+    return std::move(*error);
+  }
+  const Record* source = context.find(KeyRef(args[2]));
+  if (!suits(source, Type::kSortedSet)) return errors::wrong_type();
+  Value result = Value::empty(Type::kSortedSet);
+  run(query, source != nullptr ? &source->value : nullptr,
+      [&](std::string_view member, double score) {
+        count_write(context);
+        sorted_set::set(result, member, score);
+      });
+  return store_collection(context, args[1], std::move(result), EventClass::kSortedSet,
+                          "zrangestore");
+}
+
+Reply zcount(const ReadContext& context, Args args) {
+  return count_range(context, args, RangeKind::kScore);
+}
+Reply zlexcount(const ReadContext& context, Args args) {
+  return count_range(context, args, RangeKind::kMember);
+}
+Reply zremrangebyrank(WriteContext& context, Args args) {
+  return remove_range(context, args, RangeKind::kRank, "zremrangebyrank");
+}
+Reply zremrangebyscore(WriteContext& context, Args args) {
+  return remove_range(context, args, RangeKind::kScore, "zremrangebyscore");
+}
+Reply zremrangebylex(WriteContext& context, Args args) {
+  return remove_range(context, args, RangeKind::kMember, "zremrangebylex");
+}
+
+}  // namespace synchrodb::commands

@@ -1,0 +1,56 @@
+// Parts of streams as replies.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "engine/requests/reply.h"
+#include "engine/types/stream.h"
+
+namespace synchrodb {
+
+inline Reply id_reply(const StreamId& id) {
+  return Reply::bulk(to_string(id));
+}
+
+// [id, [field, value, ...]]
+inline Reply entry_reply(const StreamId& id, std::string_view fields) {
+  std::vector<Reply> strings;
+  for (ByteReader in(fields); !in.at_end();)
+    strings.push_back(Reply::bulk(std::string(in.string())));
+  return Reply::array(replies_of(id_reply(id), Reply::array(std::move(strings))));
+}
+// Of one that may be gone.
+inline Reply entry_reply(const Stream& stream, const StreamId& id) {
+  const auto* entry = stream.entries().find(id);
+  if (entry == nullptr) return Reply::array({id_reply(id), Reply::nil_array()});
+  return entry_reply(id, entry->second);
+}
+
+// Calls visit(id, fields) for the entries within [first, last], backwards from `last` if asked,
+// `most` of them (0: all).
+template <class Visit>
+void for_entries(const Stream& stream, const StreamId& first, const StreamId& last, bool forwards,
+                 std::size_t most, Visit&& visit) {
+  const Stream::Entries& entries = stream.entries();
+  std::size_t visited = 0;
+  if (forwards) {
+    for (auto at = entries.lower_bound(first); at != entries.end() && at->first <= last; ++at) {
+      visit(at->first, std::string_view(at->second));
+      if (++visited == most) return;
+    }
+    return;
+  }
+  const std::optional<StreamId> behind = last.next();
+  auto at = behind ? entries.lower_bound(*behind) : entries.end();
+  while (at != entries.begin()) {
+    --at;
+    if (at->first < first) return;
+    visit(at->first, std::string_view(at->second));
+    if (++visited == most) return;
+  }
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,68 @@
+// DELEX DIGEST
+#include "consensus/hash.h"
+#include "engine/base/ascii.h"
+#include "engine/commands/handlers.h"
+#include "engine/requests/errors.h"
+
+namespace synchrodb::commands {
+namespace {
+
+constexpr std::size_t kDigestDigits = 16;
+
+// XXH3 in 64 bits, as Redis' DIGEST: lower-case, with leading zeros.
+std::string digest_of(std::string_view value) {
+  static constexpr char kDigits[] = "0123456789abcdef";
+  std::string text(kDigestDigits, '0');
+  std::uint64_t left = stable_hash(value);
+  for (std::size_t i = text.size(); left != 0; left >>= 4) text[--i] = kDigits[left & 15];
+  return text;
+}
+
+struct Comparison {
+  bool by_digest;
+  bool wants_equal;
+  std::string_view operand;
+
+  bool holds(std::string_view value) const {
+    const bool equal =
+        by_digest ? equals_ignoring_case(digest_of(value), operand) : value == operand;
+    return equal == wants_equal;
+  }
+};
+
+std::optional<Comparison> parse_comparison(std::string_view option, std::string_view operand) {
+  if (equals_ignoring_case(option, "ifeq")) return Comparison{false, true, operand};
+  if (equals_ignoring_case(option, "ifne")) return Comparison{false, false, operand};
+  if (equals_ignoring_case(option, "ifdeq")) return Comparison{true, true, operand};
+  if (equals_ignoring_case(option, "ifdne")) return Comparison{true, false, operand};
+  return std::nullopt;
+}
+
+}  // namespace
+
+Reply delex(WriteContext& context, Args args) {
+  if (args.size() == 2) return del(context, args);
+  if (args.size() != 4) return errors::wrong_arity("delex");
+  const auto comparison = parse_comparison(args[2], args[3]);
+  if (!comparison) {
+    return Reply::error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  }
+  if (comparison->by_digest && comparison->operand.size() != kDigestDigits) {
+    return Reply::error("ERR must be exactly 16 hexadecimal characters");
+  }
+  const KeyRef key(args[1]);
+  const Record* record = context.find(key);
+  if (!suits(record, Type::kString)) return errors::wrong_type();
+  if (record == nullptr || !comparison->holds(record->value.text())) return Reply::integer(0);
+  context.keys.erase(key);
+  context.tell(EventClass::kGeneric, "del", args[1]);
+  return Reply::integer(1);
+}
+
+Reply digest(const ReadContext& context, Args args) {
+  const Record* record = context.find(args[1]);
+  if (!suits(record, Type::kString)) return errors::wrong_type();
+  return record != nullptr ? Reply::bulk(digest_of(record->value.text())) : Reply::nil();
+}
+
+}  // namespace synchrodb::commands

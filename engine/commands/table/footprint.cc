@@ -1,0 +1,62 @@
+#include "engine/commands/table/footprint.h"
+
+#include "engine/base/ascii.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/table/command_table.h"
+
+namespace synchrodb {
+namespace {
+
+bool sorts_by_pattern(const CommandSpec& command, Args args) {
+  if (command.read != &commands::sort_ro) return false;
+  for (std::size_t at = 3; at < args.size(); ++at) {
+    const std::string_view option = args[at - 1];
+    const bool looks_up = equals_ignoring_case(option, "by") || equals_ignoring_case(option, "get");
+    if (looks_up && args[at].find('*') != std::string_view::npos) return true;
+  }
+  return false;
+}
+
+void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprint) {
+  const bool writes = command.write != nullptr;
+  std::vector<std::string_view>& keys = writes ? footprint.written : footprint.read;
+  if (command.group == CommandGroup::kPubSub) return;
+  if (command.group == CommandGroup::kScripting) {
+    footprint.scripts = true;
+    footprint.writes_more |= writes;
+  } else if (command.key_step == 0 && command.key_count_at == 0) {
+    footprint.needs_more |= !command.has(kStateless);
+    footprint.writes_more |= writes;
+  } else if (command.has(kMayStore) || command.key_count_at == kKeysAfterStreams) {
+    // Only the command's own parser can tell a keyword from an argument that looks like one.
+    keys.insert(keys.end(), args.begin() + 1, args.end());
+  } else {
+    if (keys.empty() && command.last_key < 0) keys.reserve(args.size());
+    for (const std::size_t position : key_positions(command, args)) keys.push_back(args[position]);
+  }
+  footprint.needs_more |= sorts_by_pattern(command, args);
+}
+
+}  // namespace
+
+Footprint footprint_of(const CommandSpec& command, Args args) {
+  Footprint footprint;
+  add_to_footprint(command, args, footprint);
+  return footprint;
+}
+
+Footprint footprint_of(const RequestViews& request) {
+  Footprint footprint;
+  for (const auto& [key, version] : request.watched) footprint.read.push_back(key);
+  Args rest(request.arguments);
+  for (const std::size_t count : request.counts) {
+    const CommandSpec* command = find_command(rest[0]);
+    if (command != nullptr && command->accepts(count)) {
+      add_to_footprint(*command, rest.first(count), footprint);
+    }
+    rest = rest.subspan(count);
+  }
+  return footprint;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,86 @@
+#include "engine/commands/table/reach.h"
+
+#include "engine/base/ascii.h"
+#include "engine/commands/scripts/function_subcommands.h"
+#include "engine/commands/table/footprint.h"
+
+namespace synchrodb {
+namespace {
+
+Reach::Scope scope_of(const CommandSpec& command, Args args) {
+  using Scope = Reach::Scope;
+  if (command.name == "script") return Scope::kScriptCaches;
+  if (command.name == "function") {
+    return commands::functions::queries(args[1]) ? Scope::kKeys : Scope::kEverywhere;
+  }
+  if (command.has(kMayStore) || command.name == "sort_ro") {
+    return footprint_of(command, args).needs_more ? Scope::kUnknown : Scope::kKeys;
+  }
+  if (command.name == "synchrodb.scan") return Scope::kSurvey;
+  const bool keyless = command.key_step == 0 && command.key_count_at == 0;
+  if (!keyless || command.has(kStateless) || command.has(kSession)) return Scope::kKeys;
+  if (command.since.empty()) return Scope::kUnknown;
+  return command.has(kWrite) ? Scope::kEverywhere : Scope::kSurvey;
+}
+
+void add_to_reach(const CommandSpec& command, Args args, Reach& reach) {
+  if (command.group == CommandGroup::kPubSub) {
+    reach.publishes = true;
+    return;  // every node hears every group
+  }
+  if (const Reach::Scope scope = scope_of(command, args); scope != Reach::Scope::kKeys) {
+    reach.scope = scope;
+  }
+  reach.runs_script |= command.group == CommandGroup::kScripting;
+  for (const std::size_t position : key_positions(command, args)) {
+    reach.keys.push_back(args[position]);
+  }
+  if (!command.has(kMayStore)) return;
+  // Only the command's own parser can tell which of these words is the option.
+  for (std::size_t at = first_option_position(args) + 1; at < args.size(); ++at) {
+    const std::string_view word = args[at - 1];
+    if (equals_ignoring_case(word, "store") || equals_ignoring_case(word, "storedist")) {
+      reach.keys.push_back(args[at]);
+    }
+  }
+}
+
+}  // namespace
+
+Reach reach_of(const CommandSpec& command, Args args) {
+  Reach reach;
+  add_to_reach(command, args, reach);
+  return reach;
+}
+
+Reach reach_of(const RequestViews& request, bool transaction) {
+  Reach reach;
+  for (const auto& [key, version] : request.watched) reach.keys.push_back(key);
+  Args rest(request.arguments);
+  for (const std::size_t count : request.counts) {
+    const CommandSpec* command = count > 0 ? find_command(rest[0]) : nullptr;
+    if (command != nullptr && command->accepts(count)) {
+      add_to_reach(*command, rest.first(count), reach);
+    }
+    rest = rest.subspan(count);
+  }
+  const bool alone = !transaction && request.counts.size() == 1 && request.watched.empty();
+  if (!alone && reach.scope != Reach::Scope::kKeys) reach.scope = Reach::Scope::kUnknown;
+  return reach;
+}
+
+Reach reach_of(const std::vector<std::string>& argv) {
+  return reach_of(RequestViews{{argv.begin(), argv.end()}, {argv.size()}, {}}, false);
+}
+
+Reach reach_of(const Request& request) {
+  RequestViews views;
+  for (const std::vector<std::string>& argv : request.commands) {
+    views.counts.push_back(argv.size());
+    views.arguments.insert(views.arguments.end(), argv.begin(), argv.end());
+  }
+  for (const WatchedKey& watched : request.watched) views.watch(watched.key, watched.version);
+  return reach_of(views, request.transaction);
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,243 @@
+// How a connection makes requests of the commands of a pipeline, and sorts their replies.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "consensus/assert.h"
+#include "engine/base/ascii.h"
+#include "engine/connection/connection.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/large_replies.h"
+
+namespace synchrodb {
+namespace {
+
+// A log entry of a pipeline grows no further than this: others wait behind it.
+constexpr std::size_t kMostBatchedCommands = 1024;
+constexpr std::size_t kMostBatchedBytes = std::size_t{1} << 20;
+// The replies of one batch are made in one turn of the loop: reads are asked for in batches whose
+// replies take about this.
+constexpr std::size_t kGoodReplyBytes = std::size_t{1} << 20;
+// Room that is claimed before the commands have come.
+constexpr std::size_t kMostExpected = 64;
+// A connection keeps the room for so many commands and replies between its requests.
+constexpr std::size_t kKeptRoom = 16;
+
+std::size_t size_of(const std::vector<std::string>& argv) {
+  std::size_t bytes = 0;
+  for (const std::string& argument : argv) bytes += argument.size();
+  return bytes;
+}
+
+// Nothing if it has no keys, those of several slots, or may touch others.
+std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) {
+  const Reach reach = reach_of(argv);
+  if (reach.scope != Reach::Scope::kKeys || reach.runs_script || reach.keys.empty()) {
+    return std::nullopt;
+  }
+  const std::uint16_t slot = hash_slot(reach.keys.front());
+  const auto elsewhere = [slot](std::string_view key) { return hash_slot(key) != slot; };
+  if (std::any_of(reach.keys.begin() + 1, reach.keys.end(), elsewhere)) return std::nullopt;
+  return slot;
+}
+
+// Where the command puts keys; empty: into the connection's database. Commands that differ in this
+// never share an entry. It would give keys of one name in two databases the same version, and WATCH
+// could not tell them apart after a SWAPDB.
+std::string_view destination_of(const std::vector<std::string>& argv) {
+  if (equals_ignoring_case(argv[0], "swapdb")) return "nowhere";
+  if (equals_ignoring_case(argv[0], "move")) return argv.back();
+  if (!equals_ignoring_case(argv[0], "copy")) return {};
+  std::string_view database;
+  for (std::size_t i = 3; i + 1 < argv.size(); ++i) {
+    if (equals_ignoring_case(argv[i], "db")) database = argv[++i];
+  }
+  return database;
+}
+
+// Nobody has answered in time. The rest of a batch that is run command by command then fails too,
+// as the whole batch would have: otherwise each of a thousand would wait for a timeout of its own.
+bool is_unserved(const Outcome& outcome) {
+  return outcome.kind != Outcome::Kind::kOk && !outcome.reply.is_error();
+}
+
+}  // namespace
+
+void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, bool writes) {
+  const std::size_t bytes = size_of(argv);
+  const bool per_slot = order_ == PipelineOrder::kPerSlot && gateway_.sharded();
+  const std::optional<std::uint16_t> slot = per_slot ? only_slot_of(argv) : std::nullopt;
+  const GroupId group = slot ? gateway_.routes().map.owner(*slot) : gateway_.group_for(argv);
+  const bool spreads = slot && in_slots_.size() == places_.size();
+  const bool alike =
+      pending_.commands.empty() || destination_of(argv) == destination_of(pending_.commands.back());
+  const bool fits =
+      ((group && group == pending_group_) || spreads) && pending_.database == database && alike;
+  if (pending_.commands.size() >= kMostBatchedCommands ||
+      (!writes && pending_reads_ >= most_reads_) ||
+      (!pending_.commands.empty() && (pending_bytes_ + bytes > kMostBatchedBytes || !fits))) {
+    execute_batch();
+    if (lost_) return;
+  }
+  pending_.database = database;
+  pending_group_ = places_.empty() || group == pending_group_ ? group : GroupId{};
+  if (slot) in_slots_.push_back({*slot, writes});
+  pending_bytes_ += bytes;
+  pending_writes_ = pending_writes_ || writes;
+  if (!writes) ++pending_reads_;
+  if (places_.empty()) pending_.commands.reserve(expected_);
+  if (replies_.empty()) replies_.reserve(expected_);
+  places_.push_back(replies_.size());
+  replies_.emplace_back();
+  pending_.commands.push_back(std::move(argv));
+}
+
+void Connection::finish() {
+  execute_batch();
+}
+
+void Connection::execute_batch() {
+  if (pending_.commands.empty() || lost_) return;
+  Request request = std::exchange(pending_, Request{});
+  pending_bytes_ = 0;
+  const bool writes = std::exchange(pending_writes_, false);
+  const std::size_t reads = std::exchange(pending_reads_, 0);
+  const std::size_t bytes_before = reply_bytes_;
+  if (!pending_group_ && !in_slots_.empty()) {
+    execute_in_groups(std::move(request));
+  } else {
+    const Instant begin = clock_.now();
+    Reply reply =
+        writes
+            ? write(request, places_.front())
+            : reply_to_read(gateway_.read(request, pending_group_, begin, consistency_, led_here_));
+    conclude(request, writes, std::move(reply), places_, begin);
+    if (request.commands.capacity() <= kKeptRoom) {
+      request.commands.clear();
+      pending_.commands = std::move(request.commands);
+    }
+  }
+  note_reads(reads, reply_bytes_ - bytes_before);
+  places_.clear();
+  in_slots_.clear();
+}
+
+// It is split by one state of the routes, so no slot is in two of the requests.
+void Connection::execute_in_groups(Request batch) {
+  SYNCHRODB_ASSERT(in_slots_.size() == places_.size(), "what is spread stays within slots");
+  std::map<GroupId, std::size_t> call_of;
+  std::vector<Gateway::Call> calls;
+  std::vector<std::vector<std::size_t>> places;
+  for (std::size_t i = 0; i < places_.size(); ++i) {
+    const GroupId group = gateway_.routes().map.owner(in_slots_[i].slot);
+    const auto [known, added] = call_of.try_emplace(group, calls.size());
+    if (added) {
+      calls.emplace_back().request.database = batch.database;
+      places.emplace_back();
+    }
+    Gateway::Call& call = calls[known->second];
+    call.request.commands.push_back(std::move(batch.commands[i]));
+    call.writes |= in_slots_[i].writes;
+    places[known->second].push_back(places_[i]);
+  }
+  const Instant begin = clock_.now();
+  calls = gateway_.call_concurrently(std::move(calls), consistency_);
+  for (std::size_t i = 0; i < calls.size() && !lost_; ++i) {
+    auto& [request, writes, outcome] = calls[i];
+    Reply reply =
+        writes ? settled(std::move(outcome), places[i].front()) : reply_to_read(std::move(outcome));
+    conclude(request, writes, std::move(reply), places[i], begin);
+  }
+  // The replies before the lost one may have gaps.
+  if (lost_) replies_.resize(places_.front());
+}
+
+void Connection::conclude(Request& batch, bool writes, Reply&& reply, Places places,
+                          Instant begin) {
+  // Of a batch, no error is a command's own.
+  const bool refused = batch.commands.size() > 1 && reply.is_error();
+  const bool apart = refused && reply.text() == errors::kAskApart;
+  if (!writes && (apart || (refused && reply.text() == errors::kReplyTooLarge))) {
+    // Reads that are too much together may be asked for apart.
+    std::vector<Reply> each;
+    std::optional<Outcome> outage;
+    for (std::vector<std::string>& argv : batch.commands) {
+      const std::string one = encode(one_command(argv, batch.database));
+      Outcome outcome = outage ? *outage : gateway_.read(one, consistency_, led_here_);
+      if (is_unserved(outcome)) outage = outcome;
+      each.push_back(reply_to_read(std::move(outcome)));
+    }
+    reply = Reply::array(std::move(each));
+  }
+  if (refused && reply.is_error() && (apart || errors::refused_before_the_log(reply.text()))) {
+    execute_singly(batch, places);
+  } else if (!lost_) {
+    answer_batch(batch, std::move(reply), places, clock_.now() - begin);
+  }
+}
+
+void Connection::note_reads(std::size_t reads, std::size_t bytes) {
+  if (reads == 0) return;  // the replies of writes say nothing of reads
+  if (bytes > kGoodReplyBytes) {
+    most_reads_ = std::max<std::size_t>(reads * kGoodReplyBytes / bytes, 1);
+  } else if (reads >= most_reads_) {
+    most_reads_ = std::min(2 * most_reads_, kMostBatchedCommands);
+  }
+}
+
+// For want of memory, or of an upgrade, a batch is refused as a whole, but those of its commands
+// that need none are welcome, and may even make room for the others.
+void Connection::execute_singly(Request& batch, Places places) {
+  std::optional<Outcome> outage;
+  for (std::size_t i = 0; i < batch.commands.size() && !lost_; ++i) {
+    Request one = one_command(std::move(batch.commands[i]), batch.database);
+    const Instant begin = clock_.now();
+    Outcome outcome = outage ? *outage : gateway_.write(one);
+    if (is_unserved(outcome)) outage = outcome;
+    Reply reply = settled(std::move(outcome), places[i]);
+    if (lost_) return;
+    completed_(one.commands.front(), clock_.now() - begin, reply);
+    put_reply(places[i], std::move(reply));
+  }
+}
+
+void Connection::answer_batch(const Request& request, Reply&& reply, Places places, Duration took) {
+  if (request.commands.size() == 1) {
+    completed_(request.commands.front(), took, reply);
+    return put_reply(places.front(), std::move(reply));
+  }
+  std::vector<Reply> each;
+  if (reply.kind() == Reply::Kind::kArray) {
+    each = std::move(reply).elements();
+  } else {
+    each.assign(places.size(), reply);  // an error: nothing was executed
+  }
+  SYNCHRODB_ASSERT(each.size() == places.size(), "a batch answers each of its commands");
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    completed_(request.commands[i], took, each[i]);
+    put_reply(places[i], std::move(each[i]));
+  }
+}
+
+void Connection::put_reply(std::size_t place, Reply&& reply) {
+  // So many elements count as a huge reply whatever they hold, and to visit them would hold up the
+  // node.
+  constexpr std::size_t kMany = 32'768;
+  reply_bytes_ +=
+      has_more_elements(reply, kMany) ? kMostBatchedCommands * kGoodReplyBytes : bytes_of(reply);
+  replies_[place] = std::move(reply);
+}
+
+std::vector<Reply> Connection::take_replies() {
+  reply_bytes_ = 0;
+  expected_ = std::min(replies_.size(), kMostExpected);
+  return std::exchange(replies_, {});
+}
+
+void Connection::reuse(std::vector<Reply> taken) {
+  if (!replies_.empty() || taken.capacity() > kKeptRoom) return;
+  taken.clear();
+  replies_ = std::move(taken);
+}
+
+}  // namespace synchrodb

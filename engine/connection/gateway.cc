@@ -1,0 +1,239 @@
+#include "engine/connection/gateway.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/env/sync.h"
+#include "engine/placement/step.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/feature_level.h"
+
+namespace synchrodb {
+
+namespace {
+
+// Until the first leader of a new cluster knows what every member knows.
+constexpr Duration kFirstMoments = seconds(2);
+// Of one connection: each takes a fiber and a session.
+constexpr std::size_t kMostConcurrentCalls = 16;
+// A larger read is left to the Client, which gives it more time.
+constexpr std::size_t kLargestShortcut = std::size_t{64} << 10;
+
+}  // namespace
+
+class Gateway::Lease {
+ public:
+  // `local`: the client asks this node first, and not the leader.
+  explicit Lease(Gateway& gateway, bool local = false)
+      : gateway_(gateway), generation_(gateway.generation_) {
+    if (gateway_.idle_.empty()) {
+      ClientOptions options;
+      options.group = gateway_.options_.group;
+      options.routes =
+          gateway.options_.routes != nullptr ? gateway.options_.routes : &gateway.routes_;
+      options.attempt_timeout = gateway_.options_.attempt_timeout;
+      options.read_attempt_timeout = gateway_.options_.read_attempt_timeout;
+      options.call_timeout = gateway_.options_.command_timeout;
+      options.patience_growth = 2;
+      options.overload_patience = gateway_.options_.overload_patience;
+      options.wait_renewal = gateway_.options_.wait_renewal;
+      client_ =
+          std::make_unique<Client>(gateway_.clock_, gateway_.fibers_, gateway_.transport_,
+                                   gateway_.random_, options, std::vector<NodeId>{gateway_.self_});
+    } else {
+      client_ = std::move(gateway_.idle_.back());
+      gateway_.idle_.pop_back();
+    }
+    client_->ask_first([&gateway, local](GroupId group) {
+      return local ? gateway.self_ : gateway.leader_or_self(group);
+    });
+    client_->survey_only({});
+    client_->limit_replies(gateway_.options_.max_forwarded_elements, gateway_.self_);
+  }
+  ~Lease() {
+    if (generation_ == gateway_.generation_) gateway_.idle_.push_back(std::move(client_));
+  }
+  Lease(const Lease&) = delete;
+  Lease& operator=(const Lease&) = delete;
+
+  Client* operator->() { return client_.get(); }
+
+ private:
+  Gateway& gateway_;
+  std::uint64_t generation_;
+  std::unique_ptr<Client> client_;
+};
+
+Gateway::Gateway(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
+                 NodeId self, std::function<NodeId()> leader, GatewayOptions options)
+    : clock_(clock),
+      fibers_(fibers),
+      transport_(transport),
+      random_(random),
+      self_(self),
+      leader_(std::move(leader)),
+      options_(std::move(options)),
+      all_in_force_(!options_.state) {}
+
+void Gateway::set_timeouts(Duration command_timeout, Duration read_attempt_timeout) {
+  if (command_timeout == options_.command_timeout &&
+      read_attempt_timeout == options_.read_attempt_timeout)
+    return;
+  options_.command_timeout = command_timeout;
+  options_.read_attempt_timeout = read_attempt_timeout;
+  ++generation_;
+  idle_.clear();
+}
+
+// Without a leader, the node itself: it knows of one as soon as anybody does.
+NodeId Gateway::leader_or_self(GroupId group) const {
+  const NodeId leader = leader_of(group);
+  return leader ? leader : self_;
+}
+
+NodeId Gateway::leader_of(GroupId group) const {
+  if (group == options_.group) return leader_();
+  return options_.leader_of ? options_.leader_of(group) : NodeId{};
+}
+
+GroupId Gateway::group_for(const std::vector<std::string>& argv) const {
+  return sharded() ? routes().group_for(reach_of(argv)) : options_.group;
+}
+
+Outcome Gateway::counted(Outcome outcome) {
+  if (outcome.kind != Outcome::Kind::kOk && outcome.overloaded) ++overloaded_;
+  return outcome;
+}
+
+std::string_view Gateway::held_back_at(Index index, const std::string& payload) {
+  const StateMachine* state = state_at(index, options_.command_timeout);
+  if (state == nullptr) return {};
+  all_in_force_ = state->feature_level() >= kFeatureLevel;
+  return state->held_back(payload);
+}
+
+std::optional<Outcome> Gateway::held_back(const std::string& payload) {
+  if (all_in_force_ || held_back_at(Index{}, payload).empty()) return std::nullopt;
+  // This node may have been down, and what is new in force by now. In a new cluster it is within
+  // moments.
+  if (first_held_back_ == kNever) first_held_back_ = clock_.now();
+  while (true) {
+    Outcome seen = Lease(*this)->read_index(options_.group);
+    if (seen.kind == Outcome::Kind::kOk) {
+      const std::string_view command = held_back_at(seen.index, payload);
+      if (command.empty()) return std::nullopt;
+      seen.reply = Reply::error(errors::held_back(command));
+    }
+    if (seen.kind != Outcome::Kind::kOk || clock_.now() - first_held_back_ >= kFirstMoments) {
+      seen.kind = Outcome::Kind::kFailed;
+      return seen;
+    }
+    sleep_until(fibers_, clock_.now() + milliseconds(50));
+  }
+}
+
+std::optional<Outcome> Gateway::held_back(const Request& request) {
+  return all_in_force_ ? std::nullopt : held_back(encode(request));
+}
+
+const StateMachine* Gateway::state_at(Index index, Duration patience) {
+  if (!options_.state) return nullptr;
+  const Instant deadline = clock_.now() + patience;
+  while (true) {
+    const StateMachine* state = options_.state();
+    if (state != nullptr && state->applied() >= index) return state;
+    if (clock_.now() >= deadline) return nullptr;
+    sleep_until(fibers_, clock_.now() + milliseconds(1));
+  }
+}
+
+Outcome Gateway::read(const std::string& request, ReadConsistency consistency, bool led_here) {
+  if (consistency != ReadConsistency::kStale) {
+    if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  }
+  return read_by_client(request, consistency, led_here, kNever);
+}
+
+Outcome Gateway::read(const Request& request, GroupId group, Instant begin,
+                      ReadConsistency consistency, bool led_here) {
+  ClientRequest asked;
+  asked.kind = consistency == ReadConsistency::kLease ? ClientRequest::Kind::kLeaseRead
+                                                      : ClientRequest::Kind::kRead;
+  asked.group = group;
+  asked.payload = encode(request);
+  if (consistency == ReadConsistency::kStale || asked.payload.size() > kLargestShortcut || !group ||
+      !all_in_force_ || leader_of(group) != self_) {
+    return read(asked.payload, consistency, led_here);
+  }
+  const Instant latest = begin + options_.command_timeout;
+  const Duration patience = std::max(options_.attempt_timeout, options_.read_attempt_timeout);
+  Result<ClientReply> answer = transport_.call_and_wait(fibers_, self_, std::move(asked),
+                                                        std::min(latest, begin + patience));
+  if (!answer || answer.value().status != ClientReply::Status::kOk) {
+    if (clock_.now() >= latest) return {};
+    return read_by_client(encode(request), consistency, led_here, latest);
+  }
+  ClientReply& served = answer.value();
+  if (Refusal::is(served.reply)) return read(encode(request), consistency, led_here);
+  return {.kind = Outcome::Kind::kOk,
+          .reply = std::move(served.reply),
+          .term = served.term,
+          .index = served.index,
+          .group = group};
+}
+
+Outcome Gateway::read_by_client(const std::string& request, ReadConsistency consistency,
+                                bool led_here, Instant latest) {
+  Lease client(*this, consistency == ReadConsistency::kStale);
+  if (led_here) client->survey_only([this](GroupId group) { return leader_of(group) == self_; });
+  return counted(client->read_request(request, consistency, latest));
+}
+
+Outcome Gateway::write(Request& request) {
+  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  Lease client(*this);
+  return counted(client->execute(request));
+}
+
+std::vector<Gateway::Call> Gateway::call_concurrently(std::vector<Call> calls,
+                                                      ReadConsistency consistency) {
+  struct Shared {
+    std::vector<Call> calls;
+    Event all_ended;
+    std::size_t begun = 0;
+    std::size_t ended = 0;
+  };
+  // The other fibers go on if this one is cancelled.
+  const auto shared = std::make_shared<Shared>(Shared{std::move(calls), Event(fibers_)});
+  const auto work = [this, shared, consistency] {
+    while (shared->begun < shared->calls.size()) {
+      Call& call = shared->calls[shared->begun++];
+      call.outcome = call.writes ? write(call.request) : read(encode(call.request), consistency);
+      if (++shared->ended == shared->calls.size()) shared->all_ended.set();
+    }
+  };
+  const std::size_t fibers = std::min(shared->calls.size(), kMostConcurrentCalls);
+  for (std::size_t i = 1; i < fibers; ++i) fibers_.spawn("concurrent call", work);
+  work();
+  if (shared->ended < shared->calls.size()) shared->all_ended.wait();
+  return std::move(shared->calls);
+}
+
+Outcome Gateway::wait(Request& request, Patience patience) {
+  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  Lease client(*this);
+  return counted(client->wait(request, std::move(patience)));
+}
+
+Outcome Gateway::write_for(Request request) {
+  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  Lease client(*this);
+  return counted(client->execute_for(request));
+}
+
+Outcome Gateway::position(ReadConsistency consistency) {
+  Lease client(*this, consistency == ReadConsistency::kStale);
+  return counted(client->position(consistency));
+}
+
+}  // namespace synchrodb

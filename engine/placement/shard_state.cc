@@ -1,0 +1,76 @@
+#include "engine/placement/shard_state.h"
+
+#include "consensus/defects.h"
+#include "consensus/hash.h"
+
+namespace synchrodb {
+
+std::optional<Refusal> ShardState::refusal_of(const Reach& reach) const {
+  if (reach.scope != Reach::Scope::kKeys) return elsewhere();
+  bool locked = transactions.locks_all();
+  for (const std::string_view key : reach.keys) {
+    const std::uint16_t slot = hash_slot(key);
+    if (!serves(slot)) return elsewhere();
+    locked = locked || transactions.locks(slot);
+  }
+  return locked ? std::optional(Refusal{}) : std::nullopt;
+}
+
+std::string ShardState::encode_placement() const {
+  std::string out;
+  put_varint(self.value, out);
+  map.put(out);
+  put_varint(version_offset, out);
+  put_varint(attempt, out);
+  out.push_back(static_cast<char>(phase));
+  put_range(moving, out);
+  directory.put(out);
+  return out;
+}
+
+void ShardState::changed() {
+  hash_ = stable_hash(encode_placement());
+}
+
+std::uint64_t ShardState::digest() const {
+  return hash_mix(hash_, transactions.digest());
+}
+
+std::string ShardState::encode() const {
+  std::string out = encode_placement();
+  transactions.put(out);
+  return out;
+}
+
+bool ShardState::restore(std::string_view bytes) {
+  ByteReader in(bytes);
+  if (read_group(in) != self) return false;
+  map = SlotMap::read(in);
+  version_offset = in.varint();
+  attempt = in.varint();
+  phase = static_cast<Phase>(in.byte());
+  moving = read_range(in);
+  directory = Directory::read(in);
+  if (defect(Defect::kStagingNotInSnapshot) && phase == Phase::kImporting) phase = Phase::kIdle;
+  changed();
+  transactions = TransactionTable::read(in);
+  return in.ok() && in.at_end() && phase <= Phase::kImporting && in_use();
+}
+
+std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
+                                      Args args) {
+  if (shards == nullptr || !shards->in_use()) return std::nullopt;
+  const Reach reach = reach_of(command, args);
+  if (reach.scope != Reach::Scope::kKeys) {
+    return Reply::error(
+        "ERR With several groups, a script cannot use a command that needs all of them");
+  }
+  const std::optional<Refusal> refusal = shards->refusal_of(reach);
+  if (!refusal) return std::nullopt;
+  return Reply::error(refusal->why == Refusal::Why::kBusy
+                          ? "ERR Script attempted to access an undeclared key that a transaction "
+                            "has locked"
+                          : "ERR Script attempted to access a non local key in a cluster node");
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,55 @@
+// A group's part in transactions over several groups: the slots that it has locked as a
+// participant, and the decisions that it keeps as a coordinator until every participant has heard
+// them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/placement/step.h"
+
+namespace synchrodb {
+
+class TransactionTable {
+ public:
+  struct Lock {
+    Index since;
+    std::vector<std::uint16_t> slots;  // ascending; none: the whole group
+    bool whole() const { return slots.empty(); }
+  };
+  // What the kFinish of each participant must carry. Those that are missing may abort.
+  using Decision = std::map<GroupId, std::string>;
+
+  const std::map<TransactionId, Lock>& locks() const { return locks_; }
+  const std::map<TransactionId, Decision>& decisions() const { return decisions_; }
+  const Lock* find_lock(const TransactionId& id) const;
+  bool locks_all() const { return locks_all_; }
+  // By a lock on just that slot, or on one of the range.
+  bool locks(std::uint16_t slot) const { return slots_.contains(slot); }
+  bool locks_any(SlotRange slots) const;
+
+  // Nobody holds those slots, or the whole group, yet.
+  void lock(const TransactionId& id, Lock lock);
+  void unlock(const TransactionId& id);
+  void decide(const TransactionId& id, Decision decision);
+  void forget(const TransactionId& id);
+
+  std::uint64_t digest() const { return digest_; }
+  // Of the decisions, which hold values.
+  std::size_t memory_bytes() const { return decision_bytes_; }
+  void put(std::string& out) const;
+  static TransactionTable read(ByteReader& in);
+
+ private:
+  std::map<TransactionId, Lock> locks_;
+  std::map<TransactionId, Decision> decisions_;
+  std::set<std::uint16_t> slots_;
+  bool locks_all_ = false;
+  std::uint64_t digest_ = 0;
+  std::size_t decision_bytes_ = 0;
+};
+
+}  // namespace synchrodb

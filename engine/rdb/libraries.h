@@ -1,0 +1,20 @@
+// The libraries of functions as FUNCTION DUMP of Redis gives them and FUNCTION RESTORE takes them.
+//
+//   dump = { 245:1 code }* version:2 crc64:8
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/base/result.h"
+#include "engine/rdb/allowance.h"
+
+namespace synchrodb::rdb {
+
+// For Redis since 7.0.
+std::string dump_libraries(const std::vector<std::string_view>& codes, const Step& step);
+// The error is what a client is answered.
+Result<std::vector<std::string>> read_libraries(std::string_view dump, const Step& step);
+
+}  // namespace synchrodb::rdb

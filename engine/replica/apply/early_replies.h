@@ -1,0 +1,67 @@
+// Answers clients between the turns of somebody else's long command, as far as a lookahead
+// (engine/state/lookahead.h) knows their replies.
+//
+// Linearizability is untouched: a write is answered only once it is committed, and a read only from
+// a committed state at or past its read index.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "engine/env/observer.h"
+#include "engine/replica/apply/apply_queue.h"
+#include "engine/replica/blocking/waits.h"
+#include "engine/replica/pending/held_replies.h"
+#include "engine/replica/pending/pending.h"
+#include "engine/state/lookahead.h"
+
+namespace synchrodb {
+
+class EarlyReplies {
+ public:
+  // All references outlive this.
+  EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
+               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads, Waits& waits,
+               HeldReplies& held);
+
+  // In each pause of the state machine; `term` is of the entry that it has begun last. Never parks.
+  void serve(Term term, WallTime now);
+  // Before the state machine begins an entry or is restored, and when it is done.
+  void reset() {
+    paused_ = false;
+    lookahead_.reset();
+  }
+  // Of every applied entry. Asserts that an early reply was the same.
+  void confirm(Index index, const Reply& reply);
+
+  // Null unless serve() has needed one since reset().
+  const Lookahead* lookahead() const { return lookahead_ ? &*lookahead_ : nullptr; }
+  // The newest state that any client has been shown early.
+  Index shown() const { return shown_; }
+  // The last entry with messages that was answered early.
+  Index published() const { return published_; }
+
+ private:
+  void serve_write(const Entry& entry);
+  void serve_reads(WallTime now);
+  void send(Responder& responder, Reply reply);
+
+  GroupId group_;
+  Observer& observer_;
+  const StateMachine& state_;
+  const ApplyQueue& queue_;
+  PendingWrites& writes_;
+  PendingReads& reads_;
+  Waits& waits_;
+  HeldReplies& held_;
+
+  bool paused_ = false;  // before, since reset()
+  std::optional<Lookahead> lookahead_;
+  Term term_;  // at the lookahead's index
+  Index shown_;
+  Index published_;
+  std::map<Index, std::uint64_t> unconfirmed_;  // hashes of replies
+};
+
+}  // namespace synchrodb

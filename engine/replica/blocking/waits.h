@@ -1,0 +1,193 @@
+// Requests that wait for something to take, such as BLPOP: on the leader, and in memory alone.
+//
+// A wait is no entry of the log. What is in the log is the taking: once a key has something, the
+// leader proposes the request of whoever has waited longest for it; in the log, under one name
+// (RequestName), it takes something once or finds nothing. So waiting costs no write, a wait ends
+// with whoever asks (a node takes no elements once it is known to be gone), and a fail-over
+// loses neither: whoever waits asks the next leader under the same name, says how long it has
+// waited already, and has its place in the queue again. A new leader serves nobody for a moment, in
+// which they come back.
+//
+// A write that says itself what it adds is followed in the log, without anything in between, by the
+// requests that wait for it: they have their elements with its commit, before anybody else sees
+// them. What that does not foresee is found when the write has been applied, one commit later.
+//
+// While a transaction over groups has locked a key's slot, its line stands still, and is served
+// right behind the unlock.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "consensus/protocol.h"
+#include "engine/env/transport.h"
+#include "engine/keyspace/changes.h"
+#include "engine/replica/locks/lock_queue.h"
+#include "engine/replica/pending/pending.h"
+#include "engine/state/lookahead.h"
+#include "engine/state/state_machine.h"
+
+namespace synchrodb {
+
+struct WaitLimits {
+  // More are refused. Each has a client session of its own, of which there are more.
+  std::size_t waits = 32'768;
+  std::size_t bytes = std::size_t{256} << 20;  // of all requests, and of their places in the queues
+};
+
+class Waits final : public ChangeListener {
+ public:
+  // All outlive this. `writes` waits for the entries of the requests.
+  Waits(Protocol& protocol, const StateMachine& state, PendingWrites& writes,
+        const LockQueue& locks, const WaitLimits& limits = {})
+      : protocol_(protocol), state_(state), writes_(writes), locks_(locks), limits_(limits) {}
+
+  bool none() const { return waits_.empty(); }
+  std::size_t size() const { return waits_.size(); }
+  std::size_t limit() const { return limits_.waits; }
+
+  // Who else is told of what entries change; null: nobody.
+  void pass_on_to(ChangeListener* next) { next_ = next; }
+  ChangeListener* passes_on_to() const { return next_; }
+  // Who the state machine is to tell.
+  ChangeListener* listener() { return none() ? next_ : this; }
+
+  // Of kind kWait. Whoever waits under this name already is replaced. Its client may have been told
+  // of entries up to `seen`, so no older state is looked at for it.
+  void add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder, Index seen);
+
+  // A key to which a write is about to add elements, and for which somebody waits.
+  struct Awaited {
+    std::string key;
+    Type type;
+    std::size_t elements;
+  };
+  // Of a write that is about to be proposed. It may also be the end of a wait.
+  std::vector<Awaited> awaited_from(std::string_view payload);
+  // It was proposed, just now: those who wait follow.
+  void follow(const Now& now, std::vector<Awaited> awaited);
+  // Lines whose slots are free again follow. Call it whenever a lock has ended, before the next one
+  // is proposed. It does not look at the state, so a command may be under way.
+  void follow_unlocks(const Now& now);
+  bool awaits_unlock() const { return !held_up_.empty(); }
+
+  // Proposes the requests for which there is something, and answers those whose patience is over.
+  // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
+  // ever have done. During a long command the keys are those of `ahead`.
+  void serve(const Now& now, bool own_term, const Lookahead* ahead = nullptr);
+  // A lookahead has written this key, a name_in().
+  void note_written(const std::string& key);
+  // Slots may have left: who waits for their keys is to hear so.
+  void look_again() { all_changed_ = !none(); }
+  // Whether serve() or follow_unlocks() has something to do at once.
+  bool has_work() const;
+  // When serve() is due even if nothing happens.
+  Instant deadline() const;
+
+ private:
+  class Attempt;  // answers to a request that was proposed
+
+  // Who has waited longest comes first; of two that came together, the first.
+  struct Place {
+    Instant since;
+    std::uint64_t number = 0;
+    auto operator<=>(const Place&) const = default;
+  };
+  // Whoever wants the same of a key stands in one line.
+  struct Want {
+    Type type;
+    std::string group;  // of a stream, whose entries each consumer group gets once
+    auto operator<=>(const Want&) const = default;
+  };
+  struct Wait {
+    RequestName name;
+    std::string payload;
+    Want want;
+    bool first;                     // never tried
+    std::vector<std::string> keys;  // each with its database in front
+    std::unique_ptr<Responder> responder;
+    Instant until;
+    Index seen;
+    bool proposed = false;
+  };
+  struct Line {
+    std::set<Place> places;    // of those who are not proposed
+    std::size_t proposed = 0;  // the others
+  };
+  using Queue = std::map<Want, Line>;  // of one key
+  // How many of each line are due.
+  using HeldUp = std::map<std::pair<std::string, Want>, std::size_t>;
+  using Waiter = std::map<Place, Wait>::iterator;
+
+  void on_changes(const EntryChanges& changes) override;
+  void on_replaced(Index applied) override;
+  void on_event(const KeyEvent& event) override;
+  EventMask wanted_events() const override;
+  void on_published(const PublishedRef& message) override;
+  std::size_t most_keys() const override;
+
+  static std::size_t bytes_of(const Wait& wait);
+  void replace(const Now& now, Waiter wait, Duration patience,
+               std::unique_ptr<Responder> responder);
+  void enqueue(Waiter wait);
+  void dequeue(Waiter wait);
+  void answer(Waiter wait, ClientReply reply);
+  ClientReply nothing_yet() const;
+
+  void note_leadership(const Now& now);
+  void set_end(Waiter wait, Instant until);
+  // Null while the key depends on a long command.
+  const StateMachine* holder_of(const std::string& key, const Lookahead* ahead) const;
+  bool can_begin(const Wait& wait, const Lookahead* ahead) const;
+  void postpone(Waiter wait);
+  void resume_postponed();
+  void begin(const Now& now, Waiter wait, const Lookahead* ahead);
+  void propose_when_there_is_room(const Now& now, Waiter wait);
+  void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
+  void follow_moves(const Now& now);
+  // A copy, since whoever is served leaves the queue.
+  std::vector<Want> wants_of(const std::string& key) const;
+  Line* find_line(const std::string& key, const Want& want);
+  // For how many of a line there is an answer, counted up to `most` at least.
+  static std::size_t answers_for(const StateMachine& holder, const std::string& key,
+                                 const Want& want, std::size_t most);
+  // The first of a line, `count` of them at most.
+  void propose_first(const Now& now, const std::string& key, const Want& want, std::size_t count);
+  bool propose(const Now& now, Waiter wait);
+  void on_attempt(const RequestName& name, ClientReply reply);
+  void leave_all();
+
+  Protocol& protocol_;
+  const StateMachine& state_;
+  PendingWrites& writes_;
+  const LockQueue& locks_;
+  WaitLimits limits_;
+  ChangeListener* next_ = nullptr;
+  std::uint64_t last_number_ = 0;
+  std::size_t bytes_ = 0;
+  std::map<Place, Wait> waits_;
+  std::map<RequestName, Place> named_;
+  std::map<std::string, Queue, std::less<>> queues_;  // by key
+  std::set<std::pair<Instant, Place>> ends_;          // of those who are not proposed
+  std::vector<RequestName> new_;                      // nobody has looked for them yet
+  std::set<std::string, std::less<>> changed_;        // keys that may have something
+  std::map<std::uint16_t, HeldUp> held_up_;           // by the slot that was locked
+  std::vector<Awaited> ahead_;                        // what the last proposals are about to add
+  // New ones that await the end of a long command, each with the end of its patience.
+  std::vector<std::pair<RequestName, Instant>> postponed_;
+  bool all_changed_ = false;
+  Instant retry_ = kNever;  // the log had no room, or it was too early
+  Term led_;                // the last term in which this node was seen to lead
+  Instant serves_from_;     // in that term
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,210 @@
+#include "engine/replica/locks/lock_queue.h"
+
+#include <algorithm>
+
+namespace synchrodb {
+namespace {
+
+// Longer than a refused client's backoff, and than most large writes take to come again.
+constexpr Duration kGapsLast = seconds(1);
+// A lock that is older has probably lost its client, and stays until it is resolved.
+constexpr Duration kUsualLock = milliseconds(100);
+// Not every client comes back for its place.
+constexpr std::size_t kMostKeptPlaces = 16'384;
+
+RequestName next_attempt(const RequestName& name) {
+  return {name.session, name.sequence + 1};
+}
+
+}  // namespace
+
+// ---- who waits ---------------------------------------------------------------------------------
+
+LockQueue::Ticket LockQueue::Line::first() const {
+  if (accesses.empty()) return *locks.begin();
+  return locks.empty() ? *accesses.begin() : std::min(*accesses.begin(), *locks.begin());
+}
+
+bool LockQueue::must_wait(Instant now, const SlotUse& use) const {
+  const bool repeats = use.kind == SlotUse::Kind::kLock && locks_.contains(use.transaction);
+  return !repeats && !may_go(now, use, last_ticket_ + 1);
+}
+
+bool LockQueue::is_locked(const SlotUse& use) const {
+  return std::ranges::any_of(use.slots, [this](auto slot) { return locked_.contains(slot); });
+}
+
+// To keep slots free for every waiter would spread one busy slot's queue over the whole group.
+bool LockQueue::is_next(Instant now, Ticket ticket) const {
+  return std::ranges::all_of(waiters_.at(ticket).write.use.slots, [&](std::uint16_t slot) {
+    const auto locked = locked_.find(slot);
+    const bool stuck = locked != locked_.end() && now - locked->second > kUsualLock;
+    return !stuck && lines_.at(slot).first() == ticket;
+  });
+}
+
+bool LockQueue::must_yield(Instant now, std::uint16_t slot, Ticket ticket) const {
+  if (gaps_.contains(slot)) return true;
+  const auto line = lines_.find(slot);
+  return line != lines_.end() && line->second.first() < ticket &&
+         is_next(now, line->second.first());
+}
+
+bool LockQueue::may_go(Instant now, const SlotUse& use, Ticket ticket) const {
+  if (is_locked(use)) return false;
+  if (use.kind != SlotUse::Kind::kLock) return true;
+  // One waiter can be first in many lines, and to judge it is to walk over all its slots.
+  std::set<Ticket> passed;
+  return std::ranges::none_of(use.slots, [&](std::uint16_t slot) {
+    const auto line = lines_.find(slot);
+    const bool again = line != lines_.end() && !passed.insert(line->second.first()).second;
+    return again ? gaps_.contains(slot) : must_yield(now, slot, ticket);
+  });
+}
+
+std::unique_ptr<Responder> LockQueue::push(Instant now, Write write) {
+  const Duration stated = write.request.patience;
+  Instant deadline = now + (stated > Duration{} ? std::min(stated, kLockPatience) : kLockPatience);
+  std::unique_ptr<Responder> superseded;
+  Ticket ticket = 0;
+  if (const auto same = write.name ? named_.find(*write.name) : named_.end();
+      same != named_.end()) {
+    ticket = same->second;
+    deadline = waiters_.at(ticket).deadline;
+    superseded = take(ticket).responder;
+  } else {
+    ticket = ticket_for(write.name);
+  }
+  const bool has_its_turn = may_go(now, write.use, ticket);  // by an earlier place
+  for (const std::uint16_t slot : write.use.slots) {
+    lines_[slot].of(write.use).insert(ticket);
+    if (has_its_turn) note_change(slot);
+  }
+  if (write.name) named_.emplace(*write.name, ticket);
+  deadlines_.emplace(deadline, ticket);
+  waiters_.emplace(ticket, Waiter{std::move(write), deadline});
+  return superseded;
+}
+
+LockQueue::Ticket LockQueue::ticket_for(const std::optional<RequestName>& name) {
+  if (!name) return ++last_ticket_;
+  const auto kept = kept_places_.extract(*name);
+  return kept.empty() ? ++last_ticket_ : kept.mapped();
+}
+
+// ---- whose turn it is --------------------------------------------------------------------------
+
+std::vector<LockQueue::Write> LockQueue::take_due(Instant now) {
+  const Slots changed = std::exchange(changed_, {});
+  std::vector<Write> due;
+  take_accesses(changed, due);
+  take_locks(now, changed, due);
+  while (deadline() <= now) {
+    const Ticket ticket = deadlines_.begin()->second;
+    due.push_back(take(ticket));
+    if (due.back().name) keep_place(*due.back().name, ticket);
+  }
+  return due;
+}
+
+void LockQueue::take_accesses(const Slots& slots, std::vector<Write>& due) {
+  std::set<Ticket> tickets;
+  for (const std::uint16_t slot : slots) {
+    const auto line = lines_.find(slot);
+    if (line == lines_.end() || locked_.contains(slot)) continue;
+    tickets.insert(line->second.accesses.begin(), line->second.accesses.end());
+  }
+  for (const Ticket ticket : tickets) {
+    if (!is_locked(waiters_.at(ticket).write.use)) due.push_back(take(ticket));
+  }
+}
+
+void LockQueue::take_locks(Instant now, const Slots& slots, std::vector<Write>& due) {
+  Slots promised;  // they count as locked only once their prepares are proposed
+  const auto is_promised = [&promised](std::uint16_t slot) { return promised.contains(slot); };
+  std::set<Ticket> judged;  // a waiter is in the line of each of its slots
+  for (const std::uint16_t slot : slots) {
+    const auto line = lines_.find(slot);
+    if (line == lines_.end() || locked_.contains(slot) || is_promised(slot)) continue;
+    for (const Ticket ticket : line->second.locks) {
+      if (!judged.insert(ticket).second) continue;
+      if (must_yield(now, slot, ticket)) break;
+      const SlotUse& use = waiters_.at(ticket).write.use;
+      if (!may_go(now, use, ticket) || std::ranges::any_of(use.slots, is_promised)) continue;
+      promised.insert(use.slots.begin(), use.slots.end());
+      due.push_back(take(ticket));
+      judged.clear();  // others may be first in their lines now
+      break;
+    }
+  }
+}
+
+LockQueue::Write LockQueue::take(Ticket ticket) {
+  Waiter waiter = std::move(waiters_.extract(ticket).mapped());
+  deadlines_.erase({waiter.deadline, ticket});
+  if (waiter.write.name) named_.erase(*waiter.write.name);
+  for (const std::uint16_t slot : waiter.write.use.slots) {
+    Line& line = lines_.at(slot);
+    line.of(waiter.write.use).erase(ticket);
+    if (line.accesses.empty() && line.locks.empty()) lines_.erase(slot);
+    note_change(slot);
+  }
+  return std::move(waiter.write);
+}
+
+void LockQueue::keep_place(const RequestName& name, Ticket ticket) {
+  if (kept_places_.size() >= kMostKeptPlaces) kept_places_.clear();
+  kept_places_.insert_or_assign(next_attempt(name), ticket);
+}
+
+void LockQueue::note_change(std::uint16_t slot) {
+  if (lines_.contains(slot) && !locked_.contains(slot)) changed_.insert(slot);
+}
+
+// ---- the locks ---------------------------------------------------------------------------------
+
+void LockQueue::on_proposed(Instant now, const SlotUse& use, Index index) {
+  const auto held = locks_.find(use.transaction);
+  if (use.kind == SlotUse::Kind::kUnlock && held != locks_.end()) {
+    if (now < gaps_until_) {
+      for (const std::uint16_t slot : held->second.slots) gaps_.insert_or_assign(slot, index);
+    }
+    unlock(use.transaction);
+  } else if (use.kind == SlotUse::Kind::kLock && held != locks_.end()) {
+    held->second.proposed = index;
+  } else if (use.kind == SlotUse::Kind::kLock && !is_locked(use)) {
+    for (const std::uint16_t slot : use.slots) locked_.emplace(slot, now);
+    locks_.emplace(use.transaction, Lock{use.slots, index});
+  }
+}
+
+void LockQueue::on_applied(Index applied, const TransactionTable& table) {
+  for (auto next = locks_.begin(); next != locks_.end();) {
+    const auto& [id, lock] = *next++;
+    if (lock.proposed <= applied && table.find_lock(id) == nullptr) unlock(id);
+  }
+  std::erase_if(gaps_, [&](const auto& gap) {
+    if (gap.second <= applied) note_change(gap.first);
+    return gap.second <= applied;
+  });
+}
+
+void LockQueue::on_refused(Instant now, const std::optional<RequestName>& name) {
+  const bool has_waited_here = name && kept_places_.contains(next_attempt(*name));
+  if (!has_waited_here) gaps_until_ = now + kGapsLast;
+}
+
+void LockQueue::forget_locks() {
+  while (!locks_.empty()) unlock(locks_.begin()->first);
+  for (const auto& [slot, index] : std::exchange(gaps_, {})) note_change(slot);
+}
+
+void LockQueue::unlock(const TransactionId& id) {
+  const auto held = locks_.extract(id);
+  for (const std::uint16_t slot : held.mapped().slots) {
+    locked_.erase(slot);
+    note_change(slot);
+  }
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,116 @@
+#include "engine/replica/snapshots/writer.h"
+
+#include <utility>
+
+#include "consensus/assert.h"
+#include "engine/requests/feature_level.h"
+
+namespace synchrodb {
+
+Writer::Writer(Env& env, Storage& storage, const StorageOptions& options)
+    : env_(env), storage_(storage), confirm_after_(options.confirm_after), work_(env.fibers) {
+  storage.let_others_run = [&env] {
+    if (env.fibers.time_slice_is_over()) sleep_until(env.fibers, env.clock.now());
+  };
+}
+
+void Writer::attach(GroupId group, WriterClient* client) {
+  clients_.emplace(group, client);
+}
+
+WriterClient& Writer::client(GroupId group) {
+  const auto attached = clients_.find(group);
+  SYNCHRODB_ASSERT(attached != clients_.end(), "a batch is of a group that was attached");
+  return *attached->second;
+}
+
+void Writer::submit(GroupId group, AppendBatch batch) {
+  SYNCHRODB_ASSERT(queue_.empty() || queue_.back().batch.id < batch.id, "io ids rise");
+  if (batch.piece) ++pieces_;
+  queue_.push_back(GroupBatch{group, std::move(batch)});
+  work_.set();
+}
+
+void Writer::submit(SnapshotJob job) {
+  jobs_.push_back(std::move(job));
+  work_.set();
+}
+
+Result<> Writer::keep_busy(Result<> (Writer::*work)()) {
+  busy_since_ = env_.clock.now();
+  Result<> done = (this->*work)();
+  busy_since_.reset();
+  return done;
+}
+
+Result<> Writer::write_batches() {
+  writing_.clear();
+  writing_.swap(queue_);
+  pieces_ = 0;
+  staged_.clear();
+  if (Result<> ready = prepare_for_batches(); !ready) return ready;
+  if (Result<> written = storage_.write(writing_, staged_); !written) return written;
+  const Duration took = busy_for(env_.clock.now());
+  times_ = {times_.count + 1, times_.total + took, std::max(times_.longest, took)};
+  for (const GroupBatch& done : writing_) client(done.group).on_written(done.batch.id);
+  for (const StagedSnapshot& s : staged_) client(s.group).on_staged(s.meta, s.intact);
+  return {};
+}
+
+Result<> Writer::prepare_for_batches() {
+  if (!prepare_) return {};
+  std::uint32_t level = std::exchange(expected_, 0);
+  for (const GroupBatch& next : writing_) {
+    for (const EntryRef& entry : next.batch.entries) {
+      if (entry->kind() != EntryKind::kFeatureLevel) continue;
+      level = std::max(level, decode_feature_level(entry->payload()).value_or(UINT32_MAX));
+    }
+  }
+  return level > 0 ? prepare_(level) : Result<>();
+}
+
+// One piece of the first snapshot in the queue.
+Result<> Writer::advance_snapshot() {
+  const SnapshotJob job = jobs_.front();
+  if (!begun_) {
+    if (Result<> begun = storage_.begin_snapshot(job.group, job.meta); !begun) return begun;
+    begun_ = true;
+  }
+  piece_.clear();
+  const NextPiece next = client(job.group).next_snapshot_piece(piece_);
+  Result<> done;
+  if (next != NextPiece::kAbandoned) done = storage_.extend_snapshot(job.group, piece_);
+  if (done && next == NextPiece::kLast) done = storage_.finish_snapshot(job.group);
+  if (done && next == NextPiece::kAbandoned) done = storage_.abandon_snapshot(job.group);
+  if (!done || next == NextPiece::kMore) return done;
+  jobs_.pop_front();
+  begun_ = false;
+  piece_ = std::string();
+  client(job.group).on_snapshot_ended(job.meta, next == NextPiece::kLast);
+  return {};
+}
+
+Error Writer::run() {
+  while (true) {
+    Result<> done;
+    // Asked first: when a snapshot ends, every batch submitted before it has been written.
+    const bool snapshot = !jobs_.empty();
+    if (!queue_.empty()) {
+      done = keep_busy(&Writer::write_batches);
+    } else if (!snapshot && storage_.needs_confirmation()) {
+      if (!work_.wait(env_.clock.now() + confirm_after_)) done = keep_busy(&Writer::confirm);
+    } else if (!snapshot) {
+      work_.wait();
+    }
+    if (done && snapshot) done = keep_busy(&Writer::advance_snapshot);
+    if (!done) return done.error();
+    // On a disk that does not park, the others get their turn nevertheless.
+    if (snapshot) sleep_until(env_.fibers, env_.clock.now());
+    // As a snapshot of a large state does, it lasts while much else happens.
+    if (snapshot && queue_.empty() && env_.buggify.buggify("snapshot.slow")) {
+      work_.wait(env_.clock.now() + milliseconds(200));
+    }
+  }
+}
+
+}  // namespace synchrodb

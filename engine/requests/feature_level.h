@@ -1,0 +1,74 @@
+// What a group's log may hold, so that nodes of neighbouring releases can work together.
+//
+// Entries and commands come with a feature level: that of the release which had them first. The
+// level in force is part of the replicated state. It rises by an entry of its own, which the leader
+// proposes once every member, learners included, has said that it knows the new level; and it never
+// falls. Until then all state machines treat what is above it as the older release does: they do
+// not know it.
+//
+// Something new in the log is three steps, described in docs/upgrades.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "consensus/entry.h"
+#include "engine/base/codec.h"
+#include "engine/requests/command.h"
+
+namespace synchrodb {
+
+// What this build knows. One higher than the last release, as soon as there is anything new.
+inline constexpr std::uint32_t kFeatureLevel = 1;
+
+// What is new besides commands, which say it in their table; for people.
+struct Feature {
+  std::uint32_t level;
+  std::string_view name;
+};
+inline constexpr Feature kFeatures[] = {
+    {1, "cursors of SCAN that fit 53 bits"},
+    {1, "large requests in parts"},
+    {1, "commands that wait"},
+    {1, "databases beside the first"},
+    {1, "several groups"},
+};
+
+// Commands, in capitals, and features that came after `level`; for people.
+std::vector<std::string> features_above(std::uint32_t level);
+
+constexpr std::uint32_t feature_level_of(RequestKind kind) {
+  switch (kind) {
+    case RequestKind::kOpenSession:
+    case RequestKind::kCloseSession:
+    case RequestKind::kExecute:
+    case RequestKind::kStamp:
+      return 0;
+    case RequestKind::kPart:
+      return 1;
+  }
+  return 0;
+}
+
+// Of requests that are Waiting.
+inline constexpr std::uint32_t kWaitingLevel = 1;
+// Of requests for another database than the first.
+inline constexpr std::uint32_t kDatabasesLevel = 1;
+
+// The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
+inline std::string encode_feature_level(std::uint32_t level) {
+  std::string out;
+  put_varint(level, out);
+  return out;
+}
+inline std::optional<std::uint32_t> decode_feature_level(std::string_view payload) {
+  ByteReader in(payload);
+  const std::uint64_t level = in.varint();
+  if (!in.ok() || !in.at_end() || level > UINT32_MAX) return std::nullopt;
+  return static_cast<std::uint32_t>(level);
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,139 @@
+// The client library: sends each request to the group that has its keys, follows slots that move,
+// and commits over several groups what needs them. Within a group: group_client.h.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/placement/step.h"
+#include "engine/router/group_client.h"
+#include "engine/router/routes.h"
+
+namespace synchrodb {
+
+// One logical client. All calls park the calling fiber; one call at a time.
+class Client {
+ public:
+  // References outlive the client. `nodes`: where to look for leaders.
+  Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
+         ClientOptions options, std::vector<NodeId> nodes);
+
+  // A read-only command.
+  Outcome read(const std::vector<std::string>& argv, ReadConsistency consistency);
+  // An encoded request (engine/requests/command.h) that only reads. `latest`: as GroupClient's, for
+  // the first group that is asked; refusals have their own time.
+  Outcome read_request(const std::string& payload, ReadConsistency consistency,
+                       Instant latest = kNever);
+  // A command that may write.
+  Outcome write(std::vector<std::string> argv);
+  // MULTI … EXEC.
+  Outcome transaction(std::vector<std::vector<std::string>> commands,
+                      std::vector<WatchedKey> watched);
+  // A request of any kind; its session and sequence are filled in here. Several commands that are
+  // no transaction fail with errors::kAskApart, here and as reads, unless one group runs them all.
+  Outcome execute(Request& request);
+  // As GroupClient::wait. The keys must be of one group.
+  Outcome wait(Request& request, Patience patience);
+
+  // As GroupClient::execute_for, whichever groups have the keys. A write is one command or a
+  // transaction, and runs no script.
+  Outcome execute_for(const Request& request);
+
+  // These two ask the group of the options, as GroupClient's do.
+  Outcome change(const ConfigurationChange& change) { return group(options_.group).change(change); }
+  Outcome transfer(NodeId target) { return group(options_.group).transfer(target); }
+
+  // kOk: the index is at least that of every write which the group has acknowledged before.
+  Outcome read_index(GroupId id);
+  // kOk: an array with such an index of each group, from the first on. No group is past the
+  // activation of slots unless all their earlier owners are past their seals.
+  Outcome position(ReadConsistency consistency);
+  // A shard step (engine/placement/step.h) in one group's log. Sent again while the group is busy.
+  Outcome run_step(GroupId id, std::vector<std::string> step);
+  // What a participant's kFinish must carry: empty if no commit is on record, which means an abort
+  // once the decision can run no more. Nothing: the coordinator has not answered.
+  std::optional<std::string> read_decision(const TransactionId& id, GroupId participant);
+  // Locks every group, calls `meanwhile` with the lock's name and the number of groups, and unlocks
+  // them. It is not called if a group cannot be locked. A lock that is held for long is ended by
+  // its group (engine/sharding/resolver.h).
+  void with_all_locked(const std::function<void(const TransactionId&, std::uint64_t)>& meanwhile);
+
+  // For what is to go to one group, whatever it answers. Lives as long as this.
+  GroupClient& group(GroupId id);
+  // Whom each request asks first; 0: whoever's turn it is. Without this, the leader last seen.
+  void ask_first(std::function<NodeId(GroupId)> node) { first_ = std::move(node); }
+  // Of several groups, DBSIZE, KEYS, RANDOMKEY and SCAN see these. Empty: all.
+  void survey_only(std::function<bool(GroupId)> wanted) { surveyed_ = std::move(wanted); }
+  // As GroupClient's.
+  void limit_replies(std::uint32_t elements, NodeId home);
+  void set_nodes(std::vector<NodeId> nodes);
+
+ private:
+  // Paces the attempts at one call.
+  class Retry;
+  class Commit;          // two_phase_commit.cc
+  class NamedWrite;      // named_writes.cc
+  class OptimisticRead;  // optimistic_read.cc
+  using KeysByGroup = std::map<GroupId, std::vector<std::string_view>>;
+  // Whether a request has its session and sequence number already.
+  enum class Naming : std::uint8_t { kHere, kByCaller };
+  // To one group.
+  using Send = std::function<Outcome(GroupClient&)>;
+
+  Routes& routes() { return options_.routes != nullptr ? *options_.routes : own_routes_; }
+  std::unique_ptr<GroupClient> make_group_client(GroupId id);
+  // Nothing: the cluster has several groups, and nothing was executed.
+  std::optional<Outcome> ask_only_group(const Send& send);
+  bool learn(const Reply& layout);
+  // Refusals never get past these two.
+  Outcome route(Request& request, ReadConsistency consistency, const Send& send);
+  Outcome route_wait(Request& request, Patience patience, Instant until);
+  // Until the group that the routes name serves the request's keys, or the routes change. False: it
+  // is time to give up.
+  bool await_activation(const Request& request, Retry& retry);
+  Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
+  Outcome run_over_groups(const Request& request, KeysByGroup keys, ReadConsistency consistency);
+  // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
+  Outcome refuse_spread();
+  Outcome read_versions(const Request& request);
+  Outcome give_back(const Request& request, const Reply& taken);
+
+  // all_groups.cc
+  Outcome survey(const Request& request, ReadConsistency consistency);
+  Outcome survey_group(GroupId id, const Request& request, ReadConsistency consistency);
+  Outcome scan(const Request& request, ReadConsistency consistency);
+  Outcome run_in_script_caches(const Request& request);
+
+  // named_writes.cc
+  Outcome close_for(SessionId session);
+
+  // optimistic_read.cc. Nothing: it takes two-phase commit.
+  std::optional<Outcome> read_over_groups(const Request& request, ReadConsistency consistency);
+
+  // two_phase_commit.cc
+  KeysByGroup keys_by_group(const Reach& reach);
+  Outcome commit_over_groups(const Request& request, KeysByGroup keys, Naming naming);
+  Outcome commit_everywhere(const Request& request);
+  GroupClient& coordinator_of_all();
+
+  Clock& clock_;
+  Fibers& fibers_;
+  Transport& transport_;
+  RandomStream& random_;
+  ClientOptions options_;
+  std::vector<NodeId> nodes_;
+  Routes own_routes_;
+  std::map<GroupId, std::unique_ptr<GroupClient>> groups_;
+  // Names a command for all groups while the first one's own client takes its lock.
+  std::unique_ptr<GroupClient> coordinator_;
+  std::function<NodeId(GroupId)> first_;
+  std::function<bool(GroupId)> surveyed_;
+  std::uint32_t max_elements_ = 0;
+  NodeId home_;
+};
+
+}  // namespace synchrodb

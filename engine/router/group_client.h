@@ -1,0 +1,189 @@
+// The client of one Raft group: finds the leader, retries what is safe, applies a write exactly
+// once through a session, and says `unknown` where the outcome is unknown.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "consensus/random_stream.h"
+#include "engine/env/clock.h"
+#include "engine/env/fibers.h"
+#include "engine/env/sync.h"
+#include "engine/env/transport.h"
+#include "engine/requests/command.h"
+
+namespace synchrodb {
+
+struct Routes;
+
+struct ClientOptions {
+  GroupId group{1};
+  // Of a Client: shared with others, and outlives it. Null: it has its own.
+  Routes* routes = nullptr;
+  // After this long without an answer a request is sent again, maybe to another node.
+  Duration attempt_timeout = milliseconds(500);
+  // The same for reads, if it is longer. A repeated write is answered from its session, but a slow
+  // read would be executed again, behind itself.
+  Duration read_attempt_timeout;
+  // After this long a call gives up.
+  Duration call_timeout = seconds(5);
+  // What a request has above a mebibyte lengthens both by the time that it takes at this speed: one
+  // that is sent again before it can have arrived only delays itself.
+  std::uint64_t slowest_bytes_per_second = 1 << 20;
+  // What was not answered in time gets so many times the time of the attempt before: nobody knows
+  // how long a commit takes, or a reply to travel.
+  unsigned patience_growth = 1;
+  // Whom reads and membership changes ask first, as a client that is connected to one node does; 0:
+  // the leader last seen.
+  NodeId preferred;
+  // A node that says that it is overloaded is asked again for this long; then the call gives up, so
+  // that whoever waits for it can do something better.
+  Duration overload_patience = seconds(1'000'000);
+  Duration backoff_min = milliseconds(5);
+  Duration backoff_max = milliseconds(100);
+  // A request that waits for something to take is sent again after this long: its leader may be
+  // out of reach. Where somebody tells that another node leads, it may be long.
+  Duration wait_renewal = seconds(2);
+  // For a gateway that is made from these options: as GatewayOptions'.
+  std::uint32_t max_forwarded_elements = 16'384;
+};
+
+// How long a request waits for something to take, and for whom.
+struct Patience {
+  Duration timeout = {};  // zero: without end
+  // Whether anybody still waits for the answer; must not park. Asked after each `look` (zero:
+  // never), and whenever `news` is set. Empty: somebody does.
+  std::function<bool()> goes_on = {};
+  Duration look = {};
+  std::shared_ptr<Event> news = {};
+};
+
+// How a call ended.
+struct Outcome {
+  enum class Kind : std::uint8_t {
+    kOk,       // executed exactly once; `reply` may still be an error reply of the command
+    kFailed,   // certainly not executed, and never will be; `reply` is an error if to ask again
+               // would not help (errors::refused_before_the_log)
+    kUnknown,  // executed once, or not at all, now or later
+  } kind = Kind::kUnknown;
+  Reply reply;
+  Term term;  // kOk: the witness, see ClientReply
+  Index index;
+  // Of a write that was sent: its name in the log, under which it takes effect at most once.
+  SessionId session = {};
+  std::uint64_t sequence = 0;
+  std::string why = {};  // kFailed: what the last node that refused said; may be empty
+  // Not kOk: the last answer was that a node is overloaded; kFailed: that is why.
+  bool overloaded = false;
+  // Of a write: it was sent more than once, and an earlier one may still be in a log.
+  bool repeated = false;
+  // Of a transaction over groups: its session keeps, with the reply, so many bytes of keys.
+  std::uint32_t handed_back = 0;
+  GroupId group{1};  // of `term`, `index` and `session`
+};
+
+enum class ReadConsistency : std::uint8_t { kLinearizable, kLease, kStale };
+
+// All calls park the calling fiber; one call at a time.
+class GroupClient {
+ public:
+  // References outlive the client. `nodes`: where to look for the leader.
+  GroupClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
+              ClientOptions options, std::vector<NodeId> nodes);
+
+  // An encoded request (engine/requests/command.h) that only reads. It gives up at `latest`, if
+  // that is before the call's timeout.
+  Outcome read_request(std::string payload, ReadConsistency consistency, Instant latest = kNever);
+  // A command that may wait for something to take (kBlocking), alone in its request; a nil array if
+  // there was nothing before the patience was over.
+  Outcome wait(Request& request, Patience patience);
+  // A request of any kind; its session and sequence are filled in here. Opens a session first when
+  // there is none. `lock_patience`: how long it may wait for a lock; zero: half of an attempt.
+  Outcome execute(Request& request, Duration lock_patience = {});
+  // The same in two steps, between which the client does nothing else: for who must tell others the
+  // request's name beforehand. The first answers with a failure if there is no session.
+  std::optional<Outcome> name(Request& request);
+  Outcome execute_named(Request& request);
+  // Sends a request once, to the leader last seen, and does not wait for the answer.
+  void post(const Request& request);
+  // A request that carries the session and sequence of somebody else, or opens or closes a session
+  // of his. Errors of that session come as error replies.
+  Outcome execute_for(const Request& request);
+  Outcome change(const ConfigurationChange& change);
+  Outcome transfer(NodeId target);
+
+  // Whom the next call asks first; 0: whoever's turn it is. Without this, the leader last seen.
+  void begin_with(NodeId node) { leader_ = node; }
+  // ClientRequest::max_elements of the calls to come, at every node but `home`.
+  void limit_replies(std::uint32_t elements, NodeId home) {
+    max_elements_ = elements;
+    home_ = home;
+  }
+  // Other nodes to ask, after a membership change.
+  void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
+
+ private:
+  // What to do after an attempt whose outcome is unknown.
+  enum class Repeat : std::uint8_t {
+    kNotAtAll,      // it must not be sent again
+    kUntilCertain,  // it takes effect once, however often it is sent
+    kHarmless,      // whether it was executed does not matter
+  };
+
+  // There is a session afterwards, or the outcome says why not.
+  Outcome open_session(Instant deadline);
+  std::optional<Outcome> name(Request& request, Instant deadline);
+  Outcome execute_named(Request& request, Instant deadline, Duration lock_patience = {});
+  Outcome submit(const Request& request, Instant deadline, Duration lock_patience = {});
+  void conclude(Outcome& outcome, bool in_doubt);
+  void release_large_reply(const Outcome& outcome);
+  Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
+  // A failure, if the request is larger than any may be.
+  static std::optional<Outcome> too_large(const std::string& payload,
+                                          std::size_t most = kMaxRequestBytes);
+  bool somebody_waits();
+  static Outcome nothing();
+  std::optional<Outcome> wait_once(Request& request);
+  std::optional<Outcome> judge_wait(Request& request, Outcome outcome);
+  Outcome end_wait(Request& request);
+  Outcome look_for_elements(const Request& request);
+  ClientRequest to_be_sent(NodeId node, const ClientRequest& request, Instant deadline) const;
+  Duration extra_time(const ClientRequest& request) const;
+  Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline);
+  // One request and its answer, which may be a piece.
+  Result<ClientReply> exchange(NodeId node, const ClientRequest& request, Instant deadline);
+  Result<ClientReply> exchange_wait(NodeId node, const ClientRequest& request, Instant deadline);
+  // `patience`: for each further piece, beside the time that its bytes take.
+  Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration patience);
+  Duration time_to_send(std::uint64_t bytes) const;
+  NodeId next_node(bool first, const ClientRequest& request);
+  void back_off(Instant deadline);
+
+  Clock& clock_;
+  Fibers& fibers_;
+  Transport& transport_;
+  RandomStream& random_;
+  ClientOptions options_;
+  std::vector<NodeId> nodes_;
+  NodeId leader_;  // 0: unknown
+  std::size_t turn_ = 0;
+  std::uint32_t max_elements_ = 0;
+  NodeId home_;
+  SessionId session_;
+  std::uint64_t sequence_ = 0;
+  // Of the last request that waited.
+  struct Wait {
+    Patience patience;
+    Instant since;
+    Instant until;
+    bool accepted = false;   // a leader has let it wait
+    bool uncertain = false;  // an attempt without an answer may still take something
+    bool left = false;       // nobody waits for the answer any more
+  };
+  std::optional<Wait> wait_;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,36 @@
+// What a client knows of where slots are. It may be out of date: groups refuse what is not theirs,
+// and say what they know.
+#pragma once
+
+#include "engine/commands/table/reach.h"
+#include "engine/placement/slot_map.h"
+#include "engine/router/known_sessions.h"
+
+namespace synchrodb {
+
+struct Routes {
+  SlotMap map;
+  bool sharded = false;  // the cluster has several groups
+  KnownSessions sessions = {};
+
+  // From a group of such a cluster. Whether any of it is news.
+  bool learn(const SlotMap& other) {
+    const bool first = !sharded;
+    sharded = true;
+    return map.learn(other) || first;
+  }
+
+  // The group that has all that is needed; 0: none has.
+  GroupId group_for(const Reach& reach) const {
+    if (reach.scope != Reach::Scope::kKeys) return {};
+    GroupId group;
+    for (const std::string_view key : reach.keys) {
+      const GroupId owner = map.owner(hash_slot(key));
+      if (group && owner != group) return {};
+      group = owner;
+    }
+    return group ? group : kFirstGroup;
+  }
+};
+
+}  // namespace synchrodb

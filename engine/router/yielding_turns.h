@@ -1,0 +1,22 @@
+// Turns for long work on data of the fiber's own: between two of them every other fiber may run.
+#pragma once
+
+#include "engine/base/turns.h"
+#include "engine/env/clock.h"
+#include "engine/env/sync.h"
+
+namespace synchrodb {
+
+class YieldingTurns final : public Turns {
+ public:
+  YieldingTurns(Clock& clock, Fibers& fibers) : clock_(clock), fibers_(fibers) {}
+
+ private:
+  void pause() override { sleep_until(fibers_, clock_.now()); }
+  bool time_slice_is_over() override { return fibers_.time_slice_is_over(); }
+
+  Clock& clock_;
+  Fibers& fibers_;
+};
+
+}  // namespace synchrodb

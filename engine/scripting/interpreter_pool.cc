@@ -1,0 +1,84 @@
+#include "engine/scripting/interpreter_pool.h"
+
+#include <absl/cleanup/cleanup.h>
+
+#include <limits>
+#include <memory>
+#include <new>
+#include <utility>
+#include <vector>
+
+#include "engine/scripting/interpreter.h"
+
+namespace synchrodb {
+namespace {
+
+class InterpreterPool {
+ public:
+  bool reserve(std::size_t most) {
+    most_ = most;
+    return made_ > 0 || grow();
+  }
+  bool in_use() const { return idle_.size() < made_; }
+
+  std::unique_ptr<Interpreter> take(Turns* turns) {
+    if (turns == nullptr || made_ == 0) {
+      // It cannot wait, or there is none to wait for.
+      if (idle_.empty() && !grow()) throw std::bad_alloc();
+    } else if (!waiting_.empty() || !has_idle()) {
+      await_idle(turns);
+    }
+    std::unique_ptr<Interpreter> taken = std::move(idle_.back());
+    idle_.pop_back();
+    return taken;
+  }
+  void give_back(std::unique_ptr<Interpreter> interpreter) {
+    idle_.push_back(std::move(interpreter));
+  }
+
+ private:
+  bool has_idle() { return !idle_.empty() || (made_ < most_ && grow()); }
+
+  bool grow() {
+    try {
+      idle_.push_back(std::make_unique<Interpreter>());
+    } catch (const std::bad_alloc&) {
+      return false;
+    }
+    ++made_;
+    return true;
+  }
+
+  // In the order of arrival, or a group that runs script after script would starve the others.
+  void await_idle(Turns* turns) {
+    constexpr std::size_t kUnitsOfWaiting = 1024;
+    waiting_.push_back(turns);
+    const absl::Cleanup leave = [this, turns] { std::erase(waiting_, turns); };
+    while (waiting_.front() != turns || idle_.empty()) turns->worked_here(kUnitsOfWaiting);
+  }
+
+  std::vector<std::unique_ptr<Interpreter>> idle_;
+  std::vector<const Turns*> waiting_;
+  std::size_t made_ = 0;
+  std::size_t most_ = std::numeric_limits<std::size_t>::max();
+};
+
+thread_local InterpreterPool interpreters;
+
+}  // namespace
+
+bool interpreter_pool::reserve(std::size_t most) {
+  return interpreters.reserve(most);
+}
+
+bool interpreter_pool::in_use() {
+  return interpreters.in_use();
+}
+
+Interpreter::Lease::Lease(Turns* turns) : interpreter_(interpreters.take(turns)) {}
+
+Interpreter::Lease::~Lease() {
+  interpreters.give_back(std::move(interpreter_));
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,197 @@
+#include "engine/sharding/balancer.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "engine/placement/shard_state.h"
+#include "engine/sharding/handover.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kBetweenLooks = milliseconds(100);
+// A handover holds up the group's clients, and the other nodes must hear of it before the next.
+constexpr Duration kBetweenHandovers = milliseconds(500);
+constexpr Duration kLongestBetweenHandovers = seconds(30);
+// While a group is written to, a learner with a slow link or disk always trails by some time.
+constexpr Duration kLongestLearnerLag = seconds(1);
+
+// Whether a learner that is to vote answers and has a part of the log, but not yet `entry`.
+bool learner_trails(const Replica& replica, const Configuration& wanted, Index entry) {
+  const Configuration& own = replica.protocol().configuration();
+  if (own.learners.empty()) return false;
+  return std::ranges::any_of(replica.protocol().peers(), [&](const PeerStatus& peer) {
+    const bool is_to_vote = !own.is_voter(peer.node) && wanted.is_voter(peer.node);
+    return is_to_vote && peer.active && peer.match && peer.match < entry;
+  });
+}
+
+// `own` must have a voter that `wanted` lacks. One that does not answer goes first: the others are
+// needed for the changes to come.
+NodeId next_to_retire(const Configuration& own, const Configuration& wanted,
+                      const std::vector<NodeId>& caught_up) {
+  std::vector<NodeId> surplus = own.voters;
+  std::erase_if(surplus, [&](NodeId node) { return wanted.is_voter(node); });
+  return std::ranges::min(surplus, {},
+                          [&](NodeId one) { return std::ranges::count(caught_up, one); });
+}
+
+ConfigurationChange retirement(NodeId node, const Configuration& wanted) {
+  if (wanted.contains(node)) return ConfigurationChange{{}, {node}, {}};
+  return ConfigurationChange{{}, {}, {node}};
+}
+
+// A replacement must not vote beside a dead predecessor. Three voters would become four that need
+// all three living ones, and if the newcomer lost its disk the group would stop for good.
+ConfigurationChange promotion(NodeId learner, const Configuration& own, const Configuration& wanted,
+                              const std::vector<NodeId>& caught_up, MembershipMode mode) {
+  if (own.voters.size() < wanted.voters.size()) return ConfigurationChange{{learner}, {}, {}};
+  const NodeId old = next_to_retire(own, wanted, caught_up);
+  ConfigurationChange change = retirement(old, wanted);
+  if (mode == MembershipMode::kJoint) {
+    change.add_voters = {learner};
+  } else if (std::ranges::count(caught_up, old) > 0) {
+    change = ConfigurationChange{{learner}, {}, {}};
+  }
+  return change;
+}
+
+}  // namespace
+
+std::optional<ConfigurationChange> next_change(const Configuration& own,
+                                               const Configuration& wanted,
+                                               const std::vector<NodeId>& caught_up,
+                                               MembershipMode mode) {
+  for (const NodeId node : wanted.members()) {
+    if (!own.contains(node)) return ConfigurationChange{{}, {node}, {}};
+  }
+  for (const NodeId node : own.learners) {
+    if (!wanted.contains(node)) return ConfigurationChange{{}, {}, {node}};
+    if (wanted.is_voter(node) && std::ranges::count(caught_up, node) > 0) {
+      return promotion(node, own, wanted, caught_up, mode);
+    }
+  }
+  if (own.voters.size() <= wanted.voters.size()) return std::nullopt;
+  return retirement(next_to_retire(own, wanted, caught_up), wanted);
+}
+
+Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
+    : env_(env), host_(host), membership_(membership), client_(make_host_client(env, host)) {}
+
+// Many groups are looked at less often, unless there is something to do.
+void Balancer::look() {
+  if (env_.clock.now() < next_look_) return;
+  next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
+  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Instant deadline = env_.clock.now() + kLongestLearnerLag;
+  for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
+    if (!host_.summary(i).leads) continue;
+    const Replica& replica = *host_.replicas()[i];
+    while (i < committed_.size() && env_.clock.now() < deadline &&
+           learner_trails(replica, first.configuration(), committed_[i])) {
+      sleep_until(env_.fibers, env_.clock.now() + kBetweenLooks);
+    }
+    if (leads(replica)) follow_first_group(replica);
+  }
+  share_leadership();
+  committed_.resize(host_.replicas().size());
+  for (std::size_t i = 0; i < committed_.size(); ++i) committed_[i] = host_.summary(i).commit;
+}
+
+std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
+  std::vector<NodeId> nodes{env_.self};
+  if (replica.group().value > committed_.size()) return nodes;
+  const Index committed = committed_[replica.group().value - 1];
+  for (const PeerStatus& peer : replica.protocol().peers()) {
+    if (peer.active && peer.match && peer.match >= committed) nodes.push_back(peer.node);
+  }
+  return nodes;
+}
+
+// What this node knows of the first group is only a reason to ask it: it may be old, and a node
+// need not hear of its own removal.
+void Balancer::follow_first_group(const Replica& replica) {
+  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Configuration& own = replica.protocol().configuration();
+  if (own.joint() || (first.status().leader && first.configuration() == own)) return;
+  next_look_ = {};
+  std::vector<NodeId> nodes = own.members();
+  std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
+  client_.set_nodes(std::move(nodes));
+  const Outcome told =
+      client_.group(kFirstGroup)
+          .read_request(encode_command(ShardStep{ShardStep::Kind::kMembers}.command()),
+                        ReadConsistency::kLinearizable);
+  if (told.reply.kind() != Reply::Kind::kBulk) return;
+  const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
+  const Configuration& now = replica.protocol().configuration();
+  if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
+  const std::optional<ConfigurationChange> change =
+      next_change(now, *wanted, caught_up(replica), membership_);
+  if (change) {
+    client_.group(replica.group()).change(*change);
+  } else if (!wanted->contains(env_.self)) {
+    resign(replica, *wanted);
+  }
+}
+
+// A removed node keeps its vote until its replacement has one, which may take for ever. It must not
+// lead meanwhile: it hears of no move.
+void Balancer::resign(const Replica& replica, const Configuration& members) {
+  if (env_.clock.now() < next_handover_) return;
+  const std::vector<NodeId> able = successors(replica, members);
+  if (able.empty()) return;
+  next_handover_ = env_.clock.now() + kBetweenHandovers;
+  client_.group(replica.group()).transfer(able.front());
+}
+
+std::vector<NodeId> Balancer::successors(const Replica& replica,
+                                         const Configuration& members) const {
+  std::vector<NodeId> able = caught_up(replica);
+  std::erase_if(able, [&](NodeId node) {
+    return !members.is_voter(node) || !replica.protocol().configuration().is_voter(node);
+  });
+  return able;
+}
+
+// The first group stays where it is: operators hand that one over.
+void Balancer::share_leadership() {
+  if (env_.clock.now() < next_handover_) {
+    next_look_ = {};
+    return;
+  }
+  std::map<NodeId, int> led;
+  const Replica* last = nullptr;
+  for (std::size_t i = 0; i < host_.replicas().size(); ++i) {
+    const GroupSummary group = host_.summary(i);
+    if (!group.leader) return;
+    ++led[group.leader];
+    if (group.leads) last = host_.replicas()[i];
+  }
+  if (last == nullptr || last->group() == kFirstGroup) {
+    handed_over_ = {};
+    return;
+  }
+  // Its successor would copy the slots again, perhaps while their clients wait.
+  if (last->state_machine().shards().phase != ShardState::Phase::kIdle) return;
+  const Configuration& members = host_.replica(kFirstGroup)->protocol().configuration();
+  const std::vector<NodeId> able = successors(*last, members);
+  if (able.empty()) return;
+  std::vector<NodeId> leaders;
+  leaders.reserve(led.size());
+  for (const auto& [node, groups] : led) leaders.push_back(node);
+  const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
+  if (led[idlest] + 1 >= led[env_.self]) return;
+  // If the last one had succeeded, this would be of another group.
+  const bool again = std::exchange(handed_over_, last->group()) == last->group();
+  pause_ = again ? std::min(pause_ * 2, kLongestBetweenHandovers) : kBetweenHandovers;
+  next_handover_ = env_.clock.now() + env_.random.between(pause_, pause_ * 2);
+  next_look_ = {};
+  // Otherwise this would undo the handover of a leader that is cut off from others (handover.h).
+  std::erase(leaders, idlest);
+  if (reaches_all(env_, idlest, leaders)) client_.group(last->group()).transfer(idlest);
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,48 @@
+// Looks after the groups that this node leads: gives them the members of the first group, and hands
+// some of them over where another node leads fewer.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "consensus/options.h"
+#include "engine/sharding/shard_host.h"
+
+namespace synchrodb {
+
+// One change that brings `own` closer to `wanted`, neither of which is joint. A learner gets its
+// vote once it is among `caught_up`, and no voter goes before its replacement has caught up. Joint
+// consensus swaps the two; without it, a voter that does not answer goes first.
+std::optional<ConfigurationChange> next_change(const Configuration& own,
+                                               const Configuration& wanted,
+                                               const std::vector<NodeId>& caught_up,
+                                               MembershipMode mode);
+
+class Balancer {
+ public:
+  Balancer(Env& env, ShardHost& host, MembershipMode membership);
+
+  // At most one change for each group. Parks.
+  void look();
+
+ private:
+  void follow_first_group(const Replica& replica);
+  void resign(const Replica& replica, const Configuration& members);
+  void share_leadership();
+  // Those of `caught_up` that vote both in the group and among `members`.
+  std::vector<NodeId> successors(const Replica& replica, const Configuration& members) const;
+  // The members that answer, and have what the group had committed at the last look.
+  std::vector<NodeId> caught_up(const Replica& replica) const;
+
+  Env& env_;
+  ShardHost& host_;
+  MembershipMode membership_;
+  Client client_;
+  std::vector<Index> committed_;  // at the last look; as the host's replicas, numbered from 1
+  GroupId handed_over_;           // last
+  Duration pause_;
+  Instant next_handover_;
+  Instant next_look_;
+};
+
+}  // namespace synchrodb

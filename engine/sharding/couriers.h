@@ -1,0 +1,44 @@
+// Sends imports to a group several at a time, so that the next parcel travels while the last one is
+// synced and applied. A session has one request under way, so each courier has its own.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/env/sync.h"
+#include "engine/sharding/shard_host.h"
+
+namespace synchrodb {
+
+// For one fiber. Destroyed after its own fibers have unwound.
+class Couriers {
+ public:
+  // References outlive the couriers.
+  Couriers(Env& env, ShardHost& host, std::size_t most);
+  ~Couriers();
+
+  // Parks until a courier is free. The step may overtake others and may run twice, but only before
+  // the next finish() succeeds. False: an earlier step has failed, and this one was not sent.
+  bool send(GroupId group, std::vector<std::string> step);
+  // Parks until all steps are answered. False: one since the last call was not answered with OK.
+  bool finish();
+
+ private:
+  struct Courier;
+
+  Courier& find_idle();
+  void work(Courier& courier);
+  bool deliver(Courier& courier);
+
+  Env& env_;
+  ShardHost& host_;
+  std::size_t most_;
+  std::vector<std::unique_ptr<Courier>> couriers_;
+  Event answered_;
+  std::size_t busy_ = 0;
+  bool failed_ = false;
+};
+
+}  // namespace synchrodb

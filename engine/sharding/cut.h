@@ -1,0 +1,46 @@
+// A consistent cut: a snapshot of each group, all of one moment. It is the backup of a cluster of
+// several groups.
+//
+//   cut = "SDGS" groups:8 length:8* snapshot*        little-endian; each snapshot has its seal
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/sharding/shard_host.h"
+
+namespace synchrodb {
+
+// Locks all groups, as FLUSHALL does, until this node has begun a snapshot of each, and returns
+// once those are durable. Parks. The reader's meta is that of the first group. kUnavailable: a
+// group has no leader, or this node cannot keep up.
+Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host);
+
+// Whether these first bytes of a backup are those of a cut, and not of one group's snapshot.
+bool begins_cut(std::string_view bytes);
+
+// A cut that arrives in pieces. Hostile input is safe.
+class CutIntake {
+ public:
+  void add(std::string_view bytes);
+  // All bytes are there: the groups as one (merge_groups). kCorrupt says what is wrong.
+  Result<StateMachine> finish();
+  // Once finish() was ok.
+  std::size_t groups() const { return lengths_.size(); }
+
+ private:
+  // Returns what is behind it.
+  std::string_view add_to_head(std::string_view bytes);
+
+  std::string head_;
+  std::vector<std::uint64_t> lengths_;  // empty until the head is whole
+  std::vector<SnapshotIntake> intakes_;
+  bool malformed_ = false;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,27 @@
+// How a coordinator's node tells, from its own replica of a participant, that a decision need not
+// be repeated.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "engine/placement/loan.h"
+#include "engine/placement/shard_state.h"
+#include "engine/state/state_machine.h"
+
+namespace synchrodb {
+
+// Whether `participant` has applied the end of the transaction, whose decision has `carried` for
+// it. The replica may lag by any amount: false then.
+inline bool has_finished(const StateMachine& participant, const TransactionId& id,
+                         std::string_view carried) {
+  // It decides only commands for all groups, which carry no version.
+  if (id.coordinator == kFirstGroup) return false;
+  // A missing lock may be one that the replica has yet to take. But the decision's version is above
+  // the participant's at the lock, and versions never fall.
+  const std::optional<VersionedParcel> keys = VersionedParcel::decode(carried);
+  return keys && participant.version() >= keys->version &&
+         participant.shards().transactions.find_lock(id) == nullptr;
+}
+
+}  // namespace synchrodb

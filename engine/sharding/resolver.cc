@@ -1,0 +1,166 @@
+#include "engine/sharding/resolver.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/placement/shard_state.h"
+#include "engine/sharding/finished.h"
+#include "engine/sharding/handover.h"
+
+namespace synchrodb {
+namespace {
+
+std::vector<std::string> step_of(ShardStep::Kind kind, const TransactionId& id) {
+  return ShardStep{.kind = kind, .transaction = id}.command();
+}
+
+std::vector<std::string> finish_of(const TransactionId& id, std::string carried) {
+  return ShardStep{.kind = ShardStep::Kind::kFinish, .transaction = id}.command(std::move(carried));
+}
+
+// As far as this node knows; 0: none.
+NodeId leader_of(ShardHost& host, GroupId group) {
+  const Replica* replica = host.replica(group);
+  return replica != nullptr ? replica->protocol().status().leader : NodeId{};
+}
+
+// The participants that may not have heard the decision.
+std::vector<GroupId> unfinished(ShardHost& host, const TransactionId& id,
+                                const TransactionTable::Decision& decision) {
+  std::vector<GroupId> groups;
+  for (const auto& [group, carried] : decision) {
+    const Replica* replica = host.replica(group);
+    if (replica == nullptr || !has_finished(replica->state_machine(), id, carried)) {
+      groups.push_back(group);
+    }
+  }
+  return groups;
+}
+
+// The steps that end some decided transactions.
+struct Finishes {
+  std::map<GroupId, Request> by_group;
+  Request forget;           // for the coordinator, once all of those have succeeded
+  std::size_t covered = 0;  // of the transactions that it was asked for
+};
+
+// Of the first of `ids`, but for those that wait for a silent group.
+Finishes next_finishes(ShardHost& host, const TransactionTable& table,
+                       std::span<const TransactionId> ids,
+                       const std::function<bool(GroupId)>& is_silent) {
+  constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+  constexpr std::size_t kBytesOfAStep = 64;
+  Finishes batch;
+  for (std::size_t bytes = 0; bytes < kBatchBytes && batch.covered < ids.size();) {
+    const TransactionId& id = ids[batch.covered++];
+    const auto decision = table.decisions().find(id);
+    if (decision == table.decisions().end()) continue;
+    const std::vector<GroupId> groups = unfinished(host, id, decision->second);
+    if (std::ranges::any_of(groups, is_silent)) continue;
+    for (const GroupId group : groups) {
+      const std::string& carried = decision->second.at(group);
+      batch.by_group[group].commands.push_back(finish_of(id, carried));
+      bytes += kBytesOfAStep + carried.size();
+    }
+    batch.forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
+    bytes += kBytesOfAStep;
+  }
+  return batch;
+}
+
+}  // namespace
+
+Resolver::Resolver(Env& env, ShardHost& host, Duration patience)
+    : env_(env), host_(host), patience_(patience), client_(make_host_client(env, host)) {}
+
+void Resolver::look() {
+  for (std::size_t i = 0, count = host_.replicas().size(); i < count; ++i) {
+    const GroupSummary group = host_.summary(i);
+    if (!group.has_transactions || !group.leads) continue;
+    const Replica& replica = *host_.replicas()[i];
+    client_.set_nodes(replica.protocol().configuration().members());
+    resolve_old_locks(replica);
+    spread_decisions(replica);
+  }
+}
+
+void Resolver::resolve_old_locks(const Replica& replica) {
+  const Mark now{env_.clock.now(), replica.state_machine().applied()};
+  Mark& mark = marks_.try_emplace(replica.group(), now).first->second;
+  const bool whole = replica.state_machine().shards().transactions.locks_all();
+  if (now.at - mark.at < (whole ? patience_with_all(host_, patience_) : patience_)) return;
+  const Index old = std::exchange(mark, now).applied;
+  std::vector<TransactionId> overdue;
+  for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {
+    if (lock.since <= old) overdue.push_back(id);
+  }
+  // Each failure takes a timeout, in which no other lock is resolved.
+  std::set<GroupId> silent;
+  for (const TransactionId& id : overdue) {
+    if (silent.contains(id.coordinator) || resolve(replica.group(), id)) continue;
+    silent.insert(id.coordinator);
+    if (hand_over_if_cut_off(env_, client_, replica, {id.coordinator})) {
+      env_.observer.on_mark("a cut-off leader with locked slots handed over");
+    }
+    if (!leads(replica)) return;
+  }
+}
+
+// The abort takes the decision's name, so the coordinator's session lets only one of them run.
+bool Resolver::resolve(GroupId participant, const TransactionId& id) {
+  Request abort = one_command(step_of(ShardStep::Kind::kAbort, id));
+  abort.session = id.name.session;
+  abort.sequence = id.name.sequence;
+  if (!defect(Defect::kAbortWithoutFence) && abort.session &&
+      client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
+    return false;
+  }
+  std::optional<std::string> carried = client_.read_decision(id, participant);
+  if (!carried) return false;
+  env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
+                                         : "a participant asked for a commit that it had missed");
+  succeeds(participant, one_command(finish_of(id, *std::move(carried))));
+  return true;
+}
+
+// Most participants have heard from the client already. Decisions pile up while this node can
+// neither see that nor reach a participant that its clients can.
+void Resolver::spread_decisions(const Replica& replica) {
+  const auto table = [&]() -> auto& {
+    return replica.state_machine().shards().transactions;
+  };
+  // Later ones wait for the next look: under load there always are some.
+  std::vector<TransactionId> ids;
+  for (const auto& [id, decision] : table().decisions()) ids.push_back(id);
+  // Each failure takes a timeout, in which no lock is resolved: one for a node, not for each group.
+  std::set<NodeId> silent;
+  const auto is_silent = [&](GroupId group) { return silent.contains(leader_of(host_, group)); };
+  for (std::span<const TransactionId> left(ids); !left.empty() && leads(replica);) {
+    Finishes batch = next_finishes(host_, table(), left, is_silent);
+    if (batch.forget.commands.empty()) return;
+    GroupId failed;
+    for (auto& [group, request] : batch.by_group) {
+      if (!failed && !succeeds(group, std::move(request))) failed = group;
+    }
+    if (!failed) {
+      if (!succeeds(replica.group(), std::move(batch.forget))) return;
+      left = left.subspan(batch.covered);
+    } else if (hand_over_if_cut_off(env_, client_, replica, {failed})) {
+      return env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
+    } else if (!silent.insert(leader_of(host_, failed)).second) {
+      return;
+    }
+  }
+}
+
+bool Resolver::succeeds(GroupId group, Request request) {
+  const Outcome outcome = client_.group(group).execute(request);
+  return outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok();
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,71 @@
+// What the fibers that look after shards need of their node.
+#pragma once
+
+#include <vector>
+
+#include "engine/env/env.h"
+#include "engine/replica/replica.h"
+#include "engine/router/client.h"
+
+namespace synchrodb {
+
+// What the node's periodic work asks of every group.
+struct GroupSummary {
+  NodeId leader;                  // 0: unknown
+  bool leads = false;             // this node does
+  bool has_transactions = false;  // locks, or decisions that are not forgotten yet
+  Index commit;
+
+  bool operator==(const GroupSummary&) const = default;
+};
+
+GroupSummary summarize(const Replica& replica);
+
+class ShardHost {
+ public:
+  virtual ~ShardHost() = default;
+
+  // Null: the node does not host the group yet. A replica lives as long as the node.
+  virtual Replica* replica(GroupId group) = 0;
+  // May grow while the caller is parked.
+  virtual const std::vector<Replica*>& replicas() const = 0;
+  // Of `replicas()[position]`, as it is now. A sleeping replica is not touched for it: with a
+  // thousand groups, the cache misses would be a quarter of an idle node's work.
+  virtual GroupSummary summary(std::size_t position) const = 0;
+  // Starts the groups that the first one has founded. Parks.
+  virtual Result<> host_new_groups() = 0;
+};
+
+inline bool leads(const Replica& replica) {
+  return replica.protocol().status().role == Role::kLeader;
+}
+
+// Locking all groups takes a commit in each, one after the other: `few` is for up to 64 of them.
+inline Duration patience_with_all(const ShardHost& host, Duration few) {
+  return few * static_cast<std::int64_t>((host.replicas().size() + 63) / 64);
+}
+
+// For one fiber's requests. It begins with the leaders that the node knows.
+inline Client make_host_client(Env& env, ShardHost& host) {
+  ClientOptions options;
+  options.patience_growth = 2;
+  Client client(env.clock, env.fibers, env.transport, env.random, options, {env.self});
+  client.ask_first([&host](GroupId group) {
+    const Replica* replica = host.replica(group);
+    return replica != nullptr ? replica->protocol().status().leader : NodeId{};
+  });
+  return client;
+}
+
+// True once the replica has applied the entry and is between two commands. Parks.
+inline bool await_applied(Env& env, Replica& replica, Index index, Duration patience) {
+  const Instant deadline = env.clock.now() + patience;
+  while (replica.await_gap(deadline)) {
+    if (replica.state_machine().applied() >= index) return true;
+    if (env.clock.now() >= deadline) break;
+    sleep_until(env.fibers, env.clock.now() + milliseconds(1));
+  }
+  return false;
+}
+
+}  // namespace synchrodb

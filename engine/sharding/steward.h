@@ -1,0 +1,48 @@
+// The fibers that look after shards at one node. A cluster of one group has none.
+#pragma once
+
+#include <cstddef>
+
+#include "engine/sharding/balancer.h"
+#include "engine/sharding/mover.h"
+#include "engine/sharding/resolver.h"
+#include "engine/sharding/sleepers.h"
+
+namespace synchrodb {
+
+struct StewardOptions {
+  // Of the keys in one entry of a move.
+  std::size_t parcel_bytes = std::size_t{512} << 10;
+  // A transaction whose client is gone holds its locks for one to two of these.
+  Duration lock_patience = seconds(1);
+  // A group whose log has stood still for so long falls asleep; zero: none does.
+  Duration sleep_after = {};
+};
+
+// Destroyed after its fibers have unwound.
+class Steward {
+ public:
+  // Starts the fibers. References outlive the steward.
+  Steward(Env& env, ShardHost& host, const StewardOptions& options, const RaftOptions& raft);
+
+  // Groups were founded, or a move is due. Never parks.
+  void wake();
+  Sleepers& sleepers() { return sleepers_; }
+
+ private:
+  void host_groups();
+  void move_slots();
+  template <class Job>
+  void repeat(const char* name, Job& job);
+
+  Env& env_;
+  ShardHost& host_;
+  Event founded_;
+  Event move_due_;
+  Mover mover_;
+  Resolver resolver_;
+  Balancer balancer_;
+  Sleepers sleepers_;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,389 @@
+#include "engine/state/machine_state.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "consensus/assert.h"
+#include "consensus/defects.h"
+#include "consensus/hash.h"
+#include "engine/base/long_vectors.h"
+#include "engine/commands/handlers.h"
+#include "engine/commands/table/awaited.h"
+#include "engine/commands/table/given_back.h"
+#include "engine/commands/table/named_values.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/large_replies.h"
+#include "engine/requests/reply_limit.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb {
+namespace {
+
+// Removals of expired keys by one entry, so that a mass expiry does not hold up the node; whoever
+// looks a key up sees that it has expired all the same.
+constexpr std::size_t kMaxRemovalsPerEntry = 1000;
+
+constexpr std::size_t kPrefetchedAtOnce = StateMachine::kPrefetchedAtOnce;
+
+// The key that a command begins with, if it does.
+std::optional<std::string_view> first_key(Args args) {
+  if (args.size() < 2) return std::nullopt;
+  const CommandSpec* command = find_command(args[0]);
+  if (command == nullptr) return std::nullopt;
+  if (command->first_key == 1) return args[1];
+  const bool script = command->group == CommandGroup::kScripting && command->key_count_at == 2;
+  return script && args.size() > 3 && args[2] != "0" ? std::optional(args[3]) : std::nullopt;
+}
+
+// That of a request's first command, if it is in the first database: in the others only a few
+// requests in a row would profit. The rest of the request is not looked at.
+std::optional<std::string_view> first_key_in(std::string_view payload) {
+  ByteReader in(payload);
+  RequestHead head;
+  if (!read_head(in, head) || head.database > 0 || in.count() == 0) return std::nullopt;
+  std::array<std::string_view, 4> arguments;  // as far as a script's first key
+  const std::size_t count = std::min(in.count(), arguments.size());
+  for (std::size_t i = 0; i < count; ++i) arguments[i] = in.string();
+  return first_key(Args(arguments).first(count));
+}
+
+// The first keys of the next commands, whose lookups would otherwise wait for the memory one by
+// one. `counts`: of each command from here on; `arguments` likewise.
+void prefetch_keys(const Keyspace& keyspace, std::span<const std::size_t> counts, Args arguments) {
+  std::array<KeyRef, kPrefetchedAtOnce> keys;
+  std::size_t found = 0;
+  for (const std::size_t count : counts.first(std::min(counts.size(), kPrefetchedAtOnce))) {
+    const Args args = arguments.first(count);
+    arguments = arguments.subspan(count);
+    if (const auto key = first_key(args)) keys[found++] = KeyRef(*key);
+  }
+  keyspace.prefetch({keys.data(), found});
+}
+
+// Runs each command of a request with many; `run` takes a command and gives its reply.
+template <class Run>
+Reply run_all(const Keyspace& keyspace, const RequestViews& views, Run&& run) {
+  std::vector<Reply> replies;
+  replies.reserve(views.counts.size());
+  Args rest(views.arguments);
+  for (std::size_t i = 0; i < views.counts.size(); ++i) {
+    if (i % kPrefetchedAtOnce == 0) {
+      prefetch_keys(keyspace, std::span(views.counts).subspan(i), rest);
+    }
+    replies.push_back(run(rest.first(views.counts[i])));
+    rest = rest.subspan(views.counts[i]);
+  }
+  return Reply::array(std::move(replies));
+}
+
+WallTime saturating_add(WallTime time, Duration span) {
+  return time.ns > kMaxNanos - span.ns ? WallTime{kMaxNanos} : time + span;
+}
+
+Reply run_read(const ReadContext& context, Args argv) {
+  if (argv.empty()) return Reply::error("ERR empty command");
+  const CommandSpec* command = find_command(argv[0]);
+  if (command == nullptr) return errors::unknown_command(argv);
+  if (command->feature_level > context.feature_level) {
+    return Reply::error(errors::held_back(command->name));
+  }
+  if (!command->accepts(argv.size())) return errors::wrong_arity(command->name);
+  if (command->read == nullptr) {
+    return Reply::error("ERR '" + std::string(command->name) + "' is not a read");
+  }
+  return command->read(context, argv);
+}
+
+// Whoever sends a batch asks for its reads apart if they are too much together; the typed API
+// refuses it. Only that API's `get` needs its batch whole: a value, its version and its expiry.
+std::size_t most_bytes_of(const RequestViews& read) {
+  constexpr std::size_t kMostBatchBytes = std::size_t{64} << 20;
+  constexpr std::size_t kCommandsOfGet = 3;
+  const bool whole = read.counts.size() == kCommandsOfGet && read.arguments[0] == "GET";
+  return whole ? kMostReplyBytes : kMostBatchBytes;
+}
+
+}  // namespace
+
+WallTime stamp_reading(const WallInterval& wall) {
+  // Halves first: neither the sum nor the difference of two readings need fit.
+  const std::int64_t odd = (wall.earliest.ns & 1) & (wall.latest.ns & 1);
+  return WallTime{(wall.earliest.ns >> 1) + (wall.latest.ns >> 1) + odd};
+}
+
+std::uint64_t MachineState::digest() const {
+  std::uint64_t h = hash_mix(databases.digest(), sessions.digest());
+  h = hash_mix(h, static_cast<std::uint64_t>(stamp.ns));
+  h = hash_mix(h, applied.value);
+  if (parts.digest() != 0) h = hash_mix(h, parts.digest());
+  if (scripts.digest() != 0) h = hash_mix(h, scripts.digest());
+  if (functions.digest() != 0) h = hash_mix(h, functions.digest());
+  if (shards.in_use()) h = hash_mix(h, shards.digest());
+  return feature_level == 0 ? h : hash_mix(h, feature_level);  // 0: as the first release has it
+}
+
+void MachineState::advance_stamp(const WallInterval& written) {
+  const WallTime reading = stamp_reading(written);
+  // The very first reading has nothing to be bounded by.
+  const WallTime bound =
+      stamp == WallTime{} ? WallTime{kMaxNanos} : saturating_add(stamp, kMaxStampJump);
+  stamp = std::max(stamp, std::min(reading, bound));
+}
+
+// Many entries that are applied together remove many keys.
+void MachineState::remove_expired() {
+  const std::size_t removed = databases.remove_expired(now_ms(), kMaxRemovalsPerEntry);
+  statistics.expired += removed;
+  if (turns != nullptr) turns->worked(removed);
+}
+
+void MachineState::raise_feature_level(std::string_view payload) {
+  const std::optional<std::uint32_t> level = decode_feature_level(payload);
+  SYNCHRODB_ASSERT(level && *level <= kFeatureLevel, "whoever applies an entry knows its level");
+  feature_level = std::max(feature_level, *level);
+}
+
+Reply MachineState::apply_command(std::string_view payload) {
+  const std::optional<RequestPart> part = read_part(payload);
+  if (!part || feature_level_of(RequestKind::kPart) > feature_level) return apply_request(payload);
+  if (turns != nullptr) turns->worked(part->bytes.size() / Turns::kBytesPerUnit);
+  const std::optional<std::string> whole = parts.add(*part);
+  if (!whole) return Reply::nil();
+  Reply reply = apply_request(*whole);
+  views.clear();  // of what is about to go
+  return reply;
+}
+
+std::optional<RequestHead> MachineState::parse(std::string_view payload) {
+  RequestHead head;
+  const bool sound = read_request(payload, head, views) &&
+                     feature_level_of(head.kind) <= feature_level &&
+                     (head.waiting == Waiting::kNot || kWaitingLevel <= feature_level) &&
+                     (head.database == 0 || kDatabasesLevel <= feature_level);
+  return sound ? std::optional(head) : std::nullopt;
+}
+
+Reply MachineState::apply_request(std::string_view payload) {
+  executing = parse(payload);
+  if (!executing) return Reply::error("ERR malformed log entry");
+  const RequestHead& head = *executing;
+  switch (head.kind) {
+    case RequestKind::kOpenSession:
+      return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
+    case RequestKind::kCloseSession:
+      return shard_steps::close_session(sessions, head.session, head.sequence);
+    case RequestKind::kStamp:
+      return Reply::nil();
+    case RequestKind::kExecute:
+      return head.session ? apply_in_session(head) : dispatch(head);
+    case RequestKind::kPart:
+      break;  // which read_request() does not take for a request
+  }
+  return Reply::nil();
+}
+
+Reply MachineState::apply_in_session(const RequestHead& head) {
+  if (head.sequence == 0) return Reply::error("ERR session: invalid sequence");
+  ClientSessions::Session* session = sessions.use(head.session, applied);
+  if (session == nullptr) {
+    if (defect(Defect::kEvictedSessionServed)) return dispatch(head);
+    return Reply::error("SESSIONEXPIRED the session is unknown or was evicted");
+  }
+  if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
+    return Reply::error(std::string(errors::kStaleSequence));
+  if (shards.in_use()) {
+    std::optional<Reply> moved = shard_steps::forward_session(*this, head, *session);
+    if (moved) return *std::move(moved);
+  }
+  if (head.sequence == session->sequence && head.waiting == Waiting::kOver) {
+    return end_wait(head, *session);
+  }
+  if (head.sequence == session->sequence && !defect(Defect::kDuplicateCommandApplied)) {
+    const bool compares = views.arguments.size() == 5 && views.arguments[3] == "IFEQ";
+    if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(turns);
+  }
+  Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : dispatch(head);
+  if (goes_on_waiting(head, reply)) return Reply::error(std::string(errors::kNothingYet));
+  if (defect(Defect::kRefusalNotRemembered) && Refusal::is(reply)) return reply;
+  sessions.record(*session, head.sequence, EncodedReply(reply, turns));
+  return reply;
+}
+
+// It has changed nothing then: of a command that takes something, nothing is no other answer.
+bool MachineState::goes_on_waiting(const RequestHead& head, const Reply& reply) const {
+  if (head.waiting != Waiting::kFirst && head.waiting != Waiting::kAgain) return false;
+  const CommandSpec* command = known_command(views.arguments[0]);
+  return command != nullptr && may_wait_to_take(*command) && reply.is_nil();
+}
+
+// Nobody has had the answer.
+Reply MachineState::end_wait(const RequestHead& head, ClientSessions::Session& session) {
+  Reply taken = session.reply.decode(turns);
+  std::vector<std::string> back = giving_back(Args(views.arguments), taken, turns);
+  if (back.empty()) return taken;
+  if (refusal_of(views, false)) {
+    Reply elsewhere = Refusal{Refusal::Why::kGiveBack, std::move(taken)}.reply();
+    sessions.record(session, head.sequence, EncodedReply(elsewhere, turns));
+    return elsewhere;
+  }
+  discard(taken, turns);
+  std::vector<std::string_view> words;
+  for (const std::string_view word : back) append_in_turns(turns, words, word);
+  WriteContext context = writing(head);
+  execute(context, Args(words));
+  truncate_in_turns(turns, back);
+  sessions.record(session, head.sequence, EncodedReply(Reply::nil_array(), nullptr));
+  return Reply::nil_array();
+}
+
+WriteContext MachineState::writing(const RequestHead& head) {
+  WriteContext context{databases.at(head.database),
+                       now_ms(),
+                       version(),
+                       entropy(),
+                       statistics,
+                       feature_level,
+                       turns};
+  context.has_waited = head.waiting == Waiting::kAgain || head.waiting == Waiting::kLast;
+  context.scripts = &scripts;
+  context.functions = &functions;
+  context.may_grow = head.may_grow;
+  context.databases = &databases;
+  context.published = &published;
+  context.announced = &announced;
+  context.guard = guard;
+  context.shards = &shards;
+  return context;
+}
+
+std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
+                                                bool transaction) const {
+  if (!shards.in_use()) return std::nullopt;
+  return shards.refusal_of(reach_of(request, transaction));
+}
+
+Reply MachineState::dispatch(const RequestHead& head) {
+  if (shard_steps::begins_with_step(views) && feature_level >= kShardsLevel) {
+    return shard_steps::apply(*this, head);
+  }
+  const std::optional<Refusal> refusal = refusal_of(views, head.transaction);
+  return refusal ? refusal->reply() : run(head);
+}
+
+Reply MachineState::run(const RequestHead& head) {
+  const bool transaction = head.transaction;
+  WriteContext context = writing(head);
+  for (const auto& [key, version] : views.watched) {
+    const Record* record = context.find(KeyRef(key));
+    if (record == nullptr && defect(Defect::kWatchMissesVanishedKey)) continue;
+    if ((record != nullptr ? record->version : 0) != version) return Reply::nil_array();
+  }
+  if (transaction && !conditions_hold(context.reading())) return Reply::nil_array();
+  const Args all(views.arguments);
+  if (!transaction && views.counts.size() == 1) return execute(context, all);
+  std::uint64_t entropy = context.entropy;
+  ReplyLimit limit(feature_level);
+  return run_all(context.keys, views, [&](Args args) {
+    WriteContext each = writing(head);  // SWAPDB may have come before
+    each.entropy = entropy;
+    Reply reply = execute(each, args);
+    entropy = each.entropy;
+    if (limit.add(bytes_of(reply, turns))) return reply;
+    discard(reply, turns);
+    return Reply::error(std::string(errors::kReplyLeftOut));
+  });
+}
+
+// One that is malformed does not hold.
+bool MachineState::conditions_hold(const ReadContext& context) const {
+  std::size_t at = 0;
+  for (const std::size_t count : views.counts) {
+    const Args args = Args(views.arguments).subspan(at, count);
+    at += count;
+    const CommandSpec* command = known_command(args[0]);
+    if (command == nullptr || !command->has(kCondition)) continue;
+    if (!command->accepts(count) || command->read(context, args) != Reply::integer(1)) return false;
+  }
+  return true;
+}
+
+// The connection's session has refused bad commands before; but what is in the log may come from a
+// newer version or from a client that skipped it, and must have the same outcome everywhere.
+Reply MachineState::execute(WriteContext& context, Args args) {
+  const CommandSpec* command = known_command(args[0]);
+  if (command == nullptr) return errors::unknown_command(args);
+  if (!command->accepts(args.size())) return errors::wrong_arity(command->name);
+  ++context.entropy;  // two draws of one transaction differ
+  if (command->write != nullptr) return command->write(context, args);
+  // Memory is not the same on every node, and this reply would be part of the state.
+  const bool of_this_node = command->read == &commands::value;
+  if (command->read != nullptr && !of_this_node) return command->read(context.reading(), args);
+  return Reply::error("ERR Command not allowed inside a transaction");
+}
+
+void MachineState::prefetch(std::span<const std::string_view> payloads) const {
+  std::array<KeyRef, kPrefetchedAtOnce> keys;
+  std::size_t found = 0;
+  for (const std::string_view payload : payloads.first(std::min(payloads.size(), keys.size()))) {
+    if (const auto key = first_key_in(payload)) keys[found++] = KeyRef(*key);
+  }
+  first().prefetch({keys.data(), found});
+}
+
+Reply MachineState::read(Args argv) {
+  ReadContext context{first(), now_ms(), entropy_of_reads(), &statistics, feature_level};
+  context.scripts = &scripts;
+  context.functions = &functions;
+  return run_read(context, argv);
+}
+
+ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses) {
+  ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
+  context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
+  context.due = &due;
+  context.turns = pauses;
+  context.guard = guard;
+  context.scripts = &scripts;
+  context.functions = &functions;
+  context.shards = &shards;
+  return context;
+}
+
+Reply MachineState::read(const ReadContext& context, const RequestViews& request) {
+  if (request.counts.size() != 1) {
+    // The first release asks for nothing apart.
+    return read(context, request, context.feature_level > 0 ? most_bytes_of(request) : SIZE_MAX);
+  }
+  const KeyStatistics before = statistics;
+  Reply reply = run_read(context, Args(request.arguments));
+  if (*context.due) statistics = before;  // it will be asked again
+  return reply;
+}
+
+Reply MachineState::read(const ReadContext& context, const RequestViews& request,
+                         std::size_t most_bytes) {
+  // Shorter commands are not worth a second lookup of their keys.
+  constexpr std::size_t kFewArguments = 16;
+  const KeyStatistics before = statistics;
+  std::size_t bytes = 0;
+  const auto run_next = [&](Args args) {
+    if (bytes <= most_bytes && args.size() > kFewArguments) {
+      const std::size_t named = bytes_of_named_values(context, args).value_or(0);
+      if (named > most_bytes - bytes) bytes += named;
+    }
+    if (bytes > most_bytes) return Reply::nil();
+    Reply next = run_read(context, args);
+    bytes += bytes_of(next, context.turns);
+    return next;
+  };
+  Reply reply = request.counts.size() == 1 ? run_next(Args(request.arguments))
+                                           : run_all(context.keys, request, run_next);
+  if (*context.due || bytes > most_bytes) statistics = before;  // it will be asked again
+  if (bytes <= most_bytes) return reply;
+  discard(reply, context.turns);
+  return Reply::error(std::string(errors::kReplyTooLarge));
+}
+
+}  // namespace synchrodb

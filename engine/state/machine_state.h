@@ -1,0 +1,118 @@
+// What a StateMachine holds, and how it executes requests; for its own sources.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "consensus/hash.h"
+#include "engine/commands/context.h"
+#include "engine/commands/table/command_table.h"
+#include "engine/keyspace/databases.h"
+#include "engine/placement/shard_state.h"
+#include "engine/requests/request_parts.h"
+#include "engine/requests/request_reader.h"
+#include "engine/scripting/catalog/function_libraries.h"
+#include "engine/scripting/catalog/script_cache.h"
+#include "engine/state/client_sessions.h"
+#include "engine/state/state_machine.h"
+#include "engine/state/state_pieces.h"
+
+namespace synchrodb {
+
+inline constexpr std::int64_t kNanosPerMilli = 1'000'000;
+inline constexpr std::int64_t kMaxNanos = std::numeric_limits<std::int64_t>::max();
+
+struct MachineState {
+  // Further groups are founded at the level that knows them.
+  explicit MachineState(StateMachineOptions chosen)
+      : options(chosen),
+        sessions(chosen.max_sessions),
+        shards(chosen.group),
+        feature_level(shards.in_use() ? kShardsLevel : 0) {}
+
+  const Keyspace& first() const { return databases.at(0); }
+  std::int64_t now_ms() const { return stamp.ns / kNanosPerMilli; }
+  std::uint64_t version() const { return applied.value + shards.version_offset; }
+  // Of the entry being applied, and so of all later ones.
+  void raise_version_to(std::uint64_t least) {
+    if (least <= version()) return;
+    shards.version_offset += least - version();
+    shards.changed();
+  }
+  std::uint64_t entropy() const {
+    return hash_mix(applied.value, static_cast<std::uint64_t>(stamp.ns));
+  }
+  // Whoever reads twice draws twice; what is in the log must not depend on that.
+  std::uint64_t entropy_of_reads() const {
+    return hash_mix(entropy(), statistics.hits + statistics.misses + statistics.draws);
+  }
+  std::uint64_t digest() const;
+  void advance_stamp(const WallInterval& written);
+  void remove_expired();
+  Reply apply_command(std::string_view payload);
+  // Into `views`. Nothing if it is malformed, or above the feature level.
+  std::optional<RequestHead> parse(std::string_view payload);
+  Reply apply_request(std::string_view payload);
+  Reply apply_in_session(const RequestHead& head);
+  WriteContext writing(const RequestHead& head);
+  // Unless it is a shard step, or is refused.
+  Reply dispatch(const RequestHead& head);
+  std::optional<Refusal> refusal_of(const RequestViews& request, bool transaction) const;
+  Reply run(const RequestHead& head);
+  bool goes_on_waiting(const RequestHead& head, const Reply& reply) const;
+  Reply end_wait(const RequestHead& head, ClientSessions::Session& session);
+  bool conditions_hold(const ReadContext& context) const;
+  Reply execute(WriteContext& context, Args args);
+  void prefetch(std::span<const std::string_view> payloads) const;
+  Reply read(Args argv);
+  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
+  // `context` is one of reading(). A batch of more than 64 MiB is answered with kReplyTooLarge.
+  Reply read(const ReadContext& context, const RequestViews& request);
+  // The same beyond `most_bytes`, also for a single command.
+  Reply read(const ReadContext& context, const RequestViews& request, std::size_t most_bytes);
+  // Null, too, for a command that an older member does not know.
+  const CommandSpec* known_command(std::string_view name) const {
+    const CommandSpec* command = find_command(name);
+    return command != nullptr && command->feature_level <= feature_level ? command : nullptr;
+  }
+  void raise_feature_level(std::string_view payload);
+  StateMachineOptions options;
+  Databases databases;
+  ClientSessions sessions;
+  RequestParts parts;
+  ScriptCache scripts;
+  FunctionLibraries functions;
+  ShardState shards;
+  WallTime stamp;
+  Index applied;
+  std::uint32_t feature_level;
+  RequestViews views;                    // scratch of apply(): empty between calls
+  std::vector<PublishedRef> published;   // likewise
+  RequestViews read_views;               // scratch of read_encoded()
+  bool mid_entry = false;                // an entry has begun, and may yet change the state
+  std::optional<RequestHead> executing;  // of the request in `views`, while it runs
+  // The slots that the entry being applied has sealed or activated.
+  struct Switch {
+    SlotRange slots;
+    std::optional<LogPlace> seal = {};  // of activated ones
+  };
+  std::optional<Switch> switched;
+  std::uint64_t announced = 0;
+  // For fingerprints (shards/fingerprint.cc), and not replicated: the snapshot that this state
+  // began with, and how many commands for all groups, such as SWAPDB, it has run since.
+  Index restored_at;
+  std::uint64_t changes_of_all = 0;
+  std::optional<StateWriter> writer;
+  std::optional<StateReader> reader;
+  KeyStatistics statistics;      // of the machine: outlives this state
+  Turns* turns = nullptr;        // of the entry being applied
+  ScriptGuard* guard = nullptr;  // of a lookahead's copies
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,141 @@
+// Two-phase commit: a participant's steps, and the decision of a command for all groups.
+#include <algorithm>
+
+#include "consensus/defects.h"
+#include "engine/placement/loan.h"
+#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+// `databases`: as kPrepare's number. Nothing: they are too large.
+std::optional<std::string> lend(const MachineState& state, Args names, std::uint64_t databases) {
+  std::string parcel;
+  bool fits = true;
+  state.databases.for_each([&](std::size_t database, const Keyspace& keys) {
+    if (databases != 0 && (databases >> database & 1) == 0) return;
+    ReadContext context{keys, state.now_ms(), 0};
+    context.turns = state.turns;
+    for (const std::string_view name : names) {
+      const Record* record = fits ? context.peek(name) : nullptr;
+      if (record == nullptr) continue;
+      const std::size_t before = parcel.size();
+      std::size_t done = 0;
+      fits = pack_record(database, *record, done, kMostLoanBytes, parcel) &&
+             parcel.size() < kMostLoanBytes;
+      if (state.turns != nullptr) state.turns->worked(Turns::units_of(parcel.size() - before));
+    }
+  });
+  return fits ? std::optional(std::move(parcel)) : std::nullopt;
+}
+
+// A copy that has begun knows nothing of such a command, so it begins again.
+Reply run_for_all(MachineState& state, const RequestHead& asked, Args args) {
+  RequestHead head;
+  head.database = asked.database;
+  head.may_grow = asked.may_grow;  // a decision never forbids it: participants must not refuse
+  WriteContext context = state.writing(head);
+  Reply reply = state.execute(context, args);
+  ++state.changes_of_all;
+  if (!reply.is_error()) state.shards.phase = ShardState::Phase::kIdle;
+  state.shards.changed();
+  return reply;
+}
+
+bool commit_for_all(MachineState& state, std::string_view payload) {
+  RequestHead head;
+  RequestViews request;
+  if (!read_request(payload, head, request)) return false;
+  if (reach_of(request, false).scope != Reach::Scope::kEverywhere) return false;
+  run_for_all(state, head, request.arguments);
+  return true;
+}
+
+bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::string_view carried) {
+  const std::optional<VersionedParcel> keys = VersionedParcel::decode(carried);
+  if (!keys) return false;
+  state.raise_version_to(keys->version);
+  const auto is_locked = [&lock](std::uint16_t slot) {
+    return std::ranges::binary_search(lock.slots, slot);
+  };
+  const std::size_t events = state.databases.events().size();
+  const bool sound =
+      unpack(keys->parcel, {state.databases, state.version(), true, is_locked, state.turns});
+  state.databases.events().shorten(events);  // the coordinator has reported them
+  return sound;
+}
+
+}  // namespace
+
+Reply prepare(const Call& call) {
+  ShardState& shards = call.state.shards;
+  if (call.arguments.empty() || shards.transactions.find_lock(call.step.transaction) != nullptr) {
+    return malformed();
+  }
+  Reach reach;
+  reach.keys.assign(call.arguments.begin(), call.arguments.end());
+  if (const std::optional<Refusal> refusal = shards.refusal_of(reach)) return refusal->reply();
+  std::vector<std::uint16_t> slots;
+  for (const std::string_view key : reach.keys) slots.push_back(hash_slot(key));
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  const auto closes = [&](std::uint16_t slot) { return shards.moving.contains(slot); };
+  if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
+    return Refusal{}.reply();
+  }
+  std::optional<std::string> parcel = lend(call.state, call.arguments, call.step.number);
+  if (!parcel) return Reply::error(std::string(kLoanTooLarge));
+  shards.transactions.lock(call.step.transaction, {call.state.applied, std::move(slots)});
+  return Reply::bulk(VersionedParcel{call.state.version(), *parcel}.encode());
+}
+
+// The lock is taken at once, so that no new transaction begins while the others end.
+Reply prepare_all(const Call& call) {
+  ShardState& shards = call.state.shards;
+  TransactionTable& table = shards.transactions;
+  if (table.find_lock(call.step.transaction) == nullptr) {
+    if (table.locks_all()) return Refusal{}.reply();
+    table.lock(call.step.transaction, {call.state.applied, {}});
+  }
+  const bool between_owners =
+      shards.phase == ShardState::Phase::kSealed && !defect(Defect::kFlushMissesMovingSlots);
+  return table.locks().size() > 1 || between_owners ? Refusal{}.reply() : shards.layout();
+}
+
+Reply decide_all(const Call& call) {
+  MachineState& state = call.state;
+  TransactionTable& table = state.shards.transactions;
+  const TransactionTable::Lock* lock = table.find_lock(call.step.transaction);
+  if (lock == nullptr || !lock->whole()) return Refusal{}.reply();
+  const RequestViews next = commands_behind(state.views);
+  if (reach_of(next, false).scope != Reach::Scope::kEverywhere) return malformed();
+  Reply reply = run_for_all(state, call.head, next.arguments);
+  table.unlock(call.step.transaction);
+  std::string carried;
+  if (!reply.is_error()) {
+    carried =
+        encode(one_command({next.arguments.begin(), next.arguments.end()}, call.head.database));
+    TransactionTable::Decision decision;
+    for (std::uint64_t group = 2; group <= state.shards.directory.groups(); ++group) {
+      decision[GroupId{group}] = carried;
+    }
+    table.decide(call.step.transaction, std::move(decision));
+  }
+  return Reply::array(replies_of(std::move(reply), Reply::bulk(std::move(carried))));
+}
+
+Reply finish(const Call& call) {
+  MachineState& state = call.state;
+  const TransactionTable::Lock* lock = state.shards.transactions.find_lock(call.step.transaction);
+  if (lock == nullptr) return Reply::ok();  // it has heard before
+  if (call.arguments.size() != 1) return malformed();
+  const std::string_view carried = call.arguments[0];
+  const bool sound = carried.empty() || (lock->whole() ? commit_for_all(state, carried)
+                                                       : take_back(state, *lock, carried));
+  state.shards.transactions.unlock(call.step.transaction);
+  if (!carried.empty()) ++state.announced;  // it may have added to a stream
+  return sound ? Reply::ok() : malformed();
+}
+
+}  // namespace synchrodb::shard_steps

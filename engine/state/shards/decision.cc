@@ -1,0 +1,178 @@
+// The coordinator's entry of a transaction over several groups.
+//
+// The commands run on a scratch state, with copies of the group's own keys and the keys that the
+// participants have lent. So any command works over groups without knowing of them, and nothing has
+// changed if the result is too large to be handed back.
+//
+// What they write gets one version in all groups, above that of each: the reply may tell it.
+#include <algorithm>
+#include <map>
+
+#include "consensus/defects.h"
+#include "engine/placement/loan.h"
+#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+class Scratch {
+ public:
+  // `version` is above that of every key.
+  Scratch(MachineState& real, std::uint64_t version) : real_(real), state_(StateMachineOptions{}) {
+    state_.applied = real.applied;
+    state_.stamp = real.stamp;
+    state_.feature_level = real.feature_level;
+    state_.turns = real.turns;
+    state_.shards.version_offset = version - real.applied.value;
+  }
+
+  std::uint64_t version() const { return state_.version(); }
+
+  bool borrow(const VersionedParcel& lent) {
+    return unpack(lent.parcel, {state_.databases, lent.version, true,
+                                [](std::uint16_t) { return true; }, real_.turns});
+  }
+
+  void copy(std::string_view name, const WriteContext& context) {
+    const KeyRef key(name);
+    real_.databases.for_each([&](std::size_t database, const Keyspace& keys) {
+      context.step();
+      const Record* record = keys.find(key);
+      Keyspace& copies = state_.databases.at(database);
+      if (record == nullptr || copies.find(key) != nullptr) return;
+      copies.insert(key, context.copy_of(record->value), record->expiry_ms, record->version);
+    });
+  }
+
+  Reply run(RequestViews commands, const RequestHead& head) {
+    state_.databases.for_each([&](std::size_t database, const Keyspace& keys) {
+      keys.for_each([&](const Record& record) { had_.insert(name_in(database, record.key()), 1); });
+    });
+    state_.databases.note_writes(0, real_.databases.events().wanted());
+    state_.views = std::move(commands);
+    return state_.run(head);
+  }
+
+  // Calls visit(database, record) wherever the key has changed; null: it is gone. So is one that
+  // has expired here: its own group's clock may be behind.
+  template <class Visit>
+  void changes_of(std::string_view name, Visit&& visit) {
+    const KeyRef key(name);
+    state_.databases.for_each([&](std::size_t database, Keyspace& keys) {
+      if (real_.turns != nullptr) real_.turns->worked();
+      const Record* record = ReadContext{keys, state_.now_ms(), 0}.peek(key);
+      if (record != nullptr ? record->version == version()
+                            : had_.find(name_in(database, name)) != nullptr) {
+        visit(database, record);
+      }
+    });
+  }
+
+  void pass_on_news() {
+    const KeyEvents& events = state_.databases.events();
+    for (std::size_t i = 0; i < events.size(); ++i) real_.databases.events().add(events[i]);
+    if (!defect(Defect::kDecisionDropsMessages)) real_.published = std::move(state_.published);
+    real_.announced += state_.announced;
+    real_.statistics.hits += state_.statistics.hits;
+    real_.statistics.misses += state_.statistics.misses;
+  }
+
+ private:
+  MachineState& real_;
+  MachineState state_;
+  HashMap<std::string, char> had_;
+};
+
+// Nothing: more than may travel.
+std::optional<TransactionTable::Decision> hand_back(Scratch& scratch,
+                                                    const std::vector<Loan>& loans) {
+  TransactionTable::Decision decision;
+  std::size_t room = kMostLoanBytes;
+  for (const Loan& loan : loans) {
+    std::string parcel;
+    bool whole = true;
+    for (const std::string_view key : loan.keys) {
+      scratch.changes_of(key, [&](std::size_t database, const Record* record) {
+        if (record == nullptr) return pack_gone(database, key, parcel);
+        std::size_t done = 0;
+        whole = whole && pack_record(database, *record, done, room, parcel);
+      });
+      if (!whole || parcel.size() >= room) return std::nullopt;
+    }
+    room -= parcel.size();
+    if (!parcel.empty()) decision[loan.group] = VersionedParcel{scratch.version(), parcel}.encode();
+  }
+  return decision;
+}
+
+void write_back(Scratch& scratch, std::string_view name, const Call& call) {
+  const KeyRef key(name);
+  scratch.changes_of(name, [&](std::size_t database, const Record* record) {
+    WriteContext context = call.state.writing(call.head).with(call.state.databases.at(database));
+    if (record != nullptr) {
+      const std::int64_t expiry_ms =
+          defect(Defect::kDecisionDropsExpiry) ? kNoExpiry : record->expiry_ms;
+      context.put_value(key, context.copy_of(record->value), expiry_ms);
+    } else if (context.keys.find(key) != nullptr) {
+      context.keys.erase(key);
+    }
+  });
+}
+
+// Each once.
+void leave_out_lent(const std::vector<Loan>& loans, std::vector<std::string_view>& keys) {
+  HashMap<std::string_view, char> seen;
+  for (const Loan& loan : loans) {
+    for (const std::string_view key : loan.keys) seen.insert(key, 1);
+  }
+  std::erase_if(keys, [&](std::string_view key) { return !seen.insert(key, 1); });
+}
+
+}  // namespace
+
+Reply decide(const Call& call) {
+  MachineState& state = call.state;
+  std::vector<Loan> loans;
+  std::vector<VersionedParcel> lent;
+  std::uint64_t version = state.version();
+  for (const std::string_view bytes : call.arguments) {
+    std::optional<Loan> loan = Loan::decode(bytes);
+    const auto keys = loan ? VersionedParcel::decode(loan->lent) : std::nullopt;
+    if (!keys) return malformed();
+    loans.push_back(*std::move(loan));
+    lent.push_back(*keys);
+    if (!defect(Defect::kCommitVersionTooLow)) version = std::max(version, keys->version + 1);
+  }
+  RequestViews commands = commands_behind(state.views);
+  Reach own = reach_of(commands, call.head.transaction);
+  if (own.runs_script) return malformed();
+  leave_out_lent(loans, own.keys);
+  if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();
+
+  Scratch scratch(state, version);
+  for (const VersionedParcel& keys : lent) {
+    if (!scratch.borrow(keys)) return malformed();
+  }
+  for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
+  Reply reply = scratch.run(std::move(commands), call.head);
+  std::optional<TransactionTable::Decision> decision = hand_back(scratch, loans);
+  if (!decision) return Reply::error(std::string(kLoanTooLarge));
+
+  state.raise_version_to(version);
+  const std::size_t events = state.databases.events().size();
+  for (const std::string_view key : own.keys) write_back(scratch, key, call);
+  state.databases.events().shorten(events);  // the commands' own say more than their net effect
+  scratch.pass_on_news();
+  std::vector<Reply> answer = replies_of(std::move(reply));
+  for (const Loan& loan : loans) {
+    const auto carried = decision->find(loan.group);
+    answer.push_back(Reply::bulk(carried != decision->end() ? carried->second : ""));
+  }
+  if (!decision->empty() && !defect(Defect::kCoordinatorForgetsDecision)) {
+    state.shards.transactions.decide(call.step.transaction, *std::move(decision));
+  }
+  return Reply::array(std::move(answer));
+}
+
+}  // namespace synchrodb::shard_steps

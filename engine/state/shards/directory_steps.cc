@@ -1,0 +1,65 @@
+// The steps of the first group's directory.
+#include <algorithm>
+
+#include "consensus/defects.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shards) {
+  const Directory& directory = shards.directory;
+  if (directory.move) {
+    return Reply::error("ERR slots are being moved, at most " +
+                        std::to_string(directory.slots_left()) + " are left");
+  }
+  const std::uint64_t groups = std::max(plan.groups, directory.groups());
+  for (const Assignment& assignment : plan.assignments) {
+    if (assignment.target.value <= groups) continue;
+    return Reply::error("ERR there is no group " + std::to_string(assignment.target.value));
+  }
+  if (groups == directory.groups()) return std::nullopt;
+  if (plan.founders.empty()) return malformed();
+  // Whoever locks all groups has counted them.
+  if (shards.transactions.locks_all()) return Refusal{}.reply();
+  return std::nullopt;
+}
+
+}  // namespace
+
+Reply plan(const Call& call) {
+  ShardState& shards = call.state.shards;
+  if (shards.self != kFirstGroup || call.arguments.size() != 1) return malformed();
+  const std::optional<ShardPlan> wanted = ShardPlan::decode(call.arguments[0]);
+  if (!wanted) return malformed();
+  if (std::optional<Reply> objection = objection_to(*wanted, shards)) return *objection;
+  Directory& directory = shards.directory;
+  while (directory.groups() < wanted->groups) directory.founders.push_back(wanted->founders);
+  directory.queue.assign(wanted->assignments.begin(), wanted->assignments.end());
+  directory.advance(shards.map);
+  ++call.state.announced;
+  return Reply::ok();
+}
+
+Reply cancel(const Call& call) {
+  call.state.shards.directory.queue.clear();
+  return Reply::ok();
+}
+
+Reply claim(const Call& call) {
+  Directory& directory = call.state.shards.directory;
+  if (directory.move != call.step.move) return Reply::status(std::string(kSuperseded));
+  return Reply::integer(static_cast<std::int64_t>(++directory.counter));
+}
+
+Reply done(const Call& call) {
+  ShardState& shards = call.state.shards;
+  const Move& move = call.step.move;
+  if (shards.directory.move != move && !defect(Defect::kOldStepEndsNextMove)) return Reply::ok();
+  shards.map.learn({move.slots, move.target, move.id});
+  shards.directory.advance(shards.map);
+  ++call.state.announced;
+  return Reply::ok();
+}
+
+}  // namespace synchrodb::shard_steps

@@ -1,0 +1,26 @@
+// The states of a cluster's groups as the state of one group: how backups of several are restored,
+// and how the survivor of such a cluster is recovered.
+#pragma once
+
+#include <vector>
+
+#include "engine/placement/slot_map.h"
+#include "engine/state/state_machine.h"
+
+namespace synchrodb {
+
+struct MergedGroups {
+  // Keys keep their versions, and its index is above all of them. It has the scripts of all groups
+  // as far as they fit, the first group's functions, and no sessions.
+  StateMachine state;
+  // Slots whose keys no group had in full: they have what had arrived of them. Ascending.
+  std::vector<SlotRange> incomplete;
+};
+
+// `groups`: in the order of their ids, from the first. The result depends on nothing else.
+//
+// They need not be of one moment. A slot comes from the group that served it last. A prepared
+// transaction is finished if its coordinator has the decision, and aborted otherwise.
+MergedGroups merge_groups(std::vector<StateMachine> groups);
+
+}  // namespace synchrodb

@@ -1,0 +1,188 @@
+// The steps of a move, in the logs of its source and its target.
+//
+// Arriving keys are written into the target's keyspace, where nobody sees them until it serves
+// their slots. So they are in its snapshots like all others, and activation costs nothing.
+#include <algorithm>
+
+#include "consensus/defects.h"
+#include "engine/base/prefetch.h"
+#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+using Phase = ShardState::Phase;
+
+constexpr std::size_t kMostPurged = 2048;  // by one entry
+constexpr std::size_t kMostPrefetched = 1024;
+
+Reply say(std::string_view status) {
+  return Reply::status(std::string(status));
+}
+
+// False: a later attempt has begun.
+bool admit_attempt(const Call& call) {
+  ShardState& shards = call.state.shards;
+  if (call.step.attempt < shards.attempt) return false;
+  shards.attempt = call.step.attempt;
+  return true;
+}
+
+bool continues(const Call& call, Phase phase) {
+  const ShardState& shards = call.state.shards;
+  const bool same = shards.attempt == call.step.attempt || defect(Defect::kOldMoverNotFenced);
+  return same && shards.phase == phase && shards.moving == call.step.move.slots;
+}
+
+bool has_switched(const Call& call) {
+  const Move& move = call.step.move;
+  return call.state.shards.map.at(move.slots.first).epoch >= move.id;
+}
+
+bool serves_any(const ShardState& shards, SlotRange slots) {
+  return std::ranges::any_of(shards.map.ranges_of(shards.self), [slots](SlotRange own) {
+    return own.first <= slots.last && slots.first <= own.last;
+  });
+}
+
+// By its last move.
+bool has_given_away(const ShardState& shards, SlotRange slots) {
+  return shards.phase == Phase::kIdle && shards.moving.first == slots.first &&
+         shards.map.at(slots.first).epoch > 0;
+}
+
+// Removes some keys of slots that are not served; `most` 0: as many as may be. True: none is left.
+bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
+  std::size_t left = most == 0 ? kMostPurged : std::min<std::uint64_t>(most, kMostPurged);
+  state.databases.for_each([&](std::size_t, Keyspace& keys) {
+    std::vector<std::string> names;
+    std::vector<std::string_view> texts;
+    keys.scan(Keyspace::cursor_at(slots.first), [&](const Record& record) {
+      if (names.size() == left || hash_slot(record.key()) > slots.last) return false;
+      names.emplace_back(record.key());
+      texts.push_back(record.value.is_text() ? record.value.text().substr(0, kMostPrefetched) : "");
+      return true;
+    });
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      if (state.turns != nullptr) state.turns->worked();
+      // To erase a string is to hash it.
+      if (i + 2 < texts.size()) prefetch_bytes(texts[i + 2].data(), texts[i + 2].size());
+      keys.erase(KeyRef(names[i]));
+    }
+    left -= names.size();
+  });
+  return left > 0;
+}
+
+// A group that was founded later has missed them. One that serves slots has had them since.
+//
+// The copy is out of date if they have changed since it was taken. That ends this attempt, so only
+// the first group would show it: it runs calls without keys even while it has no slots.
+void adopt_functions(const Call& call) {
+  const ShardState& shards = call.state.shards;
+  if (shards.self == kFirstGroup || shards.map.count_of(shards.self) > 0) return;
+  const std::string_view restore[] = {"function", "restore", call.arguments[0], "flush"};
+  WriteContext context = call.state.writing(call.head);
+  call.state.execute(context, restore);
+}
+
+}  // namespace
+
+Reply begin(const Call& call) {
+  ShardState& shards = call.state.shards;
+  const SlotRange slots = call.step.move.slots;
+  if (!admit_attempt(call)) return say(kSuperseded);
+  if (defect(Defect::kSourceServesAfterTimeout) && shards.phase == Phase::kSealed) {
+    shards.map.learn({slots, shards.self, call.step.attempt});
+  }
+  if (has_switched(call)) return say(kAlready);
+  if (!shards.serves(slots.first) || shards.map.owned_from(slots.first).last < slots.last) {
+    return malformed();
+  }
+  shards.phase = Phase::kIdle;
+  if (shards.transactions.locks_all()) return Refusal{}.reply();
+  shards.phase = Phase::kLeaving;
+  shards.moving = slots;
+  return Reply::ok();
+}
+
+Reply open(const Call& call) {
+  ShardState& shards = call.state.shards;
+  const SlotRange slots = call.step.move.slots;
+  if (!admit_attempt(call)) return say(kSuperseded);
+  if (has_switched(call)) return say(kAlready);
+  if (call.arguments.size() != 1 || serves_any(shards, slots)) return malformed();
+  if (defect(Defect::kGiverRefusesToTake) && has_given_away(shards, slots)) {
+    return Refusal{}.reply();
+  }
+  shards.phase = Phase::kIdle;
+  // A FLUSHALL that the source is done with may still be due here. Not so once the source is
+  // sealed: whoever holds the lock then waits for this very move.
+  const bool sealed = call.step.number != 0;
+  if (shards.transactions.locks_all() && !sealed) return Refusal{}.reply();
+  if (!defect(Defect::kOldStagingKept) && !purge(call.state, slots)) return say(kMoreToPurge);
+  adopt_functions(call);
+  shards.phase = Phase::kImporting;
+  shards.moving = slots;
+  return Reply::ok();
+}
+
+Reply import_keys(const Call& call) {
+  MachineState& state = call.state;
+  if (!continues(call, Phase::kImporting)) return say(kSuperseded);
+  const std::uint64_t theirs = call.step.number;
+  if (call.arguments.size() != 1 || theirs > kHighestVersion) return malformed();
+  state.raise_version_to(theirs + 1);
+  const auto expects = [slots = call.step.move.slots](std::uint16_t slot) {
+    return slots.contains(slot);
+  };
+  const bool keeps_versions = !defect(Defect::kMovedKeyGetsNewVersion);
+  const Unpacking into{state.databases, state.version(), keeps_versions, expects, state.turns};
+  const std::size_t events = state.databases.events().size();
+  const bool sound = unpack(call.arguments[0], into);
+  state.databases.events().shorten(events);  // no key is new
+  if (sound) return Reply::ok();
+  state.shards.phase = Phase::kIdle;
+  return malformed();
+}
+
+Reply seal(const Call& call) {
+  ShardState& shards = call.state.shards;
+  const Move& move = call.step.move;
+  if (!continues(call, Phase::kLeaving) && !continues(call, Phase::kClosing)) {
+    return say(kSuperseded);
+  }
+  shards.phase = Phase::kClosing;
+  const bool locked = shards.transactions.locks_all() || shards.transactions.locks_any(move.slots);
+  if (locked && !defect(Defect::kSealedUnderLock)) return Refusal{}.reply();
+  shards.phase = Phase::kSealed;
+  shards.map.learn({move.slots, move.target, move.id});
+  call.state.switched = {move.slots};
+  ++call.state.announced;
+  return Reply::ok();
+}
+
+Reply activate(const Call& call) {
+  Reply imported = import_keys(call);
+  if (imported != Reply::ok()) return imported;
+  MachineState& state = call.state;
+  // Otherwise a key that has expired at the source could be seen again.
+  if (!defect(Defect::kTargetStampNotRaised)) state.stamp = std::max(state.stamp, call.step.stamp);
+  state.shards.phase = Phase::kIdle;
+  state.shards.map.learn({call.step.move.slots, state.shards.self, call.step.move.id});
+  state.switched = {call.step.move.slots, LogPlace{call.step.move.source, call.step.sealed}};
+  ++state.announced;
+  return imported;
+}
+
+Reply release(const Call& call) {
+  ShardState& shards = call.state.shards;
+  const SlotRange slots = call.step.move.slots;
+  if (call.step.attempt != shards.attempt) return say(kSuperseded);
+  if (serves_any(shards, slots)) return malformed();
+  shards.phase = Phase::kIdle;
+  return purge(call.state, slots, call.step.number) ? Reply::ok() : say(kMoreToPurge);
+}
+
+}  // namespace synchrodb::shard_steps

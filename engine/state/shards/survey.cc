@@ -1,0 +1,137 @@
+// The steps that only read. A survey is DBSIZE, KEYS, RANDOMKEY or a scan over the slots that the
+// group serves: it also holds keys that are arriving, or have left.
+#include <algorithm>
+
+#include "consensus/hash.h"
+#include "engine/commands/handlers.h"
+#include "engine/requests/scan_cursor.h"
+#include "engine/state/shards/steps.h"
+
+namespace synchrodb::shard_steps {
+namespace {
+
+std::size_t count_served(const ShardState& shards, const Keyspace& keys) {
+  std::size_t count = 0;
+  for (const SlotRange slots : shards.map.ranges_of(shards.self)) {
+    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
+  }
+  return count;
+}
+
+// `width`: the elements that each key has, itself first.
+template <class Wanted>
+Reply keep_keys(Reply&& found, std::size_t width, const ReadContext& context, Wanted wanted) {
+  std::vector<Reply> keys = std::move(found).elements();
+  std::size_t kept = 0;
+  for (std::size_t at = 0; at < keys.size(); at += width) {
+    context.step();
+    if (!wanted(hash_slot(keys[at].text()))) continue;
+    for (std::size_t i = 0; i < width && kept != at; ++i) keys[kept + i] = std::move(keys[at + i]);
+    kept += width;
+  }
+  keys.resize(kept);
+  return Reply::array(std::move(keys));
+}
+
+// `rank` counts the keys of `ranges` alone.
+const Record& served_at(const std::vector<SlotRange>& ranges, const ReadContext& context,
+                        std::size_t rank) {
+  std::size_t before = 0;
+  for (const SlotRange slots : ranges) {
+    context.step();
+    before = context.keys.keys_before(slots.first);
+    const std::size_t here = context.keys.keys_before(slots.last + 1U) - before;
+    if (rank < here) break;
+    rank -= here;
+  }
+  return context.keys.at_rank(before + rank);
+}
+
+// A draw walks through its slot, so if nearly all keys have expired, one scan ends the search.
+Reply draw_served(const ShardState& shards, const ReadContext& context, std::size_t count) {
+  constexpr std::uint64_t kMostDraws = 100;
+  if (context.statistics != nullptr) ++context.statistics->draws;
+  if (count == 0) return Reply::nil();
+  const std::vector<SlotRange> ranges = shards.map.ranges_of(shards.self);
+  std::uint64_t draw = hash_mix(context.entropy, count);
+  for (std::uint64_t i = 0; i < kMostDraws; ++i, draw = hash_mix(draw, i)) {
+    const Record& record = served_at(ranges, context, draw % count);
+    if (!context.expired(record)) return Reply::bulk(std::string(record.key()));
+  }
+  const Record* live = nullptr;
+  context.keys.scan({}, [&](const Record& record) {
+    context.step();
+    if (!context.expired(record) && shards.serves(hash_slot(record.key()))) live = &record;
+    return live == nullptr;
+  });
+  return live != nullptr ? Reply::bulk(std::string(live->key())) : Reply::nil();
+}
+
+// A page ends where another group's slots begin.
+Reply scan_served(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
+                  Args args) {
+  const std::uint16_t from = slot_of_cursor(args[1]).value_or(0);
+  if (!shards.serves(from)) return shards.elsewhere().reply();
+  const SlotRange slots = shards.map.owned_from(from);
+  Reply page = command.read(context, args);
+  if (page.is_error()) return page;
+  std::vector<Reply> parts = std::move(page).elements();
+  const std::string& next = parts[0].text();
+  if (next == "0" || slot_of_cursor(next) > slots.last) {
+    parts[0] = Reply::bulk(cursor_behind_slot(slots.last));
+  }
+  const std::size_t width = command.name == "scan" ? 1 : 4;  // value, version and expiry, too
+  parts[1] = keep_keys(std::move(parts[1]), width, context,
+                       [slots](std::uint16_t slot) { return slots.contains(slot); });
+  return Reply::array(std::move(parts));
+}
+
+// RANDOMKEY answers with the number of keys, too: by it the client weighs the groups.
+Reply survey(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
+             Args args) {
+  if (command.name == "keys") {
+    return keep_keys(commands::keys(context, args), 1, context,
+                     [&](std::uint16_t slot) { return shards.serves(slot); });
+  }
+  const std::size_t count = count_served(shards, context.keys);
+  Reply size = Reply::integer(static_cast<std::int64_t>(count));
+  if (command.name == "dbsize") return size;
+  return Reply::array(replies_of(std::move(size), draw_served(shards, context, count)));
+}
+
+Reply outcome_of(const ShardState& shards, const ShardStep& step) {
+  const auto decision = shards.transactions.decisions().find(step.transaction);
+  if (decision == shards.transactions.decisions().end()) return Reply::nil();
+  const auto carried = decision->second.find(GroupId{step.number});
+  return carried != decision->second.end() ? Reply::bulk(carried->second) : Reply::nil();
+}
+
+}  // namespace
+
+Reply read(MachineState& state, const ReadContext& context, const RequestViews& request) {
+  const ShardState& shards = state.shards;
+  const std::optional<ShardStep> step = ShardStep::decode(request.arguments[1]);
+  if (!step) return malformed();
+  if (step->kind == ShardStep::Kind::kLayout) return shards.layout();
+  if (step->kind == ShardStep::Kind::kOutcome) return outcome_of(shards, *step);
+  const RequestViews next = commands_behind(request);
+  if (step->kind == ShardStep::Kind::kReadPart || step->kind == ShardStep::Kind::kFingerprint) {
+    return read_part(state, context, *step, next);
+  }
+  if (step->kind != ShardStep::Kind::kSurvey ||
+      reach_of(next, false).scope != Reach::Scope::kSurvey) {
+    return malformed();
+  }
+  // Its client may have had the answer of a transaction that is not finished here.
+  for (const auto& [id, lock] : shards.transactions.locks()) {
+    if (step->number == 0 || lock.since.value <= step->number) return Refusal{}.reply();
+  }
+  const CommandSpec& command = *find_command(next.arguments[0]);
+  const bool scans = command.name.ends_with("scan");
+  Reply found = (scans ? scan_served : survey)(shards, context, command, next.arguments);
+  if (Refusal::is(found)) return found;
+  // A scan needs no map, and would get one for each of the map's ranges.
+  return Reply::array(replies_of(scans ? Reply::nil() : shards.layout(), std::move(found)));
+}
+
+}  // namespace synchrodb::shard_steps

@@ -1,0 +1,277 @@
+#include "engine/state/state_machine.h"
+
+#include <absl/cleanup/cleanup.h>
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "consensus/assert.h"
+#include "consensus/defects.h"
+#include "engine/state/machine_state.h"
+#include "engine/state/shards/steps.h"
+#include "engine/types/stream.h"
+
+namespace synchrodb {
+namespace {
+
+// The first that is such a command; null: none is.
+template <class Predicate>
+const CommandSpec* find_in(const RequestViews& views, Predicate&& such) {
+  std::size_t at = 0;
+  for (const std::size_t count : views.counts) {
+    const CommandSpec* command = find_command(views.arguments[at]);
+    if (command != nullptr && such(*command)) return command;
+    at += count;
+  }
+  return nullptr;
+}
+
+// The first stamp that is past an expiry.
+WallTime instant_after_ms(std::int64_t expiry_ms) {
+  if (expiry_ms >= kMaxNanos / kNanosPerMilli - 1) return WallTime{kMaxNanos};
+  return WallTime{(expiry_ms + 1) * kNanosPerMilli};
+}
+
+}  // namespace
+
+StateMachine::StateMachine(StateMachineOptions options)
+    : state_(std::make_unique<State>(options)) {}
+StateMachine::~StateMachine() = default;
+StateMachine::StateMachine(StateMachine&& other) noexcept : state_(std::move(other.state_)) {}
+
+StateMachine& StateMachine::operator=(StateMachine&& other) noexcept {
+  if (state_) other.state_->statistics = state_->statistics;
+  state_ = std::move(other.state_);
+  if (defect(Defect::kSubscriberNotToldOfGap)) return *this;
+  if (listener_ != nullptr) listener_->on_replaced(state_->applied);
+  return *this;
+}
+
+Reply StateMachine::apply(const Entry& entry, Turns* turns) {
+  State& state = *state_;
+  state.turns = turns;
+  SYNCHRODB_ASSERT(entry.index() == state.applied.next(),
+                   "entries are applied one after the other, none twice and none left out");
+  state.applied = entry.index();
+  state.mid_entry = true;
+  if (listener_ != nullptr) {
+    state.databases.note_writes(listener_->most_keys(), listener_->wanted_events());
+  }
+  state.advance_stamp(entry.written());
+  state.remove_expired();
+  Reply reply;
+  if (entry.kind() == EntryKind::kCommand) {
+    reply = state.apply_command(entry.payload());
+    state.views.clear();
+    state.executing.reset();
+  } else if (entry.kind() == EntryKind::kFeatureLevel) {
+    state.raise_feature_level(entry.payload());
+  } else if (entry.kind() == EntryKind::kNoop) {
+    state.parts.clear();  // another leader has begun
+  }
+  state.mid_entry = false;
+  if (listener_ != nullptr) report_changes();
+  state.switched.reset();
+  if (!state.published.empty() || state.databases.events().size() > 0) tell_news();
+  return reply;
+}
+
+void StateMachine::prefetch(std::span<const std::string_view> payloads) const {
+  state_->prefetch(payloads);
+}
+
+Reply StateMachine::read(Args argv) const {
+  return state_->read(argv);
+}
+
+Reply StateMachine::read(const std::vector<std::string>& argv) const {
+  const std::vector<std::string_view> views(argv.begin(), argv.end());
+  return read(Args(views));
+}
+
+Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& due,
+                                 Turns* turns) const {
+  RequestHead head;
+  RequestViews& views = state_->read_views;
+  const absl::Cleanup clear = [&views] { views.clear(); };
+  if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
+  const Keyspace& keys = std::as_const(state_->databases).at(head.database);
+  if (shard_steps::begins_with_step(views)) {
+    return shard_steps::read(*state_, state_->reading(keys, now, due, turns), views);
+  }
+  const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
+  if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
+  return state_->read(state_->reading(keys, now, due, turns), views);
+}
+
+const EncodedReply* StateMachine::reply_to(SessionId session, std::uint64_t sequence) const {
+  return state_->sessions.reply_to(session, sequence);
+}
+
+WallTime StateMachine::stamp() const {
+  return state_->stamp;
+}
+
+std::optional<WallTime> StateMachine::earliest_expiry() const {
+  if (state_->databases.expiring() == 0) return std::nullopt;  // asked in every turn
+  const auto expiry_ms = state_->databases.earliest_expiry_ms();
+  if (!expiry_ms) return std::nullopt;
+  return instant_after_ms(*expiry_ms);
+}
+
+bool StateMachine::stamp_due(WallTime now) const {
+  const auto expiry = earliest_expiry();
+  return expiry && now >= *expiry;
+}
+
+Index StateMachine::applied() const {
+  return state_->applied;
+}
+
+std::uint32_t StateMachine::feature_level() const {
+  return state_->feature_level;
+}
+
+std::string_view StateMachine::held_back(std::string_view payload) const {
+  if (state_->feature_level >= kFeatureLevel) return {};
+  RequestHead head;
+  RequestViews views;
+  if (!read_request(payload, head, views)) return {};
+  if (feature_level_of(head.kind) > state_->feature_level) return "request";
+  if (shard_steps::begins_with_step(views)) return "groups";
+  if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
+  const CommandSpec* command = find_in(
+      views, [this](const CommandSpec& one) { return one.feature_level > state_->feature_level; });
+  return command != nullptr ? command->name : std::string_view();
+}
+
+std::uint64_t StateMachine::digest() const {
+  return state_->digest();
+}
+
+const ShardState& StateMachine::shards() const {
+  return state_->shards;
+}
+
+const Databases& StateMachine::keys() const {
+  return state_->databases;
+}
+
+const ScriptCache& StateMachine::scripts() const {
+  return state_->scripts;
+}
+
+std::uint64_t StateMachine::version() const {
+  return state_->version();
+}
+
+std::uint64_t StateMachine::version_of(std::string_view key, std::size_t database) const {
+  const ReadContext context{std::as_const(state_->databases).at(database), state_->now_ms(), 0};
+  const Record* record = context.peek(key);
+  return record != nullptr ? record->version : 0;
+}
+
+std::size_t StateMachine::elements_of(std::string_view key, Type type, std::size_t database) const {
+  const ReadContext context{std::as_const(state_->databases).at(database), state_->now_ms(), 0};
+  const Record* record = context.peek(key);
+  return record != nullptr && record->value.type() == type ? record->value.size() : 0;
+}
+
+std::optional<std::size_t> StateMachine::undelivered_of(std::string_view key,
+                                                        std::string_view group, std::size_t most,
+                                                        std::size_t database) const {
+  const ReadContext context{std::as_const(state_->databases).at(database), state_->now_ms(), 0};
+  const Record* record = context.peek(key);
+  if (record == nullptr || record->value.type() != Type::kStream) return std::nullopt;
+  const Stream& all = stream::of(record->value);
+  const ConsumerGroup* found = all.find_group(group);
+  if (found == nullptr) return std::nullopt;
+  const std::optional<StreamId> first = found->last_delivered.next();
+  if (!first) return 0;
+  std::size_t count = 0;
+  for (auto at = all.entries().lower_bound(*first); at != all.entries().end() && count < most;
+       ++at) {
+    ++count;
+  }
+  return count;
+}
+
+std::size_t StateMachine::key_count() const {
+  return state_->databases.size();
+}
+
+std::vector<StateMachine::DatabaseFacts> StateMachine::databases(WallTime now) const {
+  const std::int64_t clock_ms = std::max(state_->stamp, now).ns / kNanosPerMilli;
+  std::vector<DatabaseFacts> all;
+  std::as_const(state_->databases).for_each([&](std::size_t number, const Keyspace& keys) {
+    const std::int64_t left_ms = keys.average_expiry_ms() - clock_ms;
+    const auto left =
+        milliseconds(std::clamp<std::int64_t>(left_ms, 0, kMaxNanos / kNanosPerMilli));
+    if (keys.size() > 0) all.push_back({number, keys.size(), keys.expiring(), left});
+  });
+  return all;
+}
+
+std::uint64_t StateMachine::announced() const {
+  return state_->announced;
+}
+
+std::size_t StateMachine::session_count() const {
+  return state_->sessions.size();
+}
+
+std::optional<std::uint64_t> StateMachine::latest_request(SessionId session) const {
+  return state_->sessions.latest(session);
+}
+
+const StateMachineOptions& StateMachine::options() const {
+  return state_->options;
+}
+
+const KeyStatistics& StateMachine::key_statistics() const {
+  return state_->statistics;
+}
+
+void StateMachine::clear() {
+  const KeyStatistics kept = state_->statistics;
+  state_ = std::make_unique<State>(state_->options);
+  state_->statistics = kept;
+  if (listener_ != nullptr) listener_->on_replaced(Index{});
+}
+
+// ---- memory ------------------------------------------------------------------------------------
+
+std::size_t StateMachine::memory_bytes() const {
+  return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
+         state_->parts.memory_bytes() + state_->scripts.memory_bytes() +
+         state_->functions.memory_bytes() + state_->shards.transactions.memory_bytes();
+}
+
+std::optional<std::size_t> StateMachine::memory_of(std::string_view key) const {
+  const ReadContext context{state_->first(), state_->now_ms(), 0};
+  const Record* record = context.peek(key);
+  if (record == nullptr) return std::nullopt;
+  return Keyspace::memory_of(*record);
+}
+
+bool StateMachine::may_need_memory(std::string_view payload) const {
+  RequestHead head;
+  RequestViews views;
+  if (!read_request(payload, head, views) || head.kind != RequestKind::kExecute) return false;
+  if (head.waiting == Waiting::kOver) return false;
+  if (head.session && state_->sessions.has_applied(head.session, head.sequence)) return false;
+  return find_in(views, [](const CommandSpec& one) { return one.has(kDenyOom); }) != nullptr;
+}
+
+bool StateMachine::runs_scripts(std::string_view payload) const {
+  RequestHead head;
+  RequestViews views;
+  if (!read_request(payload, head, views)) return false;
+  const auto is_script = [](const CommandSpec& one) {
+    return one.group == CommandGroup::kScripting;
+  };
+  return find_in(views, is_script) != nullptr;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,154 @@
+#include "sim/cluster/cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/plan/options.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr std::uint32_t kSpares = 2;
+// A supervisor starts a process again that ended itself.
+constexpr Duration kSupervisorDelay = seconds(1);
+constexpr Duration kUpgradeTakes = milliseconds(300);
+
+std::uint32_t older_founders(const Plan& plan) {
+  return std::min(plan.nodes, static_cast<std::uint32_t>(option_value(plan, "older-nodes")));
+}
+
+}  // namespace
+
+Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions& disk)
+    : world_(world),
+      founders_(plan.nodes),
+      older_(world.behaviour != nullptr ? 0 : older_founders(plan)),
+      faulty_time_(plan.faulty_time),
+      last_id_(plan.nodes + kSpares) {
+  Configuration founding;
+  for (std::uint32_t i = 0; i < founders_; ++i) founding.voters.push_back(NodeId{i + 1});
+  for (std::uint32_t i = 0; i < founders_ + kSpares; ++i) {
+    processes_.push_back(std::make_unique<Process>(world_, i, NodeId{i + 1}, node_options(plan),
+                                                   i < founders_ ? founding : Configuration{},
+                                                   disk));
+    processes_.back()->on_ended_itself = [this](Process& process) {
+      if (restarting_) restart(process, kSupervisorDelay);
+    };
+  }
+}
+
+void Cluster::start_all() {
+  for (std::uint32_t i = 0; i < older_; ++i) {
+    processes_[i]->options().replica.feature_level = 0;
+    const Duration at = faulty_time_ / (older_ + 1) * (i + 1);
+    world_.kernel.after(at, [this, i] { upgrade(*processes_[i]); });
+  }
+  for (std::uint32_t i = 0; i < founders_; ++i) processes_[i]->start();
+}
+
+std::vector<std::int64_t> Cluster::take_clock_errors() {
+  seen_.resize(size());
+  bool started = false;
+  for (GroupId id = kFirstGroup; id.value <= world_.oracles.groups(); id = id.next()) {
+    const Process* leading = leader(id);
+    started = started || (leading != nullptr && seen_[leading->index()].life != leading->life());
+  }
+  bool right = true;
+  std::int64_t slept = 0;
+  for (const auto& process : processes_) slept += process->slept_leading().ns;
+  std::vector<std::int64_t> errors;
+  for (std::uint32_t i = 0; i < size(); ++i) {
+    const std::int64_t error = processes_[i]->clock().take_worst_wall_error().ns;
+    seen_[i] = {processes_[i]->life(), std::max(seen_[i].worst_ever, error)};
+    errors.push_back((started ? seen_[i].worst_ever : error) + slept);
+    right = right && errors.back() == 0;
+  }
+  if (right) return errors;
+  const Configuration members = configuration();
+  std::vector<std::int64_t> of_members;
+  for (std::uint32_t i = 0; i < size(); ++i) {
+    if (members.contains(processes_[i]->id())) of_members.push_back(errors[i]);
+  }
+  return of_members;
+}
+
+void Cluster::upgrade(Process& process) {
+  process.options().replica.feature_level = kFeatureLevel;
+  if (!process.running()) return;
+  process.crash(false);
+  restart(process, kUpgradeTakes);
+}
+
+std::uint64_t Cluster::groups() const {
+  std::uint64_t most = 1;
+  for (const auto& process : processes_) {
+    const Replica* first = std::as_const(*process).replica();
+    if (first != nullptr) most = std::max(most, first->state_machine().shards().directory.groups());
+  }
+  return most;
+}
+
+bool Cluster::groups_agree() const {
+  for (GroupId group{groups()}; group > kFirstGroup; group = group.previous()) {
+    if (configuration(group) != configuration()) return false;
+  }
+  return true;
+}
+
+Process* Cluster::leader(GroupId group) {
+  Process* best = nullptr;
+  for (const auto& process : processes_) {
+    if (!process->leads(group)) continue;
+    if (best == nullptr ||
+        process->protocol(group)->status().term > best->protocol(group)->status().term) {
+      best = process.get();
+    }
+  }
+  return best;
+}
+
+Process* Cluster::find(NodeId id) {
+  for (const auto& process : processes_) {
+    if (process->id() == id) return process.get();
+  }
+  return nullptr;
+}
+
+Configuration Cluster::configuration(GroupId group) const {
+  const Protocol* best = nullptr;
+  for (const auto& process : processes_) {
+    const Protocol* protocol = process->protocol(group);
+    // A machine that has not joined yet knows of nobody.
+    if (protocol == nullptr || protocol->configuration().voters.empty()) continue;
+    if (best == nullptr || protocol->status().commit > best->status().commit) best = protocol;
+  }
+  if (best != nullptr) return best->configuration();
+  Configuration founding;
+  for (std::uint32_t i = 0; i < founders_; ++i) founding.voters.push_back(NodeId{i + 1});
+  return founding;
+}
+
+std::vector<NodeId> Cluster::ids() const {
+  std::vector<NodeId> ids;
+  for (std::uint32_t i = 0; i < size(); ++i) {
+    // Whoever has joined stays known while it is down.
+    if (i < founders_ || processes_[i]->life() > 0) ids.push_back(processes_[i]->id());
+  }
+  return ids;
+}
+
+Process* Cluster::spare() {
+  const Configuration members = configuration();
+  for (std::uint32_t i = founders_; i < size(); ++i) {
+    if (!processes_[i]->running() && !members.contains(processes_[i]->id())) {
+      return processes_[i].get();
+    }
+  }
+  return nullptr;
+}
+
+void Cluster::restart(Process& process, Duration after) {
+  world_.kernel.after(after, [&process] { process.start(); });
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,76 @@
+// All machines of a world, and who among them leads.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "sim/cluster/process.h"
+#include "sim/plan/plan.h"
+
+namespace synchrodb::sim {
+
+class Cluster {
+ public:
+  // Founders are started by start_all(); as many spares stand by for membership changes.
+  // `world` outlives the cluster.
+  Cluster(const Surroundings& world, const Plan& plan, const DiskOptions& disk);
+
+  void start_all();
+  std::uint32_t size() const { return static_cast<std::uint32_t>(processes_.size()); }
+  std::uint32_t founders() const { return founders_; }
+  Process& operator[](std::uint32_t index) { return *processes_[index]; }
+  const Process& operator[](std::uint32_t index) const { return *processes_[index]; }
+
+  // The running leader of the highest term; null when there is none.
+  Process* leader(GroupId group = kFirstGroup);
+  // How many have been founded, as far as running nodes know.
+  std::uint64_t groups() const;
+  // All groups have the members of the first.
+  bool groups_agree() const;
+  // The machine whose node has this id now; null: nobody.
+  Process* find(NodeId id);
+  // The configuration that the node with the most committed log has, among the running ones; the
+  // founders' when none runs.
+  Configuration configuration(GroupId group = kFirstGroup) const;
+  // Where clients may look for the leader: every id in use.
+  std::vector<NodeId> ids() const;
+  // How far the civil clock of each member has been off since the last call, in nanoseconds. Where
+  // the leader has started since then, it may go on from what the log says of the time, which wrong
+  // clocks may have written long before: then, since the start of the run. While a leader's machine
+  // slept, the group's time stood still, and no majority makes up for that at once: it counts as an
+  // error of every clock.
+  std::vector<std::int64_t> take_clock_errors();
+  // A machine outside the configuration that runs nothing yet, or null.
+  Process* spare();
+  // An id that no node ever had.
+  NodeId fresh_id() { return NodeId{++last_id_}; }
+
+  // Starts a stopped machine `after` so long, unless something else started it meanwhile.
+  void restart(Process& process, Duration after);
+  // No process that ends itself is started again from now on (see Process::ended_itself).
+  void stop_restarting() { restarting_ = false; }
+
+  // Set by the world: ids() has changed.
+  std::function<void()> on_ids_changed;
+
+ private:
+  void upgrade(Process& process);
+
+  const Surroundings& world_;
+  std::uint32_t founders_;
+  std::uint32_t older_;  // so many of them begin as the first release
+  Duration faulty_time_;
+  std::uint64_t last_id_;
+  bool restarting_ = true;
+  std::vector<std::unique_ptr<Process>> processes_;
+  // At the last take_clock_errors(), by machine.
+  struct Seen {
+    std::uint64_t life = 0;
+    std::int64_t worst_ever = 0;
+  };
+  std::vector<Seen> seen_;
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,206 @@
+// One simulated machine: a node's process, its clocks, its disk and its place on the network.
+//
+// The machine outlives the process: a crash ends the process, a restart makes a new one on the same
+// disk. What happens in the process is reported to the oracle and the trace.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/connection/group_histories.h"
+#include "engine/connection/masters.h"
+#include "engine/node/node.h"
+#include "sim/clock/sim_clock.h"
+#include "sim/cluster/protocol_node.h"
+#include "sim/cluster/watched_transport.h"
+#include "sim/cluster/work.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/kernel/kernel.h"
+#include "sim/kernel/sim_buggify.h"
+#include "sim/kernel/sim_fibers.h"
+#include "sim/network/network.h"
+#include "sim/oracle/oracles.h"
+#include "sim/rules/durability_rules.h"
+#include "sim/rules/recovery_audit.h"
+#include "sim/trace/trace.h"
+#include "sim/workload/collections/audience.h"
+
+namespace synchrodb::sim {
+
+// What all processes of a world share.
+struct Surroundings {
+  Kernel& kernel;
+  Network& network;
+  const Streams& streams;
+  FaultCounters& counters;
+  const BuggifyPlan& buggify;
+  Oracles& oracles;
+  Trace& trace;
+  // What machines run instead of the engine's node; null: that.
+  Behaviour* behaviour = nullptr;
+  WorkCosts work;
+  // Gets a subscriber for each life of a process; null: nobody subscribes.
+  Audience* audience = nullptr;
+  std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
+  // Told of each breach of sim/rules/, in words that begin with the node's name.
+  std::function<void(std::string)> broken_rule = {};
+  std::size_t history_bytes = 0;  // that a node keeps for watches; 0: nobody watches
+};
+
+class Process final : public Observer {
+ public:
+  // `index`: the machine's, from 0. `founders` is empty for a machine that joins later.
+  Process(const Surroundings& world, std::uint32_t index, NodeId id, NodeOptions options,
+          Configuration founders, DiskOptions disk);
+  ~Process() override;
+
+  // Event loop only, all of these. Starting a running process and stopping a stopped one do
+  // nothing.
+  void start();
+  // The process dies where it is. `power`: its unsynced writes are at the disk's mercy too.
+  void crash(bool power);
+  // A crash, and the disk is emptied: the machine comes back as `id`.
+  void wipe(NodeId id);
+  // A crash, and the disk is as it was when `copy` was taken.
+  void roll_back(DiskImage& copy);
+  void pause(bool clock_stops);
+  void resume();
+  // Stopped for good: start() does nothing any more.
+  void retire() { retired_ = true; }
+
+  bool running() const { return env_ != nullptr; }
+  bool paused() const { return paused_; }
+  bool amid_long_command() const { return work_.amid_long_command(); }
+  // For how long its monotonic clock has stood still while its node led some group, in all.
+  Duration slept_leading() const { return slept_leading_; }
+  // When a leadership transfer last ended its node's term in some group.
+  TrueTime handed_over() const { return handed_over_; }
+  // How often the process was started.
+  std::uint64_t life() const { return life_; }
+  // The process ended itself: its disk failed, or what is on it cannot be used.
+  bool ended_itself() const { return fatal_; }
+  const std::string& reason() const { return reason_; }
+
+  std::uint32_t index() const { return index_; }
+  NodeId id() const { return id_; }
+  Owner owner() const { return owner_; }
+  SimClock& clock() { return clock_; }
+  const SimClock& clock() const { return clock_; }
+  SimDisk& disk() { return disk_; }
+  SimBuggify& buggify() { return buggify_; }
+  NodeOptions& options() { return options_; }
+  // Null while down or recovering.
+  Replica* replica(GroupId group = kFirstGroup);
+  const Replica* replica(GroupId group = kFirstGroup) const;
+  const Protocol* protocol(GroupId group = kFirstGroup) const;
+  // None while down.
+  std::vector<Replica*> replicas() const;
+  // The log of one of its groups is damaged, and not mended yet.
+  bool recovering() const;
+  // What the node of a protocol has in its storage; null as above, and for the engine's node.
+  const ProtocolContents* contents() const;
+  // Of the process's latest life; null if nobody watches.
+  GroupHistories* histories() { return histories_.get(); }
+  // What its node tells cluster clients. Null while down or recovering.
+  Masters* masters() { return replica() != nullptr ? masters_.get() : nullptr; }
+  // Of a running node.
+  const SlotMap& slot_map() const { return node_->routes().map; }
+  bool leads(GroupId group = kFirstGroup) const;
+  bool leads_any() const;
+
+  // A fiber of the running node, which ends with the process.
+  void spawn_in_node(const char* name, std::function<void(Node&)> work);
+
+  // What the next loss of power does to unsynced writes; nothing: drawn.
+  void set_crash_mode(std::optional<CrashMode> mode, std::uint32_t tear) {
+    crash_mode_ = mode;
+    tear_ = tear;
+  }
+
+  // Called by whatever made the node a group's leader.
+  std::function<void(Process&, GroupId)> on_leader;
+  // Called on the event loop.
+  std::function<void(Process&)> on_ended_itself;
+  // Called with each event, as the trace names it, by whatever caused it. Empty costs nothing.
+  std::function<void(const Process&, const char* event)> on_event;
+
+ private:
+  void on_trace(GroupId, const TraceEvent& event) override;
+  void note_transfer(GroupId group, TraceKind kind);
+  void on_appended(GroupId, const std::vector<EntryRef>& entries) override;
+  void on_applied(GroupId, const Entry& entry, std::uint64_t state) override;
+  void on_worked(GroupId, std::size_t units) override;
+  void on_restored(GroupId, const SnapshotMeta& meta, std::uint64_t state) override;
+  void on_durable(GroupId, Index last, Term last_term) override;
+  void on_recovered(GroupId, const DurableState& durable) override;
+  void on_snapshot_taken(GroupId, const SnapshotMeta& meta, std::size_t bytes) override;
+  void on_storage_fault(GroupId, const StorageFault& fault) override;
+  void on_fatal(const char* why) override;
+  void on_mark(const char* mark) override;
+
+  void start_guest();
+  // Who hears of a group's entries in this life; may be null.
+  ChangeListener* make_listener(GroupId group);
+  void check_routes();
+  void note_disk_fault(Oracle& oracle, FaultKind kind) const;
+  void judge_failed_start();
+  void record(const char* event, const char* subject = "", Term term = {}, Index index = {},
+              NodeId peer = {}, std::uint64_t extra = 0, GroupId group = {});
+  // For events that name terms and indexes.
+  void record_in(GroupId group, const char* event, Term term, Index index, NodeId peer = {},
+                 std::uint64_t extra = 0);
+  void mark_event(const TraceEvent& event);
+
+  const Surroundings& world_;
+  std::uint32_t index_;
+  NodeId id_;
+  NodeOptions options_;
+  Configuration founders_;
+  Owner owner_;
+  SimClock clock_;
+  SimDisk disk_;
+  SimFibers fibers_;
+  SimBuggify buggify_;
+  Work work_;
+  Stream random_;
+  BrokenRule broken_;
+  std::deque<BrokenRule> broken_in_;  // these two by group, from the first
+  std::deque<DurabilityRules> durability_;
+  std::optional<RecoveryAudit> audit_;
+  unsigned failed_starts_ = 0;  // in a row, that nothing excuses
+  std::unique_ptr<NodeTransport> transport_;
+  std::unique_ptr<WatchedTransport> watched_;
+  std::unique_ptr<Env> env_;
+  std::unique_ptr<GroupHistories> histories_;
+  std::unique_ptr<Node> node_;           // one of the two while the process runs
+  std::unique_ptr<ProtocolNode> guest_;  // …
+  std::unique_ptr<Masters> masters_;     // of node_
+  SlotMap routes_;                       // the node's, at the last look
+  std::map<GroupId, NodeSubscriber*> subscribers_;
+  std::optional<CrashMode> crash_mode_;
+  std::uint32_t tear_ = 512;
+  std::uint64_t life_ = 0;  // counts starts
+  // For the marks alone.
+  TrueTime started_;
+  Index last_appended_;
+  Index commit_reported_;
+  Term campaigned_in_;
+  bool leading_ = false;
+  bool paused_ = false;
+  TrueTime paused_since_;
+  Duration slept_leading_;
+  std::set<GroupId> transferring_;
+  TrueTime handed_over_;
+  bool fatal_ = false;
+  bool retired_ = false;
+  std::string reason_;
+};
+
+}  // namespace synchrodb::sim

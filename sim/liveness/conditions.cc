@@ -1,0 +1,45 @@
+#include "sim/liveness/conditions.h"
+
+#include <utility>
+
+namespace synchrodb::sim {
+
+Conditions::Conditions(Cluster& cluster, Network& network, const Nemesis& nemesis)
+    : cluster_(cluster), network_(network), nemesis_(nemesis), machines_(cluster.size()) {
+  for (Machine& machine : machines_) machine.linked_since.resize(cluster.size());
+}
+
+void Conditions::look(TrueTime now) {
+  look_at_machines(now);
+  look_at_links(now);
+}
+
+void Conditions::look_at_machines(TrueTime now) {
+  for (std::uint32_t i = 0; i < machines_.size(); ++i) {
+    Machine& machine = machines_[i];
+    const Process& process = std::as_const(cluster_)[i];
+    const Protocol* protocol = process.protocol();
+    const bool well = protocol != nullptr && !process.paused() && !nemesis_.disturbs(i) &&
+                      !cluster_[i].disk().stalled() && !process.recovering();
+    if (!well || process.life() != machine.life ||
+        protocol->configuration() != machine.configuration) {
+      machine.well_since = now;
+      machine.life = process.life();
+      if (protocol != nullptr) machine.configuration = protocol->configuration();
+    }
+  }
+}
+
+void Conditions::look_at_links(TrueTime now) {
+  for (std::uint32_t i = 0; i < machines_.size(); ++i) {
+    for (std::uint32_t j = 0; j < i; ++j) {
+      const NodeId one = cluster_[i].id();
+      const NodeId other = cluster_[j].id();
+      if (network_.cut(one, other) || network_.cut(other, one)) {
+        machines_[i].linked_since[j] = machines_[j].linked_since[i] = now;
+      }
+    }
+  }
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,201 @@
+#include "sim/liveness/service_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/oracle/named_group.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// A request may fail by chance, as when an impatient client tries a dead node first.
+constexpr std::uint32_t kMostMisses = 5;
+
+std::string names_of(const std::vector<NodeId>& nodes) {
+  std::string names;
+  for (const NodeId node : nodes) {
+    if (!names.empty()) names += node == nodes.back() ? " and " : ", ";
+    names += "n" + std::to_string(node.value);
+  }
+  return names;
+}
+
+std::string despite(Duration outage, const std::vector<NodeId>& majority) {
+  return " for " + std::to_string(outage.ns / 1'000'000) + " ms, although " + names_of(majority) +
+         ", a majority, run undisturbed and reach each other";
+}
+
+}  // namespace
+
+ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
+                           Duration patience, bool log_leases, std::uint64_t groups)
+    : cluster_(cluster),
+      conditions_(conditions),
+      workload_(workload),
+      patience_(patience),
+      log_leases_(log_leases),
+      connected_(workload.services().size()),
+      misses_(workload.services().size()),
+      groups_(groups > 1 ? groups : 0) {}
+
+std::optional<std::string> ServiceWatch::look(TrueTime now) {
+  std::optional<std::string> client = unserved_client(now);
+  std::optional<std::string> group = leaderless_group(now);
+  return client ? client : group;
+}
+
+std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
+  const TrueTime before{now.ns - patience_.ns};
+  GroupId group;
+  for (Leadership& leadership : groups_) {
+    group = group.next();
+    if (is_led(group, now)) {
+      leadership.led = now;
+      continue;
+    }
+    note_unsettled(group, leadership, now);
+    if (leadership.led > before) continue;
+    const std::vector<NodeId> majority = majority_since(before);
+    const auto is_unsettled = [&](NodeId node) { return leadership.unsettled[node] > before; };
+    if (majority.empty() || std::ranges::any_of(majority, is_unsettled)) continue;
+    return about_group(group, groups_.size()) + "there was no leader" +
+           despite(now - std::exchange(leadership.led, now), majority);
+  }
+  return std::nullopt;
+}
+
+bool ServiceWatch::is_led(GroupId group, TrueTime now) const {
+  const Process* leader = cluster_.leader(group);
+  if (leader == nullptr || leader->paused()) return false;
+  const Term term = leader->protocol(group)->status().term;
+  const auto follows = [&](NodeId voter) {
+    const Process* process = cluster_.find(voter);
+    if (process == nullptr || process->protocol(group) == nullptr) return false;
+    const ProtocolStatus status = process->protocol(group)->status();
+    return status.leader == leader->id() && status.term == term &&
+           conditions_.linked_since(process->index(), leader->index()) < now;
+  };
+  const std::vector<NodeId>& voters = leader->protocol(group)->configuration().voters;
+  return static_cast<std::size_t>(std::ranges::count_if(voters, follows)) * 2 > voters.size();
+}
+
+void ServiceWatch::note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    const Protocol* protocol = cluster_[i].protocol(group);
+    if (protocol == nullptr || protocol->configuration() != conditions_.configuration(i)) {
+      leadership.unsettled[cluster_[i].id()] = now;
+    }
+  }
+}
+
+std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
+  const TrueTime lately = std::exchange(looked_, now);
+  for (std::size_t i = 0; i < connected_.size(); ++i) {
+    const Service& service = workload_.services()[i];
+    const std::optional<std::int64_t> asked = unanswered_since(service, connected_[i], lately, now);
+    count_misses(service, misses_[i], asked.has_value(), now);
+    const bool overdue = asked && now.ns - std::max(*asked, told_.ns) >= patience_.ns &&
+                         service.failures >= service.least_failures;
+    if (!overdue && misses_[i].count < kMostMisses) continue;
+    const std::vector<NodeId> majority = owing_majority(now);
+    if (majority.empty()) return std::nullopt;
+    const std::int64_t since = overdue ? *asked : misses_[i].first.ns;
+    told_ = now;
+    for (Misses& misses : misses_) misses.count = 0;
+    return "no " + service.name + " was served" + despite(Duration{now.ns - since}, majority);
+  }
+  return std::nullopt;
+}
+
+void ServiceWatch::count_misses(const Service& service, Misses& misses, bool asked,
+                                TrueTime now) const {
+  const bool answered = std::exchange(misses.answers, service.answers) != service.answers;
+  const bool failed = std::exchange(misses.failures, service.failures) < service.failures;
+  // The request that has failed may have been seen under way at the last look only.
+  const bool owed = std::exchange(misses.asked, asked) || asked;
+  if (answered || (failed && owed && owing_majority(now).empty())) {
+    misses.count = 0;
+    return;
+  }
+  if (!failed || !owed || (misses.count > 0 && now - misses.last < Demand::kPause)) return;
+  if (misses.count++ == 0) misses.first = now;
+  misses.last = now;
+}
+
+std::vector<NodeId> ServiceWatch::owing_majority(TrueTime now) const {
+  const TrueTime before{now.ns - patience_.ns};
+  if (log_leases_ && handed_over_since(before)) return {};
+  return majority_since(before);
+}
+
+std::optional<std::int64_t> ServiceWatch::unanswered_since(const Service& service, Asking& asking,
+                                                           TrueTime lately, TrueTime now) const {
+  if (const auto since = service.any_node.unanswered_since(lately.ns)) return since;
+  const ConnectedDemand& demand = service.connected;
+  if (now.ns - demand.last_answer() < Demand::kPause.ns) return std::nullopt;
+  if (!demand.asks_at(lately.ns, [&](NodeId node) { return could_serve(node, now); }))
+    return std::nullopt;
+  if (now - asking.last > Demand::kPause) asking.first = now;
+  asking.last = now;
+  return std::max(asking.first.ns, demand.last_answer());
+}
+
+// A node forwards to the leader, so one that is cut off from it has nothing to offer.
+bool ServiceWatch::could_serve(NodeId node, TrueTime now) const {
+  const TrueTime before{now.ns - Demand::kPause.ns};
+  const Process* process = cluster_.find(node);
+  if (process == nullptr) return false;
+  const std::uint32_t machine = process->index();
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].leads_any() && conditions_.linked_since(machine, i) > before) return false;
+  }
+  std::vector<std::uint32_t> chosen{machine};
+  return may_begin_majority(machine, before) && extend(chosen, 0, before);
+}
+
+bool ServiceWatch::may_begin_majority(std::uint32_t machine, TrueTime before) const {
+  const Configuration& members = conditions_.configuration(machine);
+  return conditions_.well_since(machine) <= before && !members.joint() &&
+         members.is_voter(cluster_[machine].id());
+}
+
+bool ServiceWatch::handed_over_since(TrueTime time) const {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].handed_over() > time) return true;
+  }
+  return false;
+}
+
+std::vector<NodeId> ServiceWatch::majority_since(TrueTime before) const {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (!may_begin_majority(i, before)) continue;
+    std::vector<std::uint32_t> chosen{i};
+    if (!extend(chosen, i + 1, before)) continue;
+    std::vector<NodeId> majority;
+    majority.reserve(chosen.size());
+    for (const std::uint32_t machine : chosen) majority.push_back(cluster_[machine].id());
+    return majority;
+  }
+  return {};
+}
+
+// Adds machines from `next` on until the chosen ones are a majority of their configuration.
+bool ServiceWatch::extend(std::vector<std::uint32_t>& chosen, std::uint32_t next,
+                          TrueTime before) const {
+  const Configuration& members = conditions_.configuration(chosen.front());
+  if (chosen.size() * 2 > members.voters.size()) return true;
+  for (std::uint32_t i = next; i < cluster_.size(); ++i) {
+    const bool fits = conditions_.well_since(i) <= before && members.is_voter(cluster_[i].id()) &&
+                      conditions_.configuration(i) == members &&
+                      std::all_of(chosen.begin(), chosen.end(), [&](std::uint32_t other) {
+                        return i != other && conditions_.linked_since(i, other) <= before;
+                      });
+    if (!fits) continue;
+    chosen.push_back(i);
+    if (extend(chosen, i + 1, before)) return true;
+    chosen.pop_back();
+  }
+  return false;
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,30 @@
+#include "sim/liveness/standstill_watch.h"
+
+#include <algorithm>
+
+namespace synchrodb::sim {
+
+std::optional<std::string> StandstillWatch::look(TrueTime now, const Leader& leader,
+                                                 const std::vector<Follower>& followers) {
+  for (const Follower& each : followers) {
+    if (each.machine >= progress_.size()) progress_.resize(each.machine + 1);
+    Progress& progress = progress_[each.machine];
+    const bool same = progress.leader == leader.id && progress.term == leader.term &&
+                      progress.applied == each.applied && progress.received >= each.received;
+    if (!same || each.applied >= leader.commit) {
+      progress = {leader.id, leader.term, each.applied, each.received, now};
+      continue;
+    }
+    const Duration still = now - std::max(progress.at, each.undisturbed_since);
+    if (still < patience_) continue;
+    progress.at = now;
+    return "n" + std::to_string(each.id.value) + " has stood still at index " +
+           std::to_string(each.applied.value) + " for " + std::to_string(still.ns / 1'000'000) +
+           " ms, although n" + std::to_string(leader.id.value) + " leads term " +
+           std::to_string(leader.term.value) + ", reaches it, and has committed up to index " +
+           std::to_string(leader.commit.value);
+  }
+  return std::nullopt;
+}
+
+}  // namespace synchrodb::sim

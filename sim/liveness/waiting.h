@@ -1,0 +1,16 @@
+// Who waits for what in a cluster that gets nowhere.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/cluster/cluster.h"
+#include "sim/network/network.h"
+
+namespace synchrodb::sim {
+
+// A line for each member, and for everybody else who runs: in the `stuck` group, or in each if that
+// is 0. Looking changes nothing.
+std::vector<std::string> who_waits(Cluster& cluster, Network& network, GroupId stuck);
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,299 @@
+#include "sim/nemesis/nemesis.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "consensus/assert.h"
+#include "sim/base/marks.h"
+#include "sim/plan/options.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// An action that describes the world rather than a fault of it.
+bool is_nature(const FaultAction& action) {
+  return action.at == Duration{} && action.lasting == Duration{} &&
+         (action.fault == "delay" || action.fault == "disk-latency");
+}
+
+std::int64_t value_of(const FaultAction& action, FaultKind kind, std::string_view name) {
+  const auto it = action.parameters.find(std::string(name));
+  if (it != action.parameters.end()) return it->second;
+  for (const FaultParameter& parameter : spec_of(kind).parameters) {
+    if (parameter.name == name) return parameter.standard;
+  }
+  assertion_failed("known", "a fault has no parameter of this name", __FILE__, __LINE__);
+}
+
+// Whose work a fault disturbs while it lasts.
+enum class Reach : std::uint8_t { kNobody, kVictims, kAll };
+
+Reach reach_of(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kDelay:
+    case FaultKind::kBimodalDelay:
+    case FaultKind::kLinkBias:
+    case FaultKind::kLoss:
+    case FaultKind::kReordering:
+    case FaultKind::kBitFlip:
+    case FaultKind::kBandwidth:
+    case FaultKind::kOneWayLoss:
+    case FaultKind::kDiskLatency:
+    case FaultKind::kDiskStall:
+    case FaultKind::kDiskHang:
+    case FaultKind::kBitRot:
+    case FaultKind::kMisdirectedWrite:
+    case FaultKind::kSyncFailure:
+    case FaultKind::kDiskFull:
+    case FaultKind::kDiskError:
+    case FaultKind::kLyingSync:
+    case FaultKind::kSlowNode:
+    case FaultKind::kMemoryLimit:
+    case FaultKind::kWipedUnderOldName:
+      return Reach::kVictims;
+    case FaultKind::kClog:
+    case FaultKind::kMessageTypeLoss:
+    case FaultKind::kClockBoundViolated:
+      return Reach::kAll;
+    // Partitions, what only a crash brings out, and what is seen of the processes. Wrong wall
+    // clocks too: a new leader waits for two leases at most.
+    default:
+      return Reach::kNobody;
+  }
+}
+
+// Damage waits on the disk, and wrong times in the log, until somebody reads them.
+bool outlasts_itself(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kBitRot:
+    case FaultKind::kMisdirectedWrite:
+    case FaultKind::kLyingSync:
+    case FaultKind::kWipedUnderOldName:
+    case FaultKind::kClockBoundViolated:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+Nemesis::Nemesis(const Surroundings& world, Cluster& cluster, Admin& admin, const Plan& plan,
+                 std::vector<NodeId> clients)
+    : world_(world),
+      cluster_(cluster),
+      admin_(admin),
+      plan_(plan),
+      clients_(std::move(clients)),
+      links_(nature_of_links(plan)),
+      disks_(nature_of_disks(plan)),
+      random_(world.streams.stream("nemesis")),
+      disturbances_(cluster.size()) {}
+
+LinkOptions Nemesis::nature_of_links(const Plan& plan) {
+  LinkOptions links;
+  for (const FaultAction& action : plan.faults) {
+    if (!is_nature(action) || action.fault != "delay") continue;
+    links.delay_min = microseconds(value_of(action, FaultKind::kDelay, "min-us"));
+    links.delay_mean = microseconds(value_of(action, FaultKind::kDelay, "mean-us"));
+  }
+  return links;
+}
+
+DiskOptions Nemesis::nature_of_disks(const Plan& plan) {
+  DiskOptions disks;
+  for (const FaultAction& action : plan.faults) {
+    if (!is_nature(action) || action.fault != "disk-latency") continue;
+    const std::int64_t low = value_of(action, FaultKind::kDiskLatency, "sync-min-us");
+    const std::int64_t high = value_of(action, FaultKind::kDiskLatency, "sync-max-us");
+    disks.sync =
+        Latency{microseconds(low), microseconds(std::max<std::int64_t>(high - low, 0) / 2)};
+  }
+  return disks;
+}
+
+void Nemesis::start() {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    cluster_[i].on_leader = [this](Process& leader, GroupId group) {
+      if (group != kFirstGroup && group != faulted_group()) return;
+      world_.kernel.after(Duration{}, [this, &leader, group] { on_leader(leader, group); });
+    };
+  }
+  for (const FaultAction& action : plan_.faults) {
+    if (is_nature(action)) continue;
+    world_.kernel.at(TrueTime{action.at.ns}, [this, &action] {
+      if (action.on.empty()) return begin(action);
+      waiting_.push_back(&action);
+    });
+  }
+  await_moments();
+  world_.kernel.at(TrueTime{plan_.faulty_time.ns}, [this] { heal(); });
+}
+
+void Nemesis::await_moments() {
+  const bool any = std::any_of(plan_.faults.begin(), plan_.faults.end(),
+                               [](const FaultAction& action) { return !action.on.empty(); });
+  if (!any) return;
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    cluster_[i].on_event = [this](const Process& process, const char* event) {
+      if (!waiting_.empty()) on_event(process.index(), event);
+    };
+  }
+}
+
+// At this very moment, but not within the node's own turn.
+void Nemesis::on_event(std::uint32_t machine, std::string_view event) {
+  std::erase_if(waiting_, [&](const FaultAction* action) {
+    if (action->on != event) return false;
+    world_.kernel.after(Duration{}, [this, action, machine] {
+      begin(*action, machine);
+      end_after(*action, machine);
+    });
+    return true;
+  });
+}
+
+void Nemesis::end_after(const FaultAction& action, std::uint32_t machine) {
+  const Duration earliest = milliseconds(option_value(plan_, "end-after-ms"));
+  if (earliest == Duration{} || world_.kernel.now().ns < earliest.ns || last_begun_) return;
+  last_begun_ = true;
+  const Duration aftermath = microseconds(random_.uniform_between(0, 300'000));
+  world_.kernel.after(action.lasting + aftermath, [this, machine] {
+    if (!healed_ && on_last) on_last(machine);
+  });
+}
+
+void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> there) {
+  if (healed_) return;
+  const std::optional<FaultKind> kind = find_fault(action.fault);
+  SYNCHRODB_ASSERT(kind.has_value(), "a valid plan names known faults only");
+  auto active = std::make_unique<Active>();
+  active->action = &action;
+  active->kind = *kind;
+  active->victims = victims_of(action, there);
+  active->serial = ++next_serial_;
+  Active& begun = *active;
+  active_.emplace(begun.serial, std::move(active));
+  for (const std::uint32_t victim : begun.victims) {
+    striking_[{begun.kind, victim}].insert(begun.serial);
+  }
+  count_disturbance(begun, 1);
+  trace(begun, "fault-begins");
+  SOMETIMES(active_.size() > 3, "four faults were under way at once");
+  begin_network(begun);
+  begin_clock(begun);
+  begin_disk(begun);
+  begin_process(begun);
+  begin_cluster(begun);
+  if (on_change) on_change();
+  const bool momentary = action.lasting == Duration{};
+  if (!momentary) {
+    world_.kernel.after(action.lasting, [this, serial = begun.serial] { end(serial); });
+  }
+}
+
+void Nemesis::strike(FaultAction action) {
+  action.at = Duration{world_.kernel.now().ns};
+  struck_.push_back(std::move(action));
+  begin(struck_.back());
+}
+
+void Nemesis::end(std::uint64_t serial) {
+  const auto ended = active_.extract(serial);
+  if (ended.empty()) return;
+  Active& over = *ended.mapped();
+  trace(over, "fault-ends");
+  for (const std::uint32_t victim : over.victims) striking_[{over.kind, victim}].erase(serial);
+  end_network(over);
+  end_clock(over);
+  end_disk(over);
+  end_process(over);
+  if (!outlasts_itself(over.kind)) count_disturbance(over, -1);
+  if (on_change) on_change();
+}
+
+void Nemesis::count_disturbance(const Active& active, int by) {
+  const Reach reach = reach_of(active.kind);
+  if (reach == Reach::kAll) everywhere_ += by;
+  if (reach != Reach::kVictims) return;
+  for (const std::uint32_t victim : active.victims) disturbances_[victim] += by;
+}
+
+void Nemesis::heal() {
+  if (std::exchange(healed_, true)) return;
+  while (!active_.empty()) end(active_.rbegin()->first);
+  world_.network.heal();
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    Process& process = cluster_[i];
+    process.clock().heal();
+    process.buggify().disable();
+    process.disk().options() = disks_;
+    process.disk().stall_until(world_.kernel.now());
+    process.set_crash_mode(std::nullopt, 512);
+    process.resume();
+  }
+  world_.trace.record(TraceLine{world_.kernel.now().ns, -1, "faulty-phase-ends", "", 0, 0, 0, 0});
+}
+
+Nemesis::Active* Nemesis::find(std::uint64_t serial) {
+  const auto position = active_.find(serial);
+  return position == active_.end() ? nullptr : position->second.get();
+}
+
+const Nemesis::Active* Nemesis::latest(FaultKind kind, std::uint32_t victim) const {
+  const auto striking = striking_.find({kind, victim});
+  if (striking == striking_.end() || striking->second.empty()) return nullptr;
+  return active_.at(*striking->second.rbegin()).get();
+}
+
+std::int64_t Nemesis::parameter(const Active& active, std::string_view name) const {
+  return value_of(*active.action, active.kind, name);
+}
+
+GroupId Nemesis::faulted_group() const {
+  const auto asked = static_cast<std::uint64_t>(option_value(plan_, "faulted-group"));
+  return GroupId{std::min(asked, cluster_.groups())};
+}
+
+std::vector<std::uint32_t> Nemesis::random_group(std::size_t size) {
+  std::vector<std::uint32_t> all;
+  for (std::uint32_t i = 0; i < cluster_.founders(); ++i) all.push_back(i);
+  random_.shuffle(all);
+  all.resize(std::min(size, all.size()));
+  std::sort(all.begin(), all.end());
+  return all;
+}
+
+std::vector<std::uint32_t> Nemesis::victims_of(const FaultAction& action,
+                                               std::optional<std::uint32_t> there) {
+  if (!action.nodes.empty()) return action.nodes;
+  if (action.target == "there" && there) return {*there};
+  const std::uint32_t nodes = cluster_.founders();
+  const std::uint64_t groups = world_.oracles.groups();
+  const Process* leader = cluster_.leader(GroupId{groups > 1 ? 1 + random_.uniform(groups) : 1});
+  if (action.target == "leader" && leader != nullptr) return {leader->index()};
+  const bool of_followers = action.target == "follower" || action.target == "followers";
+  if (of_followers && leader != nullptr && nodes > 1) {
+    std::vector<std::uint32_t> others = random_group(nodes);
+    std::erase(others, leader->index());
+    if (action.target == "followers") return others;
+    return {others[random_.uniform(others.size())]};
+  }
+  if (action.target == "minority") return random_group((nodes - 1) / 2);
+  if (action.target == "majority") return random_group(nodes / 2 + 1);
+  if (action.target.empty() || action.target == "all") return random_group(nodes);
+  return random_group(1);
+}
+
+std::vector<NodeId> Nemesis::node_ids() const {
+  return cluster_.ids();
+}
+
+void Nemesis::trace(const Active& active, const char* what) {
+  const std::int32_t node =
+      active.victims.size() == 1 ? static_cast<std::int32_t>(active.victims.front()) : -1;
+  world_.trace.record(
+      TraceLine{world_.kernel.now().ns, node, what, spec_of(active.kind).name.data(), 0, 0, 0, 0});
+}
+
+}  // namespace synchrodb::sim

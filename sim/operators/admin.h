@@ -1,0 +1,51 @@
+// The operator: membership changes and leadership transfers, asked for as an operator would,
+// through the client library.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <vector>
+
+#include "engine/router/client.h"
+#include "sim/cluster/cluster.h"
+#include "sim/operators/operator_machine.h"
+
+namespace synchrodb::sim {
+
+class Admin {
+ public:
+  Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint);
+
+  // Each starts a fiber and returns at once. Steps that fail are tried again until stop().
+  // `done`: what to do when the change is committed, on the operator's fiber.
+  // `fewest`: a removal that would leave fewer voters, with all that are under way when its turn
+  // comes, is let be.
+  void change(std::vector<ConfigurationChange> steps, std::size_t fewest,
+              std::function<void()> done = {});
+  void transfer(GroupId group, NodeId target);
+  // One change asked of one node, once.
+  void ask(NodeId node, const ConfigurationChange& change, std::function<void()> done);
+  void stop() { stopped_ = true; }
+
+  // Whether no change is under way.
+  bool idle() const { return under_way_ == 0; }
+  // Changes asked for so far.
+  std::uint64_t changes_begun() const { return changes_begun_; }
+
+ private:
+  bool change_step(const ConfigurationChange& step, std::size_t fewest);
+  bool ask_until_done(const ConfigurationChange& step, std::size_t fewest);
+  bool leaves_enough(const ConfigurationChange& step, std::size_t fewest) const;
+  bool already(const ConfigurationChange& step) const;
+  Client make_client(NodeId preferred = {});
+
+  Surroundings world_;
+  Cluster& cluster_;
+  OperatorMachine machine_;
+  bool stopped_ = false;
+  std::uint64_t changes_begun_ = 0;
+  std::uint64_t under_way_ = 0;
+  std::multiset<NodeId> leaving_;  // by changes under way
+};
+
+}  // namespace synchrodb::sim

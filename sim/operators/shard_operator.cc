@@ -1,0 +1,250 @@
+#include "sim/operators/shard_operator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/keyspace/databases.h"
+#include "sim/base/marks.h"
+#include "sim/plan/options.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// Workloads use those below.
+constexpr std::uint8_t kFirstOwnDatabase = 4;
+
+}  // namespace
+
+ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan,
+                             NodeId endpoint, std::function<void(std::string)> wrong)
+    : world_(world),
+      cluster_(cluster),
+      plan_(plan),
+      wrong_(std::move(wrong)),
+      machine_(world, endpoint, "shard-operator"),
+      drill_(wrong_),
+      sessions_(machine_.random, wrong_,
+                option_value(plan, "max-sessions") <
+                    static_cast<std::int64_t>(StateMachineOptions{}.max_sessions)),
+      watch_(sessions_, wrong_) {}
+
+void ShardOperator::start() {
+  spawn("moves", &ShardOperator::found_and_move);
+  if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
+  if (option_value(plan_, "backup-ms") > 0) spawn("backups", &ShardOperator::count_and_back_up);
+  if (option_value(plan_, "typed-ms") == 0) return;
+  spawn("named writes", &ShardOperator::write_in_session);
+  spawn("repeated writes", &ShardOperator::repeat_writes);
+  spawn("watch", &ShardOperator::watch);
+}
+
+void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
+  ++fibers_at_work_;
+  machine_.fibers.spawn(name, [this, work] {
+    Client client = machine_.make_client({}, cluster_.ids());
+    (this->*work)(client);
+    --fibers_at_work_;
+  });
+}
+
+// A long pause ends with the run.
+void ShardOperator::pause(Duration mean) {
+  const Instant until = machine_.clock.now() + machine_.random.between(mean / 2, mean * 3 / 2);
+  while (!stopped_ && machine_.clock.now() < until) {
+    sleep_until(machine_.fibers, std::min(until, machine_.clock.now() + milliseconds(500)));
+  }
+}
+
+void ShardOperator::found_and_move(Client& client) {
+  const std::uint64_t groups = world_.oracles.groups();
+  pause(milliseconds(option_value(plan_, "split-after-ms")));
+  for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
+    ask(client, {groups, cluster_.configuration().voters, spread_evenly({}, groups)});
+  }
+  const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
+  for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) {
+    world_.counters.offer(FaultKind::kSlotMove);
+    ask_to_move(client, draw_move());
+  }
+}
+
+void ShardOperator::order(const FaultAction& move) {
+  world_.counters.offer(FaultKind::kSlotMove);
+  orders_.push_back(&move);
+  if (orders_.size() == 1) spawn("ordered moves", &ShardOperator::carry_out_orders);
+}
+
+void ShardOperator::carry_out_orders(Client& client) {
+  while (!stopped_ && cluster_.groups() < world_.oracles.groups()) pause(milliseconds(100));
+  for (; !stopped_ && !orders_.empty(); orders_.pop_front()) {
+    const Assignment move = move_of(*orders_.front());
+    while (!stopped_ && !ask_to_move(client, move)) pause(milliseconds(20));
+  }
+}
+
+bool ShardOperator::ask(Client& client, const ShardPlan& wanted) {
+  client.set_nodes(cluster_.ids());
+  const Outcome outcome =
+      client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
+  return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
+}
+
+bool ShardOperator::ask_to_move(Client& client, const Assignment& move) {
+  const Process* leader = cluster_.leader();
+  const bool all_there = leader != nullptr &&
+                         leader->slot_map().owner(move.slots.first) == move.target &&
+                         leader->slot_map().owned_from(move.slots.first).contains(move.slots.last);
+  if (!ask(client, {0, {}, {move}})) return false;
+  world_.counters.apply(FaultKind::kSlotMove);
+  if (!all_there) world_.counters.strike(FaultKind::kSlotMove);
+  return true;
+}
+
+Assignment ShardOperator::move_of(const FaultAction& order) {
+  Assignment move = draw_move();
+  const auto given = [&](const char* name, std::int64_t least, std::uint64_t drawn) {
+    const std::int64_t value = parameter_of(order, name);
+    return value >= least ? static_cast<std::uint64_t>(value) : drawn;
+  };
+  const std::uint64_t first = given("first-slot", 0, move.slots.first);
+  const std::uint64_t end =
+      std::min<std::uint64_t>(first + given("slots", 1, move.slots.size()), kHashSlots);
+  return {{static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(end - 1)},
+          GroupId{given("group", 1, move.target.value)}};
+}
+
+// Up to a tenth of the slots. A workload has few keys: most moves begin at one of them.
+Assignment ShardOperator::draw_move() {
+  const auto anywhere = static_cast<std::uint16_t>(machine_.random.below(kHashSlots));
+  const std::uint16_t first =
+      machine_.random.chance(3, 4) ? slot_of_some_key().value_or(anywhere) : anywhere;
+  const std::uint64_t more =
+      machine_.random.below(machine_.random.chance(1, 4) ? kHashSlots / 10 : 8);
+  const auto last =
+      static_cast<std::uint16_t>(std::min<std::uint64_t>(first + more, kHashSlots - 1));
+  return {{first, last}, GroupId{1 + machine_.random.below(world_.oracles.groups())}};
+}
+
+std::optional<std::uint16_t> ShardOperator::slot_of_some_key() {
+  const GroupId group{1 + machine_.random.below(world_.oracles.groups())};
+  const Process* leader = cluster_.leader(group);
+  if (leader == nullptr || leader->replica(group)->mid_command()) return std::nullopt;
+  std::vector<const Keyspace*> with_keys;
+  leader->replica(group)->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
+    if (keys.size() > 0) with_keys.push_back(&keys);
+  });
+  if (with_keys.empty()) return std::nullopt;
+  const Keyspace& keys = *with_keys[machine_.random.below(with_keys.size())];
+  return hash_slot(keys.at_rank(machine_.random.below(keys.size())).key());
+}
+
+void ShardOperator::fill_and_flush(Client& client) {
+  const Duration mean = milliseconds(option_value(plan_, "flush-ms")) / 3;
+  for (std::uint8_t database = kFirstOwnDatabase; database < BackupDrill::kDatabase && !stopped_;
+       ++database) {
+    for (std::set<std::string> keys; !stopped_; pause(mean)) {
+      client.set_nodes(cluster_.ids());
+      if (!change_database(client, database, keys)) break;
+      count_keys(client, database, keys);
+    }
+  }
+}
+
+// A backup begins amid some increments.
+void ShardOperator::count_and_back_up(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "backup-ms")); !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    drill_.increment(client);
+    drill_.begin_backup(some_process());
+    for (int i = 0; i < 3 && !stopped_; ++i) drill_.increment(client);
+  }
+}
+
+void ShardOperator::write_in_session(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")); !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    write_begins_.set();
+    if (happens("typed-hedge-percent")) {
+      // It has cached nothing, so it passes all places that the session has left.
+      Client newcomer = machine_.make_client({}, cluster_.ids());
+      sessions_.write(newcomer);
+    } else {
+      sessions_.write(client);
+    }
+  }
+}
+
+void ShardOperator::repeat_writes(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 2; !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    if (happens("typed-hedge-percent")) {
+      write_begins_.wait(machine_.clock.now());  // forgets earlier writes
+      write_begins_.wait(machine_.clock.now() + std::min(mean, milliseconds(500)));
+    }
+    if (happens("typed-close-percent")) {
+      sessions_.close(client);
+    } else {
+      sessions_.repeat(client);
+    }
+  }
+}
+
+bool ShardOperator::happens(std::string_view option) {
+  const auto percent = static_cast<std::uint64_t>(option_value(plan_, option));
+  return percent > 0 && machine_.random.chance(percent, 100);
+}
+
+// Now and then it begins anew, since a beginning amid a move is hard to get right.
+void ShardOperator::watch(Client& client) {
+  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 5; !stopped_;
+       pause(mean)) {
+    client.set_nodes(cluster_.ids());
+    if (watch_.has_begun() && machine_.random.chance(19, 20)) {
+      watch_.go_on_at(some_process());
+    } else {
+      watch_.begin(client);
+    }
+  }
+}
+
+Process& ShardOperator::some_process() {
+  return cluster_[static_cast<std::uint32_t>(machine_.random.below(cluster_.size()))];
+}
+
+bool ShardOperator::change_database(Client& client, std::uint8_t database,
+                                    std::set<std::string>& keys) {
+  const bool flushes = machine_.random.chance(1, 3);
+  std::set<std::string> after = flushes ? std::set<std::string>{} : keys;
+  std::vector<std::string> argv{flushes ? "FLUSHDB" : "MSET"};
+  for (int i = 0; i < 4 && !flushes; ++i) {
+    argv.insert(argv.end(), {"f" + std::to_string(machine_.random.below(1000)), "x"});
+    after.insert(argv[argv.size() - 2]);
+  }
+  Request request = one_command(std::move(argv), database);
+  const Outcome outcome = client.execute(request);
+  if (outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok()) keys = std::move(after);
+  SOMETIMES(flushes && keys.empty() && cluster_.groups() > 1, "all groups were flushed at once");
+  return outcome.kind != Outcome::Kind::kUnknown;
+}
+
+void ShardOperator::count_keys(Client& client, std::uint8_t database,
+                               const std::set<std::string>& keys) {
+  const bool lists = machine_.random.chance(1, 2);
+  const Request request =
+      lists ? one_command({"KEYS", "*"}, database) : one_command({"DBSIZE"}, database);
+  const Outcome outcome = client.read_request(encode(request), ReadConsistency::kLinearizable);
+  if (outcome.kind != Outcome::Kind::kOk || outcome.reply.is_error()) return;
+  const auto found =
+      lists ? outcome.reply.elements().size() : static_cast<std::size_t>(outcome.reply.number());
+  const auto is_known = [&](const Reply& key) { return keys.contains(key.text()); };
+  if (found == keys.size() && (!lists || std::ranges::all_of(outcome.reply.elements(), is_known))) {
+    return;
+  }
+  wrong_(request.commands[0][0] + " of database " + std::to_string(database) + " answered " +
+         to_string(outcome.reply) + ", but " + std::to_string(keys.size()) + " keys were there");
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,75 @@
+// The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
+// as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
+// own, takes backups, and uses sessions and watches as the typed API does.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "engine/env/sync.h"
+#include "engine/router/client.h"
+#include "sim/cluster/cluster.h"
+#include "sim/operators/backup_drill.h"
+#include "sim/operators/operator_machine.h"
+#include "sim/operators/session_drill.h"
+#include "sim/operators/watch_drill.h"
+
+namespace synchrodb::sim {
+
+class ShardOperator {
+ public:
+  // `wrong` is told of an answer that cannot be right.
+  ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan, NodeId endpoint,
+                std::function<void(std::string)> wrong);
+
+  void start();
+  // A `slot-move` of the plan. It waits for the groups to be founded, and for earlier moves.
+  void order(const FaultAction& move);
+  // Nothing new is asked for.
+  void stop() { stopped_ = true; }
+  bool idle() const { return fibers_at_work_ == 0; }
+
+ private:
+  void spawn(const char* name, void (ShardOperator::*work)(Client&));
+  void pause(Duration mean);
+  void found_and_move(Client& client);
+  void carry_out_orders(Client& client);
+  // Whether the first group has accepted it.
+  bool ask(Client& client, const ShardPlan& wanted);
+  bool ask_to_move(Client& client, const Assignment& move);
+  Assignment draw_move();
+  Assignment move_of(const FaultAction& order);
+  std::optional<std::uint16_t> slot_of_some_key();
+  void fill_and_flush(Client& client);
+  void count_and_back_up(Client& client);
+  void write_in_session(Client& client);
+  void repeat_writes(Client& client);
+  // By an option that is a percentage; 0 draws nothing.
+  bool happens(std::string_view option);
+  void watch(Client& client);
+  Process& some_process();
+  // False: a write may still take effect, so nothing is known of the database any more.
+  bool change_database(Client& client, std::uint8_t database, std::set<std::string>& keys);
+  void count_keys(Client& client, std::uint8_t database, const std::set<std::string>& keys);
+
+  Surroundings world_;
+  Cluster& cluster_;
+  const Plan& plan_;
+  std::function<void(std::string)> wrong_;
+  OperatorMachine machine_;
+  BackupDrill drill_;
+  SessionDrill sessions_;
+  Event write_begins_{machine_.fibers};
+  WatchDrill watch_;
+  std::deque<const FaultAction*> orders_;
+  int fibers_at_work_ = 0;
+  bool stopped_ = false;
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,39 @@
+#include "sim/plan/buggify_sites.h"
+
+#include <array>
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr std::array<std::string_view, 13> kSites{
+    "mover.slow",
+    "replica.long-commands",
+    "replica.memory-full",
+    "replica.skips-lock-queue",
+    "snapshot.arrives-damaged",
+    "snapshot.settle-often",
+    "snapshot.slow",
+    "snapshot.small-blocks",
+    "snapshot.small-pieces",
+    "snapshot.unreadable",
+    "wal.early-rotate",
+    "wal.short-segment",
+    "wal.straddle-sectors",
+};
+
+}  // namespace
+
+std::span<const std::string_view> buggify_sites() {
+  return kSites;
+}
+
+bool needs_groups(std::string_view site) {
+  return site == "mover.slow" || site == "replica.skips-lock-queue";
+}
+
+bool denies_service(std::string_view site) {
+  return site == "replica.memory-full" || site == "snapshot.arrives-damaged" ||
+         site == "snapshot.unreadable";
+}
+
+}  // namespace synchrodb::sim

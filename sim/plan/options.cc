@@ -1,0 +1,327 @@
+#include "sim/plan/options.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "consensus/assert.h"
+#include "sim/base/nearest_word.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr std::int64_t kKiB = 1024;
+constexpr std::int64_t kMiB = 1024 * kKiB;
+
+constexpr std::array kOptions{
+    OptionSpec{"heartbeat-ms", "ms", 80, 1, 10'000,
+               "pause between a leader's heartbeats; by default a tenth of the election timeout"},
+    OptionSpec{"election-timeout-ms", "ms", 800, 2, 60'000,
+               "a follower campaigns after one to two of these without a leader"},
+    OptionSpec{"election-spread-ms", "ms", 800, 0, 60'000,
+               "instead it campaigns after the election timeout and up to this; by default as much "
+               "as the timeout"},
+    OptionSpec{"pre-vote", "", 1, 0, 1, "rehearse elections first (thesis 9.6)"},
+    OptionSpec{"check-quorum", "", 1, 0, 1,
+               "a leader without a quorum for an election timeout resigns (thesis 6.2)"},
+    OptionSpec{"lease", "", 1, 0, 2,
+               "what lease reads rest on: 0 nothing (ReadIndex), 1 the log (LeaseGuard), "
+               "2 the classical lease (thesis 6.4.1)"},
+    OptionSpec{"lease-duration-ms", "ms", 720, 1, 60'000,
+               "by default nine tenths of the election timeout; the classical lease may not exceed "
+               "the timeout"},
+    OptionSpec{"clock-drift-bound-ppm", "ppm", 500, 0, 400'000,
+               "rate error of a monotonic clock that a lease allows for"},
+    OptionSpec{"membership", "", 0, 0, 1,
+               "how members change: 0 joint consensus, 1 single servers (to study)"},
+    OptionSpec{"max-entries-per-message", "entries", 256, 1, 100'000, "limit of one AppendEntries"},
+    OptionSpec{"max-bytes-per-message", "bytes", 256 * kKiB, 1, 64 * kMiB,
+               "limit of one AppendEntries; a single entry may exceed it"},
+    OptionSpec{"max-inflight-messages", "messages", 64, 1, 100'000,
+               "unacknowledged AppendEntries to one follower"},
+    OptionSpec{"max-inflight-bytes", "bytes", 4 * kMiB, 1, 1024 * kMiB,
+               "unacknowledged bytes to one follower"},
+    OptionSpec{"append-linger-us", "us", 1'000, 0, 10'000'000,
+               "group commit: new entries wait about so long for company; 0: not at all"},
+    OptionSpec{"thrifty-reads", "", 1, 0, 1,
+               "reads are confirmed by no more voters than it takes, not by all that answer"},
+    OptionSpec{"read-linger-us", "us", 50, 0, 10'000'000,
+               "reads wait at most so long for company once the round before is answered"},
+    OptionSpec{"read-round-interval-us", "us", 1'000, 0, 10'000'000,
+               "the next round for reads begins so long after one that is not answered yet"},
+    OptionSpec{"max-uncommitted-bytes", "bytes", 16 * kMiB, 1 * kKiB, 1024 * kMiB,
+               "proposals beyond it are refused"},
+    OptionSpec{"snapshot-chunk-bytes", "bytes", 64 * kKiB, 16, 16 * kMiB,
+               "piece of a snapshot in one message"},
+    OptionSpec{"snapshot-piece-bytes", "bytes", 256 * kKiB, 16, 16 * kMiB,
+               "so much of a snapshot is made in one turn"},
+    OptionSpec{"compaction-tail", "entries", 128, 0, 1'000'000,
+               "entries kept behind a snapshot for followers that lag a little"},
+    OptionSpec{
+        "short-absence-ms", "ms", 0, 0, 3'600'000,
+        "a leader keeps the entries that a member lacks until it has been silent for so long"},
+    OptionSpec{"compaction-step", "entries", 4'096, 1, 1'000'000,
+               "so many leave memory in one turn after a snapshot"},
+    OptionSpec{"apply-entries", "entries", 4'096, 1, 1'000'000, "so many are applied in one turn"},
+    OptionSpec{"snapshot-every-bytes", "bytes", 64 * kKiB, 256, 1024 * kMiB,
+               "applied log bytes that trigger a snapshot"},
+    OptionSpec{"snapshot-growth-percent", "percent", 25, 0, 10'000,
+               "no snapshot before the log has grown to this share of the last one"},
+    OptionSpec{"snapshot-quiet-ms", "ms", 300'000, 10, 3'600'000,
+               "a sixteenth of that is enough once nothing has been applied for so long"},
+    OptionSpec{"segment-bytes", "bytes", 256 * kKiB, 4 * kKiB, 256 * kMiB, "size of a log segment"},
+    OptionSpec{"fill-ahead-bytes", "bytes", 0, 0, 16 * kMiB,
+               "a new log segment is written so far ahead of the log"},
+    OptionSpec{"confirm-after-ms", "ms", 50, 1, 60'000,
+               "idle time after which the last synced batch gets a marker of its own"},
+    OptionSpec{"repeated-writes-wait", "", 0, 0, 1,
+               "a write that is asked for again while its entry is under way waits for that, and "
+               "is no entry more (servers: always)"},
+    OptionSpec{"part-bytes", "bytes", 128 * kKiB, 16, 64 * kMiB,
+               "a larger request enters the log in parts of this size, between which others write"},
+    OptionSpec{"max-pending-requests", "requests", 4'096, 1, 1'000'000,
+               "requests that a replica holds; more are refused"},
+    OptionSpec{"max-sessions", "sessions", 65'536, 1, 1'000'000,
+               "so many client sessions are remembered; one more, and the least recently used is "
+               "forgotten"},
+    OptionSpec{"work-ns-per-byte", "ns", 0, 0, 1'000'000,
+               "a node computes for so long for each byte of log that it applies or sends, and of "
+               "snapshots that it makes or sends; meanwhile it does nothing else"},
+    OptionSpec{
+        "work-ns-per-unit", "ns", 0, 0, 1'000'000'000,
+        "the same for each unit of a command's work: a key or an element that it visits, 256 "
+        "bytes that it copies, 32 steps of a script"},
+    OptionSpec{"work-ns-per-request", "ns", 0, 0, 1'000'000'000,
+               "the same for each request of a client that it receives"},
+    OptionSpec{"work-ns-per-message", "ns", 0, 0, 1'000'000'000,
+               "the same for each message that it sends to another node, or receives from one"},
+    OptionSpec{"work-ns-per-entry", "ns", 0, 0, 1'000'000'000,
+               "the same for each entry that it applies"},
+    OptionSpec{"long-command-ms", "ms", 0, 0, 5'000,
+               "while faults last, one write in 500 computes for so long without a pause, on every "
+               "node that applies it"},
+    OptionSpec{
+        "client-silence-ms", "ms", 0, 0, 600'000,
+        "all clients fall silent together for so long, then ask twice as much for as long; 0: "
+        "they never do"},
+    OptionSpec{"rate-after-faults-percent", "percent", 100, 1, 100,
+               "from two seconds after the last fault on, clients ask at this share of their rate"},
+    OptionSpec{
+        "end-after-ms", "ms", 0, 0, 600'000'000,
+        "the first fault after this time that waited for a moment of the protocol is the "
+        "last: once it is over, clients fall silent, only a bare majority stays up, and what "
+        "it knows is looked at; 0: faults end at their time"},
+    OptionSpec{"audit-bytes-per-second", "bytes", 0, 0, 64 * kMiB,
+               "copies of each disk, as a loss of power would leave it, are recovered and checked "
+               "at this rate; the run itself does not change"},
+    OptionSpec{"end-in-outage", "", 0, 0, 1,
+               "when the faults end, all machines lose their power at once, and whatever was not "
+               "synced"},
+    OptionSpec{"distinct-values", "values", 0, 0, 1'000'000,
+               "so many different values are written to registers, again and again; 0: each is "
+               "written once"},
+    OptionSpec{"older-nodes", "nodes", 0, 0, 100,
+               "so many founding members begin as the first release and are upgraded one after "
+               "another, by a restart, before the faults end"},
+    OptionSpec{"groups", "groups", 1, 1, 64, "the slots are spread over so many Raft groups"},
+    OptionSpec{"faulted-group", "", 1, 1, 64,
+               "the group at which partition-isolate-leader, leadership-transfer, snapshot-now and "
+               "memory-limit aim; the last one, if there are fewer"},
+    OptionSpec{"split-after-ms", "ms", 0, 0, 600'000'000,
+               "the cluster runs with one group for about so long before the others are founded"},
+    OptionSpec{"slot-move-ms", "ms", 0, 0, 600'000,
+               "with several groups, the fault slot-move strikes about so often throughout the "
+               "run; 0: never"},
+    OptionSpec{
+        "flush-ms", "ms", 0, 0, 600'000,
+        "with several groups, the operator fills a database of its own, counts its keys, and "
+        "empties it about so often; 0: never"},
+    OptionSpec{"backup-ms", "ms", 0, 0, 600'000,
+               "with several groups, the operator takes a backup about so often, restores it and "
+               "checks it; 0: never"},
+    OptionSpec{"typed-ms", "ms", 0, 0, 600'000,
+               "with several groups, the operator writes in a session of its own about so often, "
+               "through two gateways, and watches those keys, as users of the typed API do; 0: "
+               "never"},
+    OptionSpec{
+        "typed-close-percent", "%", 0, 0, 100,
+        "with typed-ms, so often the second gateway closes that session instead of repeating a "
+        "write; a later write must fail, unless sessions are evicted"},
+    OptionSpec{"typed-hedge-percent", "%", 0, 0, 100,
+               "with typed-ms, so often the second gateway races with the first for a write, and "
+               "so often the first is a new one that has cached nothing"},
+    OptionSpec{"receipt-percent", "%", 0, 0, 100,
+               "so many pushes of the workload queues are transactions that also set a key of "
+               "another slot; with several groups, they lock the queues"},
+    OptionSpec{"pipeline-order", "", 0, 0, 1,
+               "with several groups, which commands of a pipeline keep their order: 0 all, 1 "
+               "those of one slot"},
+    OptionSpec{"read-shortcut", "", 0, 0, 1,
+               "the node of a Redis connection takes itself for the leader, so each read tries a "
+               "leader's shortcut first"},
+    OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
+               "so much of the keys of moving slots is in one entry"},
+    OptionSpec{
+        "sleep-after-ms", "ms", 0, 0, 600'000,
+        "a group other than the first falls asleep when it has been idle for so long; 0: never"},
+    OptionSpec{"lock-patience-ms", "ms", 1'000, 1, 60'000,
+               "a transaction over groups that holds its locks for so long is aborted"},
+    OptionSpec{"value-bytes", "bytes", 0, 0, 1024 * kKiB,
+               "least length of a written value; a long one makes batches of several sectors"},
+    OptionSpec{"max-forwarded-elements", "elements", 16'384, 1, 1'000'000,
+               "a larger reply travels from the leader in pieces"},
+    OptionSpec{"clients-begin-ms", "ms", 0, 0, 600'000'000, "clients are silent until then"},
+    OptionSpec{"client-attempt-ms", "ms", 500, 1, 60'000,
+               "a client's request without an answer is sent again after this"},
+    OptionSpec{
+        "client-attempt-growth", "times", 1, 1, 4,
+        "each further attempt of a call waits so many times as long; servers forward with 2"},
+    OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000, "a client's call gives up after this"},
+    OptionSpec{"client-backoff-min-ms", "ms", 5, 1, 60'000, "first pause before a retry"},
+    OptionSpec{"client-backoff-max-ms", "ms", 100, 1, 60'000, "longest pause before a retry"},
+};
+
+using OptionMap = std::map<std::string, std::int64_t>;
+
+std::int64_t value_in(const OptionMap& options, std::string_view name) {
+  const auto position = options.find(std::string(name));
+  if (position != options.end()) return position->second;
+  if (name == "heartbeat-ms") {
+    return std::max<std::int64_t>(1, value_in(options, "election-timeout-ms") / 10);
+  }
+  if (name == "election-spread-ms") return value_in(options, "election-timeout-ms");
+  if (name == "lease-duration-ms") return value_in(options, "election-timeout-ms") * 9 / 10;
+  const OptionSpec* spec = find_option(name);
+  SYNCHRODB_ASSERT(spec != nullptr, "asked for an option that is not in the table");
+  return spec->standard;
+}
+
+std::size_t size_option(const Plan& plan, std::string_view name) {
+  return static_cast<std::size_t>(option_value(plan, name));
+}
+
+Duration ms_option(const Plan& plan, std::string_view name) {
+  return milliseconds(option_value(plan, name));
+}
+
+Error invalid_option(std::string_view name, const std::string& why) {
+  return {ErrorCode::kInvalid, "options." + std::string(name) + ": " + why};
+}
+
+Result<> check_combinations(const OptionMap& options) {
+  const std::int64_t heartbeat = value_in(options, "heartbeat-ms");
+  const std::int64_t election = value_in(options, "election-timeout-ms");
+  if (heartbeat * 2 > election) {
+    return invalid_option("heartbeat-ms", std::to_string(heartbeat) +
+                                              " is more than half of election-timeout-ms (" +
+                                              std::to_string(election) + "): no leader would last");
+  }
+  const std::int64_t lease = value_in(options, "lease-duration-ms");
+  if (value_in(options, "lease") == 2 && lease > election) {
+    return invalid_option("lease-duration-ms", std::to_string(lease) +
+                                                   " exceeds election-timeout-ms (" +
+                                                   std::to_string(election) +
+                                                   "), which the classical lease cannot survive");
+  }
+  if (value_in(options, "client-backoff-min-ms") > value_in(options, "client-backoff-max-ms")) {
+    return invalid_option("client-backoff-min-ms", "exceeds client-backoff-max-ms");
+  }
+  return {};
+}
+
+}  // namespace
+
+std::span<const OptionSpec> option_table() {
+  return kOptions;
+}
+
+const OptionSpec* find_option(std::string_view name) {
+  const auto* position = std::find_if(kOptions.begin(), kOptions.end(),
+                                      [&](const OptionSpec& spec) { return spec.name == name; });
+  return position == kOptions.end() ? nullptr : position;
+}
+
+std::int64_t option_value(const Plan& plan, std::string_view name) {
+  return value_in(plan.options, name);
+}
+
+RaftOptions raft_options(const Plan& plan) {
+  RaftOptions raft;
+  raft.heartbeat_interval = ms_option(plan, "heartbeat-ms");
+  raft.election_timeout = ms_option(plan, "election-timeout-ms");
+  if (plan.options.contains("election-spread-ms")) {
+    raft.election_spread = ms_option(plan, "election-spread-ms");
+  }
+  raft.pre_vote = option_value(plan, "pre-vote") != 0;
+  raft.check_quorum = option_value(plan, "check-quorum") != 0;
+  raft.lease = static_cast<LeaseKind>(option_value(plan, "lease"));
+  raft.lease_duration = ms_option(plan, "lease-duration-ms");
+  raft.clock_drift_bound_ppm =
+      static_cast<std::uint32_t>(option_value(plan, "clock-drift-bound-ppm"));
+  raft.membership = static_cast<MembershipMode>(option_value(plan, "membership"));
+  raft.max_entries_per_message = size_option(plan, "max-entries-per-message");
+  raft.max_bytes_per_message = size_option(plan, "max-bytes-per-message");
+  raft.max_inflight_messages = size_option(plan, "max-inflight-messages");
+  raft.max_inflight_bytes = size_option(plan, "max-inflight-bytes");
+  raft.append_linger = microseconds(option_value(plan, "append-linger-us"));
+  raft.thrifty_reads = option_value(plan, "thrifty-reads") != 0;
+  raft.read_linger = microseconds(option_value(plan, "read-linger-us"));
+  raft.read_round_interval = microseconds(option_value(plan, "read-round-interval-us"));
+  raft.max_uncommitted_bytes = size_option(plan, "max-uncommitted-bytes");
+  raft.snapshot_chunk_bytes = size_option(plan, "snapshot-chunk-bytes");
+  raft.compaction_tail = size_option(plan, "compaction-tail");
+  raft.short_absence = ms_option(plan, "short-absence-ms");
+  raft.compaction_step = size_option(plan, "compaction-step");
+  raft.apply_entries = size_option(plan, "apply-entries");
+  return raft;
+}
+
+NodeOptions node_options(const Plan& plan) {
+  NodeOptions node;
+  node.raft = raft_options(plan);
+  node.storage.segment_bytes = static_cast<std::uint64_t>(option_value(plan, "segment-bytes"));
+  node.storage.fill_ahead_bytes = size_option(plan, "fill-ahead-bytes");
+  node.storage.confirm_after = ms_option(plan, "confirm-after-ms");
+  SnapshotPolicy& snapshots = node.replica.snapshot.policy;
+  snapshots.every_bytes = size_option(plan, "snapshot-every-bytes");
+  snapshots.growth_percent = static_cast<unsigned>(option_value(plan, "snapshot-growth-percent"));
+  snapshots.quiet = ms_option(plan, "snapshot-quiet-ms");
+  node.replica.snapshot.piece_bytes = size_option(plan, "snapshot-piece-bytes");
+  node.replica.state.max_sessions = size_option(plan, "max-sessions");
+  node.replica.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;
+  node.replica.part_bytes = size_option(plan, "part-bytes");
+  node.replica.max_pending_requests = size_option(plan, "max-pending-requests");
+  node.steward.parcel_bytes = size_option(plan, "parcel-bytes");
+  node.steward.sleep_after = ms_option(plan, "sleep-after-ms");
+  node.steward.lock_patience = ms_option(plan, "lock-patience-ms");
+  return node;
+}
+
+ClientOptions client_options(const Plan& plan) {
+  ClientOptions client;
+  client.attempt_timeout = ms_option(plan, "client-attempt-ms");
+  client.patience_growth = static_cast<unsigned>(option_value(plan, "client-attempt-growth"));
+  client.call_timeout = ms_option(plan, "client-timeout-ms");
+  client.backoff_min = ms_option(plan, "client-backoff-min-ms");
+  client.backoff_max = ms_option(plan, "client-backoff-max-ms");
+  client.max_forwarded_elements =
+      static_cast<std::uint32_t>(option_value(plan, "max-forwarded-elements"));
+  return client;
+}
+
+Result<> validate_options(const OptionMap& options) {
+  for (const auto& [name, value] : options) {
+    const OptionSpec* spec = find_option(name);
+    if (spec == nullptr) {
+      return invalid_option(name, "unknown option" + did_you_mean(name, names_in(kOptions)));
+    }
+    if (value < spec->low || value > spec->high) {
+      return invalid_option(name, std::to_string(value) + " is outside " +
+                                      std::to_string(spec->low) + " to " +
+                                      std::to_string(spec->high));
+    }
+  }
+  return check_combinations(options);
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,100 @@
+#include "sim/plan/property_table.h"
+
+#include <algorithm>
+#include <array>
+
+namespace synchrodb::sim {
+namespace {
+
+// The first five: Raft paper, figure 3.
+constexpr std::array kProperties{
+    PropertySpec{"election-safety", "at most one leader a term"},
+    PropertySpec{"leader-append-only", "a leader never truncates its own log"},
+    PropertySpec{"log-matching", "an index and a term name one entry, and one entry before it"},
+    PropertySpec{"leader-completeness", "a new leader's log holds every committed entry"},
+    PropertySpec{"state-machine-safety",
+                 "all nodes apply the same entry at an index, and in order"},
+    PropertySpec{"state-divergence",
+                 "equal state at equal index, by whichever way a node came to it: entries, a "
+                 "snapshot, recovery"},
+    PropertySpec{"configuration-divergence",
+                 "equal members at equal index, also in snapshots, and each node goes by the last "
+                 "configuration in its log"},
+    PropertySpec{"stamp-regression",
+                 "the time by which keys expire never goes back from one entry to the next"},
+    PropertySpec{"time-left-grew", "no key's time left grows without a command"},
+    PropertySpec{"session-forgotten",
+                 "every node knows each open session and its latest request, also after a "
+                 "snapshot, unless as many as it can keep were used since"},
+    PropertySpec{"closed-session-kept",
+                 "a session that is closed is gone, unless its forwarding address leads to a place "
+                 "that is still to be closed"},
+    PropertySpec{"executed-again",
+                 "a request takes effect once, however often it stands in the log"},
+    PropertySpec{"forgotten-session-served",
+                 "a request of a session that is closed or forgotten takes no effect"},
+    PropertySpec{"refused-without-effect", "a command that answers with an error changes no key"},
+    PropertySpec{"committed-not-durable", "a committed entry is on the disks of a quorum"},
+    PropertySpec{"lease-disjointness",
+                 "no lease read while a higher term has committed, in true time"},
+    PropertySpec{"commit-not-final",
+                 "no running node that lacks a committed entry could win an election with the logs "
+                 "that are on disks at that moment"},
+    PropertySpec{"promise-broken",
+                 "a term or vote that left the node is found on its disk after a crash"},
+    PropertySpec{"vote-against-the-log",
+                 "nobody votes for a log that lacks a committed entry that the voter has had on "
+                 "its disk, damaged or not"},
+    PropertySpec{"recovered-garbage", "what recovery finds was once written there"},
+    PropertySpec{"forgotten-log",
+                 "recovery finds every entry that was on the disk, unless a fault struck the disk"},
+    PropertySpec{"unexplained-damage",
+                 "recovery calls a log damaged only where a fault struck the disk"},
+    PropertySpec{
+        "unexplained-end",
+        "no node ends itself unless a fault struck its disk, or it is of an older release"},
+    PropertySpec{"stale-read", "a read sees all that was committed when it was invoked"},
+    PropertySpec{"acknowledged-write-lost",
+                 "an acknowledged write is, and stays, in the committed log"},
+    PropertySpec{
+        "majority-not-served",
+        "writes, reads, lease reads and every kind of operation are each served again "
+        "within 10 s, or 20 election timeouts if that is longer, once a majority of the "
+        "voters runs undisturbed and its members reach each other, whatever befalls the others"},
+    PropertySpec{"follower-stands-still",
+                 "a member that is behind applies more within 5 s, or 10 election timeouts if that "
+                 "is longer, while one leader leads, reaches it, and nothing disturbs the two"},
+    PropertySpec{"slot-ownership",
+                 "at most one group serves a slot: its source seals it, free of locks, before its "
+                 "target activates it"},
+    PropertySpec{
+        "moved-keys-differ",
+        "what a group activates is what another has sealed: keys, values, expiries, versions"},
+    PropertySpec{"slot-epochs",
+                 "a group's map never goes back, a move raises the epoch of its slots, and an old "
+                 "owner points to one that is at least as new"},
+    PropertySpec{
+        "cluster-map",
+        "a node's CLUSTER SLOTS has each slot once, ascending and merged, and shows the "
+        "master that its -MOVED names; that it becomes right at rest is a part of liveness"},
+    PropertySpec{"term-regression", "no node's term goes back while its process lives"},
+    PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
+    PropertySpec{"protocol-rule",
+                 "every step of a node keeps the rules of elections, replication, reads, "
+                 "durability and refusals, even where a breach did no harm; the verdict only of a "
+                 "run without another violation"}};
+
+}  // namespace
+
+std::span<const PropertySpec> property_table() {
+  return kProperties;
+}
+
+const PropertySpec* find_property(std::string_view name) {
+  const auto* found =
+      std::find_if(kProperties.begin(), kProperties.end(),
+                   [name](const PropertySpec& property) { return property.name == name; });
+  return found == kProperties.end() ? nullptr : found;
+}
+
+}  // namespace synchrodb::sim

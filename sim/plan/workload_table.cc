@@ -1,0 +1,149 @@
+#include "sim/plan/workload_table.h"
+
+#include <algorithm>
+#include <array>
+
+namespace synchrodb::sim {
+namespace {
+
+// "lease-…" reads trust the leader's lease, the others confirm leadership with a quorum.
+constexpr std::array kRegisterOperations{
+    OperationKind{"read", 4, false},
+    OperationKind{"lease-read", 3, false},
+    OperationKind{"write", 4, true},
+};
+constexpr std::array kCasRegisterOperations{
+    OperationKind{"read", 3, false},
+    OperationKind{"lease-read", 3, false},
+    OperationKind{"write", 2, true},
+    OperationKind{"cas", 3, true},
+};
+constexpr std::array kKvOperations{
+    OperationKind{"get", 3, false},      OperationKind{"lease-get", 2, false},
+    OperationKind{"put", 2, true},       OperationKind{"append", 2, true},
+    OperationKind{"increment", 1, true}, OperationKind{"delete", 1, true},
+};
+constexpr std::array kCounterOperations{
+    OperationKind{"get", 3, false},
+    OperationKind{"lease-get", 2, false},
+    OperationKind{"increment", 5, true},
+    OperationKind{"delete", 1, true},
+};
+constexpr std::array kAppendOperations{
+    OperationKind{"get", 3, false},
+    OperationKind{"lease-get", 2, false},
+    OperationKind{"append", 5, true},
+    OperationKind{"delete", 1, true},
+};
+
+constexpr std::array kExpiryOperations{
+    OperationKind{"time-left", 4, false},
+    OperationKind{"exists", 2, false},
+    OperationKind{"set-expiring", 3, true},
+    OperationKind{"expire", 1, true},
+};
+
+// Through the session layer of real connections.
+constexpr std::array kTransactions{
+    OperationKind{"multi", 4, true},    OperationKind{"watch", 3, true},
+    OperationKind{"mget", 2, false},    OperationKind{"lease-mget", 2, false},
+    OperationKind{"pipeline", 1, true}, OperationKind{"script", 2, true},
+};
+
+constexpr std::array kOwnKeys{
+    OperationKind{"store", 3, true}, OperationKind{"revise", 3, true},
+    OperationKind{"move", 1, true},  OperationKind{"guard", 1, true},
+    OperationKind{"look", 3, false}, OperationKind{"lease-look", 2, false},
+    OperationKind{"scan", 1, false}, OperationKind{"any-write", 3, true},
+};
+
+constexpr std::array kQueues{
+    OperationKind{"push", 4, true},
+    OperationKind{"take", 4, true},
+    OperationKind{"look-at-queue", 1, false},
+};
+
+constexpr std::array kStreams{
+    OperationKind{"add-job", 3, true},
+    OperationKind{"do-job", 5, true},
+    OperationKind{"look-at-stream", 1, false},
+};
+
+constexpr std::array kCollectionOperations{
+    OperationKind{"command", 5, true},      OperationKind{"transaction", 2, true},
+    OperationKind{"query", 3, false},       OperationKind{"lease-query", 2, false},
+    OperationKind{"blocking-pop", 2, true},
+};
+constexpr auto kWithoutBlocking = std::span(kCollectionOperations).first<4>();
+
+constexpr std::array kWorkloads{
+    WorkloadSpec{"cas-register", "registers that are read, written, and compared and set",
+                 kCasRegisterOperations},
+    WorkloadSpec{"register", "registers that are read and written, each value once",
+                 kRegisterOperations},
+    WorkloadSpec{"kv", "keys under every command that the checker knows", kKvOperations},
+    WorkloadSpec{"counter",
+                 "counters: an increment applied twice, or lost, shows in every later one",
+                 kCounterOperations},
+    WorkloadSpec{"append", "strings that only grow: each read tells the whole past",
+                 kAppendOperations},
+    WorkloadSpec{"expiry",
+                 "keys that expire: their time left never grows, and they are gone in time",
+                 kExpiryOperations},
+    WorkloadSpec{"list-append",
+                 "MULTI, WATCH, several keys at once and pipelines, on strings that only grow",
+                 kTransactions},
+    WorkloadSpec{"rw-register", "the same on keys that are set, by every command that does it",
+                 kTransactions},
+    WorkloadSpec{
+        "own-keys",
+        "clients that keep to keys of their own: each is answered as by a Redis of its own",
+        kOwnKeys},
+    WorkloadSpec{"queues",
+                 "workers that push elements and wait for some (BLPOP, BLMOVE): each is taken once",
+                 kQueues},
+    WorkloadSpec{"streams",
+                 "workers of a consumer group (XREADGROUP, XACK, XAUTOCLAIM): no job is forgotten",
+                 kStreams},
+    WorkloadSpec{"hashes", "shared hashes: every reply is checked against a sequential model",
+                 kWithoutBlocking},
+    WorkloadSpec{"lists", "the same for lists, with moves and blocking pops",
+                 kCollectionOperations},
+    WorkloadSpec{"sets", "the same for sets, with unions, intersections and differences",
+                 kWithoutBlocking},
+    WorkloadSpec{"sorted-sets", "the same for sorted sets, with ranges and blocking pops",
+                 kCollectionOperations},
+    WorkloadSpec{"pubsub",
+                 "a subscriber at every node hears each message once, in the order of the log",
+                 kWithoutBlocking},
+    WorkloadSpec{"bitmaps", "bitmaps and bit fields, checked against a sequential model",
+                 kWithoutBlocking, "hashes"},
+    WorkloadSpec{"hyperloglogs", "the same for HyperLogLogs that are merged and counted",
+                 kWithoutBlocking, "sets"},
+    WorkloadSpec{"geo", "the same for places that are moved and searched for", kWithoutBlocking,
+                 "sorted-sets"},
+    WorkloadSpec{"stream-commands",
+                 "the same for streams, with trimming, consumer groups and claims",
+                 kWithoutBlocking, "streams"},
+};
+
+}  // namespace
+
+std::span<const WorkloadSpec> workload_table() {
+  return kWorkloads;
+}
+
+const WorkloadSpec* find_workload(std::string_view name) {
+  const auto* position = std::find_if(kWorkloads.begin(), kWorkloads.end(),
+                                      [&](const WorkloadSpec& spec) { return spec.name == name; });
+  return position == kWorkloads.end() ? nullptr : position;
+}
+
+const OperationKind* find_operation(const WorkloadSpec& workload, std::string_view name) {
+  for (const OperationKind& operation : workload.operations) {
+    if (operation.name == name) return &operation;
+  }
+  return nullptr;
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,254 @@
+// Swarm testing (Groce et al., ISSTA 2012): a run that leaves out half of what could happen reaches
+// deeper than one that does a little of everything.
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "sim/plan/buggify_sites.h"
+#include "sim/plan/fault_table.h"
+#include "sim/plan/options.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/workload_table.h"
+#include "sim/swarm/draw.h"
+#include "sim/swarm/knobs.h"
+#include "sim/swarm/schedule.h"
+#include "sim/swarm/shards.h"
+#include "sim/swarm/situations.h"
+
+namespace synchrodb::sim {
+namespace {
+
+bool allowed(const FaultSpec& spec, const PlanShape& shape) {
+  return shape.beyond_budget || spec.family != "beyond";
+}
+
+bool coin(std::uint64_t seed, std::string_view what, std::string_view name) {
+  return Draw(seed, std::string(what) + "/" + std::string(name)).coin();
+}
+
+std::set<FaultKind> swarm_faults(std::uint64_t seed, const PlanShape& shape) {
+  std::set<FaultKind> enabled;
+  for (const FaultSpec& spec : fault_table()) {
+    if (allowed(spec, shape) && coin(seed, "family", spec.family) &&
+        coin(seed, "fault", spec.name)) {
+      enabled.insert(spec.kind);
+    }
+  }
+  return enabled;
+}
+
+// Of the faults that each word names some, at least one: who asks for partitions gets one.
+std::set<FaultKind> asked_faults(std::uint64_t seed, const PlanShape& shape) {
+  std::set<FaultKind> enabled;
+  for (const std::string& word : shape.faults) {
+    std::vector<FaultKind> named = select_faults(word);
+    if (word == "all") {
+      for (const FaultSpec& spec : fault_table()) named.push_back(spec.kind);
+    }
+    std::erase_if(named, [&](FaultKind kind) { return !allowed(spec_of(kind), shape); });
+    if (named.empty()) continue;
+    const std::size_t sure = Draw(seed, "asked/" + word).below(named.size());
+    for (std::size_t i = 0; i < named.size(); ++i) {
+      if (i == sure || word == "all" || coin(seed, "fault", spec_of(named[i]).name)) {
+        enabled.insert(named[i]);
+      }
+    }
+  }
+  return enabled;
+}
+
+bool may_swarm(const PlanShape& shape, FaultKind kind) {
+  if (shape.faults.empty()) return true;
+  return std::any_of(shape.faults.begin(), shape.faults.end(), [&](const std::string& word) {
+    const std::vector<FaultKind> named = select_faults(word);
+    return word == "all" || std::find(named.begin(), named.end(), kind) != named.end();
+  });
+}
+
+const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
+  const std::span<const WorkloadSpec> table = workload_table();
+  const auto with_own_seeds = std::ranges::count(table, "", &WorkloadSpec::shares_seeds_of);
+  const WorkloadSpec& drawn = table[draw.below(static_cast<std::uint64_t>(with_own_seeds))];
+  SYNCHRODB_ASSERT(drawn.shares_seeds_of.empty(), "workloads with seeds of their own come first");
+  const auto sharing = std::ranges::find(table, drawn.name, &WorkloadSpec::shares_seeds_of);
+  return sharing != table.end() && Draw(seed, "workload/shared").chance(1, 3) ? *sharing : drawn;
+}
+
+void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& workload) {
+  Draw draw(seed, "workload");
+  const WorkloadSpec& drawn =
+      asks_for_groups(shape) ? draw_sharded_spec(seed) : draw_spec(seed, draw);
+  const WorkloadSpec* named = find_workload(shape.workload);
+  const WorkloadSpec& spec = named == nullptr ? drawn : *named;
+  workload.name = spec.name;
+  const auto clients = static_cast<std::uint32_t>(draw.between(3, 10));
+  workload.clients = shape.clients == 0 ? clients : shape.clients;
+  workload.keys = draw.pick<std::uint32_t>({1, 2, 4, 8, 8, 16});
+  for (const OperationKind& operation : spec.operations) {
+    // What leases allow is only seen by reads that trust them.
+    const bool trusting =
+        operation.name.starts_with("lease-") && Draw(seed, "operation/trusting").coin();
+    if (trusting || coin(seed, "operation", operation.name)) {
+      workload.mix[std::string(operation.name)] = operation.weight;
+    }
+  }
+  // Without a read nothing is seen, without a write there is nothing to see.
+  for (const bool mutates : {false, true}) {
+    std::vector<const OperationKind*> candidates;
+    bool present = false;
+    for (const OperationKind& operation : spec.operations) {
+      if (operation.mutates != mutates) continue;
+      candidates.push_back(&operation);
+      present = present || workload.mix.contains(std::string(operation.name));
+    }
+    if (present || candidates.empty()) continue;
+    const OperationKind& chosen = *candidates[draw.below(candidates.size())];
+    workload.mix[std::string(chosen.name)] = chosen.weight;
+  }
+}
+
+void draw_options(std::uint64_t seed, const PlanShape& shape, const std::set<FaultKind>& enabled,
+                  Plan& plan) {
+  OptionMap drawn;
+  const bool changes = enabled.contains(FaultKind::kMembershipChange);
+  if (may_swarm(shape, FaultKind::kKnobs)) draw_modes(seed, changes, drawn);
+  if (enabled.contains(FaultKind::kKnobs)) draw_knobs(seed, drawn);
+  if (may_swarm(shape, FaultKind::kKnobs)) draw_lease_duration(seed, shape.options, drawn);
+  if (enabled.contains(FaultKind::kClockDrift)) {
+    drawn["clock-drift-bound-ppm"] =
+        Draw(seed, "drift-bound").pick<std::int64_t>({500, 5'000, 50'000, 200'000});
+  }
+  plan.options = shape.options;
+  plan.options.merge(drawn);
+  // What was drawn may not fit what is fixed: then only the latter counts.
+  if (!validate_options(plan.options)) {
+    std::erase_if(plan.options, [&](const auto& option) {
+      return !shape.options.contains(option.first) &&
+             (option.first.ends_with("-ms") || option.first == "lease");
+    });
+  }
+}
+
+void draw_buggify(std::uint64_t seed, Plan& plan) {
+  for (const std::string_view site : buggify_sites()) {
+    Draw draw(seed, "buggify/" + std::string(site));
+    if (!draw.chance(1, 4) || denies_service(site) || needs_groups(site)) continue;
+    plan.buggify[std::string(site)] = draw.coin() ? 250'000 : draw.doubling(5'000, 500'000);
+  }
+}
+
+// A clock that stood still breaks every lease, and that is nobody's fault: such runs have none.
+void settle_stopped_clocks(std::uint64_t seed, const PlanShape& shape, std::set<FaultKind>& enabled,
+                           Plan& plan) {
+  if (shape.beyond_budget || !enabled.contains(FaultKind::kPauseClockStopped)) return;
+  if (option_value(plan, "lease") == 0) return;
+  const bool fixed = shape.options.contains("lease");
+  if (!fixed && coin(seed, "settle", "pause-clock-stopped")) {
+    plan.options["lease"] = 0;
+  } else {
+    enabled.erase(FaultKind::kPauseClockStopped);
+  }
+}
+
+// Half of the runs have each of the usual sizes, the others anything from a moment with one client
+// to minutes with dozens. What plays a situation needs room for it, and has the usual ones.
+void draw_size(std::uint64_t seed, const PlanShape& shape, bool usual, Plan& plan) {
+  plan.nodes = shape.nodes;
+  plan.time = shape.time;
+  plan.workload.milli_rate = shape.milli_rate;
+  if (usual) return;
+  Draw nodes(seed, "size/nodes");
+  if (shape.draw_nodes && nodes.coin()) {
+    plan.nodes = nodes.pick<std::uint32_t>({1, 2, 3, 3, 3, 4, 6, 7});
+  }
+  Draw time(seed, "size/time");
+  if (shape.draw_time && time.coin()) plan.time = seconds(time.doubling(2, 120));
+  Draw rate(seed, "size/rate");
+  if (shape.draw_rate && rate.coin()) plan.workload.milli_rate = rate.doubling(1'000, 300'000);
+  Draw clients(seed, "size/clients");
+  if (shape.draw_rate && shape.clients == 0 && clients.chance(1, 3)) {
+    plan.workload.clients = static_cast<std::uint32_t>(clients.doubling(1, 300));
+  }
+}
+
+// What is not promised with these options (world/service_watch.h) is counted and no verdict.
+void tolerate_what_options_allow(Plan& plan) {
+  if (option_value(plan, "pre-vote") != 0 && option_value(plan, "check-quorum") != 0) return;
+  plan.tolerated = {"majority-not-served"};
+}
+
+// Most harm is mended by a later write, leader or snapshot, unless there is none.
+void end_early_now_and_then(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
+  Draw draw(seed, "end-after-ms");
+  const bool any = std::any_of(plan.faults.begin(), plan.faults.end(),
+                               [](const FaultAction& action) { return !action.on.empty(); });
+  if (!any || !may_swarm(shape, FaultKind::kKnobs) || !draw.chance(1, 4)) return;
+  set_unless_fixed(shape, plan, "end-after-ms",
+                   draw.between(1, std::max<std::int64_t>(plan.faulty_time.ns / 1'000'000, 2)));
+}
+
+// A healed cluster under full load costs a third of a run, and its snapshots hide what the faults
+// did.
+void calm_down_after_faults(const PlanShape& shape, Plan& plan) {
+  if (!shape.draw_rate || !may_swarm(shape, FaultKind::kKnobs) ||
+      plan.workload.milli_rate < 100'000)
+    return;
+  set_unless_fixed(shape, plan, "rate-after-faults-percent", 5);
+}
+
+void begin_with_a_removal(Plan& plan) {
+  FaultAction removal;
+  removal.fault = spec_of(FaultKind::kMembershipChange).name;
+  removal.at = std::min(seconds(2), plan.faulty_time / 4);
+  removal.parameters = {{"kind", 2}, {"min-voters", 3}};
+  plan.faults.push_back(std::move(removal));
+  std::stable_sort(plan.faults.begin(), plan.faults.end(),
+                   [](const FaultAction& a, const FaultAction& b) { return a.at < b.at; });
+}
+
+}  // namespace
+
+Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
+  const PlanShape shape = with_groups_if_needed(seed, asked);
+  Plan plan;
+  plan.seed = seed;
+  plan.noise_key = Draw(seed, "noise").next();
+  plan.defect = shape.defect;
+  plan.beyond_budget = shape.beyond_budget;
+  Draw scheduling(seed, "strategy");
+  const std::string strategy = scheduling.pick({"fifo", "fifo", "random", "pct"});
+  plan.strategy = shape.strategy.empty() ? strategy : shape.strategy;
+
+  std::set<FaultKind> enabled =
+      shape.faults.empty() ? swarm_faults(seed, shape) : asked_faults(seed, shape);
+  const Situation situation = draw_situation(seed, shape);
+  draw_workload(seed, shape, plan.workload);
+  draw_size(seed, shape, situation != Situation::kNone, plan);
+  plan.faulty_time = Duration{plan.time.ns / 100 * Draw(seed, "faulty-time").between(60, 70)};
+  draw_options(seed, shape, enabled, plan);
+  // Under a high rate, a session would be forgotten before its first command.
+  if (plan.workload.milli_rate > 100'000 && !shape.options.contains("max-sessions")) {
+    plan.options.erase("max-sessions");
+  }
+  set_scene(situation, seed, shape, enabled, plan);
+  settle_stopped_clocks(seed, shape, enabled, plan);
+  if (enabled.contains(FaultKind::kBuggify)) draw_buggify(seed, plan);
+  // A write within one sector cannot be torn.
+  if (enabled.contains(FaultKind::kTornWrite) && coin(seed, "straddle", "sectors")) {
+    plan.buggify["wal.straddle-sectors"] = 500'000;
+  }
+  draw_schedule(seed, enabled, plan);
+  play(situation, seed, plan);
+  end_early_now_and_then(seed, shape, plan);
+  if (situation == Situation::kSiblingChanges && plan.nodes % 2 == 1 && plan.nodes > 3) {
+    begin_with_a_removal(plan);
+  }
+  calm_down_after_faults(shape, plan);
+  if (asks_for_groups(shape)) draw_moves(seed, shape, plan);
+  tolerate_what_options_allow(plan);
+  // Bits can only flip in bytes.
+  plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);
+  return plan;
+}
+
+}  // namespace synchrodb::sim
