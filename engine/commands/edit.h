@@ -70,15 +70,6 @@ class CollectionEdit {
 Reply store_collection(WriteContext& context, std::string_view key, Value collection, EventClass of,
                        std::string_view event);
 
-// Frees the pieces of a collection or a consumer group. `turns` may be null.
-template <class InPieces>
-void free_in_turns(Turns* turns, InPieces& pieces) {
-  for (bool more = true; more;) {
-    std::size_t limit = Collection::kMostPerPiece;
-    more = !pieces.free_some(limit);
-    if (turns != nullptr) turns->worked_here(Collection::kMostPerPiece - limit);
-  }
-}
 // Frees an intermediate result, which may be large, in turns.
 void discard(const ReadContext& context, Value collection);
 

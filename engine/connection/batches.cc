@@ -5,6 +5,7 @@
 
 #include "consensus/assert.h"
 #include "engine/base/ascii.h"
+#include "engine/commands/table/reach.h"
 #include "engine/connection/connection.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/commands/table/reach.h"
 #include "engine/env/sync.h"
 #include "engine/placement/step.h"
 #include "engine/requests/errors.h"

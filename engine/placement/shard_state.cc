@@ -57,15 +57,12 @@ bool ShardState::restore(std::string_view bytes) {
   return in.ok() && in.at_end() && phase <= Phase::kImporting && in_use();
 }
 
-std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
-                                      Args args) {
-  if (shards == nullptr || !shards->in_use()) return std::nullopt;
-  const Reach reach = reach_of(command, args);
+std::optional<Reply> refuse_in_script(const ShardState& shards, const Reach& reach) {
   if (reach.scope != Reach::Scope::kKeys) {
     return Reply::error(
         "ERR With several groups, a script cannot use a command that needs all of them");
   }
-  const std::optional<Refusal> refusal = shards->refusal_of(reach);
+  const std::optional<Refusal> refusal = shards.refusal_of(reach);
   if (!refusal) return std::nullopt;
   return Reply::error(refusal->why == Refusal::Why::kBusy
                           ? "ERR Script attempted to access an undeclared key that a transaction "

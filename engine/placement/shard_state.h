@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/commands/table/reach.h"
+#include "engine/placement/routing_scope.h"
 #include "engine/placement/transaction_table.h"
 
 namespace synchrodb {
@@ -58,8 +58,7 @@ struct ShardState {
   std::uint64_t hash_ = 0;
 };
 
-// The error for a script's command that needs what is not served here; `shards` may be null.
-std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
-                                      Args args);
+// The error for a script's command that needs what is not served here.
+std::optional<Reply> refuse_in_script(const ShardState& shards, const Reach& reach);
 
 }  // namespace synchrodb

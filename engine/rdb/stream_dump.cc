@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "engine/base/numbers.h"
-#include "engine/commands/streams/stream_entries.h"
 #include "engine/rdb/dump.h"
 #include "engine/rdb/input.h"
 #include "engine/rdb/packs.h"

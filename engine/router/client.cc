@@ -6,6 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/base/ascii.h"
 #include "engine/commands/table/given_back.h"
+#include "engine/commands/table/reach.h"
 #include "engine/requests/errors.h"
 #include "engine/router/retry.h"
 #include "engine/router/split_read.h"

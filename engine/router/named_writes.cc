@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/commands/table/reach.h"
 #include "engine/requests/errors.h"
 #include "engine/router/client.h"
 #include "engine/router/retry.h"

@@ -1,4 +1,5 @@
 #include "engine/router/split_read.h"
+#include "engine/commands/table/reach.h"
 
 #include <utility>
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
+#include "engine/commands/table/reach.h"
 #include "engine/env/fibers.h"
 #include "engine/requests/errors.h"
 #include "engine/state/machine_state.h"

@@ -13,6 +13,7 @@
 #include "engine/commands/table/awaited.h"
 #include "engine/commands/table/given_back.h"
 #include "engine/commands/table/named_values.h"
+#include "engine/commands/table/reach.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"

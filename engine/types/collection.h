@@ -12,6 +12,7 @@
 #include <string>
 
 #include "engine/base/codec.h"
+#include "engine/base/turns.h"
 #include "engine/types/old_elements.h"
 #include "engine/types/type.h"
 
@@ -87,5 +88,15 @@ class Collection {
 
 // An empty one of the Type with this number; null if there is no such type of collections.
 std::unique_ptr<Collection> make_collection(std::uint64_t type);
+
+// Frees the pieces of a collection or a consumer group. `turns` may be null.
+template <class InPieces>
+void free_in_turns(Turns* turns, InPieces& pieces) {
+  for (bool more = true; more;) {
+    std::size_t limit = Collection::kMostPerPiece;
+    more = !pieces.free_some(limit);
+    if (turns != nullptr) turns->worked_here(Collection::kMostPerPiece - limit);
+  }
+}
 
 }  // namespace synchrodb

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <numbers>
 
+#include "engine/commands/table/reach.h"
 #include "engine/types/trigonometry.h"
 
 namespace synchrodb::geo {

@@ -4,7 +4,6 @@
 
 #include "consensus/assert.h"
 #include "engine/base/turns.h"
-#include "engine/commands/edit.h"
 #include "engine/types/hash.h"
 #include "engine/types/list.h"
 #include "engine/types/set.h"

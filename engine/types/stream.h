@@ -141,4 +141,28 @@ inline Stream& of(Value& value) {
 
 }  // namespace stream
 
+// Calls visit(id, fields) for the entries within [first, last], backwards from `last` if asked,
+// `most` of them (0: all).
+template <class Visit>
+void for_entries(const Stream& stream, const StreamId& first, const StreamId& last, bool forwards,
+                 std::size_t most, Visit&& visit) {
+  const Stream::Entries& entries = stream.entries();
+  std::size_t visited = 0;
+  if (forwards) {
+    for (auto at = entries.lower_bound(first); at != entries.end() && at->first <= last; ++at) {
+      visit(at->first, std::string_view(at->second));
+      if (++visited == most) return;
+    }
+    return;
+  }
+  const std::optional<StreamId> behind = last.next();
+  auto at = behind ? entries.lower_bound(*behind) : entries.end();
+  while (at != entries.begin()) {
+    --at;
+    if (at->first < first) return;
+    visit(at->first, std::string_view(at->second));
+    if (++visited == most) return;
+  }
+}
+
 }  // namespace synchrodb

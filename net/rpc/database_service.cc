@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/commands/table/reach.h"
 #include "engine/placement/loan.h"
 #include "engine/requests/errors.h"
 #include "net/loop/in_fiber.h"

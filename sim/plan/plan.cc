@@ -14,7 +14,6 @@
 #include "sim/plan/options.h"
 #include "sim/plan/property_table.h"
 #include "sim/plan/workload_table.h"
-#include "sim/swarm/schedule.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -394,6 +393,17 @@ Result<> validate(const PlanShape& shape) {
     if (Result<> r = check_strategy(shape.strategy); !r) return r;
   }
   return check_defect(shape.defect);
+}
+
+std::uint32_t smallest_membership(std::uint32_t nodes) {
+  if (nodes >= 5) return nodes - 2;
+  return nodes >= 3 ? nodes - 1 : nodes;
+}
+
+std::uint32_t damage_budget(const Plan& plan, bool membership_changes) {
+  if (plan.beyond_budget) return plan.nodes;
+  const std::uint32_t voters = membership_changes ? smallest_membership(plan.nodes) : plan.nodes;
+  return voters == 0 ? 0 : (voters - 1) / 2;
 }
 
 }  // namespace synchrodb::sim

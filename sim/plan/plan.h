@@ -155,4 +155,9 @@ inline constexpr std::size_t kMaxFaultActions = 100'000;
 inline constexpr std::size_t kMaxBranches = 1'000;
 inline constexpr std::size_t kMaxPlanBytes = 64 * 1024 * 1024;
 
+// Membership changes of the swarm leave at least so many voters of `nodes` founders.
+std::uint32_t smallest_membership(std::uint32_t nodes);
+// How many nodes may have damaged disks in a plan that stays within the budget.
+std::uint32_t damage_budget(const Plan& plan, bool membership_changes);
+
 }  // namespace synchrodb::sim

@@ -186,11 +186,6 @@ const Profile* profile_of(FaultKind kind) {
   return position == kProfiles.end() ? nullptr : position;
 }
 
-std::uint32_t smallest_membership(std::uint32_t nodes) {
-  if (nodes >= 5) return nodes - 2;
-  return nodes >= 3 ? nodes - 1 : nodes;
-}
-
 Parameters draw_parameters(FaultKind kind, const Plan& plan, Draw& draw) {
   if (kind == FaultKind::kClockBoundViolated) return clock_parameters(kind, plan, draw);
   if (kind == FaultKind::kLyingSync) return disk_parameters(kind, draw);

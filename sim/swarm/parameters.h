@@ -33,9 +33,6 @@ struct Profile {
 // Null for kinds that are not actions of their own: buggify, knobs.
 const Profile* profile_of(FaultKind kind);
 
-// Membership changes of the swarm leave at least so many voters of `nodes` founders.
-std::uint32_t smallest_membership(std::uint32_t nodes);
-
 // Every parameter of the kind, within the table's limits and what `plan` (its options) tolerates.
 std::map<std::string, std::int64_t> draw_parameters(FaultKind kind, const Plan& plan, Draw& draw);
 

@@ -277,12 +277,6 @@ class Scheduler {
 
 }  // namespace
 
-std::uint32_t damage_budget(const Plan& plan, bool membership_changes) {
-  if (plan.beyond_budget) return plan.nodes;
-  const std::uint32_t voters = membership_changes ? smallest_membership(plan.nodes) : plan.nodes;
-  return voters == 0 ? 0 : (voters - 1) / 2;
-}
-
 void draw_schedule(std::uint64_t seed, const std::set<FaultKind>& enabled, Plan& plan) {
   Scheduler(seed, enabled, plan).run();
 }

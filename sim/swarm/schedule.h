@@ -19,7 +19,4 @@ namespace synchrodb::sim {
 // keeps an undamaged quorum, unless the plan goes beyond the budget.
 void draw_schedule(std::uint64_t seed, const std::set<FaultKind>& enabled, Plan& plan);
 
-// How many nodes may have damaged disks in a plan that stays within the budget.
-std::uint32_t damage_budget(const Plan& plan, bool membership_changes);
-
 }  // namespace synchrodb::sim

@@ -9,6 +9,7 @@
 #include "engine/commands/handlers.h"
 #include "engine/commands/streams/stream_read.h"
 #include "engine/commands/table/command_table.h"
+#include "engine/commands/table/reach.h"
 #include "engine/keyspace/undo.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"

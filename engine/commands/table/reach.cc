@@ -3,6 +3,7 @@
 #include "engine/base/ascii.h"
 #include "engine/commands/scripts/function_subcommands.h"
 #include "engine/commands/table/footprint.h"
+#include "engine/placement/shard_state.h"
 
 namespace synchrodb {
 namespace {
@@ -81,6 +82,12 @@ Reach reach_of(const Request& request) {
   }
   for (const WatchedKey& watched : request.watched) views.watch(watched.key, watched.version);
   return reach_of(views, request.transaction);
+}
+
+std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
+                                      Args args) {
+  if (shards == nullptr || !shards->in_use()) return std::nullopt;
+  return refuse_in_script(*shards, reach_of(command, args));
 }
 
 }  // namespace synchrodb

@@ -1,34 +1,24 @@
-// What a request needs of the database: by this clients route it, and groups admit it.
+// Finds the routing scope of a request.
 #pragma once
 
-#include <cstdint>
-#include <string_view>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "engine/commands/table/command_table.h"
+#include "engine/placement/routing_scope.h"
 #include "engine/requests/command.h"
 #include "engine/requests/request_reader.h"
 
 namespace synchrodb {
 
-struct Reach {
-  enum class Scope : std::uint8_t {
-    kKeys,          // nothing but `keys`; without any, every group will do
-    kSurvey,        // reads all slots: DBSIZE, KEYS, RANDOMKEY, SCAN
-    kEverywhere,    // changes all groups at once: FLUSHALL, FLUSHDB, SWAPDB, FUNCTION LOAD ...
-    kScriptCaches,  // SCRIPT
-    kUnknown,       // one of those among other commands, or SORT with a pattern
-  } scope = Scope::kKeys;
-  // Views into the request, watched keys too. There may be repetitions, and words that only look
-  // like keys.
-  std::vector<std::string_view> keys;
-  bool runs_script = false;
-  bool publishes = false;
-};
-
 Reach reach_of(const RequestViews& request, bool transaction);
 Reach reach_of(const Request& request);
 Reach reach_of(const std::vector<std::string>& argv);
 Reach reach_of(const CommandSpec& command, Args args);
+
+// The error for a script's command that needs what is not served here; `shards` may be null.
+std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
+                                      Args args);
 
 }  // namespace synchrodb

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "consensus/defects.h"
+#include "engine/commands/table/reach.h"
 #include "engine/placement/loan.h"
 #include "engine/state/shards/parcel.h"
 #include "engine/state/shards/steps.h"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/commands/table/named_values.h"
+#include "engine/commands/table/reach.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/commands/table/reach.h"
 #include "engine/placement/shard_state.h"
 #include "engine/state/shards/steps.h"
 

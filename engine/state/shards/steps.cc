@@ -1,4 +1,5 @@
 #include "engine/state/shards/steps.h"
+#include "engine/commands/table/reach.h"
 
 namespace synchrodb::shard_steps {
 namespace {

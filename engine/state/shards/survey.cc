@@ -4,6 +4,7 @@
 
 #include "consensus/hash.h"
 #include "engine/commands/handlers.h"
+#include "engine/commands/table/reach.h"
 #include "engine/requests/scan_cursor.h"
 #include "engine/state/shards/steps.h"
 

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "engine/commands/edit.h"
 #include "engine/types/delta/delta.h"
 #include "engine/types/delta/delta_format.h"
 #include "engine/types/hash.h"
