@@ -136,7 +136,7 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
   label(long determinism.two_builds)
 
   # The names in sim/plan/defect_table.cc: Defect::kVoteNotPersisted, "vote-not-persisted".
-  set(defects_header ${CMAKE_SOURCE_DIR}/sim/defect_table.cc)
+  set(defects_header ${CMAKE_SOURCE_DIR}/sim/plan/defect_table.cc)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${defects_header})
   file(READ ${defects_header} text)
   string(REGEX MATCHALL "Defect::k[A-Za-z]+,[ \n]*\"[a-z0-9-]+\"" entries "${text}")

@@ -10,7 +10,7 @@
 namespace {
 
 // A larger block may be used only in part, and touching all of it would hold the loop.
-constexpr std::size_t kMostZeroedInPlace = std::size_t{1} << 20;
+constexpr std::size_t kMaxZeroedInPlace = std::size_t{1} << 20;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ extern "C" void* wrapped_calloc(std::size_t count, std::size_t size) __asm__("__
 
 void* wrapped_calloc(std::size_t count, std::size_t size) {
   std::size_t bytes = 0;
-  if (__builtin_mul_overflow(count, size, &bytes) || bytes > kMostZeroedInPlace) {
+  if (__builtin_mul_overflow(count, size, &bytes) || bytes > kMaxZeroedInPlace) {
     return real_calloc(count, size);
   }
   void* const block = std::malloc(bytes);

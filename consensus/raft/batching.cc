@@ -16,8 +16,8 @@ namespace {
 // For so many clients to be answered and to ask again.
 Duration time_to_return(std::uint64_t entries, Duration linger) {
   constexpr std::uint64_t kEntriesPerLinger = 16;
-  constexpr std::uint64_t kMostLingers = 3;
-  const auto counted = std::min(entries, kEntriesPerLinger * kMostLingers);
+  constexpr std::uint64_t kMaxLingers = 3;
+  const auto counted = std::min(entries, kEntriesPerLinger * kMaxLingers);
   return linger * static_cast<std::int64_t>(counted) / std::int64_t{kEntriesPerLinger};
 }
 

@@ -38,8 +38,8 @@ bool Raft::leader_is_fresh(const Now& now) const {
 // meanwhile is read, and a living leader's next heartbeats come, before a timeout counts. A node
 // that is late again and again is excused a few times only, for its leader may be gone.
 void Raft::on_absence(const Now& now) {
-  constexpr unsigned kMostExcused = 5;
-  if (absences_ >= kMostExcused) return;
+  constexpr unsigned kMaxExcused = 5;
+  if (absences_ >= kMaxExcused) return;
   ++absences_;
   const Instant heard_by = now.mono + options_.heartbeat_interval * 2;
   if (auto* leader = std::get_if<role::Leader>(&role_)) {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/key_statistics.h"
 #include "engine/keyspace/keyspace.h"
 #include "engine/keyspace/published.h"
@@ -57,7 +57,7 @@ struct ReadContext {
   // next.
   std::int64_t clock_ms = std::numeric_limits<std::int64_t>::min();
   bool* due = nullptr;
-  Turns* turns = nullptr;                        // null: all in one turn
+  WorkBudget* budget = nullptr;                  // null: all in one turn
   const ScriptCache* scripts = nullptr;          // of EVALSHA_RO
   const FunctionLibraries* functions = nullptr;  // of FCALL_RO
   ScriptGuard* guard = nullptr;
@@ -65,7 +65,7 @@ struct ReadContext {
 
   // Before each key that is visited.
   void step() const {
-    if (turns != nullptr) turns->worked();
+    if (budget != nullptr) budget->worked();
   }
   std::int64_t left_ms(const Record& record) const {
     return std::max<std::int64_t>(record.expiry_ms - std::max(now_ms, clock_ms), 0);
@@ -89,8 +89,8 @@ struct ReadContext {
     const Record* record = peek(key);
     if (statistics != nullptr) ++(record != nullptr ? statistics->hits : statistics->misses);
     // Most who ask for a key copy its value.
-    if (turns != nullptr && record != nullptr && record->value.is_text()) {
-      turns->worked(record->value.text().size() / Turns::kBytesPerUnit);
+    if (budget != nullptr && record != nullptr && record->value.is_text()) {
+      budget->worked(record->value.text().size() / WorkBudget::kBytesPerUnit);
     }
     return record;
   }
@@ -104,7 +104,7 @@ struct WriteContext {
   std::uint64_t entropy;
   KeyStatistics& statistics;
   std::uint32_t feature_level = kFeatureLevel;     // as ReadContext's
-  Turns* turns = nullptr;                          // as ReadContext's
+  WorkBudget* budget = nullptr;                    // as ReadContext's
   ScriptCache* scripts = nullptr;                  // of EVALSHA
   FunctionLibraries* functions = nullptr;          // of FCALL
   bool may_grow = true;                            // Request's
@@ -127,11 +127,11 @@ struct WriteContext {
 
   // Before each element of a collection that is visited or written.
   void step() const {
-    if (turns != nullptr) turns->worked();
+    if (budget != nullptr) budget->worked();
   }
   ReadContext reading() const {
     ReadContext context{keys, now_ms, entropy, &statistics, feature_level};
-    context.turns = turns;
+    context.budget = budget;
     context.scripts = scripts;
     context.functions = functions;
     context.guard = guard;
@@ -141,7 +141,7 @@ struct WriteContext {
 
   // The same for the keys of another database.
   WriteContext with(Keyspace& others) const {
-    WriteContext copy{others, now_ms, version, entropy, statistics, feature_level, turns};
+    WriteContext copy{others, now_ms, version, entropy, statistics, feature_level, budget};
     copy.databases = databases;
     copy.published = published;
     return copy;
@@ -149,7 +149,7 @@ struct WriteContext {
 
   // Null if the key is absent; removes it if it has expired.
   Record* find(const KeyRef& key) {
-    if (turns != nullptr) turns->worked();
+    if (budget != nullptr) budget->worked();
     Record* record = keys.find(key);
     if (record == nullptr || record->expiry_ms == kNoExpiry || record->expiry_ms >= now_ms) {
       return record;
@@ -160,7 +160,7 @@ struct WriteContext {
   }
   // Makes the key hold exactly this.
   void put(const KeyRef& key, std::string_view value, std::int64_t expiry_ms = kNoExpiry) {
-    if (turns != nullptr) turns->worked(1 + value.size() / Turns::kBytesPerUnit);
+    if (budget != nullptr) budget->worked(1 + value.size() / WorkBudget::kBytesPerUnit);
     if (Record* record = keys.find(key)) {
       keys.assign(*record, value, expiry_ms, version);
     } else {
@@ -174,13 +174,13 @@ struct WriteContext {
     const auto fill = [old](std::size_t from, std::size_t count, char* to) {
       copy_padded(old, from, count, to);
     };
-    keys.replace(record, make_text(turns, size, fill), record.expiry_ms, version);
+    keys.replace(record, make_text(budget, size, fill), record.expiry_ms, version);
   }
   // A copy of a value; of a long string in turns.
   Value copy_of(const Value& value) const {
     if (!value.is_text() || value.text().size() < kLongText) return value;
     const std::string_view text = value.text();
-    return make_text(turns, text.size(), [text](std::size_t from, std::size_t count, char* to) {
+    return make_text(budget, text.size(), [text](std::size_t from, std::size_t count, char* to) {
       text.copy(to, count, from);
     });
   }
@@ -193,7 +193,7 @@ struct WriteContext {
   void put_value(const KeyRef& key, Value value, std::int64_t expiry_ms) {
     const std::size_t bytes = value.is_text() ? value.text().size() : 0;
     if (value.is_text() && bytes < kLongText) return put(key, value.text(), expiry_ms);
-    if (turns != nullptr) turns->worked(1 + bytes / Turns::kBytesPerUnit);
+    if (budget != nullptr) budget->worked(1 + bytes / WorkBudget::kBytesPerUnit);
     if (Record* record = keys.find(key)) {
       keys.replace(*record, std::move(value), expiry_ms, version);
     } else {

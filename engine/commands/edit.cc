@@ -15,11 +15,12 @@ Value& CollectionEdit::write(std::size_t units) {
     writing_ = true;
   }
   Collection* large = record_->value.large();
-  if (large != nullptr && context_.turns != nullptr) {
+  if (large != nullptr && context_.budget != nullptr) {
     const std::size_t bytes = large->bytes_per_element();
-    context_.turns->worked(units);
-    if (bytes >= Turns::kBytesPerUnit) context_.turns->worked_here(bytes / Turns::kBytesPerUnit);
-    count_copies(context_.turns, *large, bytes);
+    context_.budget->worked(units);
+    if (bytes >= WorkBudget::kBytesPerUnit)
+      context_.budget->worked_here(bytes / WorkBudget::kBytesPerUnit);
+    count_copies(context_.budget, *large, bytes);
   }
   return record_->value;
 }
@@ -61,7 +62,7 @@ Reply store_collection(WriteContext& context, std::string_view name, Value colle
 }
 
 void discard(const ReadContext& context, Value collection) {
-  if (Collection* large = collection.large()) free_in_turns(context.turns, *large);
+  if (Collection* large = collection.large()) free_in_turns(context.budget, *large);
 }
 
 }  // namespace synchrodb

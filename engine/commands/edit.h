@@ -8,28 +8,28 @@
 
 namespace synchrodb {
 
-// A write to a large collection takes as long as several lookups (Turns).
+// A write to a large collection takes as long as several lookups (WorkBudget).
 inline constexpr std::size_t kUnitsPerWrite = 8;
 template <class Context>
 void count_write(const Context& context) {
-  if (context.turns != nullptr) context.turns->worked(kUnitsPerWrite);
+  if (context.budget != nullptr) context.budget->worked(kUnitsPerWrite);
 }
 
 // As count_write() for pauses, but a script is charged one unit: it may trim or restore millions of
 // elements.
 inline void count_bulk_write(const WriteContext& context) {
   context.step();
-  if (context.turns != nullptr) context.turns->worked_here(kUnitsPerWrite - 1);
+  if (context.budget != nullptr) context.budget->worked_here(kUnitsPerWrite - 1);
 }
 
 // For what writes to a collection or a consumer group have copied of its shared pieces.
 template <class InPieces>
-void count_copies(Turns* turns, InPieces& pieces, std::size_t element_bytes = 0) {
-  const std::size_t copied = turns != nullptr ? pieces.take_copied() : 0;
+void count_copies(WorkBudget* budget, InPieces& pieces, std::size_t element_bytes = 0) {
+  const std::size_t copied = budget != nullptr ? pieces.take_copied() : 0;
   if (copied == 0) return;
-  turns->note_unshared(copied);
+  budget->note_unshared(copied);
   // Beside its bytes, copying an element takes half as long as a lookup.
-  turns->worked_here(copied / 2 + copied * element_bytes / Turns::kBytesPerUnit);
+  budget->worked_here(copied / 2 + copied * element_bytes / WorkBudget::kBytesPerUnit);
 }
 
 class CollectionEdit {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "engine/base/long_vectors.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply.h"
 #include "engine/types/value.h"
@@ -29,20 +29,20 @@ inline Reply size_of(const Value* collection) {
 }
 
 // push_back() for a reply that may have millions of elements, or wide ones: making the element
-// counts as work, and the vector grows in turns. `turns` may be null.
-inline const Reply& add_element(Turns* turns, std::vector<Reply>& elements, Reply element) {
-  const std::size_t units = turns != nullptr ? units_within(element) : 0;
-  if (units > 0) turns->worked_here(units);
-  append_in_turns(turns, elements, std::move(element));
+// counts as work, and the vector grows in turns. `budget` may be null.
+inline const Reply& add_element(WorkBudget* budget, std::vector<Reply>& elements, Reply element) {
+  const std::size_t units = budget != nullptr ? units_within(element) : 0;
+  if (units > 0) budget->worked_here(units);
+  append_in_turns(budget, elements, std::move(element));
   return elements.back();
 }
 
 // add_element() for a bulk; quicker where neither it nor the vector is long.
-inline void add_bulk(Turns* turns, std::vector<Reply>& elements, std::string_view bytes) {
-  if (bytes.size() < Turns::kBytesPerUnit && elements.size() <= kShortVector) {
+inline void add_bulk(WorkBudget* budget, std::vector<Reply>& elements, std::string_view bytes) {
+  if (bytes.size() < WorkBudget::kBytesPerUnit && elements.size() <= kShortVector) {
     elements.push_back(bulk(bytes));
   } else {
-    add_element(turns, elements, bulk(bytes));
+    add_element(budget, elements, bulk(bytes));
   }
 }
 

@@ -15,7 +15,7 @@
 namespace synchrodb {
 
 // Of memory that a reply may take before its size is known.
-inline constexpr std::size_t kMostUnmeasuredBytes = std::size_t{16} << 20;
+inline constexpr std::size_t kMaxUnmeasuredBytes = std::size_t{16} << 20;
 
 // One pass over the elements of a reply. It keeps the first ones, and only counts the rest.
 class ReplyTrial {
@@ -38,17 +38,17 @@ class ReplyTrial {
       : limit_(limit), most_memory_(most_memory) {}
 
   ReplyLimit limit_;
-  std::size_t most_memory_ = kMostUnmeasuredBytes;
+  std::size_t most_memory_ = kMaxUnmeasuredBytes;
   std::size_t memory_ = 0;
 };
 
 // For a second pass, which pauses like the first, but is neither a hit nor a script's step: where
 // a script ends is part of what the log means.
-class UncountedPass final : private Turns {
+class UncountedPass final : private WorkBudget {
  public:
-  explicit UncountedPass(const ReadContext& counted) : others_(counted.turns), context_(counted) {
+  explicit UncountedPass(const ReadContext& counted) : others_(counted.budget), context_(counted) {
     context_.statistics = nullptr;
-    if (others_ != nullptr) context_.turns = this;
+    if (others_ != nullptr) context_.budget = this;
   }
   UncountedPass(const UncountedPass&) = delete;
   UncountedPass& operator=(const UncountedPass&) = delete;
@@ -57,9 +57,9 @@ class UncountedPass final : private Turns {
 
  private:
   bool time_slice_is_over() override { return true; }  // whether to pause is up to the others
-  void pause() override { others_->worked_here(take_work()); }
+  void yield() override { others_->worked_here(take_work()); }
 
-  Turns* others_;
+  WorkBudget* others_;
   ReadContext context_;
 };
 
@@ -70,7 +70,7 @@ Reply reply_within(ReplyLimit limit, const ReadContext& context, Make make) {
   ReplyTrial trial(limit);
   Reply reply = make(context, trial);
   if (trial.kept_all() && !trial.exceeded()) return reply;
-  discard(reply, context.turns);
+  discard(reply, context.budget);
   if (trial.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
   const UncountedPass again(context);
   trial = ReplyTrial::keeping_all();

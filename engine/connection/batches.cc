@@ -5,7 +5,7 @@
 
 #include "consensus/assert.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/connection/connection.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
@@ -20,7 +20,7 @@ constexpr std::size_t kMostBatchedBytes = std::size_t{1} << 20;
 // replies take about this.
 constexpr std::size_t kGoodReplyBytes = std::size_t{1} << 20;
 // Room that is claimed before the commands have come.
-constexpr std::size_t kMostExpected = 64;
+constexpr std::size_t kMaxExpected = 64;
 // A connection keeps the room for so many commands and replies between its requests.
 constexpr std::size_t kKeptRoom = 16;
 
@@ -32,13 +32,13 @@ std::size_t size_of(const std::vector<std::string>& argv) {
 
 // Nothing if it has no keys, those of several slots, or may touch others.
 std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) {
-  const Reach reach = reach_of(argv);
-  if (reach.scope != Reach::Scope::kKeys || reach.runs_script || reach.keys.empty()) {
+  const RoutingScope scope = routing_scope_of(argv);
+  if (scope.kind != RoutingScope::Kind::kKeys || scope.runs_script || scope.keys.empty()) {
     return std::nullopt;
   }
-  const std::uint16_t slot = hash_slot(reach.keys.front());
+  const std::uint16_t slot = hash_slot(scope.keys.front());
   const auto elsewhere = [slot](std::string_view key) { return hash_slot(key) != slot; };
-  if (std::any_of(reach.keys.begin() + 1, reach.keys.end(), elsewhere)) return std::nullopt;
+  if (std::any_of(scope.keys.begin() + 1, scope.keys.end(), elsewhere)) return std::nullopt;
   return slot;
 }
 
@@ -231,7 +231,7 @@ void Connection::put_reply(std::size_t place, Reply&& reply) {
 
 std::vector<Reply> Connection::take_replies() {
   reply_bytes_ = 0;
-  expected_ = std::min(replies_.size(), kMostExpected);
+  expected_ = std::min(replies_.size(), kMaxExpected);
   return std::exchange(replies_, {});
 }
 

@@ -112,7 +112,7 @@ Reply Connection::write(Request& request, std::size_t place) {
 Reply Connection::settled(Outcome outcome, std::size_t place) {
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
-      if (outcome.group == kFirstGroup) last_write_ = std::max(last_write_, outcome.index);
+      if (outcome.group == kMetaGroup) last_write_ = std::max(last_write_, outcome.index);
       if (tracks() && gateway_.sharded()) {
         tracking_->answered(Index{});  // the indexes of different logs do not compare
       } else if (tracks()) {

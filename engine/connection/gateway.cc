@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/env/sync.h"
 #include "engine/placement/step.h"
 #include "engine/requests/errors.h"
@@ -16,7 +16,7 @@ namespace {
 // Until the first leader of a new cluster knows what every member knows.
 constexpr Duration kFirstMoments = seconds(2);
 // Of one connection: each takes a fiber and a session.
-constexpr std::size_t kMostConcurrentCalls = 16;
+constexpr std::size_t kMaxConcurrentCalls = 16;
 // A larger read is left to the Client, which gives it more time.
 constexpr std::size_t kLargestShortcut = std::size_t{64} << 10;
 
@@ -48,7 +48,7 @@ class Gateway::Lease {
     client_->ask_first([&gateway, local](GroupId group) {
       return local ? gateway.self_ : gateway.leader_or_self(group);
     });
-    client_->survey_only({});
+    client_->gather_only({});
     client_->limit_replies(gateway_.options_.max_forwarded_elements, gateway_.self_);
   }
   ~Lease() {
@@ -98,7 +98,7 @@ NodeId Gateway::leader_of(GroupId group) const {
 }
 
 GroupId Gateway::group_for(const std::vector<std::string>& argv) const {
-  return sharded() ? routes().group_for(reach_of(argv)) : options_.group;
+  return sharded() ? routes().group_for(routing_scope_of(argv)) : options_.group;
 }
 
 Outcome Gateway::counted(Outcome outcome) {
@@ -106,26 +106,26 @@ Outcome Gateway::counted(Outcome outcome) {
   return outcome;
 }
 
-std::string_view Gateway::held_back_at(Index index, const std::string& payload) {
+std::string_view Gateway::feature_gated_at(Index index, const std::string& payload) {
   const StateMachine* state = state_at(index, options_.command_timeout);
   if (state == nullptr) return {};
   all_in_force_ = state->feature_level() >= kFeatureLevel;
-  return state->held_back(payload);
+  return state->feature_gated(payload);
 }
 
-std::optional<Outcome> Gateway::held_back(const std::string& payload) {
-  if (all_in_force_ || held_back_at(Index{}, payload).empty()) return std::nullopt;
+std::optional<Outcome> Gateway::feature_gated(const std::string& payload) {
+  if (all_in_force_ || feature_gated_at(Index{}, payload).empty()) return std::nullopt;
   // This node may have been down, and what is new in force by now. In a new cluster it is within
   // moments.
-  if (first_held_back_ == kNever) first_held_back_ = clock_.now();
+  if (first_feature_gated_ == kNever) first_feature_gated_ = clock_.now();
   while (true) {
     Outcome seen = Lease(*this)->read_index(options_.group);
     if (seen.kind == Outcome::Kind::kOk) {
-      const std::string_view command = held_back_at(seen.index, payload);
+      const std::string_view command = feature_gated_at(seen.index, payload);
       if (command.empty()) return std::nullopt;
-      seen.reply = Reply::error(errors::held_back(command));
+      seen.reply = Reply::error(errors::feature_gated(command));
     }
-    if (seen.kind != Outcome::Kind::kOk || clock_.now() - first_held_back_ >= kFirstMoments) {
+    if (seen.kind != Outcome::Kind::kOk || clock_.now() - first_feature_gated_ >= kFirstMoments) {
       seen.kind = Outcome::Kind::kFailed;
       return seen;
     }
@@ -133,8 +133,8 @@ std::optional<Outcome> Gateway::held_back(const std::string& payload) {
   }
 }
 
-std::optional<Outcome> Gateway::held_back(const Request& request) {
-  return all_in_force_ ? std::nullopt : held_back(encode(request));
+std::optional<Outcome> Gateway::feature_gated(const Request& request) {
+  return all_in_force_ ? std::nullopt : feature_gated(encode(request));
 }
 
 const StateMachine* Gateway::state_at(Index index, Duration patience) {
@@ -150,7 +150,7 @@ const StateMachine* Gateway::state_at(Index index, Duration patience) {
 
 Outcome Gateway::read(const std::string& request, ReadConsistency consistency, bool led_here) {
   if (consistency != ReadConsistency::kStale) {
-    if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+    if (std::optional<Outcome> refused = feature_gated(request)) return *std::move(refused);
   }
   return read_by_client(request, consistency, led_here, kNever);
 }
@@ -186,12 +186,12 @@ Outcome Gateway::read(const Request& request, GroupId group, Instant begin,
 Outcome Gateway::read_by_client(const std::string& request, ReadConsistency consistency,
                                 bool led_here, Instant latest) {
   Lease client(*this, consistency == ReadConsistency::kStale);
-  if (led_here) client->survey_only([this](GroupId group) { return leader_of(group) == self_; });
+  if (led_here) client->gather_only([this](GroupId group) { return leader_of(group) == self_; });
   return counted(client->read_request(request, consistency, latest));
 }
 
 Outcome Gateway::write(Request& request) {
-  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  if (std::optional<Outcome> refused = feature_gated(request)) return *std::move(refused);
   Lease client(*this);
   return counted(client->execute(request));
 }
@@ -213,7 +213,7 @@ std::vector<Gateway::Call> Gateway::call_concurrently(std::vector<Call> calls,
       if (++shared->ended == shared->calls.size()) shared->all_ended.set();
     }
   };
-  const std::size_t fibers = std::min(shared->calls.size(), kMostConcurrentCalls);
+  const std::size_t fibers = std::min(shared->calls.size(), kMaxConcurrentCalls);
   for (std::size_t i = 1; i < fibers; ++i) fibers_.spawn("concurrent call", work);
   work();
   if (shared->ended < shared->calls.size()) shared->all_ended.wait();
@@ -221,13 +221,13 @@ std::vector<Gateway::Call> Gateway::call_concurrently(std::vector<Call> calls,
 }
 
 Outcome Gateway::wait(Request& request, Patience patience) {
-  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  if (std::optional<Outcome> refused = feature_gated(request)) return *std::move(refused);
   Lease client(*this);
   return counted(client->wait(request, std::move(patience)));
 }
 
 Outcome Gateway::write_for(Request request) {
-  if (std::optional<Outcome> refused = held_back(request)) return *std::move(refused);
+  if (std::optional<Outcome> refused = feature_gated(request)) return *std::move(refused);
   Lease client(*this);
   return counted(client->execute_for(request));
 }

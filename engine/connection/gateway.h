@@ -101,12 +101,12 @@ class Gateway {
   NodeId leader_of(GroupId group) const;
   NodeId leader_or_self(GroupId group) const;
   // What this node's state at `index` does not know yet of a request; empty: nothing. Parks.
-  std::string_view held_back_at(Index index, const std::string& payload);
+  std::string_view feature_gated_at(Index index, const std::string& payload);
   // Nothing if the group knows all of the request. Parks.
-  std::optional<Outcome> held_back(const std::string& payload);
+  std::optional<Outcome> feature_gated(const std::string& payload);
   // The state once it contains the entry at `index`; null if that takes too long. Parks.
   const StateMachine* state_at(Index index, Duration patience);
-  std::optional<Outcome> held_back(const Request& request);
+  std::optional<Outcome> feature_gated(const Request& request);
   Outcome counted(Outcome outcome);
 
   Clock& clock_;
@@ -121,7 +121,7 @@ class Gateway {
   std::uint64_t generation_ = 0;  // of the options: a client keeps those that it was made with
   std::uint64_t overloaded_ = 0;
   bool all_in_force_;  // nothing is held back any more: the feature level never falls
-  Instant first_held_back_ = kNever;
+  Instant first_feature_gated_ = kNever;
 };
 
 }  // namespace synchrodb

@@ -5,7 +5,7 @@
 namespace synchrodb {
 
 void Masters::note_leaders() {
-  for (GroupId id = kFirstGroup; id.value <= node_.replicas().size(); id = id.next()) of(id);
+  for (GroupId id = kMetaGroup; id.value <= node_.replicas().size(); id = id.next()) of(id);
 }
 
 NodeId Masters::of(GroupId group) {
@@ -22,7 +22,7 @@ std::vector<MasterRange> Masters::ranges() {
   std::vector<MasterRange> ranges;
   for (const SlotMap::Run& run : node_.routes().map.runs()) {
     NodeId master = of(run.group);
-    if (master && !is_member(master)) master = of(kFirstGroup);
+    if (master && !is_member(master)) master = of(kMetaGroup);
     if (ranges.empty() || ranges.back().master != master) ranges.push_back({run.slots, master});
     ranges.back().slots.last = run.slots.last;
   }
@@ -43,7 +43,7 @@ NodeId Masters::leader_of(GroupId group) const {
 }
 
 bool Masters::is_member(NodeId node) const {
-  return node_.replica(kFirstGroup)->protocol().configuration().contains(node);
+  return node_.replica(kMetaGroup)->protocol().configuration().contains(node);
 }
 
 }  // namespace synchrodb

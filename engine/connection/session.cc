@@ -57,8 +57,8 @@ std::optional<FollowStep> following(const CommandSpec& command,
   if (mistake || !reading.patience_ms) return std::nullopt;
   FollowStep step;
   step.keys.assign(reading.keys.begin(), reading.keys.end());
-  constexpr std::int64_t kMostMs = kLongestWait.ns / 1'000'000;
-  step.timeout = milliseconds(std::min(*reading.patience_ms, kMostMs));
+  constexpr std::int64_t kMaxMs = kLongestWait.ns / 1'000'000;
+  step.timeout = milliseconds(std::min(*reading.patience_ms, kMaxMs));
   return step;
 }
 

@@ -11,14 +11,14 @@ namespace {
 
 constexpr Index kEvermore{std::numeric_limits<std::uint64_t>::max()};
 // Of keys that are too many: in one turn, and for each one that is added.
-constexpr std::size_t kMostForgotten = 10'000;
+constexpr std::size_t kMaxForgotten = 10'000;
 constexpr std::size_t kForgottenPerKey = 2;
 constexpr std::size_t kFreedAtOnce = 256;
 constexpr std::size_t kKeyBytesPerWeight = 1'024;
 // Beyond so many keys of which a client hears while it waits for a reply, it forgets all.
-constexpr std::size_t kMostNews = 10'000;
+constexpr std::size_t kMaxNews = 10'000;
 // With NOLOOP; of one that is forgotten the client hears.
-constexpr std::size_t kMostWritten = 1'024;
+constexpr std::size_t kMaxWritten = 1'024;
 
 std::size_t weight_of(const std::string& key) {
   return 1 + key.size() / kKeyBytesPerWeight;
@@ -189,7 +189,7 @@ void Tracking::tell_all_stale(Index at) {
 
 void Tracking::set_most_keys(std::size_t most) {
   most_keys_ = most;
-  fit(kMostForgotten);
+  fit(kMaxForgotten);
 }
 
 void Tracking::fit(std::size_t most_forgotten) {
@@ -274,7 +274,7 @@ void TrackingClient::answered(Index seen) {
 
 void TrackingClient::wrote(Index entry) {
   if (!mode_.no_loop) return;
-  if (written_.size() == kMostWritten) written_.erase(written_.begin());
+  if (written_.size() == kMaxWritten) written_.erase(written_.begin());
   written_.push_back(entry);
 }
 
@@ -285,7 +285,7 @@ void TrackingClient::hear(StaleKeys stale, Index author) {
   }
   if (!news_.empty() && news_.back().stale.all) return;
   news_keys_ += stale.keys.size();
-  if (news_keys_ > kMostNews) {
+  if (news_keys_ > kMaxNews) {
     news_ = {{{{}, true}, Index{}}};
   } else {
     news_.push_back({std::move(stale), author});

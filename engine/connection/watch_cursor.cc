@@ -9,10 +9,10 @@ namespace synchrodb {
 namespace {
 
 // Of a batch; exceeded by one entry at most.
-constexpr std::size_t kMostBatchBytes = std::size_t{256} << 10;
-constexpr std::size_t kMostBatchItems = 4096;
+constexpr std::size_t kMaxBatchBytes = std::size_t{256} << 10;
+constexpr std::size_t kMaxBatchItems = 4096;
 // Entries looked at in one go, whether or not they concern the watch.
-constexpr std::size_t kMostEntriesVisited = 10'000;
+constexpr std::size_t kMaxEntriesVisited = 10'000;
 
 }  // namespace
 
@@ -62,8 +62,8 @@ bool WatchCursor::gather(Batch& batch, Index completed) {
   Index& position = position_[batch.group.value - 1];
   const Index before = position;
   std::size_t bytes = 0;
-  for (std::size_t visited = 0; bytes < kMostBatchBytes && batch.items.size() < kMostBatchItems &&
-                                visited < kMostEntriesVisited;
+  for (std::size_t visited = 0; bytes < kMaxBatchBytes && batch.items.size() < kMaxBatchItems &&
+                                visited < kMaxEntriesVisited;
        ++visited) {
     const std::shared_ptr<const RememberedEntry> entry = history.at_or_after(position.next());
     if (entry == nullptr) {

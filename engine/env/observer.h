@@ -21,7 +21,7 @@ class Observer {
   virtual void on_restored(GroupId, const SnapshotMeta& /*meta*/, std::uint64_t /*state*/) {}
   // A read was answered from the state at `applied`; it had to be at least `read_index`.
   virtual void on_read_served(GroupId, Index /*read_index*/, Index /*applied*/, ReadMode) {}
-  // Commands took so many units of work (engine/base/turns.h), without a pause.
+  // Commands took so many units of work (engine/base/work_budget.h), without a pause.
   virtual void on_worked(GroupId, std::size_t /*units*/) {}
   // Entries up to `last` are durable on this node.
   virtual void on_durable(GroupId, Index /*last*/, Term /*last_term*/) {}

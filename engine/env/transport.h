@@ -16,7 +16,7 @@
 namespace synchrodb {
 
 // A message of one group between two nodes.
-// Stands for the heartbeats of sleeping groups (engine/sharding/sleepers.h). Both are sets of
+// Stands for the heartbeats of sleeping groups (engine/sharding/quiescence.h). Both are sets of
 // groups: group g is bit g % 8 of byte g / 8.
 struct NodeHeartbeat {
   static constexpr std::size_t kMostBytes = 4096;  // of each

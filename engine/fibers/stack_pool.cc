@@ -45,7 +45,7 @@ boost::context::stack_context StackPool::take() {
   return stack;
 }
 
-void StackPool::give_back(boost::context::stack_context& stack) noexcept {
+void StackPool::requeue(boost::context::stack_context& stack) noexcept {
   free_.push_back(static_cast<char*>(stack.sp) - kStackBytes - guard_bytes());
   stack.sp = nullptr;
 }

@@ -24,7 +24,7 @@ class StackPool {
   ~StackPool();
 
   boost::context::stack_context take();
-  void give_back(boost::context::stack_context& stack) noexcept;
+  void requeue(boost::context::stack_context& stack) noexcept;
 
  private:
   std::vector<void*> free_;  // lowest address of each mapping
@@ -37,7 +37,7 @@ class PooledStack {
 
   boost::context::stack_context allocate() { return StackPool::of_thread().take(); }
   void deallocate(boost::context::stack_context& stack) noexcept {
-    StackPool::of_thread().give_back(stack);
+    StackPool::of_thread().requeue(stack);
   }
 };
 

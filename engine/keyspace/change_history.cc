@@ -48,12 +48,12 @@ RememberedChange remember(const Change& change, std::string& text) {
 [[gnu::always_inline]] inline void prefetch_next_forgotten(
     const std::deque<std::shared_ptr<const RememberedEntry>>& entries) {
   constexpr std::size_t kAhead = 4;
-  constexpr std::size_t kMostText = 256;
+  constexpr std::size_t kMaxText = 256;
   if (entries.size() <= 2 * kAhead) return;
   prefetch_bytes(entries[2 * kAhead].get(), sizeof(RememberedEntry));
   const RememberedEntry& sooner = *entries[kAhead];
   if (!sooner.changes.empty()) prefetch_bytes(sooner.changes.data(), sizeof(RememberedChange));
-  prefetch_bytes(sooner.text.data(), std::min(sooner.text.size(), kMostText));
+  prefetch_bytes(sooner.text.data(), std::min(sooner.text.size(), kMaxText));
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ class ChangeHistory final : public ChangeListener {
   void on_replaced(Index applied) override;
   std::size_t most_keys() const override {
     const std::size_t most = max_bytes_ / sizeof(RememberedChange);
-    return readers_ > 0 ? most : std::min(most, kMostUnreadKeys);
+    return readers_ > 0 ? most : std::min(most, kMaxUnreadKeys);
   }
 
   // How many watches are served from the history. While there is none, an entry that writes very
@@ -79,7 +79,7 @@ class ChangeHistory final : public ChangeListener {
   void set_readers(std::size_t count) { readers_ = count; }
 
  private:
-  static constexpr std::size_t kMostUnreadKeys = 10'000;
+  static constexpr std::size_t kMaxUnreadKeys = 10'000;
 
   std::size_t max_bytes_;
   std::size_t readers_ = 0;

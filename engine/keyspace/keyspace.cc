@@ -192,7 +192,7 @@ void Keyspace::expire(const KeyRef& key) {
 }
 
 void Keyspace::leave(std::unique_ptr<Record> record) {
-  std::size_t limit = 4 * Collection::kMostPerPiece;
+  std::size_t limit = 4 * Collection::kMaxPerPiece;
   Collection* const large = record->value.large();
   if (large != nullptr && !large->free_some(limit)) leftovers_.take(std::move(record));
 }

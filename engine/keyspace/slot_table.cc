@@ -109,16 +109,16 @@ void SlotTable::prefetch_record(std::uint64_t hash) const {
 }
 
 const Collection* SlotTable::prefetch_value(std::uint64_t hash) const {
-  constexpr std::size_t kMostOfText = 256;
-  constexpr std::size_t kMostOfPacked = 512;
+  constexpr std::size_t kMaxOfText = 256;
+  constexpr std::size_t kMaxOfPacked = 512;
   constexpr std::size_t kUsualCollection = 192;
   const Cell* cell = likely_cell(hash);
   if (cell == nullptr) return nullptr;
   const Value& value = cell->record->value;
   if (value.is_text()) {
-    prefetch_bytes(value.text().data(), std::min(value.text().size(), kMostOfText));
+    prefetch_bytes(value.text().data(), std::min(value.text().size(), kMaxOfText));
   } else if (const Packed* packed = value.packed()) {
-    prefetch_bytes(packed->bytes().data(), std::min(packed->bytes().size(), kMostOfPacked));
+    prefetch_bytes(packed->bytes().data(), std::min(packed->bytes().size(), kMaxOfPacked));
   } else {
     prefetch_bytes(value.large(), kUsualCollection);
   }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/keyspace.h"
 
 namespace synchrodb {
@@ -96,23 +96,23 @@ void Undo::copy_old_text(Before& before, const Record& now) {
   text.resize(old->size);
 }
 
-void Undo::apply(std::uint64_t version, Turns* turns) {
+void Undo::apply(std::uint64_t version, WorkBudget* budget) {
   keys_->note_old(nullptr);
   for (Before& before : before_) {
-    if (turns != nullptr) turns->worked();
-    bring_back(before, version, turns);
+    if (budget != nullptr) budget->worked();
+    bring_back(before, version, budget);
   }
   if (keys_->events() != nullptr) keys_->events()->shorten(events_);
 }
 
-void Undo::forget(Turns* turns) {
-  if (turns == nullptr) return;
+void Undo::forget(WorkBudget* budget) {
+  if (budget == nullptr) return;
   for (Before& before : before_) {
-    if (before.old != nullptr) synchrodb::forget(*before.old, *turns);
+    if (before.old != nullptr) synchrodb::forget(*before.old, *budget);
   }
 }
 
-void Undo::bring_back(Before& before, std::uint64_t version, Turns* turns) {
+void Undo::bring_back(Before& before, std::uint64_t version, WorkBudget* budget) {
   const KeyRef key(before.record->key());
   Record* const now = keys_->find(key);
   if (!before.present) {
@@ -124,11 +124,11 @@ void Undo::bring_back(Before& before, std::uint64_t version, Turns* turns) {
   if (Collection* const place = std::exchange(before.place, nullptr)) {
     place->note_old(nullptr);
     keys_->begin_change(*now);
-    synchrodb::bring_back(now->value, *before.old, turns);
+    synchrodb::bring_back(now->value, *before.old, budget);
     keys_->end_change(*now, version);
     return keys_->set_expiry(*now, expiry_ms, version);
   }
-  if (before.old != nullptr) synchrodb::bring_back(before.record->value, *before.old, turns);
+  if (before.old != nullptr) synchrodb::bring_back(before.record->value, *before.old, budget);
   if (now != nullptr) {
     keys_->replace(*now, std::move(before.record->value), expiry_ms, version);
   } else {

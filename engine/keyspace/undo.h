@@ -19,7 +19,7 @@
 namespace synchrodb {
 
 class Keyspace;
-class Turns;
+class WorkBudget;
 
 class Undo {
  public:
@@ -30,11 +30,11 @@ class Undo {
   Undo& operator=(const Undo&) = delete;
 
   // Brings back what all keys held and when they expire, as writes of the entry `version`, and
-  // notes no more. Parks in `turns`, if there are any.
-  void apply(std::uint64_t version, Turns* turns);
+  // notes no more. Parks in `budget`, if there are any.
+  void apply(std::uint64_t version, WorkBudget* budget);
 
   // Frees the old elements in turns; nothing can be brought back afterwards.
-  void forget(Turns* turns);
+  void forget(WorkBudget* budget);
 
   // Of the keyspace, before it changes a key; null: there is none yet. `whole`: its value is going
   // to be another one, or to go.
@@ -60,7 +60,7 @@ class Undo {
   Before* find(std::string_view key);
   void add(Before before);
   static void copy_old_text(Before& before, const Record& now);
-  void bring_back(Before& before, std::uint64_t version, Turns* turns);
+  void bring_back(Before& before, std::uint64_t version, WorkBudget* budget);
 
   Keyspace* keys_;
   std::size_t events_;  // that had happened before

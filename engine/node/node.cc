@@ -29,8 +29,8 @@ Replica* Node::replica(GroupId group) {
 }
 
 GroupSummary Node::summary(std::size_t position) const {
-  return steward_ != nullptr ? steward_->sleepers().summary(position)
-                             : summarize(*replicas_[position]);
+  return shard_services_ != nullptr ? shard_services_->quiescence().summary(position)
+                                    : summarize(*replicas_[position]);
 }
 
 void Node::run() {
@@ -56,17 +56,18 @@ void Node::run_replica(Replica& replica) {
 void Node::note_placement(const Replica& changed) {
   const ShardState& shards = changed.state_machine().shards();
   if (shards.in_use()) routes_.learn(shards.map);
-  if (!routes_.sharded || replica(kFirstGroup) == nullptr) return;
-  if (steward_ == nullptr) {
+  if (!routes_.sharded || replica(kMetaGroup) == nullptr) return;
+  if (shard_services_ == nullptr) {
     ShardHost& host = *this;
-    steward_ = std::make_unique<Steward>(env_, host, options_.steward, options_.raft);
+    shard_services_ =
+        std::make_unique<ShardServices>(env_, host, options_.shard_services, options_.raft);
   }
-  steward_->wake();
+  shard_services_->wake();
 }
 
 // Until a group has had a leader, only the first group's directory knows its members.
 Result<> Node::host_new_groups() {
-  Replica* first = replica(kFirstGroup);
+  Replica* first = replica(kMetaGroup);
   if (first == nullptr) return {};
   for (GroupId id{2}; id.value <= first->state_machine().shards().directory.groups();
        id = id.next()) {
@@ -110,7 +111,7 @@ Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
   const std::optional<SnapshotMeta> snapshot = durable.snapshot;
   RaftOptions raft = options_.raft;
   raft.feature_level = options_.replica.feature_level;
-  if (const Replica* first = replica(kFirstGroup)) {
+  if (const Replica* first = replica(kMetaGroup)) {
     raft.compaction_tail_bytes = share_of_one_group(
         raft.compaction_tail_bytes, first->state_machine().shards().directory.groups());
   }
@@ -137,8 +138,8 @@ Result<std::unique_ptr<SnapshotReader>> Node::take_cut() {
 
 void Node::on_message(PeerMessage message) {
   if (message.node_heartbeat != nullptr) {
-    if (steward_ != nullptr)
-      steward_->sleepers().hear(message.from, std::move(message.node_heartbeat));
+    if (shard_services_ != nullptr)
+      shard_services_->quiescence().hear(message.from, std::move(message.node_heartbeat));
   } else if (Replica* replica = this->replica(message.group)) {
     replica->hear_time(message);
     replica->receive(message.from, std::move(message.message));
@@ -147,7 +148,7 @@ void Node::on_message(PeerMessage message) {
 
 void Node::on_sign_of_life(NodeId from) {
   for (Replica* replica : replicas_) replica->hear(from);
-  if (steward_ != nullptr) steward_->sleepers().on_sign_of_life(from);
+  if (shard_services_ != nullptr) shard_services_->quiescence().on_sign_of_life(from);
 }
 
 void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) {

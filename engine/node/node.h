@@ -12,7 +12,7 @@
 #include "engine/env/env.h"
 #include "engine/replica/replica.h"
 #include "engine/replica/snapshots/writer.h"
-#include "engine/sharding/steward.h"
+#include "engine/sharding/shard_services.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {
@@ -27,7 +27,7 @@ struct NodeOptions {
   // What a replica drives in the place of its Raft, which has started at `now`; empty: that itself.
   std::function<std::unique_ptr<Protocol>(GroupId, std::unique_ptr<Raft>, Instant now)> wrap_raft =
       {};
-  StewardOptions steward = {};
+  ShardServicesOptions shard_services = {};
   // Who is told of what the entries of a further group change, and outlives the node. Empty:
   // nobody.
   std::function<ChangeListener*(GroupId)> changes_of_others = {};
@@ -88,7 +88,7 @@ class Node final : public PeerHandler, private ShardHost {
   // What recovery found of groups whose founding the first group has not applied again yet.
   std::map<GroupId, DurableState> dormant_;
   Routes routes_;
-  std::unique_ptr<Steward> steward_;  // once there are several groups
+  std::unique_ptr<ShardServices> shard_services_;  // once there are several groups
   bool serving_ = false;
 };
 

@@ -105,10 +105,10 @@ Result<> write_sealed(StateMachine& state, const std::function<Result<>(std::str
 
 Result<MergedGroups> salvage(Storage& storage, const std::map<GroupId, DurableState>& groups) {
   const DurableState nothing;
-  const GroupId last = groups.empty() ? kFirstGroup : groups.rbegin()->first;
-  if (last.value > kMostGroups) return Error{ErrorCode::kUnsupported, "there are too many groups"};
+  const GroupId last = groups.empty() ? kMetaGroup : groups.rbegin()->first;
+  if (last.value > kMaxGroups) return Error{ErrorCode::kUnsupported, "there are too many groups"};
   std::vector<StateMachine> states;
-  for (GroupId id = kFirstGroup; id <= last; id = id.next()) {
+  for (GroupId id = kMetaGroup; id <= last; id = id.next()) {
     Result<StateMachine> state =
         replay_group(storage, id, groups.contains(id) ? groups.at(id) : nothing);
     if (!state) {

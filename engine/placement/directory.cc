@@ -60,15 +60,15 @@ std::optional<ShardPlan> ShardPlan::decode(std::string_view bytes) {
   ByteReader in(bytes);
   ShardPlan plan{in.varint(), read_founders(in), {}};
   read_assignments(in, plan.assignments);
-  const bool sound = in.ok() && in.at_end() && plan.groups <= kMostGroups;
+  const bool sound = in.ok() && in.at_end() && plan.groups <= kMaxGroups;
   return sound ? std::optional(std::move(plan)) : std::nullopt;
 }
 
 // Each group keeps its lowest slots. Those that do not divide evenly stay where they are, if they
 // can.
 std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups) {
-  std::vector<std::uint32_t> share(kMostGroups + 1);
-  std::vector<std::uint32_t> room(kMostGroups + 1);
+  std::vector<std::uint32_t> share(kMaxGroups + 1);
+  std::vector<std::uint32_t> room(kMaxGroups + 1);
   const auto least = static_cast<std::uint32_t>(kHashSlots / groups);
   std::uint64_t rest = kHashSlots % groups;
   for (const bool of_full_groups : {true, false}) {
@@ -81,7 +81,7 @@ std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups) 
     }
   }
   std::vector<Assignment> assignments;
-  GroupId target = kFirstGroup;
+  GroupId target = kMetaGroup;
   for (std::uint16_t slot = 0; slot < kHashSlots; ++slot) {
     if (std::uint32_t& kept = share[map.owner(slot).value]; kept > 0) {
       --kept;
@@ -109,8 +109,8 @@ void Directory::advance(const SlotMap& map) {
   while (!move && !queue.empty()) {
     Assignment& next = queue.front();
     SlotRange slots = map.owned_from(next.slots.first);
-    slots.last = static_cast<std::uint16_t>(std::min<std::uint32_t>(
-        {slots.last, next.slots.last, slots.first + kMostSlotsOfAMove - 1}));
+    slots.last = static_cast<std::uint16_t>(
+        std::min<std::uint32_t>({slots.last, next.slots.last, slots.first + kMaxSlotsOfAMove - 1}));
     const GroupId source = map.owner(slots.first);
     if (source != next.target) move = Move{++counter, slots, source, next.target};
     if (slots.last == next.slots.last) {
@@ -133,7 +133,7 @@ void Directory::put(std::string& out) const {
 Directory Directory::read(ByteReader& in) {
   Directory directory;
   const std::size_t others = in.count();
-  if (others >= kMostGroups) in.fail();
+  if (others >= kMaxGroups) in.fail();
   for (std::size_t i = 0; i < others && in.ok(); ++i) {
     directory.founders.push_back(read_founders(in));
   }

@@ -17,15 +17,15 @@ namespace synchrodb {
 // Slots that are to belong to a group, whoever has them.
 struct Assignment {
   SlotRange slots;
-  GroupId target = kFirstGroup;
+  GroupId target = kMetaGroup;
   bool operator==(const Assignment&) const = default;
 };
 
 struct Move {
   std::uint64_t id = 0;
   SlotRange slots;
-  GroupId source = kFirstGroup;
-  GroupId target = kFirstGroup;
+  GroupId source = kMetaGroup;
+  GroupId target = kMetaGroup;
   bool operator==(const Move&) const = default;
 };
 
@@ -47,7 +47,7 @@ std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups);
 
 struct Directory {
   // A failure repeats at most so much, and so much is on two groups at once.
-  static constexpr std::uint32_t kMostSlotsOfAMove = 512;
+  static constexpr std::uint32_t kMaxSlotsOfAMove = 512;
 
   std::vector<std::vector<NodeId>> founders;  // of group 2, 3 ...
   std::optional<Move> move;                   // under way

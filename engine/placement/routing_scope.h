@@ -7,14 +7,14 @@
 
 namespace synchrodb {
 
-struct Reach {
-  enum class Scope : std::uint8_t {
-    kKeys,          // nothing but `keys`; without any, every group will do
-    kSurvey,        // reads all slots: DBSIZE, KEYS, RANDOMKEY, SCAN
-    kEverywhere,    // changes all groups at once: FLUSHALL, FLUSHDB, SWAPDB, FUNCTION LOAD ...
-    kScriptCaches,  // SCRIPT
-    kUnknown,       // one of those among other commands, or SORT with a pattern
-  } scope = Scope::kKeys;
+struct RoutingScope {
+  enum class Kind : std::uint8_t {
+    kKeys,           // nothing but `keys`; without any, every group will do
+    kScatterGather,  // reads all slots: DBSIZE, KEYS, RANDOMKEY, SCAN
+    kEverywhere,     // changes all groups at once: FLUSHALL, FLUSHDB, SWAPDB, FUNCTION LOAD ...
+    kScriptCaches,   // SCRIPT
+    kUnknown,        // one of those among other commands, or SORT with a pattern
+  } kind = Kind::kKeys;
   // Views into the request, watched keys too. There may be repetitions, and words that only look
   // like keys.
   std::vector<std::string_view> keys;

@@ -12,7 +12,7 @@
 namespace synchrodb {
 
 struct SessionPlace {
-  GroupId group = kFirstGroup;
+  GroupId group = kMetaGroup;
   SessionId session;        // its id in that group
   std::uint64_t moves = 0;  // 0: it is where it was opened
   // The request for which it came here. Earlier ones are stale.

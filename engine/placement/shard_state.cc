@@ -5,10 +5,10 @@
 
 namespace synchrodb {
 
-std::optional<Refusal> ShardState::refusal_of(const Reach& reach) const {
-  if (reach.scope != Reach::Scope::kKeys) return elsewhere();
+std::optional<Refusal> ShardState::refusal_of(const RoutingScope& scope) const {
+  if (scope.kind != RoutingScope::Kind::kKeys) return elsewhere();
   bool locked = transactions.locks_all();
-  for (const std::string_view key : reach.keys) {
+  for (const std::string_view key : scope.keys) {
     const std::uint16_t slot = hash_slot(key);
     if (!serves(slot)) return elsewhere();
     locked = locked || transactions.locks(slot);
@@ -57,12 +57,12 @@ bool ShardState::restore(std::string_view bytes) {
   return in.ok() && in.at_end() && phase <= Phase::kImporting && in_use();
 }
 
-std::optional<Reply> refuse_in_script(const ShardState& shards, const Reach& reach) {
-  if (reach.scope != Reach::Scope::kKeys) {
+std::optional<Reply> refuse_in_script(const ShardState& shards, const RoutingScope& scope) {
+  if (scope.kind != RoutingScope::Kind::kKeys) {
     return Reply::error(
         "ERR With several groups, a script cannot use a command that needs all of them");
   }
-  const std::optional<Refusal> refusal = shards.refusal_of(reach);
+  const std::optional<Refusal> refusal = shards.refusal_of(scope);
   if (!refusal) return std::nullopt;
   return Reply::error(refusal->why == Refusal::Why::kBusy
                           ? "ERR Script attempted to access an undeclared key that a transaction "

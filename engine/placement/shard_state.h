@@ -25,11 +25,11 @@ struct ShardState {
   explicit ShardState(GroupId group) : self(group) { changed(); }
 
   // False: it is the only group, and its state is what it was before there were shards.
-  bool in_use() const { return self != kFirstGroup || !directory.founders.empty(); }
+  bool in_use() const { return self != kMetaGroup || !directory.founders.empty(); }
   bool serves(std::uint16_t slot) const { return map.owner(slot) == self; }
   bool serves(std::string_view key) const { return !in_use() || serves(hash_slot(key)); }
   // Nothing: the request may run.
-  std::optional<Refusal> refusal_of(const Reach& reach) const;
+  std::optional<Refusal> refusal_of(const RoutingScope& scope) const;
   Refusal elsewhere() const { return {Refusal::Why::kElsewhere, layout()}; }
   Reply layout() const { return Reply::bulk(Layout{directory.groups(), map}.encode()); }
 
@@ -59,6 +59,6 @@ struct ShardState {
 };
 
 // The error for a script's command that needs what is not served here.
-std::optional<Reply> refuse_in_script(const ShardState& shards, const Reach& reach);
+std::optional<Reply> refuse_in_script(const ShardState& shards, const RoutingScope& scope);
 
 }  // namespace synchrodb

@@ -37,7 +37,7 @@ SlotRange read_range(ByteReader& in) {
 
 GroupId read_group(ByteReader& in) {
   const GroupId group{in.varint()};
-  if (!group || group.value > kMostGroups) in.fail();
+  if (!group || group.value > kMaxGroups) in.fail();
   return group;
 }
 

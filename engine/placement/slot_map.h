@@ -16,8 +16,8 @@
 namespace synchrodb {
 
 // Owns all slots at first, and keeps the directory (directory.h).
-inline constexpr GroupId kFirstGroup{1};
-inline constexpr std::uint64_t kMostGroups = 1024;
+inline constexpr GroupId kMetaGroup{1};
+inline constexpr std::uint64_t kMaxGroups = 1024;
 
 // Both ends are included.
 struct SlotRange {
@@ -38,7 +38,7 @@ class SlotMap {
  public:
   struct Run {
     SlotRange slots;
-    GroupId group = kFirstGroup;
+    GroupId group = kMetaGroup;
     std::uint64_t epoch = 0;
     bool operator==(const Run&) const = default;
   };

@@ -24,7 +24,7 @@ inline constexpr std::uint64_t kHighestVersion = (std::uint64_t{1} << 62) - 1;
 
 // The name of the request that decides the transaction, in the log of its coordinator.
 struct TransactionId {
-  GroupId coordinator = kFirstGroup;
+  GroupId coordinator = kMetaGroup;
   RequestName name;
   auto operator<=>(const TransactionId&) const = default;
 };
@@ -36,8 +36,9 @@ struct ShardStep {
   // The numbers are in logs. Behind each: its fields; its further arguments; its reply unless OK.
   enum class Kind : std::uint8_t {
     // Reads.
-    kLayout = 0,   // a bulk: Layout
-    kSurvey = 1,   // `number`: only locks up to this index matter (0: all); [Layout, the reply of
+    kLayout = 0,  // a bulk: Layout
+    kScatterGather =
+        1,         // `number`: only locks up to this index matter (0: all); [Layout, the reply of
                    // the next command, over the group's own slots]; nil for a scan's Layout
     kOutcome = 2,  // `transaction`; what this kFinish of the group `number` must carry, or nil
     // To the first group.
@@ -48,21 +49,21 @@ struct ShardStep {
     // To the two groups of a move, all with `move` and `attempt`.
     kBegin = 7,      // source; kAlready: it is sealed
     kOpen = 8,       // target; `number` 1: sealed; the source's functions; kAlready: it is active
-    kImport = 9,     // target; `number`: the source's version; a parcel
+    kImport = 9,     // target; `number`: the source's version; a key batch
     kSeal = 10,      // source
     kActivate = 11,  // target; the same as kImport, `stamp` and `sealed`
     kRelease = 12,   // source; `number`: it purges at most so many keys (0: its own limit)
     // Of two-phase commit, all with `transaction`.
     kPrepare = 13,     // `number`: a bit for each database that lends (0: all); keys; a bulk: their
-                       // VersionedParcel
+                       // VersionedBatch
     kPrepareAll = 14,  // locks the whole group; a bulk: Layout
-    kDecide = 15,      // a Loan of each participant; [the reply of the commands that follow, what
-                       // the kFinish of each participant must carry]
-    kDecideAll = 16,   // [the reply of the next command, what each other kFinish must carry]
-    kAbort = 17,       // under the transaction's own name, so that it can never be decided
-    kFinish = 18,      // what the decision says; nothing aborts
-    kForget = 19,      // every participant has finished
-    kLocal = 20,       // the reply of the next command, which changes this group's scripts
+    kDecide = 15,     // a ReadSet of each participant; [the reply of the commands that follow, what
+                      // the kFinish of each participant must carry]
+    kDecideAll = 16,  // [the reply of the next command, what each other kFinish must carry]
+    kAbort = 17,      // under the transaction's own name, so that it can never be decided
+    kFinish = 18,     // what the decision says; nothing aborts
+    kForget = 19,     // every participant has finished
+    kLocal = 20,      // the reply of the next command, which changes this group's scripts
     // A read that the replica answers.
     kMembers = 21,  // a bulk: the configuration as of the read's index (consensus/configuration.h)
     // Under the name of a write; see SessionPlace. Its reply if it was executed here, else a

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 
 namespace synchrodb::rdb {
 
@@ -15,7 +15,7 @@ using Step = std::function<void()>;
 
 // For copying a string of this size.
 inline void step_over(std::size_t size, const Step& step) {
-  for (std::size_t left = Turns::units_of(size); left > 0; --left) step();
+  for (std::size_t left = WorkBudget::units_of(size); left > 0; --left) step();
 }
 
 class Allowance {

@@ -199,7 +199,7 @@ void put_stream(const Value& value, const Step& step, std::string& out) {
   put_length((all.entries().size() + kEntriesPerBlock - 1) / kEntriesPerBlock, out);
   std::vector<std::pair<StreamId, std::string_view>> entries;
   for_entries(all, {}, StreamId::most(), true, 0, [&](const StreamId& id, std::string_view fields) {
-    step_over(4 * (fields.size() + Turns::kBytesPerUnit),
+    step_over(4 * (fields.size() + WorkBudget::kBytesPerUnit),
               step);  // put_block() copies it four times
     entries.emplace_back(id, fields);
     if (entries.size() < kEntriesPerBlock) return;
@@ -244,7 +244,7 @@ std::optional<Value> read_stream(Input& in, int version, Allowance& allowance, F
     all.set_entries_added(added);
   }
   const std::size_t groups = in.count();
-  if (groups > Stream::kMostGroups) {
+  if (groups > Stream::kMaxGroups) {
     fault = Fault::kTooManyGroups;
     return std::nullopt;
   }

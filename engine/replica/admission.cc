@@ -15,7 +15,7 @@ namespace synchrodb {
 namespace {
 
 // Of writes that wait for room in the log.
-constexpr std::size_t kMostQueuedBytes = std::size_t{256} << 20;
+constexpr std::size_t kMaxQueuedBytes = std::size_t{256} << 20;
 // A client learns that nothing was executed before it takes the outcome for unknown.
 constexpr Duration kQueuePatience = milliseconds(400);
 // How long the end of a transaction waits for another request to share its commit with.
@@ -55,7 +55,7 @@ Reply committed_at_members(const Protocol& leader, bool commit_is_known) {
 
 void Replica::request(ClientRequest&& request, std::unique_ptr<Responder> responder) {
   responder->max_elements = request.max_elements;
-  if (request.kind == ClientRequest::Kind::kWait && waits_asked_.size() < waits_.limit()) {
+  if (request.kind == ClientRequest::Kind::kWait && waits_asked_.size() < blocked_.limit()) {
     waits_asked_.emplace_back(std::move(request), std::move(responder));
     input_.set();
     return;
@@ -74,7 +74,7 @@ void Replica::request(ClientRequest&& request, std::unique_ptr<Responder> respon
 }
 
 void Replica::take_requests(const Now& now) {
-  waits_.follow_unlocks(now);  // a large unlock is noticed only once it is applied
+  blocked_.follow_unlocks(now);  // a large unlock is noticed only once it is applied
   take_queue(now);
   if (!unlocks_linger(now)) handling_.swap(requests_);
   for (Asked& asked : handling_) handle(now, std::move(asked));
@@ -88,7 +88,7 @@ void Replica::take_requests(const Now& now) {
 bool Replica::unlocks_linger(const Now& now) {
   const auto unlocks = [](const Asked& asked) { return is_unlock(asked.request); };
   const bool alone = state_machine_.shards().in_use() && !requests_.empty() &&
-                     waits_asked_.empty() && !waits_.awaits_unlock() &&
+                     waits_asked_.empty() && !blocked_.awaits_unlock() &&
                      lock_queue_.size() + locked_reads_.size() == 0 &&
                      std::ranges::all_of(requests_, unlocks);
   if (!alone || now.mono >= unlocks_due_) {
@@ -167,17 +167,17 @@ bool Replica::memory_is_full() const {
 
 // Of a request that may not enter the log yet. An earlier release would let it in: there, as
 // everywhere, the state machine does not know it then.
-std::string_view Replica::held_back(const std::string& payload) const {
+std::string_view Replica::feature_gated(const std::string& payload) const {
   if (state_machine_.feature_level() >= kFeatureLevel) return {};
   if (options_.feature_level < kFeatureLevel) return {};
   if (protocol_->status().role != Role::kLeader) return {};
-  return state_machine_.held_back(payload);
+  return state_machine_.feature_gated(payload);
 }
 
 // The entry that raises the level may be among those that a new leader has yet to apply, after a
 // restart even if it was committed long ago. The client asks again then.
-ClientReply Replica::refuse_held_back(std::string_view command) const {
-  return refused(own_term_applied() ? errors::held_back(command) : "the leader is catching up",
+ClientReply Replica::refuse_feature_gated(std::string_view command) const {
+  return refused(own_term_applied() ? errors::feature_gated(command) : "the leader is catching up",
                  false);
 }
 
@@ -217,7 +217,7 @@ void Replica::propose_or_queue(const Now& now, Asked&& asked) {
   std::optional<RequestName> name;
   if (options_.repeated_writes_wait) name = name_of(asked.request.payload);
   if (name && waits_already(*name, asked.responder)) return;
-  if (queue_.bytes() > 0 && queue_.bytes() + bytes > kMostQueuedBytes) {
+  if (queue_.bytes() > 0 && queue_.bytes() + bytes > kMaxQueuedBytes) {
     asked.responder->reply(refused_for_room(true));
     return;
   }
@@ -230,12 +230,12 @@ void Replica::wait_for_elements(const Now& now, Asked asked) {
   const std::string& payload = asked.request.payload;
   if (protocol_->status().role != Role::kLeader) {
     asked.responder->reply(not_leader());
-  } else if (const auto command = state_machine_.held_back(payload); !command.empty()) {
-    asked.responder->reply(refuse_held_back(command));
+  } else if (const auto command = state_machine_.feature_gated(payload); !command.empty()) {
+    asked.responder->reply(refuse_feature_gated(command));
   } else if (memory_is_full() && state_machine_.may_need_memory(payload)) {
     asked.responder->reply(refused(std::string(errors::kOutOfMemory), false));
   } else {
-    waits_.add(now, std::move(asked.request), std::move(asked.responder), visible());
+    blocked_.add(now, std::move(asked.request), std::move(asked.responder), visible());
   }
 }
 
@@ -264,8 +264,8 @@ void Replica::propose(const Now& now, Asked&& asked) {
     }
     if (state_machine_.runs_scripts(asked.request.payload)) forbid_growth(asked.request.payload);
   }
-  if (const std::string_view command = held_back(asked.request.payload); !command.empty()) {
-    asked.responder->reply(refuse_held_back(command));
+  if (const std::string_view command = feature_gated(asked.request.payload); !command.empty()) {
+    asked.responder->reply(refuse_feature_gated(command));
     return;
   }
   if (has_stale_founders(asked.request.payload)) {
@@ -285,7 +285,7 @@ void Replica::propose(const Now& now, Asked&& asked) {
     large_writes_.add(now, std::move(asked.request.payload), std::move(asked.responder), name);
     return;
   }
-  std::vector<Waits::Awaited> awaited = waits_.awaited_from(asked.request.payload);
+  std::vector<BlockedClients::Awaited> awaited = blocked_.awaited_from(asked.request.payload);
   const ShardState& shards = state_machine_.shards();
   const bool is_step = shards.in_use() && step_in(asked.request.payload);
   const SlotUse use = is_step ? slot_use_of(asked.request.payload, shards) : SlotUse{};
@@ -293,10 +293,10 @@ void Replica::propose(const Now& now, Asked&& asked) {
   if (const auto* at = std::get_if<Proposed>(&result)) {
     if (is_step) lock_queue_.on_proposed(now.mono, use, at->index);
     writes_.add(*at, std::move(asked.responder), name);
-    if (!awaited.empty()) waits_.follow(now, std::move(awaited));
-    if (use.kind == SlotUse::Kind::kUnlock && waits_.awaits_unlock()) {
+    if (!awaited.empty()) blocked_.follow(now, std::move(awaited));
+    if (use.kind == SlotUse::Kind::kUnlock && blocked_.awaits_unlock()) {
       env_.observer.on_mark("a blocking command waited for a lock");
-      waits_.follow_unlocks(now);
+      blocked_.follow_unlocks(now);
     }
   } else {
     asked.responder->reply(not_proposed(result, protocol_->status().leader));

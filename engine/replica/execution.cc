@@ -75,8 +75,8 @@ void Replica::leave_gap() {
 // The next command pauses within its first steps, as otherwise only one of thousands of keys does.
 void Replica::buggify_turns() {
   if (!env_.buggify.buggify("replica.long-commands")) return;
-  pause();
-  pause_after(1 + state_machine_.applied().value % 3);
+  yield();
+  yield_after(1 + state_machine_.applied().value % 3);
 }
 
 void Replica::report_work() {
@@ -134,7 +134,7 @@ void Replica::note_placement() {
   if (!shards.in_use() || shards.placement_digest() == placement_) return;
   placement_ = shards.placement_digest();
   if (shards.phase == ShardState::Phase::kSealed || shards.phase == ShardState::Phase::kIdle) {
-    waits_.look_again();
+    blocked_.look_again();
   }
   on_placement();
 }
@@ -144,7 +144,7 @@ void Replica::apply(const Entry& entry) {
   if (options_.max_memory_bytes > 0) memory_before_entry_ = state_machine_.memory_bytes();
   buggify_turns();
   early_replies_.reset();
-  state_machine_.listen(waits_.listener());
+  state_machine_.listen(blocked_.listener());
   begun_term_ = entry.term();
   Reply result = state_machine_.apply(entry, this);
   applied_term_ = entry.term();
@@ -232,7 +232,7 @@ void Replica::load_received_snapshot() {
   do {
     serve_others(milliseconds(1));
   } while (!snapshots_.loaded());
-  state_machine_.listen(waits_.listener());
+  state_machine_.listen(blocked_.listener());
   const Result<SnapshotMeta> loaded = snapshots_.end_loading();
   if (!loaded) stop("the leader's snapshot cannot be loaded: " + loaded.error().message);
   mid_command_ = false;

@@ -20,9 +20,9 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
       state_machine_({options.state.max_sessions, group}),
       input_(env.fibers),
       large_writes_(*protocol_, writes_, options.part_bytes),
-      waits_(*protocol_, state_machine_, writes_, lock_queue_),
+      blocked_(*protocol_, state_machine_, writes_, lock_queue_),
       held_replies_(env.clock, env.random),
-      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_, waits_,
+      early_replies_(group, env.observer, state_machine_, to_apply_, writes_, reads_, blocked_,
                      held_replies_),
       snapshots_(env, group, options.snapshot, storage, writer, *protocol_, state_machine_, input_),
       stamps_(env, group, *protocol_, state_machine_) {
@@ -102,7 +102,7 @@ void Replica::run() {
     const Now now = env_.clock.both();
     take_input(now);
     large_writes_.propose(now);
-    waits_.serve(now, own_term_applied());
+    blocked_.serve(now, own_term_applied());
     if (now.mono >= deadline_) protocol_->timeout(now);
     hand_over_if_stalled(now);
     stamps_.propose_if_due();
@@ -121,7 +121,7 @@ void Replica::run() {
     due_ =
         more ? now.mono
              : std::min({deadline_, stamps_.deadline(), queue_.deadline(), large_writes_.deadline(),
-                         waits_.deadline(), snapshots_.deadline(), held_replies_.deadline(),
+                         blocked_.deadline(), snapshots_.deadline(), held_replies_.deadline(),
                          unlocks_due_, lock_queue_.deadline(), locked_reads_.deadline()});
     input_.wait(due_);
   }
@@ -129,7 +129,7 @@ void Replica::run() {
 
 bool Replica::has_work_left() const {
   return !to_apply_.empty() || reads_.any_ready(state_machine_.applied()) ||
-         lock_queue_.has_work() || (waits_.has_work() && own_term_applied());
+         lock_queue_.has_work() || (blocked_.has_work() && own_term_applied());
 }
 
 void Replica::drain(const Now& now) {
@@ -141,7 +141,7 @@ void Replica::drain(const Now& now) {
   take_read_indexes(effects_.reads);
 }
 
-void Replica::pause() {
+void Replica::yield() {
   report_work();
   mid_command_ = true;
   if (env_.buggify.buggify("replica.long-commands")) {
@@ -165,8 +165,9 @@ void Replica::serve_others(Duration after) {
   drain(now);
   if (snapshots_.loading()) return;
   early_replies_.serve(begun_term_, stamps_.time());
-  if (const Lookahead* ahead = early_replies_.lookahead(); ahead != nullptr && !waits_.none()) {
-    waits_.serve(now, own_term_applied(), ahead);
+  if (const SpeculativeExecutor* ahead = early_replies_.speculation();
+      ahead != nullptr && !blocked_.none()) {
+    blocked_.serve(now, own_term_applied(), ahead);
     drain(now);
   }
 }
@@ -252,7 +253,7 @@ namespace {
 
 // Behind a disk that hangs, each heartbeat may add one. Any message may be lost, and later
 // acknowledgements include the earlier ones.
-constexpr std::size_t kMostGated = 4096;
+constexpr std::size_t kMaxGated = 4096;
 
 // A reply asks for the next piece: held back until `batch` is written, it slows the sender to the
 // pace of the disk.
@@ -294,7 +295,7 @@ void Replica::hand_on(Effects& effects) {
       gated_.push_back(std::move(gated));
     }
   }
-  while (gated_.size() > kMostGated) gated_.pop_front();
+  while (gated_.size() > kMaxGated) gated_.pop_front();
   for (const SnapshotSend& send : effects.snapshots) snapshots_.send(send);
 }
 

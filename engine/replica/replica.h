@@ -1,7 +1,7 @@
 // The fiber that drives one Raft group on one node: take input, step, drain; persist, send, apply,
 // answer.
 //
-// A long command is applied, or read, in turns (engine/base/turns.h). Between two of them the
+// A long command is applied, or read, in turns (engine/base/work_budget.h). Between two of them the
 // replica goes on with consensus, so that no command, however long, costs the leadership. It
 // applies nothing else meanwhile, but answers requests for other keys (early_replies.h).
 #pragma once
@@ -16,14 +16,14 @@
 #include <vector>
 
 #include "consensus/protocol.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
 #include "engine/replica/admission/large_writes.h"
 #include "engine/replica/admission/write_queue.h"
 #include "engine/replica/apply/apply_queue.h"
 #include "engine/replica/apply/early_replies.h"
-#include "engine/replica/blocking/waits.h"
+#include "engine/replica/blocking/blocked_clients.h"
 #include "engine/replica/clock/stamps.h"
 #include "engine/replica/locks/lock_queue.h"
 #include "engine/replica/locks/locked_reads.h"
@@ -57,7 +57,7 @@ struct ReplicaOptions {
   std::uint32_t feature_level = kFeatureLevel;
 };
 
-class Replica final : public WriterClient, private Turns {
+class Replica final : public WriterClient, private WorkBudget {
  public:
   // All references outlive the replica.
   Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage& storage, Writer& writer,
@@ -65,13 +65,13 @@ class Replica final : public WriterClient, private Turns {
 
   // Who is told of what applied entries change; null: nobody. Outlives the replica.
   void listen(ChangeListener* changes) {
-    waits_.pass_on_to(changes);
+    blocked_.pass_on_to(changes);
     state_machine_.listen(changes);
   }
 
   // The same from the next entry on, at any time.
-  void listen_next(ChangeListener* changes) { waits_.pass_on_to(changes); }
-  ChangeListener* listener() const { return waits_.passes_on_to(); }
+  void listen_next(ChangeListener* changes) { blocked_.pass_on_to(changes); }
+  ChangeListener* listener() const { return blocked_.passes_on_to(); }
   // Called when an entry or a snapshot has changed where slots are, or are to move; must not park.
   std::function<void()> on_placement = [] {};
 
@@ -155,7 +155,7 @@ class Replica final : public WriterClient, private Turns {
   bool may_sleep() const;
   void prepare_for_input();
   bool has_work_left() const;
-  void pause() override;
+  void yield() override;
   bool time_slice_is_over() override { return env_.fibers.time_slice_is_over(); }
   void serve_others(Duration after);
   void take_input(const Now& now);
@@ -184,8 +184,8 @@ class Replica final : public WriterClient, private Turns {
   bool unlocks_linger(const Now& now);
   void handle(const Now& now, Asked&& asked);
   bool memory_is_full() const;
-  std::string_view held_back(const std::string& payload) const;
-  ClientReply refuse_held_back(std::string_view command) const;
+  std::string_view feature_gated(const std::string& payload) const;
+  ClientReply refuse_feature_gated(std::string_view command) const;
   bool has_stale_founders(const std::string& payload) const;
   bool waits_already(const RequestName& name, std::unique_ptr<Responder>& responder);
   void propose_or_queue(const Now& now, Asked&& asked);
@@ -257,7 +257,7 @@ class Replica final : public WriterClient, private Turns {
   std::deque<GatedMessage> gated_;
   PendingWrites writes_;
   LargeWrites large_writes_;
-  Waits waits_;
+  BlockedClients blocked_;
   PendingReads reads_;
   LockedReads locked_reads_;
   HeldReplies held_replies_;

@@ -35,24 +35,24 @@ void put_head(RequestKind kind, SessionId session, std::uint64_t sequence, std::
 }
 
 template <class Out>
-void put_arguments(const std::vector<std::string>& argv, Out& out, Turns* turns = nullptr) {
+void put_arguments(const std::vector<std::string>& argv, Out& out, WorkBudget* budget = nullptr) {
   put_varint(argv.size(), out);
   for (const std::string& argument : argv) {
     put_varint(argument.size(), out);
     if constexpr (std::is_same_v<Out, Cursor>) {
       out.append(argument);
     } else {
-      append_in_turns(argument, out, turns);
+      append_in_turns(argument, out, budget);
     }
   }
 }
 
 template <class Out>
-void put_request(const Request& request, Out& out, Turns* turns) {
+void put_request(const Request& request, Out& out, WorkBudget* budget) {
   put_head(request.kind, request.session, request.sequence,
            flags_of(request.transaction, request.waiting, request.may_grow), out, request.database);
   put_varint(request.commands.size(), out);
-  for (const auto& argv : request.commands) put_arguments(argv, out, turns);
+  for (const auto& argv : request.commands) put_arguments(argv, out, budget);
   put_varint(request.watched.size(), out);
   for (const WatchedKey& watched : request.watched) {
     put_string(watched.key, out);
@@ -96,7 +96,7 @@ std::string encode(const Request& request) {
   return encode_in_turns(request, nullptr);
 }
 
-std::string encode_in_turns(const Request& request, Turns* turns) {
+std::string encode_in_turns(const Request& request, WorkBudget* budget) {
   constexpr std::size_t kSmall = 1024;
   const std::size_t most = most_bytes_of(request);
   if (most <= kSmall) {
@@ -108,7 +108,7 @@ std::string encode_in_turns(const Request& request, Turns* turns) {
   }
   std::string out;
   out.reserve(most);
-  put_request(request, out, turns);
+  put_request(request, out, budget);
   return out;
 }
 

@@ -36,7 +36,7 @@ enum class Waiting : std::uint8_t {
       1,  // nothing is errors::kNothingYet, and the session goes on as if it had not been tried
   kAgain = 2,  // the same for one that has waited: for whom keys of another type are empty
   kLast = 3,   // the same, but nothing is the answer
-  kOver = 4,   // nobody waits any more: what it has taken is given back (given_back.h)
+  kOver = 4,   // nobody waits any more: what it has taken is given back (requeue.h)
 };
 
 // A key under WATCH and the version that StateMachine::version_of (the read `SYNCHRODB.VERSIONS`)

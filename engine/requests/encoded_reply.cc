@@ -15,14 +15,14 @@ namespace {
 
 constexpr std::size_t kSharedReplyBytes = std::size_t{16} << 10;
 
-std::string text_in_turns(std::string_view bytes, Turns* turns) {
+std::string text_in_turns(std::string_view bytes, WorkBudget* budget) {
   std::string text;
-  append_in_turns(bytes, text, turns);
+  append_in_turns(bytes, text, budget);
   return text;
 }
 
-void put_reply(const Reply& reply, std::string& out, Turns* turns) {
-  if (turns != nullptr) turns->worked_here(1);
+void put_reply(const Reply& reply, std::string& out, WorkBudget* budget) {
+  if (budget != nullptr) budget->worked_here(1);
   out.push_back(static_cast<char>(reply.kind()));
   switch (reply.kind()) {
     case Reply::Kind::kNil:
@@ -33,7 +33,7 @@ void put_reply(const Reply& reply, std::string& out, Turns* turns) {
     case Reply::Kind::kBulk:
     case Reply::Kind::kVerbatim:
       put_varint(reply.text().size(), out);
-      return append_in_turns(reply.text(), out, turns);
+      return append_in_turns(reply.text(), out, budget);
     case Reply::Kind::kInteger:
       return put_signed(reply.number(), out);
     case Reply::Kind::kBoolean:
@@ -47,18 +47,18 @@ void put_reply(const Reply& reply, std::string& out, Turns* turns) {
     case Reply::Kind::kPairs:
     case Reply::Kind::kPairMap:
       put_varint(reply.elements().size(), out);
-      for (const Reply& element : reply.elements()) put_reply(element, out, turns);
+      for (const Reply& element : reply.elements()) put_reply(element, out, budget);
       return;
   }
 }
 
 // At least what put_reply() appends.
-std::size_t encoded_size_bound(const Reply& reply, Turns& turns) {
+std::size_t encoded_size_bound(const Reply& reply, WorkBudget& budget) {
   constexpr std::size_t kKindAndNumber = 11;
-  turns.worked_here(1);
+  budget.worked_here(1);
   if (!reply.has_elements()) return kKindAndNumber + bytes_of(reply);
   std::size_t bytes = kKindAndNumber;
-  for (const Reply& element : reply.elements()) bytes += encoded_size_bound(element, turns);
+  for (const Reply& element : reply.elements()) bytes += encoded_size_bound(element, budget);
   return bytes;
 }
 
@@ -80,8 +80,8 @@ Reply make_aggregate(Reply::Kind kind, std::vector<Reply> elements) {
 }
 
 // `room`: how many more elements the bytes can hold, at one byte each.
-Reply read_reply(ByteReader& in, int depth, std::size_t& room, Turns* turns) {
-  if (turns != nullptr) turns->worked_here(1);
+Reply read_reply(ByteReader& in, int depth, std::size_t& room, WorkBudget* budget) {
+  if (budget != nullptr) budget->worked_here(1);
   const auto kind = static_cast<Reply::Kind>(in.byte());
   switch (kind) {
     case Reply::Kind::kNil:
@@ -93,7 +93,7 @@ Reply read_reply(ByteReader& in, int depth, std::size_t& room, Turns* turns) {
     case Reply::Kind::kError:
       return Reply::error(std::string(in.string()));
     case Reply::Kind::kBulk:
-      return Reply::bulk(text_in_turns(in.string(), turns));
+      return Reply::bulk(text_in_turns(in.string(), budget));
     case Reply::Kind::kVerbatim:
       return Reply::verbatim(std::string(in.string()));
     case Reply::Kind::kInteger:
@@ -118,9 +118,9 @@ Reply read_reply(ByteReader& in, int depth, std::size_t& room, Turns* turns) {
       room -= count;
       std::vector<Reply> elements;
       // A vector that grows is moved in one turn. Otherwise no count is trusted with memory.
-      if (turns != nullptr) elements.reserve(count);
+      if (budget != nullptr) elements.reserve(count);
       for (std::size_t i = 0; i < count && in.ok(); ++i) {
-        elements.push_back(read_reply(in, depth - 1, room, turns));
+        elements.push_back(read_reply(in, depth - 1, room, budget));
       }
       return make_aggregate(kind, std::move(elements));
     }
@@ -139,28 +139,30 @@ Result<Reply> decode_reply(std::string_view bytes) {
   return decode_reply(bytes, nullptr);
 }
 
-Result<Reply> decode_reply(std::string_view bytes, Turns* turns) {
+Result<Reply> decode_reply(std::string_view bytes, WorkBudget* budget) {
   ByteReader in(bytes);
   std::size_t room = bytes.size();
-  Reply reply = read_reply(in, kMaxReplyDepth, room, turns);
+  Reply reply = read_reply(in, kMaxReplyDepth, room, budget);
   if (!in.ok() || !in.at_end()) return Error{ErrorCode::kCorrupt, "malformed reply"};
   return reply;
 }
 
-EncodedReply::EncodedReply(const Reply& reply, Turns* turns) {
-  if (!outweighs(reply, kSmallReplyElements)) turns = nullptr;
+EncodedReply::EncodedReply(const Reply& reply, WorkBudget* budget) {
+  if (!outweighs(reply, kSmallReplyElements)) budget = nullptr;
   // A string that grows is copied in one turn.
-  if (turns != nullptr) small_.reserve(encoded_size_bound(reply, *turns));
-  put_reply(reply, small_, turns);
-  const auto hashed = [turns](std::size_t bytes) { turns->worked_here(Turns::units_of(bytes)); };
-  hash_ = turns != nullptr ? stable_hash_in_parts(small_, hashed) : stable_hash(small_);
+  if (budget != nullptr) small_.reserve(encoded_size_bound(reply, *budget));
+  put_reply(reply, small_, budget);
+  const auto hashed = [budget](std::size_t bytes) {
+    budget->worked_here(WorkBudget::units_of(bytes));
+  };
+  hash_ = budget != nullptr ? stable_hash_in_parts(small_, hashed) : stable_hash(small_);
   if (small_.size() >= kSharedReplyBytes) {
     large_ = std::make_shared<const std::string>(std::exchange(small_, {}));
   }
 }
 
-Reply EncodedReply::decode(Turns* turns) const {
-  Result<Reply> reply = decode_reply(bytes(), is_shared() ? turns : nullptr);
+Reply EncodedReply::decode(WorkBudget* budget) const {
+  Result<Reply> reply = decode_reply(bytes(), is_shared() ? budget : nullptr);
   SYNCHRODB_ASSERT(reply.ok(), "a reply that was encoded can be decoded");
   return std::move(reply).value();
 }

@@ -7,21 +7,21 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/requests/reply.h"
 
 namespace synchrodb {
 
-// decode_reply() in turns; `turns` may be null.
-Result<Reply> decode_reply(std::string_view bytes, Turns* turns);
+// decode_reply() in turns; `budget` may be null.
+Result<Reply> decode_reply(std::string_view bytes, WorkBudget* budget);
 
-// Cheap to copy and to free, however many elements it has. `turns` may be null.
+// Cheap to copy and to free, however many elements it has. `budget` may be null.
 class EncodedReply {
  public:
   EncodedReply() : EncodedReply(Reply::nil(), nullptr) {}
-  EncodedReply(const Reply& reply, Turns* turns);
+  EncodedReply(const Reply& reply, WorkBudget* budget);
 
-  Reply decode(Turns* turns) const;
+  Reply decode(WorkBudget* budget) const;
   std::string_view bytes() const { return large_ != nullptr ? *large_ : small_; }
   // stable_hash() of the bytes.
   std::uint64_t hash() const { return hash_; }

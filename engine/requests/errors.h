@@ -14,14 +14,14 @@ inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 // Between nodes, in the place of a reply that does not fit a frame: to reads, and to writes, which
 // were executed. Only the first release does not ask for such replies in pieces. The first also
-// answers a batch of reads beyond kMostReplyBytes, which is then asked for apart.
+// answers a batch of reads beyond kMaxReplyBytes, which is then asked for apart.
 inline constexpr std::string_view kReplyTooLarge =
     "ERR the reply is larger than what travels between nodes (64 MiB): ask for less at once, or "
     "ask the leader";
 inline constexpr std::string_view kWriteReplyTooLarge =
     "ERR the reply is too large to travel between nodes; the command was executed, and only the "
     "leader can give its reply";
-// Beyond kMostReplyBytes (reply_limit.h); and in the place of one of several replies, of which the
+// Beyond kMaxReplyBytes (reply_limit.h); and in the place of one of several replies, of which the
 // earlier ones are as much already.
 inline constexpr std::string_view kReplyOverLimit =
     "ERR the reply would be larger than 1 GiB: ask for less at once";
@@ -29,9 +29,9 @@ inline constexpr std::string_view kReplyLeftOut =
     "ERR the command was executed, but the replies of this request are larger than 1 GiB together";
 // The answer to what not every node of the cluster knows yet, with the command's name. Such a
 // request never reaches the log: ClientReply::why has this text.
-inline constexpr std::string_view kHeldBack = "UPGRADING";
-inline std::string held_back(std::string_view command) {
-  return std::string(kHeldBack) + " '" + std::string(command) +
+inline constexpr std::string_view kFeatureGated = "UPGRADING";
+inline std::string feature_gated(std::string_view command) {
+  return std::string(kFeatureGated) + " '" + std::string(command) +
          "' can be used once every node of the cluster runs a release that has it: "
          "'synchrodb-cli cluster status' names those that do not";
 }
@@ -48,7 +48,7 @@ inline constexpr std::string_view kStaleFounders =
 // Whether an error is one of those that a request gets before it is in the log, because of a
 // command that may be the only one of them to deserve it.
 inline bool refused_before_the_log(std::string_view why) {
-  return why == kOutOfMemory || why == kStaleFounders || why.starts_with(kHeldBack);
+  return why == kOutOfMemory || why == kStaleFounders || why.starts_with(kFeatureGated);
 }
 
 inline Reply wrong_type() {

@@ -27,18 +27,18 @@ bool weight_fits(const Reply& reply, std::size_t& room) {
   return !nests || std::ranges::all_of(reply.elements(), fits);
 }
 
-std::size_t bytes_in_turns(const Reply& reply, Turns& turns) {
-  turns.worked_here(1);
+std::size_t bytes_in_turns(const Reply& reply, WorkBudget& budget) {
+  budget.worked_here(1);
   if (!reply.has_elements()) return bytes_of(reply);
   std::size_t bytes = 0;
-  for (const Reply& element : reply.elements()) bytes += bytes_in_turns(element, turns);
+  for (const Reply& element : reply.elements()) bytes += bytes_in_turns(element, budget);
   return bytes;
 }
 
-void discard_in_turns(Reply& reply, Turns& turns) {
-  if (!reply.has_elements()) return turns.worked_here(Turns::units_of(bytes_of(reply)));
+void discard_in_turns(Reply& reply, WorkBudget& budget) {
+  if (!reply.has_elements()) return budget.worked_here(WorkBudget::units_of(bytes_of(reply)));
   for (std::vector<Reply> rest = std::move(reply).elements(); !rest.empty(); rest.pop_back()) {
-    discard_in_turns(rest.back(), turns);
+    discard_in_turns(rest.back(), budget);
   }
 }
 
@@ -49,7 +49,7 @@ bool has_more_elements(const Reply& reply, std::size_t limit) {
 }
 
 std::size_t units_within(const Reply& reply) {
-  if (!reply.has_elements()) return bytes_of(reply) / Turns::kBytesPerUnit;
+  if (!reply.has_elements()) return bytes_of(reply) / WorkBudget::kBytesPerUnit;
   std::size_t units = 0;
   for (const Reply& element : reply.elements()) units += 1 + units_within(element);
   return units;
@@ -59,12 +59,12 @@ bool outweighs(const Reply& reply, std::size_t elements) {
   return !weight_fits(reply, elements);
 }
 
-std::size_t bytes_of(const Reply& reply, Turns* turns) {
-  return turns != nullptr && is_large(reply) ? bytes_in_turns(reply, *turns) : bytes_of(reply);
+std::size_t bytes_of(const Reply& reply, WorkBudget* budget) {
+  return budget != nullptr && is_large(reply) ? bytes_in_turns(reply, *budget) : bytes_of(reply);
 }
 
-void discard(Reply& reply, Turns* turns) {
-  if (turns != nullptr && is_large(reply)) discard_in_turns(reply, *turns);
+void discard(Reply& reply, WorkBudget* budget) {
+  if (budget != nullptr && is_large(reply)) discard_in_turns(reply, *budget);
   reply = Reply::nil();
 }
 

@@ -1,9 +1,9 @@
-// Replies so large that a pass over them takes turns (turns.h). `turns` may be null.
+// Replies so large that a pass over them takes turns (work_budget.h). `budget` may be null.
 #pragma once
 
 #include <cstddef>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/requests/reply.h"
 
 namespace synchrodb {
@@ -20,8 +20,8 @@ inline bool is_large(const Reply& reply) {
 
 // The work of making what the reply contains: its bytes, or its elements.
 std::size_t units_within(const Reply& reply);
-std::size_t bytes_of(const Reply& reply, Turns* turns);
+std::size_t bytes_of(const Reply& reply, WorkBudget* budget);
 // Frees its elements; it is nil afterwards.
-void discard(Reply& reply, Turns* turns);
+void discard(Reply& reply, WorkBudget* budget);
 
 }  // namespace synchrodb

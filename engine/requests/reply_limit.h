@@ -9,7 +9,7 @@
 
 namespace synchrodb {
 
-inline constexpr std::size_t kMostReplyBytes = std::size_t{1} << 30;
+inline constexpr std::size_t kMaxReplyBytes = std::size_t{1} << 30;
 
 class ReplyLimit {
  public:
@@ -22,7 +22,7 @@ class ReplyLimit {
     bytes_ += bytes;
     return !exceeded();
   }
-  bool exceeded() const { return known_ && bytes_ > kMostReplyBytes; }
+  bool exceeded() const { return known_ && bytes_ > kMaxReplyBytes; }
 
  private:
   bool known_;

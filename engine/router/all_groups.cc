@@ -68,7 +68,7 @@ Reply known_to_both(const Reply& one, const Reply& other) {
 
 // No group believes that it serves slots which another has seen leave. `maps`: from the first on.
 bool agree(const std::vector<SlotMap>& maps, const SlotMap& newest) {
-  for (GroupId id = kFirstGroup; id.value <= maps.size(); id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= maps.size(); id = id.next()) {
     for (const SlotMap::Run& run : maps[id.value - 1].runs()) {
       if (run.group != id) continue;
       const SlotMap::Run& known = newest.at(run.slots.first);
@@ -114,8 +114,8 @@ Outcome Client::position(ReadConsistency consistency) {
 }
 
 // It waits for the transactions that hold locks at its first try, and not for later ones.
-Outcome Client::survey_group(GroupId id, const Request& request, ReadConsistency consistency) {
-  ShardStep step{ShardStep::Kind::kSurvey};
+Outcome Client::gather_group(GroupId id, const Request& request, ReadConsistency consistency) {
+  ShardStep step{ShardStep::Kind::kScatterGather};
   for (Retry retry(*this);;) {
     Outcome outcome = group(id).read_request(encode(behind_step(step, request)), consistency);
     if (!outcomes::busy(outcome)) return outcome;
@@ -131,12 +131,12 @@ Outcome Client::survey(const Request& request, ReadConsistency consistency) {
     return scan(request, consistency);
   std::vector<Reply> parts;
   std::vector<SlotRange> covered;
-  for (GroupId id = kFirstGroup; id <= routes().map.highest_owner(); id = id.next()) {
+  for (GroupId id = kMetaGroup; id <= routes().map.highest_owner(); id = id.next()) {
     // The first knows of moves that this client has missed.
-    if (id != kFirstGroup && routes().map.count_of(id) == 0) continue;
-    const bool wanted = !surveyed_ || surveyed_(id);
-    Outcome outcome = wanted ? survey_group(id, request, consistency)
-                             : survey_group(id, one_command({"DBSIZE"}), consistency);
+    if (id != kMetaGroup && routes().map.count_of(id) == 0) continue;
+    const bool wanted = !gathered_ || gathered_(id);
+    Outcome outcome = wanted ? gather_group(id, request, consistency)
+                             : gather_group(id, one_command({"DBSIZE"}), consistency);
     if (!outcomes::answered(outcome)) return outcome;
     std::vector<Reply> answer = std::move(outcome.reply).elements();
     const Layout layout = Layout::decode(answer[0]).value_or(Layout{});
@@ -151,11 +151,11 @@ Outcome Client::survey(const Request& request, ReadConsistency consistency) {
 Outcome Client::scan(const Request& request, ReadConsistency consistency) {
   const std::optional<std::uint16_t> slot = slot_of_cursor(request.commands.front()[1]);
   const GroupId id = routes().map.owner(slot.value_or(0));
-  if (slot && surveyed_ && !surveyed_(id)) {
+  if (slot && gathered_ && !gathered_(id)) {
     const std::string next = cursor_behind_slot(routes().map.owned_from(*slot).last);
     return outcomes::of(Reply::array({Reply::bulk(next), Reply::array({})}));
   }
-  Outcome outcome = survey_group(id, request, consistency);
+  Outcome outcome = gather_group(id, request, consistency);
   if (!outcomes::answered(outcome)) return outcome;
   std::vector<Reply> answer = std::move(outcome.reply).elements();
   outcome.reply = std::move(answer[1]);
@@ -165,7 +165,7 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
 // No lock is needed: whoever misses a script is told NOSCRIPT, and sends it again.
 Outcome Client::run_in_script_caches(const Request& request) {
   Outcome told =
-      group(kFirstGroup)
+      group(kMetaGroup)
           .read_request(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
   const std::optional<Layout> layout = Layout::decode(told.reply);
   if (!layout) {
@@ -175,12 +175,12 @@ Outcome Client::run_in_script_caches(const Request& request) {
   const bool looks = equals_ignoring_case(request.commands.front()[1], "exists");
   Request local = behind_step({ShardStep::Kind::kLocal}, request);
   Outcome all;
-  for (GroupId id = kFirstGroup; id.value <= layout->groups; id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= layout->groups; id = id.next()) {
     Outcome one = group(id).execute(local);
     // The groups before this one have executed it.
-    if (one.kind == Outcome::Kind::kFailed && id != kFirstGroup) one.kind = Outcome::Kind::kUnknown;
+    if (one.kind == Outcome::Kind::kFailed && id != kMetaGroup) one.kind = Outcome::Kind::kUnknown;
     if (!outcomes::answered(one)) return one;
-    if (looks && id != kFirstGroup) one.reply = known_to_both(all.reply, one.reply);
+    if (looks && id != kMetaGroup) one.reply = known_to_both(all.reply, one.reply);
     all = std::move(one);
   }
   return all;

@@ -5,8 +5,8 @@
 
 #include "consensus/defects.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/table/given_back.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/requeue.h"
+#include "engine/commands/table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/router/retry.h"
 #include "engine/router/split_read.h"
@@ -156,40 +156,40 @@ Outcome Client::route(Request& request, ReadConsistency consistency, const Send&
 // A refused write is a log entry. Those of many waiting clients would crowd out the very keys that
 // they wait for, so they ask by reads.
 bool Client::await_activation(const Request& request, Retry& retry) {
-  const Reach reach = reach_of(request);
+  const RoutingScope scope = routing_scope_of(request);
   const std::string ask = encode_command(ShardStep{}.command());
-  for (const GroupId id = routes().group_for(reach); id && id == routes().group_for(reach);) {
+  for (const GroupId id = routes().group_for(scope); id && id == routes().group_for(scope);) {
     const Outcome told = group(id).read_request(ask, ReadConsistency::kLinearizable);
     const std::optional<Layout> layout = Layout::decode(told.reply);
     if (!layout) return retry.in_time();
     const auto served = [&](std::string_view key) {
       return layout->map.owner(hash_slot(key)) == id;
     };
-    if (routes().learn(layout->map) || std::ranges::all_of(reach.keys, served)) break;
+    if (routes().learn(layout->map) || std::ranges::all_of(scope.keys, served)) break;
     if (!retry.pause()) return false;
   }
   return true;
 }
 
 Outcome Client::attempt(Request& request, ReadConsistency consistency, const Send& send) {
-  const Reach reach = reach_of(request);
-  const GroupId id = routes().group_for(reach);
+  const RoutingScope scope = routing_scope_of(request);
+  const GroupId id = routes().group_for(scope);
   // Messages keep their order only in one log, so none follows a pipeline's keys out of the first.
-  const bool strays = reach.publishes && is_pipeline(request) && id != kFirstGroup;
+  const bool strays = scope.publishes && is_pipeline(request) && id != kMetaGroup;
   if (id && !strays) return send(group(id));
   if (is_pipeline(request)) return outcomes::failed(errors::kAskApart);
-  switch (reach.scope) {
-    case Reach::Scope::kKeys:
-      if (reach.runs_script) return refuse_spread();
+  switch (scope.kind) {
+    case RoutingScope::Kind::kKeys:
+      if (scope.runs_script) return refuse_spread();
       if (asks_for_versions(request)) return read_versions(request);
-      return run_over_groups(request, keys_by_group(reach), consistency);
-    case Reach::Scope::kSurvey:
+      return run_over_groups(request, keys_by_group(scope), consistency);
+    case RoutingScope::Kind::kScatterGather:
       return survey(request, consistency);
-    case Reach::Scope::kEverywhere:
+    case RoutingScope::Kind::kEverywhere:
       return commit_everywhere(request);
-    case Reach::Scope::kScriptCaches:
+    case RoutingScope::Kind::kScriptCaches:
       return run_in_script_caches(request);
-    case Reach::Scope::kUnknown:
+    case RoutingScope::Kind::kUnknown:
       break;
   }
   return outcomes::failed(
@@ -209,7 +209,7 @@ Outcome Client::run_over_groups(const Request& request, KeysByGroup keys,
 
 Outcome Client::refuse_spread() {
   const Outcome told =
-      group(kFirstGroup)
+      group(kMetaGroup)
           .read_request(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
   if (learn(told.reply)) return outcomes::of(Refusal{}.reply());
   return outcomes::failed(
@@ -236,12 +236,13 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
   while (true) {
     const Instant sent = clock_.now();
     if (until != kNever) patience.timeout = std::max(until - sent, nanoseconds(1));
-    const GroupId id = routes().sharded ? routes().group_for(reach_of(request)) : options_.group;
+    const GroupId id =
+        routes().sharded ? routes().group_for(routing_scope_of(request)) : options_.group;
     Outcome outcome = id ? group(id).wait(request, patience) : refuse_spread();
     const std::optional<Refusal> refusal = refusal_in(outcome);
     if (!refusal) return outcome;
     routes().sharded = true;
-    if (refusal->why == Refusal::Why::kGiveBack) return give_back(request, refusal->detail);
+    if (refusal->why == Refusal::Why::kGiveBack) return requeue(request, refusal->detail);
     if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
     // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
     const bool awaited_element = sent < until && clock_.now() - sent > options_.backoff_max;
@@ -251,7 +252,7 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
   }
 }
 
-Outcome Client::give_back(const Request& request, const Reply& taken) {
+Outcome Client::requeue(const Request& request, const Reply& taken) {
   const std::vector<std::string>& argv = request.commands.front();
   const std::vector<std::string_view> words(argv.begin(), argv.end());
   Request back = one_command(giving_back(words, taken, nullptr), request.database);

@@ -67,7 +67,7 @@ class Client {
   // Whom each request asks first; 0: whoever's turn it is. Without this, the leader last seen.
   void ask_first(std::function<NodeId(GroupId)> node) { first_ = std::move(node); }
   // Of several groups, DBSIZE, KEYS, RANDOMKEY and SCAN see these. Empty: all.
-  void survey_only(std::function<bool(GroupId)> wanted) { surveyed_ = std::move(wanted); }
+  void gather_only(std::function<bool(GroupId)> wanted) { gathered_ = std::move(wanted); }
   // As GroupClient's.
   void limit_replies(std::uint32_t elements, NodeId home);
   void set_nodes(std::vector<NodeId> nodes);
@@ -100,11 +100,11 @@ class Client {
   // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
   Outcome refuse_spread();
   Outcome read_versions(const Request& request);
-  Outcome give_back(const Request& request, const Reply& taken);
+  Outcome requeue(const Request& request, const Reply& taken);
 
   // all_groups.cc
   Outcome survey(const Request& request, ReadConsistency consistency);
-  Outcome survey_group(GroupId id, const Request& request, ReadConsistency consistency);
+  Outcome gather_group(GroupId id, const Request& request, ReadConsistency consistency);
   Outcome scan(const Request& request, ReadConsistency consistency);
   Outcome run_in_script_caches(const Request& request);
 
@@ -115,7 +115,7 @@ class Client {
   std::optional<Outcome> read_over_groups(const Request& request, ReadConsistency consistency);
 
   // two_phase_commit.cc
-  KeysByGroup keys_by_group(const Reach& reach);
+  KeysByGroup keys_by_group(const RoutingScope& scope);
   Outcome commit_over_groups(const Request& request, KeysByGroup keys, Naming naming);
   Outcome commit_everywhere(const Request& request);
   GroupClient& coordinator_of_all();
@@ -131,7 +131,7 @@ class Client {
   // Names a command for all groups while the first one's own client takes its lock.
   std::unique_ptr<GroupClient> coordinator_;
   std::function<NodeId(GroupId)> first_;
-  std::function<bool(GroupId)> surveyed_;
+  std::function<bool(GroupId)> gathered_;
   std::uint32_t max_elements_ = 0;
   NodeId home_;
 };

@@ -12,7 +12,7 @@
 #include "engine/requests/large_replies.h"
 #include "engine/requests/large_requests.h"
 #include "engine/requests/reply_limit.h"
-#include "engine/router/yielding_turns.h"
+#include "engine/router/yielding_budget.h"
 
 namespace synchrodb {
 namespace {
@@ -291,8 +291,8 @@ Outcome GroupClient::submit(const Request& request, Instant deadline, Duration l
   call_request.kind = ClientRequest::Kind::kWrite;
   call_request.group = options_.group;
   call_request.patience = lock_patience;
-  YieldingTurns turns(clock_, fibers_);
-  call_request.payload = encode_in_turns(request, &turns);
+  YieldingBudget budget(clock_, fibers_);
+  call_request.payload = encode_in_turns(request, &budget);
   if (std::optional<Outcome> failed = too_large(call_request.payload)) return *failed;
   const bool session = request.kind == RequestKind::kOpenSession;
   Outcome outcome =
@@ -422,7 +422,7 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
   next.group = options_.group;
   next.reply_id = first.reply_id;
   std::string bytes;
-  bytes.reserve(std::min<std::uint64_t>(first.reply_bytes, kMostReplyBytes));
+  bytes.reserve(std::min<std::uint64_t>(first.reply_bytes, kMaxReplyBytes));
   for (Reply piece = std::move(first.reply);;) {
     if (piece.kind() != Reply::Kind::kBulk || piece.text().empty()) return lost;
     bytes += piece.text();
@@ -433,8 +433,8 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
     if (!more) return lost;
     piece = std::move(more.value().reply);
   }
-  YieldingTurns turns(clock_, fibers_);
-  Result<Reply> whole = decode_reply(bytes, &turns);
+  YieldingBudget budget(clock_, fibers_);
+  Result<Reply> whole = decode_reply(bytes, &budget);
   if (!whole) return lost;
   first.reply = std::move(whole).value();
   return first;

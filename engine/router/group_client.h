@@ -81,7 +81,7 @@ struct Outcome {
   // Of a write: it was sent more than once, and an earlier one may still be in a log.
   bool repeated = false;
   // Of a transaction over groups: its session keeps, with the reply, so many bytes of keys.
-  std::uint32_t handed_back = 0;
+  std::uint32_t write_set_bytes = 0;
   GroupId group{1};  // of `term`, `index` and `session`
 };
 

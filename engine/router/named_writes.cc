@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/router/client.h"
 #include "engine/router/retry.h"
@@ -37,13 +37,13 @@ class Client::NamedWrite {
   NamedWrite(Client& client, const Request& request)
       : client_(client),
         request_(request),
-        reach_(reach_of(request)),
+        scope_(routing_scope_of(request)),
         home_{.session = request.session},
         place_(
             client.routes().sessions.find(request.session, client.clock_.now()).value_or(home_)) {}
 
   Outcome run() {
-    if (reach_.scope != Reach::Scope::kKeys) {
+    if (scope_.kind != RoutingScope::Kind::kKeys) {
       return outcomes::failed("CROSSSLOT with several groups, a named write must name its keys");
     }
     std::optional<Outcome> outcome;
@@ -55,7 +55,7 @@ class Client::NamedWrite {
  private:
   Outcome attempt() {
     if (request_.sequence < place_.first) return outcomes::of(stale());
-    KeysByGroup keys = client_.keys_by_group(reach_);
+    KeysByGroup keys = client_.keys_by_group(scope_);
     const GroupId group = keys.empty() ? place_.group : keys.rbegin()->first;
     const bool commits = keys.size() > 1;
     const bool stays = group == place_.group && !commits && !refused_ &&
@@ -143,7 +143,7 @@ class Client::NamedWrite {
 
   Client& client_;
   const Request& request_;
-  const Reach reach_;
+  const RoutingScope scope_;
   const SessionPlace home_;
   SessionPlace place_;
   bool refused_ = false;  // the write's name is used up at `place_`

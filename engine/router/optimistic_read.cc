@@ -21,7 +21,7 @@ class Client::OptimisticRead {
 
   // Nothing: a transaction holds one of the keys, or one has changed meanwhile.
   std::optional<Outcome> run() && {
-    if (!read_all(kMostUnmeasuredMib) || (!complete_ && !read_all(0)) || !validate())
+    if (!read_all(kMaxUnmeasuredMib) || (!complete_ && !read_all(0)) || !validate())
       return std::move(failure_);
     last_.reply = read_.join(std::move(replies_));
     return std::move(last_);
@@ -31,7 +31,7 @@ class Client::OptimisticRead {
   using Kind = ShardStep::Kind;
 
   // Of replies that are fetched before the size of the whole is known.
-  static constexpr std::uint64_t kMostUnmeasuredMib = 16;
+  static constexpr std::uint64_t kMaxUnmeasuredMib = 16;
 
   // Beyond `most_mib` (0: no bound) it only adds up the parts' sizes, and is not `complete_`.
   bool read_all(std::uint64_t most_mib) {
@@ -42,7 +42,7 @@ class Client::OptimisticRead {
       std::vector<Reply> answer = std::move(last_.reply).elements();
       const bool measured = answer.size() > 2 && answer[2].kind() == Reply::Kind::kInteger;
       bytes += measured ? static_cast<std::size_t>(answer[2].number()) : bytes_of(answer[1]);
-      if (bytes > kMostReplyBytes) return fail(outcomes::failed(errors::kReplyOverLimit));
+      if (bytes > kMaxReplyBytes) return fail(outcomes::failed(errors::kReplyOverLimit));
       if (measured || (most_mib > 0 && bytes > most_mib << 20)) complete_ = false;
       if (!complete_) continue;
       fingerprints_[id] = std::move(answer[0]);

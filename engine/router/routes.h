@@ -2,7 +2,7 @@
 // and say what they know.
 #pragma once
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/placement/slot_map.h"
 #include "engine/router/known_sessions.h"
 
@@ -21,15 +21,15 @@ struct Routes {
   }
 
   // The group that has all that is needed; 0: none has.
-  GroupId group_for(const Reach& reach) const {
-    if (reach.scope != Reach::Scope::kKeys) return {};
+  GroupId group_for(const RoutingScope& scope) const {
+    if (scope.kind != RoutingScope::Kind::kKeys) return {};
     GroupId group;
-    for (const std::string_view key : reach.keys) {
+    for (const std::string_view key : scope.keys) {
       const GroupId owner = map.owner(hash_slot(key));
       if (group && owner != group) return {};
       group = owner;
     }
-    return group ? group : kFirstGroup;
+    return group ? group : kMetaGroup;
   }
 };
 

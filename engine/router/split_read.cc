@@ -1,5 +1,5 @@
 #include "engine/router/split_read.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 
 #include <utility>
 
@@ -28,9 +28,9 @@ bool SplitRead::add(const Command& argv, const Routes& routes) {
   const CommandSpec* command = find_command(argv[0]);
   if (command == nullptr || !command->accepts(argv.size())) return false;
   if (!command->has(kRead) || command->has(kCondition)) return false;
-  const Reach reach = reach_of(argv);
-  if (reach.runs_script) return false;
-  if (const GroupId group = routes.group_for(reach)) {
+  const RoutingScope scope = routing_scope_of(argv);
+  if (scope.runs_script) return false;
+  if (const GroupId group = routes.group_for(scope)) {
     pieces_.push_back({{group, commands_[group].size(), {}}});
     commands_[group].push_back(argv);
     return true;

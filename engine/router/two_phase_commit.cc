@@ -9,7 +9,7 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/keyspace/databases.h"
-#include "engine/placement/loan.h"
+#include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
 #include "engine/router/client.h"
 #include "engine/router/retry.h"
@@ -86,7 +86,7 @@ class Client::Commit {
   std::optional<Outcome> prepare_all() {
     if (std::optional<Outcome> failed = begin()) return failed;
     std::uint64_t groups = 1;
-    for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
+    for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
       Outcome prepared = prepare(id, Kind::kPrepareAll, {});
       if (!outcomes::answered(prepared)) return prepared;
       groups = std::max(groups, Layout::decode(prepared.reply).value_or(Layout{}).groups);
@@ -116,7 +116,7 @@ class Client::Commit {
       finish(*participants_[i].second, answer[std::min(i + 1, answer.size() - 1)].text());
     }
     for (const Reply& keys : std::span(answer).subspan(1)) {
-      outcome.handed_back += static_cast<std::uint32_t>(keys.text().size());
+      outcome.write_set_bytes += static_cast<std::uint32_t>(keys.text().size());
     }
     outcome.reply = std::move(answer[0]);
     return outcome;
@@ -186,9 +186,9 @@ std::optional<std::string> Client::read_decision(const TransactionId& id, GroupI
   return told.reply.is_nil() ? "" : told.reply.text();
 }
 
-Client::KeysByGroup Client::keys_by_group(const Reach& reach) {
+Client::KeysByGroup Client::keys_by_group(const RoutingScope& scope) {
   KeysByGroup keys;
-  for (const std::string_view key : reach.keys) {
+  for (const std::string_view key : scope.keys) {
     keys[routes().map.owner(hash_slot(key))].push_back(key);
   }
   return keys;
@@ -208,28 +208,28 @@ Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Nam
     Outcome prepared = commit.prepare(id, Commit::Kind::kPrepare, names);
     if (!outcomes::answered(prepared) || prepared.reply == Reply::nil_array()) return prepared;
     bytes += prepared.reply.text().size();
-    if (bytes > kMostLoanBytes) return commit.abort(outcomes::failed(kLoanTooLarge));
-    loans.push_back(Loan{id, std::move(names), prepared.reply.text()}.encode());
+    if (bytes > kMaxReadSetBytes) return commit.abort(outcomes::failed(kReadSetTooLarge));
+    loans.push_back(ReadSet{id, std::move(names), prepared.reply.text()}.encode());
   }
   return commit.decide(Commit::Kind::kDecide, loans);
 }
 
 // The first group coordinates: it knows how many there are, and founds none while it is locked.
 GroupClient& Client::coordinator_of_all() {
-  if (coordinator_ == nullptr) coordinator_ = make_group_client(kFirstGroup);
-  if (first_) coordinator_->begin_with(first_(kFirstGroup));
+  if (coordinator_ == nullptr) coordinator_ = make_group_client(kMetaGroup);
+  if (first_) coordinator_->begin_with(first_(kMetaGroup));
   return *coordinator_;
 }
 
 Outcome Client::commit_everywhere(const Request& request) {
-  Commit commit(*this, kFirstGroup, coordinator_of_all(), request);
+  Commit commit(*this, kMetaGroup, coordinator_of_all(), request);
   if (std::optional<Outcome> failed = commit.prepare_all()) return *std::move(failed);
   return commit.decide(Commit::Kind::kDecideAll, {});
 }
 
 void Client::with_all_locked(
     const std::function<void(const TransactionId&, std::uint64_t)>& meanwhile) {
-  Commit commit(*this, kFirstGroup, coordinator_of_all(), {});
+  Commit commit(*this, kMetaGroup, coordinator_of_all(), {});
   if (commit.prepare_all()) return;
   meanwhile(commit.id(), commit.participants());
   commit.abort({});

@@ -21,7 +21,7 @@ constexpr std::size_t kStackBytes = std::size_t{1} << 20;
 constexpr std::size_t kGuardBytes = 4096;
 
 // Scripts and libraries that an interpreter keeps ready, by their memory.
-constexpr std::size_t kMostBytesReady = std::size_t{16} << 20;
+constexpr std::size_t kMaxBytesReady = std::size_t{16} << 20;
 
 class OwnStack {
  public:
@@ -220,17 +220,17 @@ Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool l
   start_with(library ? scripts::kAllLibraries : scripts::libraries_named_in(text));
   int failed = 0;
   ScriptRun run(nullptr, nullptr, 0,
-                library ? ScriptRun::kMostStepsOfLoading : ScriptRun::kMostSteps);
+                library ? ScriptRun::kMaxStepsOfLoading : ScriptRun::kMostSteps);
   if (library) {
     run.register_in(loaded.functions);
-    arena_.allow(kMostLoadedBytes);
+    arena_.allow(kMaxLoadedBytes);
   }
   on_own_stack([&] { failed = lua_cpcall(lua_, library ? &load_library : &load_script, &text); });
   if (library && run.ended() == ScriptRun::End::kSteps) {
     return refused("ERR Error registering functions: ERR FUNCTION LOAD timeout");
   }
   if (library && run.ended() == ScriptRun::End::kMemory) {
-    return refused(what + " needs more than " + std::to_string(kMostLoadedBytes >> 20) +
+    return refused(what + " needs more than " + std::to_string(kMaxLoadedBytes >> 20) +
                    " MiB of memory when it is loaded");
   }
   if (failed != 0) return refused(scripts::error_text(lua_, -1));
@@ -242,8 +242,8 @@ Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool l
 
 // What it costs does not depend on what the thread has loaded before.
 Result<const Interpreter::Loaded*> Interpreter::load(std::string_view text, bool library,
-                                                     Turns* turns) {
-  if (turns != nullptr) turns->worked(text.size() / kCompiledBytesPerUnit);
+                                                     WorkBudget* budget) {
+  if (budget != nullptr) budget->worked(text.size() / kCompiledBytesPerUnit);
   const auto known = std::find_if(loaded_.begin(), loaded_.end(), [&](const Loaded& script) {
     return script.library == library && script.text == text;
   });
@@ -255,35 +255,36 @@ Result<const Interpreter::Loaded*> Interpreter::load(std::string_view text, bool
     if (!fresh) return fresh.error();
     loaded_.push_front(std::move(fresh).value());
     loaded_bytes_ += loaded_.front().bytes();
-    while (loaded_bytes_ > kMostBytesReady && loaded_.size() > 1) {
+    while (loaded_bytes_ > kMaxBytesReady && loaded_.size() > 1) {
       loaded_bytes_ -= loaded_.back().bytes();
       loaded_.pop_back();
     }
   }
   const Loaded& loaded = loaded_.front();
-  if (library && turns != nullptr) turns->worked(loaded.steps / ScriptRun::kStepsPerUnit);
+  if (library && budget != nullptr) budget->worked(loaded.steps / ScriptRun::kStepsPerUnit);
   return &loaded;
 }
 
-Reply Interpreter::check(std::string_view text, Turns* turns) {
-  const Result<const Loaded*> loaded = load(text, false, turns);
+Reply Interpreter::check(std::string_view text, WorkBudget* budget) {
+  const Result<const Loaded*> loaded = load(text, false, budget);
   return loaded ? Reply::ok() : Reply::error(loaded.error().message);
 }
 
 Result<std::vector<LibraryFunction>> Interpreter::functions_of(std::string_view library,
-                                                               Turns* turns) {
-  const Result<const Loaded*> loaded = load(library, true, turns);
+                                                               WorkBudget* budget) {
+  const Result<const Loaded*> loaded = load(library, true, budget);
   if (!loaded) return loaded.error();
   return loaded.value()->functions;
 }
 
-ScriptResult Interpreter::run(const ScriptCall& call, ScriptCommands& commands, Turns* turns) {
-  if (const auto loaded = load(call.text, call.of_library, turns); !loaded) {
+ScriptResult Interpreter::run(const ScriptCall& call, ScriptCommands& commands,
+                              WorkBudget* budget) {
+  if (const auto loaded = load(call.text, call.of_library, budget); !loaded) {
     return {Reply::error(loaded.error().message)};
   }
   Execution execution{call, {}};
   int failed = 0;
-  ScriptRun run(turns, &commands, call.seed, call.most_steps);
+  ScriptRun run(budget, &commands, call.seed, call.most_steps);
   on_own_stack([&] { failed = lua_cpcall(lua_, &execute, &execution); });
   if (run.ended() == ScriptRun::End::kCancelled) throw Cancelled{};
   run.finish();

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "engine/base/result.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/commands/context.h"
 #include "engine/requests/reply.h"
 #include "engine/scripting/catalog/function_libraries.h"
@@ -26,7 +26,7 @@
 namespace synchrodb {
 
 // Of a library, once it has been loaded.
-inline constexpr std::size_t kMostLoadedBytes = std::size_t{8} << 20;
+inline constexpr std::size_t kMaxLoadedBytes = std::size_t{8} << 20;
 
 struct ScriptCall {
   std::string_view name;  // as errors tell it: the 40 digits of a script, or a function's name
@@ -55,13 +55,13 @@ class Interpreter {
   Interpreter& operator=(const Interpreter&) = delete;
 
   // What the script returns, as a reply; its error, or that it does not compile. What it wrote
-  // before an error of its own stays written, as in Redis. Parks in `turns`, if there are any.
-  ScriptResult run(const ScriptCall& call, ScriptCommands& commands, Turns* turns);
+  // before an error of its own stays written, as in Redis. Parks in `budget`, if there are any.
+  ScriptResult run(const ScriptCall& call, ScriptCommands& commands, WorkBudget* budget);
   // OK, or the error that tells why the text is no script.
-  Reply check(std::string_view text, Turns* turns);
+  Reply check(std::string_view text, WorkBudget* budget);
   // What a library registers when it is loaded, in that order. The error is what a client is
   // answered.
-  Result<std::vector<LibraryFunction>> functions_of(std::string_view library, Turns* turns);
+  Result<std::vector<LibraryFunction>> functions_of(std::string_view library, WorkBudget* budget);
 
  private:
   struct Loaded {
@@ -74,10 +74,10 @@ class Interpreter {
     std::size_t bytes() const;
   };
 
-  static constexpr std::size_t kCompiledBytesPerUnit = 16;  // of Turns
+  static constexpr std::size_t kCompiledBytesPerUnit = 16;  // of WorkBudget
 
   // Leaves the interpreter with the script or library; the pointer lives until the next call.
-  Result<const Loaded*> load(std::string_view text, bool library, Turns* turns);
+  Result<const Loaded*> load(std::string_view text, bool library, WorkBudget* budget);
   Result<Loaded> load_anew(std::string_view text, bool library);
   void start_with(scripts::LibrarySet libraries);
   // On a stack that is large enough for Lua's recursions. `work` must not throw.
@@ -95,8 +95,8 @@ class Interpreter {
 
 class Interpreter::Lease {
  public:
-  // Parks in `turns` while all are in use and the thread may have no more (interpreter_pool.h).
-  explicit Lease(Turns* turns);
+  // Parks in `budget` while all are in use and the thread may have no more (interpreter_pool.h).
+  explicit Lease(WorkBudget* budget);
   ~Lease();
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;

@@ -21,18 +21,18 @@ class InterpreterPool {
   }
   bool in_use() const { return idle_.size() < made_; }
 
-  std::unique_ptr<Interpreter> take(Turns* turns) {
-    if (turns == nullptr || made_ == 0) {
+  std::unique_ptr<Interpreter> take(WorkBudget* budget) {
+    if (budget == nullptr || made_ == 0) {
       // It cannot wait, or there is none to wait for.
       if (idle_.empty() && !grow()) throw std::bad_alloc();
     } else if (!waiting_.empty() || !has_idle()) {
-      await_idle(turns);
+      await_idle(budget);
     }
     std::unique_ptr<Interpreter> taken = std::move(idle_.back());
     idle_.pop_back();
     return taken;
   }
-  void give_back(std::unique_ptr<Interpreter> interpreter) {
+  void requeue(std::unique_ptr<Interpreter> interpreter) {
     idle_.push_back(std::move(interpreter));
   }
 
@@ -50,15 +50,15 @@ class InterpreterPool {
   }
 
   // In the order of arrival, or a group that runs script after script would starve the others.
-  void await_idle(Turns* turns) {
+  void await_idle(WorkBudget* budget) {
     constexpr std::size_t kUnitsOfWaiting = 1024;
-    waiting_.push_back(turns);
-    const absl::Cleanup leave = [this, turns] { std::erase(waiting_, turns); };
-    while (waiting_.front() != turns || idle_.empty()) turns->worked_here(kUnitsOfWaiting);
+    waiting_.push_back(budget);
+    const absl::Cleanup leave = [this, budget] { std::erase(waiting_, budget); };
+    while (waiting_.front() != budget || idle_.empty()) budget->worked_here(kUnitsOfWaiting);
   }
 
   std::vector<std::unique_ptr<Interpreter>> idle_;
-  std::vector<const Turns*> waiting_;
+  std::vector<const WorkBudget*> waiting_;
   std::size_t made_ = 0;
   std::size_t most_ = std::numeric_limits<std::size_t>::max();
 };
@@ -75,10 +75,10 @@ bool interpreter_pool::in_use() {
   return interpreters.in_use();
 }
 
-Interpreter::Lease::Lease(Turns* turns) : interpreter_(interpreters.take(turns)) {}
+Interpreter::Lease::Lease(WorkBudget* budget) : interpreter_(interpreters.take(budget)) {}
 
 Interpreter::Lease::~Lease() {
-  interpreters.give_back(std::move(interpreter_));
+  interpreters.requeue(std::move(interpreter_));
 }
 
 }  // namespace synchrodb

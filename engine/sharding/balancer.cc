@@ -84,7 +84,7 @@ Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
 void Balancer::look() {
   if (env_.clock.now() < next_look_) return;
   next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
-  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Protocol& first = host_.replica(kMetaGroup)->protocol();
   const Instant deadline = env_.clock.now() + kLongestLearnerLag;
   for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
     if (!host_.summary(i).leads) continue;
@@ -113,7 +113,7 @@ std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
 // What this node knows of the first group is only a reason to ask it: it may be old, and a node
 // need not hear of its own removal.
 void Balancer::follow_first_group(const Replica& replica) {
-  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+  const Protocol& first = host_.replica(kMetaGroup)->protocol();
   const Configuration& own = replica.protocol().configuration();
   if (own.joint() || (first.status().leader && first.configuration() == own)) return;
   next_look_ = {};
@@ -121,7 +121,7 @@ void Balancer::follow_first_group(const Replica& replica) {
   std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
   const Outcome told =
-      client_.group(kFirstGroup)
+      client_.group(kMetaGroup)
           .read_request(encode_command(ShardStep{ShardStep::Kind::kMembers}.command()),
                         ReadConsistency::kLinearizable);
   if (told.reply.kind() != Reply::Kind::kBulk) return;
@@ -170,13 +170,13 @@ void Balancer::share_leadership() {
     ++led[group.leader];
     if (group.leads) last = host_.replicas()[i];
   }
-  if (last == nullptr || last->group() == kFirstGroup) {
+  if (last == nullptr || last->group() == kMetaGroup) {
     handed_over_ = {};
     return;
   }
   // Its successor would copy the slots again, perhaps while their clients wait.
   if (last->state_machine().shards().phase != ShardState::Phase::kIdle) return;
-  const Configuration& members = host_.replica(kFirstGroup)->protocol().configuration();
+  const Configuration& members = host_.replica(kMetaGroup)->protocol().configuration();
   const std::vector<NodeId> able = successors(*last, members);
   if (able.empty()) return;
   std::vector<NodeId> leaders;

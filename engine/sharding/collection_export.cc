@@ -5,60 +5,61 @@
 
 #include "engine/commands/edit.h"
 #include "engine/keyspace/databases.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 #include "engine/types/delta/delta.h"
 
 namespace synchrodb {
 namespace {
 
-// Fills parcels, and delivers each once there is something for the next.
-class ParcelFiller {
+// Fills key batches, and delivers each once there is something for the next.
+class KeyBatchBuilder {
  public:
-  ParcelFiller(std::size_t limit, const CollectionExport::Deliver& deliver)
+  KeyBatchBuilder(std::size_t limit, const CollectionExport::Deliver& deliver)
       : limit_(limit), deliver_(deliver) {}
 
-  void add_whole(const ParceledKey& key, const Value& value, Turns& turns) {
-    // A parcel of small elements that are not in the cache takes several turns.
+  void add_whole(const BatchedKey& key, const Value& value, WorkBudget& budget) {
+    // A key batch of small elements that are not in the cache takes several turns.
     // Each step repeats the key, which must stay a small share of it.
     const std::size_t step = (std::size_t{16} << 10) + 16 * key.name.size();
     bool ends = false;
     for (std::size_t done = 0; !ends && !failed_;) {
       make_room();
       const std::size_t before = done;
-      const std::size_t limit = limit_with_room_for(key.name, parcel_, limit_);
-      ends = pack_value(key, value, done, std::min(limit, parcel_.size() + step), parcel_);
-      turns.worked(done - before);
+      const std::size_t limit = limit_with_room_for(key.name, key_batch_, limit_);
+      ends = pack_value(key, value, done, std::min(limit, key_batch_.size() + step), key_batch_);
+      budget.worked(done - before);
     }
   }
 
-  void add_delta(const ParceledKey& key, const Value& before, const Value& after, Turns& turns) {
+  void add_delta(const BatchedKey& key, const Value& before, const Value& after,
+                 WorkBudget& budget) {
     make_room();
     std::string edits;
     std::size_t count = 0;
     write_delta(
-        *before.large(), *after.large(), turns, [&](std::string_view edit, std::size_t weight) {
-          const std::size_t limit = limit_with_room_for(key.name, parcel_, limit_);
-          if (count > 0 && parcel_.size() + edits.size() + extra_weight_ >= limit) {
-            pack_edits(key, std::exchange(count, 0), std::exchange(edits, {}), false, parcel_);
+        *before.large(), *after.large(), budget, [&](std::string_view edit, std::size_t weight) {
+          const std::size_t limit = limit_with_room_for(key.name, key_batch_, limit_);
+          if (count > 0 && key_batch_.size() + edits.size() + extra_weight_ >= limit) {
+            pack_edits(key, std::exchange(count, 0), std::exchange(edits, {}), false, key_batch_);
             hand_over();
           }
           edits += edit;
           extra_weight_ += weight - edit.size();
           ++count;
         });
-    pack_edits(key, count, edits, true, parcel_);
+    pack_edits(key, count, edits, true, key_batch_);
   }
 
   bool failed() const { return failed_; }
   bool delivered_any() const { return delivered_any_; }
-  std::string rest() { return std::move(parcel_); }
+  std::string rest() { return std::move(key_batch_); }
 
  private:
   void make_room() {
-    if (parcel_.size() + extra_weight_ >= limit_) hand_over();
+    if (key_batch_.size() + extra_weight_ >= limit_) hand_over();
   }
   void hand_over() {
-    std::string full = std::exchange(parcel_, {});
+    std::string full = std::exchange(key_batch_, {});
     extra_weight_ = 0;
     failed_ = failed_ || !deliver_(std::move(full));
     delivered_any_ = true;
@@ -66,7 +67,7 @@ class ParcelFiller {
 
   std::size_t limit_;
   const CollectionExport::Deliver& deliver_;
-  std::string parcel_;
+  std::string key_batch_;
   std::size_t extra_weight_ = 0;  // of its edits, beyond their bytes
   bool delivered_any_ = false;
   bool failed_ = false;
@@ -86,41 +87,41 @@ void CollectionExport::forget(const std::string& name) {
   lacking_expiry_.erase(name);
 }
 
-std::optional<std::string> CollectionExport::send(std::size_t limit, bool last_round, Turns& turns,
-                                                  const Deliver& deliver) {
-  ParcelFiller parcels(limit, deliver);
+std::optional<std::string> CollectionExport::send(std::size_t limit, bool last_round,
+                                                  WorkBudget& budget, const Deliver& deliver) {
+  KeyBatchBuilder key_batches(limit, deliver);
   bool any_whole = false;
-  for (; !due_.empty() && !parcels.failed(); due_.erase(due_.begin())) {
+  for (; !due_.empty() && !key_batches.failed(); due_.erase(due_.begin())) {
     auto& [name, copy] = *due_.begin();
-    const ParceledKey key{database_in_name(name), key_in_name(name),
-                          last_round ? copy.expiry_ms : kNoExpiry, copy.version};
+    const BatchedKey key{database_in_name(name), key_in_name(name),
+                         last_round ? copy.expiry_ms : kNoExpiry, copy.version};
     const auto [sent, is_new] = sent_.try_emplace(name);
     if (is_new) {
-      parcels.add_whole(key, copy.value, turns);
+      key_batches.add_whole(key, copy.value, budget);
       any_whole = true;
     } else {
-      parcels.add_delta(key, sent->second, copy.value, turns);
+      key_batches.add_delta(key, sent->second, copy.value, budget);
       retired_.push_back(std::move(sent->second));
     }
     sent->second = std::move(copy.value);
     lacking_expiry_.erase(name);
     if (key.expiry_ms != copy.expiry_ms) lacking_expiry_.insert(name);
-    turns.worked();
+    budget.worked();
   }
-  if (parcels.failed()) return std::nullopt;
-  caught_up_ = !any_whole && !parcels.delivered_any();
-  if (!last_round) free_retired(turns);  // in the last, clients wait
-  return parcels.rest();
+  if (key_batches.failed()) return std::nullopt;
+  caught_up_ = !any_whole && !key_batches.delivered_any();
+  if (!last_round) free_retired(budget);  // in the last, clients wait
+  return key_batches.rest();
 }
 
-void CollectionExport::release(Turns& turns) {
-  for (; !due_.empty(); turns.worked()) forget(std::string(due_.begin()->first));
-  for (; !sent_.empty(); turns.worked()) forget(std::string(sent_.begin()->first));
-  free_retired(turns);
+void CollectionExport::release(WorkBudget& budget) {
+  for (; !due_.empty(); budget.worked()) forget(std::string(due_.begin()->first));
+  for (; !sent_.empty(); budget.worked()) forget(std::string(sent_.begin()->first));
+  free_retired(budget);
 }
 
-void CollectionExport::free_retired(Turns& turns) {
-  for (; !retired_.empty(); retired_.pop_back()) free_in_turns(&turns, *retired_.back().large());
+void CollectionExport::free_retired(WorkBudget& budget) {
+  for (; !retired_.empty(); retired_.pop_back()) free_in_turns(&budget, *retired_.back().large());
 }
 
 }  // namespace synchrodb

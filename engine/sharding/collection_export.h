@@ -1,4 +1,4 @@
-// The collections of a move that do not fit into a parcel. Each travels whole once, and in later
+// The collections of a move that do not fit into a key batch. Each travels whole once, and in later
 // rounds as the edits since then, so a busy one is never copied while its clients wait.
 //
 // It reads copies, which share their pieces with the keys until those are written.
@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/record.h"
 
 namespace synchrodb {
@@ -21,8 +21,8 @@ namespace synchrodb {
 // Keys are named with their database in front (name_in).
 class CollectionExport {
  public:
-  // Brings a parcel to the target, and waits for the answer. False: it has failed.
-  using Deliver = std::function<bool(std::string parcel)>;
+  // Brings a key batch to the target, and waits for the answer. False: it has failed.
+  using Deliver = std::function<bool(std::string key_batch)>;
 
   // Whether the target has a copy of the key from an earlier round.
   bool has_sent(const std::string& name) const { return sent_.contains(name); }
@@ -32,20 +32,20 @@ class CollectionExport {
   void forget(const std::string& name);
   std::size_t due() const { return due_.size(); }
 
-  // Delivers what is due in parcels of about `limit` bytes, and returns the last one instead;
+  // Delivers what is due in key batches of about `limit` bytes, and returns the last one instead;
   // nothing if a delivery has failed, after which the export is of no use. Parks.
   //
   // Expiry times travel in the last round alone: the target must not expire a copy that further
   // edits are meant for.
-  std::optional<std::string> send(std::size_t limit, bool last_round, Turns& turns,
+  std::optional<std::string> send(std::size_t limit, bool last_round, WorkBudget& budget,
                                   const Deliver& deliver);
   // Keys that the target has without their expiry times.
   const std::set<std::string>& lacking_expiry() const { return lacking_expiry_; }
-  // Whether the last send() had edits alone, and no more than a parcel of them.
+  // Whether the last send() had edits alone, and no more than a key batch of them.
   bool caught_up() const { return caught_up_; }
 
   // Frees all copies. Parks.
-  void release(Turns& turns);
+  void release(WorkBudget& budget);
 
  private:
   struct Copy {
@@ -54,7 +54,7 @@ class CollectionExport {
     std::uint64_t version;
   };
 
-  void free_retired(Turns& turns);
+  void free_retired(WorkBudget& budget);
 
   std::map<std::string, Copy> due_;
   std::map<std::string, Value> sent_;

@@ -105,7 +105,7 @@ class Cutting {
 
   Result<> catch_up(std::uint64_t groups, Duration patience) {
     parts_.clear();
-    for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
+    for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
       const Outcome fresh = client_.read_index(id);
       if (fresh.kind != Outcome::Kind::kOk) return failure(id, "has no leader");
       parts_.push_back({host_.replica(id), fresh.index});
@@ -191,7 +191,7 @@ class Cutting {
 }  // namespace
 
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host) {
-  const Replica* first = host.replica(kFirstGroup);
+  const Replica* first = host.replica(kMetaGroup);
   if (first == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
   const SnapshotHold hold(host);
   Client client = make_host_client(env, host);
@@ -224,10 +224,10 @@ std::string_view CutIntake::add_to_head(std::string_view bytes) {
   if (!fill_to(kFixed)) return bytes;
   const std::uint64_t groups =
       ByteReader(std::string_view(head_).substr(kCutMagic.size())).fixed64();
-  malformed_ = !begins_cut(head_) || groups < 2 || groups > kMostGroups;
+  malformed_ = !begins_cut(head_) || groups < 2 || groups > kMaxGroups;
   if (malformed_ || !fill_to(kFixed + groups * kCutNumberBytes)) return bytes;
   ByteReader in(std::string_view(head_).substr(kFixed));
-  for (GroupId id = kFirstGroup; id.value <= groups; id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
     lengths_.push_back(in.fixed64());
     intakes_.emplace_back(SnapshotMeta{}, lengths_.back(), StateMachineOptions{.group = id});
   }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "engine/placement/loan.h"
+#include "engine/placement/read_set.h"
 #include "engine/placement/shard_state.h"
 #include "engine/state/state_machine.h"
 
@@ -16,10 +16,10 @@ namespace synchrodb {
 inline bool has_finished(const StateMachine& participant, const TransactionId& id,
                          std::string_view carried) {
   // It decides only commands for all groups, which carry no version.
-  if (id.coordinator == kFirstGroup) return false;
+  if (id.coordinator == kMetaGroup) return false;
   // A missing lock may be one that the replica has yet to take. But the decision's version is above
   // the participant's at the lock, and versions never fall.
-  const std::optional<VersionedParcel> keys = VersionedParcel::decode(carried);
+  const std::optional<VersionedBatch> keys = VersionedBatch::decode(carried);
   return keys && participant.version() >= keys->version &&
          participant.shards().transactions.find_lock(id) == nullptr;
 }

@@ -45,7 +45,7 @@ std::vector<NodeId> candidates(Env& env, const Protocol& protocol) {
 // A node may follow a leader that does not hear it.
 bool reaches_all(Env& env, NodeId node, const std::vector<NodeId>& leaders) {
   return std::ranges::all_of(leaders, [&](NodeId leader) {
-    const Result<ClientReply> reply = ask_status(env.fibers, env.transport, node, kFirstGroup,
+    const Result<ClientReply> reply = ask_status(env.fibers, env.transport, node, kMetaGroup,
                                                  env.clock.now() + kStatusTimeout * 2, leader);
     return reply && reply.value().status == ClientReply::Status::kOk;
   });

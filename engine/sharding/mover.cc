@@ -5,9 +5,9 @@
 
 #include "consensus/defects.h"
 #include "engine/placement/shard_state.h"
-#include "engine/router/yielding_turns.h"
+#include "engine/router/yielding_budget.h"
 #include "engine/sharding/handover.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 
 namespace synchrodb {
 namespace {
@@ -15,9 +15,9 @@ namespace {
 // Clients wait for the keys that are left at the seal. With more writers than the copy can follow,
 // they wait for one round.
 constexpr std::size_t kKeysLeftAtSeal = 256;
-constexpr int kMostRounds = 5;
+constexpr int kMaxRounds = 5;
 // Clients that write to the target wait behind them.
-constexpr std::size_t kParcelsInFlight = 3;
+constexpr std::size_t kBatchesInFlight = 3;
 // Of those that are new since just before the seal. Clients wait for a commit each.
 constexpr std::size_t kScriptsAfterSeal = 16;
 // By one entry, behind which the source's clients wait.
@@ -33,8 +33,8 @@ std::string spare_key(const StateMachine& state, SlotRange slots) {
 }
 
 // A single element may be larger than a request.
-bool must_be_cut(const std::string& parcel, std::size_t bytes) {
-  return parcel.size() > bytes + std::min(bytes * 3, kMaxRequestBytes / 4);
+bool must_be_cut(const std::string& key_batch, std::size_t bytes) {
+  return key_batch.size() > bytes + std::min(bytes * 3, kMaxRequestBytes / 4);
 }
 
 // Takes an export off its tap, also when the fiber unwinds.
@@ -51,16 +51,16 @@ class Tapping {
 
 }  // namespace
 
-Mover::Mover(Env& env, ShardHost& host, std::size_t parcel_bytes)
+Mover::Mover(Env& env, ShardHost& host, std::size_t batch_bytes)
     : env_(env),
       host_(host),
-      parcel_bytes_(parcel_bytes),
+      batch_bytes_(batch_bytes),
       client_(make_host_client(env, host)),
-      couriers_(env, host, kParcelsInFlight) {}
+      pipeline_(env, host, kBatchesInFlight) {}
 
 bool Mover::move_if_due() {
   const std::optional<Move>& due =
-      host_.replica(kFirstGroup)->state_machine().shards().directory.move;
+      host_.replica(kMetaGroup)->state_machine().shards().directory.move;
   if (!due || due->id <= finished_) return true;
   move_ = *due;
   source_ = host_.replica(move_.source);
@@ -71,7 +71,7 @@ bool Mover::move_if_due() {
     return true;
   }
   if (source_->state_machine().shards().phase == ShardState::Phase::kSealed &&
-      hand_over_if_cut_off(env_, client_, *source_, {move_.target, kFirstGroup})) {
+      hand_over_if_cut_off(env_, client_, *source_, {move_.target, kMetaGroup})) {
     env_.observer.on_mark("a cut-off leader with sealed slots handed over");
   }
   return false;
@@ -90,14 +90,14 @@ bool Mover::attempt() {
     const Answer begun = claim() ? send(Kind::kBegin) : Answer::kFailed;
     served = begun != Answer::kFailed && transfer(keys, begun == Answer::kAlreadyDone);
   }
-  YieldingTurns turns(env_.clock, env_.fibers);
-  keys.collections().release(turns);
+  YieldingBudget budget(env_.clock, env_.fibers);
+  keys.collections().release(budget);
   return served && send(Kind::kRelease, {}, kKeysPurgedAtOnce) == Answer::kOk &&
          send(Kind::kDone) == Answer::kOk;
 }
 
 bool Mover::claim() {
-  const Outcome claimed = client_.run_step(kFirstGroup, ShardStep{Kind::kClaim, move_}.command());
+  const Outcome claimed = client_.run_step(kMetaGroup, ShardStep{Kind::kClaim, move_}.command());
   if (claimed.kind != Outcome::Kind::kOk || claimed.reply.kind() != Reply::Kind::kInteger) {
     return false;
   }
@@ -129,8 +129,8 @@ bool Mover::copy_until_few_change(SlotExport& keys) {
   for (int round = 1; copy_round(keys, Kind::kImport); ++round) {
     if (!source_is_readable()) return false;
     const bool few = keys.changed() <= kKeysLeftAtSeal &&
-                     !keys.collections_lag(source_->state_machine().keys(), parcel_bytes_);
-    if (few || round == kMostRounds) return true;
+                     !keys.collections_lag(source_->state_machine().keys(), batch_bytes_);
+    if (few || round == kMaxRounds) return true;
     keys.begin_round();
   }
   return false;
@@ -140,38 +140,38 @@ bool Mover::copy_until_few_change(SlotExport& keys) {
 bool Mover::copy_round(SlotExport& keys, Kind last) {
   bool sent = false;
   do {
-    // A parcel of small elements that are not in the cache takes a whole time slice.
+    // A key batch of small elements that are not in the cache takes a whole time slice.
     if (env_.fibers.time_slice_is_over()) sleep_until(env_.fibers, env_.clock.now());
-    sent = source_is_readable() && !keys.lost_track() && copy_parcel(keys, last);
+    sent = source_is_readable() && !keys.lost_track() && copy_batch(keys, last);
   } while (sent && !keys.round_over());
-  return couriers_.finish() && sent && copy_collections(keys, last);
+  return pipeline_.finish() && sent && copy_collections(keys, last);
 }
 
-// The parcels of one round have different keys, so their order matters only to a value in pieces
-// and to the activation.
-bool Mover::copy_parcel(SlotExport& keys, Kind last) {
+// The key batches of one round have different keys, so their order matters only to a value in
+// pieces and to the activation.
+bool Mover::copy_batch(SlotExport& keys, Kind last) {
   const bool continues = keys.amid_value();
-  std::string parcel = keys.next_parcel(source_->state_machine().keys(), parcel_bytes_);
+  std::string key_batch = keys.next_batch(source_->state_machine().keys(), batch_bytes_);
   const Kind kind = keys.round_over() && keys.collections().due() == 0 ? last : Kind::kImport;
-  if (kind != Kind::kImport || continues || must_be_cut(parcel, parcel_bytes_)) {
-    return deliver(std::move(parcel), kind);
+  if (kind != Kind::kImport || continues || must_be_cut(key_batch, batch_bytes_)) {
+    return deliver(std::move(key_batch), kind);
   }
-  if (parcel.empty()) return true;
+  if (key_batch.empty()) return true;
   dawdle();
   session_idle_ = true;
   const ShardStep step = step_of(kind, source_->state_machine().version());
-  return couriers_.send(move_.target, step.command(std::move(parcel)));
+  return pipeline_.send(move_.target, step.command(std::move(key_batch)));
 }
 
 bool Mover::copy_collections(SlotExport& keys, Kind last) {
   if (keys.collections().due() == 0) return true;
-  const auto deliver_as = [&](std::string parcel, Kind kind) {
-    return source_is_readable() && !keys.lost_track() && deliver(std::move(parcel), kind);
+  const auto deliver_as = [&](std::string key_batch, Kind kind) {
+    return source_is_readable() && !keys.lost_track() && deliver(std::move(key_batch), kind);
   };
-  YieldingTurns turns(env_.clock, env_.fibers);
+  YieldingBudget budget(env_.clock, env_.fibers);
   std::optional<std::string> rest = keys.collections().send(
-      parcel_bytes_, last == Kind::kActivate, turns,
-      [&](std::string parcel) { return deliver_as(std::move(parcel), Kind::kImport); });
+      batch_bytes_, last == Kind::kActivate, budget,
+      [&](std::string key_batch) { return deliver_as(std::move(key_batch), Kind::kImport); });
   if (rest && last == Kind::kActivate && keys.collections().caught_up()) {
     env_.observer.on_mark("a move ended with a few edits of a collection");
   }
@@ -180,22 +180,22 @@ bool Mover::copy_collections(SlotExport& keys, Kind last) {
 
 bool Mover::deliver(std::string whole, Kind kind) {
   const StateMachine& state = source_->state_machine();
-  std::vector<std::string> parcels;
-  if (must_be_cut(whole, parcel_bytes_)) {
-    parcels = cut_parcel(whole, spare_key(state, move_.slots), parcel_bytes_);
+  std::vector<std::string> key_batches;
+  if (must_be_cut(whole, batch_bytes_)) {
+    key_batches = cut_batch(whole, spare_key(state, move_.slots), batch_bytes_);
   } else {
-    parcels.push_back(std::move(whole));
+    key_batches.push_back(std::move(whole));
   }
-  if (!couriers_.finish()) return false;
-  // Pieces and edits must not be sent twice, so an empty parcel renews the session first.
-  const bool imports = kind == Kind::kImport || parcels.size() > 1;
+  if (!pipeline_.finish()) return false;
+  // Pieces and edits must not be sent twice, so an empty key batch renews the session first.
+  const bool imports = kind == Kind::kImport || key_batches.size() > 1;
   if (imports && std::exchange(session_idle_, false) &&
       send(Kind::kImport, "", state.version()) != Answer::kOk) {
     return false;
   }
-  for (std::string& parcel : parcels) {
-    const Kind its = &parcel == &parcels.back() ? kind : Kind::kImport;
-    if (send(its, std::move(parcel), state.version()) != Answer::kOk) return false;
+  for (std::string& key_batch : key_batches) {
+    const Kind its = &key_batch == &key_batches.back() ? kind : Kind::kImport;
+    if (send(its, std::move(key_batch), state.version()) != Answer::kOk) return false;
   }
   return true;
 }
@@ -209,8 +209,8 @@ bool Mover::copy_scripts(ScriptExport& scripts, std::size_t most) {
 
 // Only a later group without slots can have missed any.
 std::string Mover::functions() const {
-  const SlotMap& map = host_.replica(kFirstGroup)->state_machine().shards().map;
-  if (move_.target == kFirstGroup || map.count_of(move_.target) > 0) return "";
+  const SlotMap& map = host_.replica(kMetaGroup)->state_machine().shards().map;
+  if (move_.target == kMetaGroup || map.count_of(move_.target) > 0) return "";
   const std::string_view dump[] = {"function", "dump"};
   return source_->state_machine().read(dump).text();
 }
@@ -234,7 +234,7 @@ void Mover::dawdle() {
 
 Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
   const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
-  const GroupId group = kind == Kind::kDone ? kFirstGroup : to_target ? move_.target : move_.source;
+  const GroupId group = kind == Kind::kDone ? kMetaGroup : to_target ? move_.target : move_.source;
   // A second activation changes nothing.
   const bool may_repeat = kind == Kind::kActivate || (kind == Kind::kImport && argument == "");
   const ShardStep step = step_of(kind, number);
@@ -248,7 +248,7 @@ Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::u
   Outcome outcome;
   do {
     outcome = client_.run_step(group, command);
-    // The session has been idle while the couriers worked.
+    // The session has been idle while the senders worked.
     if (may_repeat && outcome.reply.has_error_code("SESSIONEXPIRED")) {
       outcome = client_.run_step(group, command);
     }

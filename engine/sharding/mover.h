@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/sharding/couriers.h"
+#include "engine/sharding/import_pipeline.h"
 #include "engine/sharding/script_export.h"
 #include "engine/sharding/shard_host.h"
 #include "engine/sharding/slot_export.h"
@@ -20,7 +20,7 @@ namespace synchrodb {
 class Mover {
  public:
   // References outlive the mover.
-  Mover(Env& env, ShardHost& host, std::size_t parcel_bytes);
+  Mover(Env& env, ShardHost& host, std::size_t batch_bytes);
 
   // One attempt, if there is a move from a group that this node leads. False: it has failed. Parks.
   bool move_if_due();
@@ -34,9 +34,9 @@ class Mover {
   bool transfer(SlotExport& keys, bool sealed);
   bool copy_until_few_change(SlotExport& keys);
   bool copy_round(SlotExport& keys, Kind last);
-  bool copy_parcel(SlotExport& keys, Kind last);
+  bool copy_batch(SlotExport& keys, Kind last);
   bool copy_collections(SlotExport& keys, Kind last);
-  // Behind all parcels before it, cut if it has to be. Waits for the answer.
+  // Behind all key batches before it, cut if it has to be. Waits for the answer.
   bool deliver(std::string whole, Kind kind);
   bool copy_scripts(ScriptExport& scripts, std::size_t most);
   std::string functions() const;
@@ -48,9 +48,9 @@ class Mover {
 
   Env& env_;
   ShardHost& host_;
-  std::size_t parcel_bytes_;
+  std::size_t batch_bytes_;
   Client client_;
-  Couriers couriers_;
+  ImportPipeline pipeline_;
   std::map<GroupId, std::unique_ptr<ExportTap>> taps_;
   // Of the attempt under way.
   Move move_;

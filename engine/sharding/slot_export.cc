@@ -5,7 +5,7 @@
 
 #include "engine/base/prefetch.h"
 #include "engine/keyspace/snapshot_format.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 
 namespace synchrodb {
 namespace {
@@ -16,14 +16,15 @@ const Record* find_named(const Databases& keys, std::string_view name) {
 
 // Keys that are next to each other in a scan are far apart in memory.
 [[gnu::always_inline]] inline void prefetch_text(const Value& value) {
-  constexpr std::size_t kMostPrefetched = 1024;
-  if (value.is_text()) prefetch_bytes(value.text().data(), std::min(value.size(), kMostPrefetched));
+  constexpr std::size_t kMaxPrefetched = 1024;
+  if (value.is_text()) prefetch_bytes(value.text().data(), std::min(value.size(), kMaxPrefetched));
 }
 
-// Of large collections in one parcel, which is packed without a pause: about a millisecond's work.
-constexpr std::size_t kMostPackedElements = 2048;
-// For a parcel, before it is known how much is left to pack.
-constexpr std::size_t kMostReserved = std::size_t{128} << 10;
+// Of large collections in one key batch, which is packed without a pause: about a millisecond's
+// work.
+constexpr std::size_t kMaxPackedElements = 2048;
+// For a key batch, before it is known how much is left to pack.
+constexpr std::size_t kMaxReserved = std::size_t{128} << 10;
 
 }  // namespace
 
@@ -50,18 +51,18 @@ void SlotExport::begin_round() {
   while (!changed_.empty()) due_.push_back(std::move(changed_.extract(changed_.begin()).value()));
 }
 
-std::string SlotExport::next_parcel(const Databases& keys, std::size_t limit) {
-  std::string parcel;
-  parcel.reserve(std::min(limit, kMostReserved));
+std::string SlotExport::next_batch(const Databases& keys, std::size_t limit) {
+  std::string key_batch;
+  key_batch.reserve(std::min(limit, kMaxReserved));
   elements_out_ = 0;
-  while (parcel.size() < limit && !round_over()) {
+  while (key_batch.size() < limit && !round_over()) {
     if (due_.empty()) {
       scan_on(keys);
-    } else if (!pack_next(keys, limit_with_room_for(due_.front(), parcel, limit), parcel)) {
+    } else if (!pack_next(keys, limit_with_room_for(due_.front(), key_batch, limit), key_batch)) {
       break;
     }
   }
-  return parcel;
+  return key_batch;
 }
 
 void SlotExport::scan_on(const Databases& keys) {
@@ -92,7 +93,7 @@ bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string
     pack_gone(database, key_in_name(due_.front()), out);
   } else if (!pack_record(database, *record, parts_out_, limit, out)) {
     version_out_ = record->version;
-    if (before > 0) {  // it may fit into the next parcel whole
+    if (before > 0) {  // it may fit into the next key batch whole
       out.resize(before);
       parts_out_ = 0;
     }
@@ -105,13 +106,13 @@ bool SlotExport::pack_next(const Databases& keys, std::size_t limit, std::string
 
 bool SlotExport::pack_collection(const Record& record, std::size_t limit, std::string& out) {
   const std::size_t elements = parts_of(record.value);
-  if (collections_.has_sent(due_.front()) || elements > kMostPackedElements) {
-    constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the parcel
+  if (collections_.has_sent(due_.front()) || elements > kMaxPackedElements) {
+    constexpr std::size_t kAtOnce = 256;  // they add no bytes that would end the key batch
     put_off(record);
     return collections_.due() % kAtOnce != 0;
   }
   elements_out_ += elements;
-  if (elements_out_ > kMostPackedElements) return false;
+  if (elements_out_ > kMaxPackedElements) return false;
   const std::size_t before = out.size();
   std::size_t done = 0;
   if (pack_record(database_in_name(due_.front()), record, done, limit, out)) {
@@ -119,8 +120,8 @@ bool SlotExport::pack_collection(const Record& record, std::size_t limit, std::s
     return true;
   }
   out.resize(before);
-  if (before == 0) put_off(record);  // otherwise it may fit into the next parcel whole
-  return false;                      // to try the next key would be another parcel's work
+  if (before == 0) put_off(record);  // otherwise it may fit into the next key batch whole
+  return false;                      // to try the next key would be another key batch's work
 }
 
 void SlotExport::put_off(const Record& record) {

@@ -11,9 +11,9 @@
 #include "engine/base/long_vectors.h"
 #include "engine/commands/handlers.h"
 #include "engine/commands/table/awaited.h"
-#include "engine/commands/table/given_back.h"
 #include "engine/commands/table/named_values.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/requeue.h"
+#include "engine/commands/table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
@@ -88,7 +88,7 @@ Reply run_read(const ReadContext& context, Args argv) {
   const CommandSpec* command = find_command(argv[0]);
   if (command == nullptr) return errors::unknown_command(argv);
   if (command->feature_level > context.feature_level) {
-    return Reply::error(errors::held_back(command->name));
+    return Reply::error(errors::feature_gated(command->name));
   }
   if (!command->accepts(argv.size())) return errors::wrong_arity(command->name);
   if (command->read == nullptr) {
@@ -100,10 +100,10 @@ Reply run_read(const ReadContext& context, Args argv) {
 // Whoever sends a batch asks for its reads apart if they are too much together; the typed API
 // refuses it. Only that API's `get` needs its batch whole: a value, its version and its expiry.
 std::size_t most_bytes_of(const RequestViews& read) {
-  constexpr std::size_t kMostBatchBytes = std::size_t{64} << 20;
+  constexpr std::size_t kMaxBatchBytes = std::size_t{64} << 20;
   constexpr std::size_t kCommandsOfGet = 3;
   const bool whole = read.counts.size() == kCommandsOfGet && read.arguments[0] == "GET";
-  return whole ? kMostReplyBytes : kMostBatchBytes;
+  return whole ? kMaxReplyBytes : kMaxBatchBytes;
 }
 
 }  // namespace
@@ -137,7 +137,7 @@ void MachineState::advance_stamp(const WallInterval& written) {
 void MachineState::remove_expired() {
   const std::size_t removed = databases.remove_expired(now_ms(), kMaxRemovalsPerEntry);
   statistics.expired += removed;
-  if (turns != nullptr) turns->worked(removed);
+  if (budget != nullptr) budget->worked(removed);
 }
 
 void MachineState::raise_feature_level(std::string_view payload) {
@@ -149,7 +149,7 @@ void MachineState::raise_feature_level(std::string_view payload) {
 Reply MachineState::apply_command(std::string_view payload) {
   const std::optional<RequestPart> part = read_part(payload);
   if (!part || feature_level_of(RequestKind::kPart) > feature_level) return apply_request(payload);
-  if (turns != nullptr) turns->worked(part->bytes.size() / Turns::kBytesPerUnit);
+  if (budget != nullptr) budget->worked(part->bytes.size() / WorkBudget::kBytesPerUnit);
   const std::optional<std::string> whole = parts.add(*part);
   if (!whole) return Reply::nil();
   Reply reply = apply_request(*whole);
@@ -203,12 +203,12 @@ Reply MachineState::apply_in_session(const RequestHead& head) {
   }
   if (head.sequence == session->sequence && !defect(Defect::kDuplicateCommandApplied)) {
     const bool compares = views.arguments.size() == 5 && views.arguments[3] == "IFEQ";
-    if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(turns);
+    if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(budget);
   }
   Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : dispatch(head);
   if (goes_on_waiting(head, reply)) return Reply::error(std::string(errors::kNothingYet));
   if (defect(Defect::kRefusalNotRemembered) && Refusal::is(reply)) return reply;
-  sessions.record(*session, head.sequence, EncodedReply(reply, turns));
+  sessions.record(*session, head.sequence, EncodedReply(reply, budget));
   return reply;
 }
 
@@ -221,20 +221,20 @@ bool MachineState::goes_on_waiting(const RequestHead& head, const Reply& reply) 
 
 // Nobody has had the answer.
 Reply MachineState::end_wait(const RequestHead& head, ClientSessions::Session& session) {
-  Reply taken = session.reply.decode(turns);
-  std::vector<std::string> back = giving_back(Args(views.arguments), taken, turns);
+  Reply taken = session.reply.decode(budget);
+  std::vector<std::string> back = giving_back(Args(views.arguments), taken, budget);
   if (back.empty()) return taken;
   if (refusal_of(views, false)) {
     Reply elsewhere = Refusal{Refusal::Why::kGiveBack, std::move(taken)}.reply();
-    sessions.record(session, head.sequence, EncodedReply(elsewhere, turns));
+    sessions.record(session, head.sequence, EncodedReply(elsewhere, budget));
     return elsewhere;
   }
-  discard(taken, turns);
+  discard(taken, budget);
   std::vector<std::string_view> words;
-  for (const std::string_view word : back) append_in_turns(turns, words, word);
+  for (const std::string_view word : back) append_in_turns(budget, words, word);
   WriteContext context = writing(head);
   execute(context, Args(words));
-  truncate_in_turns(turns, back);
+  truncate_in_turns(budget, back);
   sessions.record(session, head.sequence, EncodedReply(Reply::nil_array(), nullptr));
   return Reply::nil_array();
 }
@@ -246,7 +246,7 @@ WriteContext MachineState::writing(const RequestHead& head) {
                        entropy(),
                        statistics,
                        feature_level,
-                       turns};
+                       budget};
   context.has_waited = head.waiting == Waiting::kAgain || head.waiting == Waiting::kLast;
   context.scripts = &scripts;
   context.functions = &functions;
@@ -262,7 +262,7 @@ WriteContext MachineState::writing(const RequestHead& head) {
 std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
                                                 bool transaction) const {
   if (!shards.in_use()) return std::nullopt;
-  return shards.refusal_of(reach_of(request, transaction));
+  return shards.refusal_of(routing_scope_of(request, transaction));
 }
 
 Reply MachineState::dispatch(const RequestHead& head) {
@@ -291,8 +291,8 @@ Reply MachineState::run(const RequestHead& head) {
     each.entropy = entropy;
     Reply reply = execute(each, args);
     entropy = each.entropy;
-    if (limit.add(bytes_of(reply, turns))) return reply;
-    discard(reply, turns);
+    if (limit.add(bytes_of(reply, budget))) return reply;
+    discard(reply, budget);
     return Reply::error(std::string(errors::kReplyLeftOut));
   });
 }
@@ -340,11 +340,12 @@ Reply MachineState::read(Args argv) {
   return run_read(context, argv);
 }
 
-ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses) {
+ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
+                                  WorkBudget* pauses) {
   ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
-  context.turns = pauses;
+  context.budget = pauses;
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;
@@ -376,14 +377,14 @@ Reply MachineState::read(const ReadContext& context, const RequestViews& request
     }
     if (bytes > most_bytes) return Reply::nil();
     Reply next = run_read(context, args);
-    bytes += bytes_of(next, context.turns);
+    bytes += bytes_of(next, context.budget);
     return next;
   };
   Reply reply = request.counts.size() == 1 ? run_next(Args(request.arguments))
                                            : run_all(context.keys, request, run_next);
   if (*context.due || bytes > most_bytes) statistics = before;  // it will be asked again
   if (bytes <= most_bytes) return reply;
-  discard(reply, context.turns);
+  discard(reply, context.budget);
   return Reply::error(std::string(errors::kReplyTooLarge));
 }
 

@@ -71,7 +71,7 @@ struct MachineState {
   Reply execute(WriteContext& context, Args args);
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
-  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, Turns* pauses);
+  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, WorkBudget* pauses);
   // `context` is one of reading(). A batch of more than 64 MiB is answered with kReplyTooLarge.
   Reply read(const ReadContext& context, const RequestViews& request);
   // The same beyond `most_bytes`, also for a single command.
@@ -111,8 +111,8 @@ struct MachineState {
   std::optional<StateWriter> writer;
   std::optional<StateReader> reader;
   KeyStatistics statistics;      // of the machine: outlives this state
-  Turns* turns = nullptr;        // of the entry being applied
-  ScriptGuard* guard = nullptr;  // of a lookahead's copies
+  WorkBudget* budget = nullptr;  // of the entry being applied
+  ScriptGuard* guard = nullptr;  // of a speculative executor's copies
 };
 
 }  // namespace synchrodb

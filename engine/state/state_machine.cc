@@ -48,9 +48,9 @@ StateMachine& StateMachine::operator=(StateMachine&& other) noexcept {
   return *this;
 }
 
-Reply StateMachine::apply(const Entry& entry, Turns* turns) {
+Reply StateMachine::apply(const Entry& entry, WorkBudget* budget) {
   State& state = *state_;
-  state.turns = turns;
+  state.budget = budget;
   SYNCHRODB_ASSERT(entry.index() == state.applied.next(),
                    "entries are applied one after the other, none twice and none left out");
   state.applied = entry.index();
@@ -91,18 +91,18 @@ Reply StateMachine::read(const std::vector<std::string>& argv) const {
 }
 
 Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& due,
-                                 Turns* turns) const {
+                                 WorkBudget* budget) const {
   RequestHead head;
   RequestViews& views = state_->read_views;
   const absl::Cleanup clear = [&views] { views.clear(); };
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
   const Keyspace& keys = std::as_const(state_->databases).at(head.database);
   if (shard_steps::begins_with_step(views)) {
-    return shard_steps::read(*state_, state_->reading(keys, now, due, turns), views);
+    return shard_steps::read(*state_, state_->reading(keys, now, due, budget), views);
   }
   const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
   if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
-  return state_->read(state_->reading(keys, now, due, turns), views);
+  return state_->read(state_->reading(keys, now, due, budget), views);
 }
 
 const EncodedReply* StateMachine::reply_to(SessionId session, std::uint64_t sequence) const {
@@ -133,7 +133,7 @@ std::uint32_t StateMachine::feature_level() const {
   return state_->feature_level;
 }
 
-std::string_view StateMachine::held_back(std::string_view payload) const {
+std::string_view StateMachine::feature_gated(std::string_view payload) const {
   if (state_->feature_level >= kFeatureLevel) return {};
   RequestHead head;
   RequestViews views;

@@ -29,7 +29,7 @@
 #include "consensus/entry.h"
 #include "consensus/types.h"
 #include "engine/base/result.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/key_statistics.h"
 #include "engine/requests/command.h"
@@ -72,9 +72,9 @@ class StateMachine {
   //   SESSIONEXPIRED   the session is unknown (evicted, closed or never opened); nothing applied
   //   ERR session: stale sequence   an older request than the session's latest; nothing applied
   // A request for keys that the group does not serve answers with a Refusal (shards/step.h).
-  // With `turns`, a long command pauses now and then; until it is done nobody else may use the
-  // keys, except through a Lookahead.
-  Reply apply(const Entry& entry, Turns* turns = nullptr);
+  // With `budget`, a long command pauses now and then; until it is done nobody else may use the
+  // keys, except through a SpeculativeExecutor.
+  Reply apply(const Entry& entry, WorkBudget* budget = nullptr);
   // Asks for the memory of the keys that these commands begin with, at once: lookups one by one
   // would wait for it one by one. To be called just before the entries of these payloads, at most
   // kPrefetchedAtOnce of them, are applied. Changes nothing.
@@ -87,9 +87,9 @@ class StateMachine {
   // An encoded request (engine/requests/command.h) of reads, all evaluated at the last applied
   // stamp: one command's reply comes bare, several commands answer with an array. What is left of a
   // key's time is counted from `now`, the reader's clock. Sets `due` if it asked for a key that has
-  // expired by that clock and not by the log yet. `turns` as in apply(): one call at a time.
+  // expired by that clock and not by the log yet. `budget` as in apply(): one call at a time.
   Reply read_encoded(std::string_view request, WallTime now, bool& due,
-                     Turns* turns = nullptr) const;
+                     WorkBudget* budget = nullptr) const;
 
   // What a session's latest request was answered; null if `sequence` is not of that one.
   const EncodedReply* reply_to(SessionId session, std::uint64_t sequence) const;
@@ -106,7 +106,7 @@ class StateMachine {
   // What entries may hold (feature_level.h): 0 until an entry of kind kFeatureLevel raises it.
   std::uint32_t feature_level() const;
   // The first command of a request that is above that level, or its kind; empty: none.
-  std::string_view held_back(std::string_view payload) const;
+  std::string_view feature_gated(std::string_view payload) const;
   // A hash of all state: keys, values, expiries, versions, sessions with their replies, stamp and
   // applied index. Maintained incrementally: this call costs nothing. Equal on all nodes at an
   // equal index, whether they replayed the log or restored a snapshot.
@@ -203,7 +203,7 @@ class StateMachine {
   bool runs_scripts(std::string_view payload) const;
 
  private:
-  friend class Lookahead;
+  friend class SpeculativeExecutor;
   friend MergedGroups merge_groups(std::vector<StateMachine> groups);
   using State = MachineState;
 

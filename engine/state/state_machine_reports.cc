@@ -26,7 +26,7 @@ void StateMachine::report_changes() {
     changes.reserve(names.size());
     KeysAhead ahead(keys, names, 0);
     for (std::size_t i = 0; i < names.size(); ++i) {
-      if (state.turns != nullptr) state.turns->worked();
+      if (state.budget != nullptr) state.budget->worked();
       const KeyRef& key = ahead.at(i);
       changes.push_back({names[i], keys.find(key), sharded && !served_before(key.slot)});
     }
@@ -44,7 +44,7 @@ void StateMachine::tell_news() {
   KeyEvents& events = state_->databases.events();
   std::size_t told = 0;
   for (std::size_t i = 0; i < events.size(); ++i) {
-    if (state_->turns != nullptr) state_->turns->worked();
+    if (state_->budget != nullptr) state_->budget->worked();
     if (events[i].name == KeyEvents::kMessage) {
       listener_->on_published(messages[told++]);
     } else if (events[i].name != "expired" || state_->shards.serves(events[i].key)) {

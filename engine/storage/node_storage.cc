@@ -12,7 +12,7 @@ namespace {
 // Copied forward at one rotation, at most: a write must not wait long for others' entries.
 constexpr std::uint64_t kMostCopied = 1024 * 1024;
 // The same for the logs of groups that pin too much.
-constexpr std::uint64_t kMostCopiedToFreeSpace = 128 * kMostCopied;
+constexpr std::uint64_t kMaxCopiedToFreeSpace = 128 * kMostCopied;
 constexpr std::uint64_t kTrimmedPerStep = 1024;
 
 // A snapshot may stand for a million entries, each of which is a cache miss.
@@ -125,7 +125,7 @@ Result<> NodeStorage::commit() {
   std::uint64_t head = 0;
   if (rotate) {
     std::vector<GroupId> due =
-        groups_that_pin_too_much(groups_, segment, options_.segment_bytes, kMostCopiedToFreeSpace);
+        groups_that_pin_too_much(groups_, segment, options_.segment_bytes, kMaxCopiedToFreeSpace);
     const std::uint64_t budget = std::min(options_.segment_bytes / 8, kMostCopied);
     head = encode_epilogue(segment, choose_copies(std::move(due), budget));
     if (defect(Defect::kSegmentFreedTooEarly)) {

@@ -95,7 +95,7 @@ Result<> Wal::write(BatchBuilder& batch) {
 }
 
 Result<> Wal::fill_ahead(std::uint32_t end) {
-  // Batches this large would gain little, and write everything twice. A move's parcel of whole
+  // Batches this large would gain little, and write everything twice. A move's key batch of whole
   // values may be only half full, and must count as large.
   constexpr std::uint32_t kLargeBatch = 56 * 1024 / kSector;
   // So much of small batches after a large one starts no filler either.

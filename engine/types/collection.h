@@ -1,6 +1,6 @@
 // What the keyspace, snapshots and memory counts need to know of a large collection.
 //
-// A large collection consists of pieces of at most kMostPerPiece elements. A copy shares them until
+// A large collection consists of pieces of at most kMaxPerPiece elements. A copy shares them until
 // one of the two writes to a piece, which copies that piece alone. So a copy costs some nanoseconds
 // a piece, and no single change costs more than a piece does, however many elements there are.
 #pragma once
@@ -12,7 +12,7 @@
 #include <string>
 
 #include "engine/base/codec.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/types/old_elements.h"
 #include "engine/types/type.h"
 
@@ -21,11 +21,11 @@ namespace synchrodb {
 class Collection {
  public:
   // Copying one takes about 50 microseconds.
-  static constexpr std::size_t kMostPerPiece = 1024;
+  static constexpr std::size_t kMaxPerPiece = 1024;
   // A piece that gets an element of this size is split above so many, which keeps it near 256 KiB.
   static constexpr std::size_t most_per_piece(std::size_t element_bytes) {
     constexpr std::size_t kPieceBytes = std::size_t{256} << 10;
-    if (element_bytes <= kPieceBytes / kMostPerPiece) return kMostPerPiece;
+    if (element_bytes <= kPieceBytes / kMaxPerPiece) return kMaxPerPiece;
     return std::max<std::size_t>(kPieceBytes / element_bytes, 1);
   }
 
@@ -89,13 +89,13 @@ class Collection {
 // An empty one of the Type with this number; null if there is no such type of collections.
 std::unique_ptr<Collection> make_collection(std::uint64_t type);
 
-// Frees the pieces of a collection or a consumer group. `turns` may be null.
+// Frees the pieces of a collection or a consumer group. `budget` may be null.
 template <class InPieces>
-void free_in_turns(Turns* turns, InPieces& pieces) {
+void free_in_turns(WorkBudget* budget, InPieces& pieces) {
   for (bool more = true; more;) {
-    std::size_t limit = Collection::kMostPerPiece;
+    std::size_t limit = Collection::kMaxPerPiece;
     more = !pieces.free_some(limit);
-    if (turns != nullptr) turns->worked_here(Collection::kMostPerPiece - limit);
+    if (budget != nullptr) budget->worked_here(Collection::kMaxPerPiece - limit);
   }
 }
 

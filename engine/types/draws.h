@@ -18,7 +18,7 @@ namespace synchrodb {
 class Draws {
  public:
   // Of elements that may be drawn repeatedly; more would make a reply of hundreds of megabytes.
-  static constexpr std::int64_t kMostRepeated = std::int64_t{1} << 20;
+  static constexpr std::int64_t kMaxRepeated = std::int64_t{1} << 20;
 
   explicit Draws(std::uint64_t entropy) : state_(entropy) {}
 
@@ -28,7 +28,7 @@ class Draws {
     return static_cast<std::size_t>(state_ % bound);
   }
 
-  // What finding an element by its rank costs in a large collection (Turns).
+  // What finding an element by its rank costs in a large collection (WorkBudget).
   static constexpr std::size_t kUnits = 64;
 
   // Ranks of elements as Redis' commands choose them of `size`: `count` different ones, or all, in

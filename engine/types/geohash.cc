@@ -5,7 +5,6 @@
 #include <cmath>
 #include <numbers>
 
-#include "engine/commands/table/reach.h"
 #include "engine/types/trigonometry.h"
 
 namespace synchrodb::geo {
@@ -71,7 +70,7 @@ Reach reach_of(const Shape& shape) {
   const double farthest = std::min(std::fabs(shape.centre.latitude) + latitude, 90.0);
   const double shrunk = cosine(farthest * kRadians);
   const double half = sine(std::min(aside / 2, std::numbers::pi / 2));
-  if (half >= shrunk) return {kMostLongitude, latitude};
+  if (half >= shrunk) return {kMaxLongitude, latitude};
   return {2 * arcsine(half / shrunk) / kRadians + kRounding, latitude};
 }
 
@@ -79,10 +78,10 @@ Reach reach_of(const Shape& shape) {
 void add_cells(double west, double east, double south, double north, int bits,
                std::vector<Cells>& out) {
   const int rest = 2 * (kBits - bits);
-  for (std::uint32_t x = cell_of(west, kMostLongitude, bits);
-       x <= cell_of(east, kMostLongitude, bits); ++x) {
-    for (std::uint32_t y = cell_of(south, kMostLatitude, bits);
-         y <= cell_of(north, kMostLatitude, bits); ++y) {
+  for (std::uint32_t x = cell_of(west, kMaxLongitude, bits);
+       x <= cell_of(east, kMaxLongitude, bits); ++x) {
+    for (std::uint32_t y = cell_of(south, kMaxLatitude, bits);
+         y <= cell_of(north, kMaxLatitude, bits); ++y) {
       const std::uint64_t cell = cell_number(x, y);
       out.push_back({cell << rest, (cell + 1) << rest});
     }
@@ -92,13 +91,13 @@ void add_cells(double west, double east, double south, double north, int bits,
 }  // namespace
 
 bool valid(const Position& position) {
-  return std::fabs(position.longitude) <= kMostLongitude &&
-         std::fabs(position.latitude) <= kMostLatitude;
+  return std::fabs(position.longitude) <= kMaxLongitude &&
+         std::fabs(position.latitude) <= kMaxLatitude;
 }
 
 std::uint64_t encode(const Position& position) {
-  return cell_number(cell_of(position.longitude, kMostLongitude, kBits),
-                     cell_of(position.latitude, kMostLatitude, kBits));
+  return cell_number(cell_of(position.longitude, kMaxLongitude, kBits),
+                     cell_of(position.latitude, kMaxLatitude, kBits));
 }
 
 std::uint64_t cell_of_score(double score) {
@@ -107,13 +106,13 @@ std::uint64_t cell_of_score(double score) {
 }
 
 Position decode(std::uint64_t cell) {
-  return {middle_of(gather(cell >> 1), kMostLongitude), middle_of(gather(cell), kMostLatitude)};
+  return {middle_of(gather(cell >> 1), kMaxLongitude), middle_of(gather(cell), kMaxLatitude)};
 }
 
 std::string text_of(const Position& position) {
   constexpr std::string_view kLetters = "0123456789bcdefghjkmnpqrstuvwxyz";
   constexpr int kWholeLetters = 10;  // the last one would need more bits than there are
-  const std::uint64_t cell = cell_number(cell_of(position.longitude, kMostLongitude, kBits),
+  const std::uint64_t cell = cell_number(cell_of(position.longitude, kMaxLongitude, kBits),
                                          cell_of(position.latitude, 90, kBits));
   std::string text;
   for (int i = 1; i <= kWholeLetters; ++i)
@@ -142,29 +141,29 @@ bool Shape::contains(const Position& position, double& metres) const {
 
 std::vector<Cells> covering(const Shape& shape) {
   const Reach reach = reach_of(shape);
-  const double south = std::max(shape.centre.latitude - reach.latitude, -kMostLatitude);
-  const double north = std::min(shape.centre.latitude + reach.latitude, kMostLatitude);
+  const double south = std::max(shape.centre.latitude - reach.latitude, -kMaxLatitude);
+  const double north = std::min(shape.centre.latitude + reach.latitude, kMaxLatitude);
   // Cells no smaller than the shape: it touches two of them in either direction at most.
   int bits = 0;
   while (bits < kBits &&
-         2 * kMostLongitude / static_cast<double>(2 << bits) >= 2 * reach.longitude &&
-         2 * kMostLatitude / static_cast<double>(2 << bits) >= 2 * reach.latitude) {
+         2 * kMaxLongitude / static_cast<double>(2 << bits) >= 2 * reach.longitude &&
+         2 * kMaxLatitude / static_cast<double>(2 << bits) >= 2 * reach.latitude) {
     ++bits;
   }
   std::vector<Cells> cells;
   const double west = shape.centre.longitude - reach.longitude;
   const double east = shape.centre.longitude + reach.longitude;
-  if (reach.longitude >= kMostLongitude) {
-    add_cells(-kMostLongitude, kMostLongitude, south, north, bits, cells);
+  if (reach.longitude >= kMaxLongitude) {
+    add_cells(-kMaxLongitude, kMaxLongitude, south, north, bits, cells);
   } else {
-    add_cells(std::max(west, -kMostLongitude), std::min(east, kMostLongitude), south, north, bits,
+    add_cells(std::max(west, -kMaxLongitude), std::min(east, kMaxLongitude), south, north, bits,
               cells);
     // What is beyond the date line.
-    if (west < -kMostLongitude) {
-      add_cells(west + 2 * kMostLongitude, kMostLongitude, south, north, bits, cells);
+    if (west < -kMaxLongitude) {
+      add_cells(west + 2 * kMaxLongitude, kMaxLongitude, south, north, bits, cells);
     }
-    if (east > kMostLongitude) {
-      add_cells(-kMostLongitude, east - 2 * kMostLongitude, south, north, bits, cells);
+    if (east > kMaxLongitude) {
+      add_cells(-kMaxLongitude, east - 2 * kMaxLongitude, south, north, bits, cells);
     }
   }
   std::sort(cells.begin(), cells.end(),

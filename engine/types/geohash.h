@@ -13,8 +13,8 @@ struct Position {
   double latitude;
 };
 
-inline constexpr double kMostLongitude = 180;
-inline constexpr double kMostLatitude = 85.05112878;  // of the Mercator projection
+inline constexpr double kMaxLongitude = 180;
+inline constexpr double kMaxLatitude = 85.05112878;  // of the Mercator projection
 
 bool valid(const Position& position);
 // The position must be valid.

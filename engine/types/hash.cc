@@ -8,7 +8,7 @@ namespace synchrodb {
 namespace {
 
 // What Redis' options hash-max-listpack-entries and -value say by default.
-constexpr std::size_t kMostPackedFields = 512;
+constexpr std::size_t kMaxPackedFields = 512;
 constexpr std::size_t kLongestPacked = 64;
 
 std::uint64_t hash_of_field(std::uint64_t name_hash, std::string_view value) {
@@ -108,7 +108,7 @@ bool set(Value& hash, std::string_view field, std::string_view value) {
     const Packed::Place at = find_field(*packed, field);
     const bool is_new = at == packed->end();
     const bool fits = field.size() <= kLongestPacked && value.size() <= kLongestPacked &&
-                      packed->size() + is_new <= kMostPackedFields;
+                      packed->size() + is_new <= kMaxPackedFields;
     if (fits) {
       const Packed::Place old_value = is_new ? at : packed->next(at);
       if (is_new) {

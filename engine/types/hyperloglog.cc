@@ -12,16 +12,16 @@ namespace synchrodb {
 namespace {
 
 constexpr std::string_view kMagic = "HYLL";
-constexpr std::size_t kHead = 16;
+constexpr std::size_t kHeaderBytes = 16;
 constexpr std::size_t kDenseBytes = HyperLogLog::kRegisters * 6 / 8;
 constexpr int kIndexBits = 14;
 constexpr int kCountedBits = 64 - kIndexBits;
 // Redis' hll-sparse-max-bytes, by default; and the greatest register of a run.
-constexpr std::size_t kMostRunBytes = 3000;
-constexpr std::uint8_t kMostInRun = 32;
+constexpr std::size_t kMaxRunBytes = 3000;
+constexpr std::uint8_t kMaxInRun = 32;
 
-constexpr std::size_t kMostZeros = 64;  // in one byte
-constexpr std::size_t kMostEqual = 4;
+constexpr std::size_t kMaxZeros = 64;  // in one byte
+constexpr std::size_t kMaxEqual = 4;
 
 // MurmurHash64A, on a little-endian machine as Redis has it.
 std::uint64_t murmur(std::string_view bytes) {
@@ -101,13 +101,13 @@ Observation observe(std::string_view element) {
 std::string head_of(bool dense) {
   std::string head(kMagic);
   head.push_back(dense ? 0 : 1);
-  head.resize(kHead - 1);
+  head.resize(kHeaderBytes - 1);
   head.push_back(static_cast<char>(0x80));
   return head;
 }
 
 bool is_dense(std::string_view bytes) {
-  return bytes.size() == kHead + kDenseBytes && bytes.starts_with(kMagic) && bytes[4] == 0;
+  return bytes.size() == kHeaderBytes + kDenseBytes && bytes.starts_with(kMagic) && bytes[4] == 0;
 }
 
 // Three bytes of the dense form are four registers.
@@ -127,16 +127,16 @@ template <class Visit>
 bool for_each_run(std::string_view bytes, Visit visit) {
   if (is_dense(bytes)) {
     for (std::size_t at = 0; at < HyperLogLog::kRegisters; at += 4) {
-      const std::uint32_t four = four_registers(&bytes[kHead + at / 4 * 3]);
+      const std::uint32_t four = four_registers(&bytes[kHeaderBytes + at / 4 * 3]);
 #pragma GCC unroll 4
       for (std::size_t i = 0; i < 4; ++i)
         visit(at + i, 1, static_cast<std::uint8_t>(four >> (6 * i) & 63));
     }
     return true;
   }
-  if (bytes.size() < kHead || !bytes.starts_with(kMagic) || bytes[4] != 1) return false;
+  if (bytes.size() < kHeaderBytes || !bytes.starts_with(kMagic) || bytes[4] != 1) return false;
   std::size_t at = 0;
-  for (std::string_view runs = bytes.substr(kHead); !runs.empty();) {
+  for (std::string_view runs = bytes.substr(kHeaderBytes); !runs.empty();) {
     const auto first = static_cast<unsigned char>(runs.front());
     std::size_t length = 0;
     std::uint8_t value = 0;
@@ -192,7 +192,7 @@ std::optional<HyperLogLog::Patch> HyperLogLog::patch_for(std::string_view bytes,
     };
     return for_each_run(bytes, look) && known ? std::optional(Patch{}) : std::nullopt;
   }
-  const std::size_t offset = kHead + seen.index / 4 * 3;
+  const std::size_t offset = kHeaderBytes + seen.index / 4 * 3;
   const std::size_t shift = seen.index % 4 * 6;
   const std::uint32_t four = four_registers(&bytes[offset]);
   if ((four >> shift & 63) >= seen.value) return Patch{};
@@ -213,21 +213,21 @@ bool HyperLogLog::put_runs(std::string& out) const {
       length += kZeros.size();
     }
     while (at + length < kRegisters && registers_[at + length] == value &&
-           (value == 0 || length < kMostEqual)) {
+           (value == 0 || length < kMaxEqual)) {
       ++length;
     }
     at += length;
-    if (value > kMostInRun || out.size() > kMostRunBytes + kHead) return false;
+    if (value > kMaxInRun || out.size() > kMaxRunBytes + kHeaderBytes) return false;
     if (value > 0) {
       out.push_back(static_cast<char>(0x80 | (value - 1) << 2 | static_cast<int>(length - 1)));
-    } else if (length <= kMostZeros) {
+    } else if (length <= kMaxZeros) {
       out.push_back(static_cast<char>(length - 1));
     } else {
       out.push_back(static_cast<char>(0x40 | (length - 1) >> 8));
       out.push_back(static_cast<char>((length - 1) & 0xff));
     }
   }
-  return out.size() <= kMostRunBytes + kHead;
+  return out.size() <= kMaxRunBytes + kHeaderBytes;
 }
 
 void HyperLogLog::put_dense(std::string& out) const {

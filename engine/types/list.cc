@@ -5,14 +5,14 @@
 #include "consensus/hash.h"
 #include "engine/base/memory.h"
 #include "engine/base/prefetch.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/env/hash_map.h"
 
 namespace synchrodb {
 namespace {
 
 // What Redis' option list-max-listpack-size says by default.
-constexpr std::size_t kMostPackedBytes = 8192;
+constexpr std::size_t kMaxPackedBytes = 8192;
 
 // Any odd number will do; this one and its inverse modulo 2^64.
 constexpr std::uint64_t kBase = 0x9e3779b97f4a7c15;
@@ -44,7 +44,7 @@ void unpack(Value& list) {
 // Before `bytes` more are written.
 void make_room(Value& list, std::size_t bytes) {
   const Packed* packed = list.packed();
-  if (packed != nullptr && packed->bytes().size() + bytes > kMostPackedBytes) unpack(list);
+  if (packed != nullptr && packed->bytes().size() + bytes > kMaxPackedBytes) unpack(list);
 }
 
 }  // namespace
@@ -161,16 +161,16 @@ void LargeList::erase(std::size_t index) {
   part.hash = place.index == 0 ? (part.hash - hash) * kInverse : part.hash - hash * part.power;
 }
 
-void LargeList::erase_all(std::span<const std::size_t> indexes, Turns* turns) {
+void LargeList::erase_all(std::span<const std::size_t> indexes, WorkBudget* budget) {
   note_whole();
   while (!indexes.empty()) {
     const Place last = find(indexes.front());
     const std::size_t begin = indexes.front() - last.index;  // of the piece
     // It may be copied, and is hashed again.
-    if (turns != nullptr)
-      turns->worked_here(parts_[last.part].size * Turns::units_of(bytes_per_element()));
+    if (budget != nullptr)
+      budget->worked_here(parts_[last.part].size * WorkBudget::units_of(bytes_per_element()));
     for (; !indexes.empty() && indexes.front() >= begin; indexes = indexes.subspan(1)) {
-      if (turns != nullptr) turns->worked();
+      if (budget != nullptr) budget->worked();
       take_out({last.part, indexes.front() - begin});
     }
     close(last.part);
@@ -294,9 +294,9 @@ void erase(Value& list, std::size_t index) {
   packed->replace(at, packed->next(at), {});
 }
 
-void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns) {
+void erase_all(Value& list, std::span<const std::size_t> indexes, WorkBudget* budget) {
   Packed* packed = list.packed();
-  if (packed == nullptr) return list.as<LargeList>().erase_all(indexes, turns);
+  if (packed == nullptr) return list.as<LargeList>().erase_all(indexes, budget);
   // From the front, so that each place is found from the last one.
   Packed::Place at = packed->begin();
   std::size_t reached = 0;

@@ -25,8 +25,8 @@ class LargeList final : public Collection {
   // Before the element at `index`, or at the end if that is size().
   void insert(std::size_t index, std::string_view element);
   void erase(std::size_t index);
-  // Erases those with these indexes, which descend. `turns` may be null.
-  void erase_all(std::span<const std::size_t> indexes, Turns* turns);
+  // Erases those with these indexes, which descend. `budget` may be null.
+  void erase_all(std::span<const std::size_t> indexes, WorkBudget* budget);
   void set(std::size_t index, std::string_view element);
   // Takes back the last change that it has noted.
   void bring_back(const OldElement& old);
@@ -122,7 +122,7 @@ namespace list {
 std::string_view at(const Value& list, std::size_t index);
 void insert(Value& list, std::size_t index, std::string_view element);
 void erase(Value& list, std::size_t index);
-void erase_all(Value& list, std::span<const std::size_t> indexes, Turns* turns);
+void erase_all(Value& list, std::span<const std::size_t> indexes, WorkBudget* budget);
 void set(Value& list, std::size_t index, std::string_view element);
 // Of a packed list, in one pass: keeps `count` elements from `first` on.
 void keep_packed(Value& list, std::size_t first, std::size_t count);

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/types/text.h"
 
 namespace synchrodb {
@@ -20,15 +20,15 @@ inline void copy_padded(std::string_view source, std::size_t from, std::size_t c
   std::fill(to + kept, to + count, '\0');
 }
 
-// `fill(from, count, to)` writes the bytes of each piece. `turns` may be null.
+// `fill(from, count, to)` writes the bytes of each piece. `budget` may be null.
 template <class Fill>
-Text make_text(Turns* turns, std::size_t size, const Fill& fill) {
+Text make_text(WorkBudget* budget, std::size_t size, const Fill& fill) {
   constexpr std::size_t kPiece = std::size_t{1} << 16;
   Text text = Text::of_size(size);
   for (std::size_t from = 0; from < size; from += kPiece) {
     const std::size_t count = std::min(kPiece, size - from);
     fill(from, count, text.data() + from);
-    if (turns != nullptr) turns->worked(1 + count / Turns::kBytesPerUnit);
+    if (budget != nullptr) budget->worked(1 + count / WorkBudget::kBytesPerUnit);
   }
   return text;
 }

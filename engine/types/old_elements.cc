@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/types/hash.h"
 #include "engine/types/list.h"
 #include "engine/types/set.h"
@@ -47,22 +47,22 @@ void bring_back_one(Value& collection, const OldElement& old) {
 
 }  // namespace
 
-void bring_back(Value& collection, const OldElements& old, Turns* turns) {
+void bring_back(Value& collection, const OldElements& old, WorkBudget* budget) {
   for (auto at = old.rbegin(); at != old.rend(); ++at) {
-    if (turns != nullptr) turns->worked();
+    if (budget != nullptr) budget->worked();
     if (at->whole == nullptr) {
       bring_back_one(collection, *at);
       continue;
     }
-    free_in_turns(turns, *collection.large());
+    free_in_turns(budget, *collection.large());
     collection = Value(at->whole->copy());
   }
 }
 
-void forget(OldElements& old, Turns& turns) {
+void forget(OldElements& old, WorkBudget& budget) {
   for (; !old.empty(); old.pop_back()) {
-    if (old.back().whole != nullptr) free_in_turns(&turns, *old.back().whole);
-    turns.worked_here(1);
+    if (old.back().whole != nullptr) free_in_turns(&budget, *old.back().whole);
+    budget.worked_here(1);
   }
 }
 
@@ -71,7 +71,7 @@ void Collection::note_whole() {
 }
 
 bool Collection::notes_one_more() {
-  if (old_ != nullptr && old_->size() >= kMostPerPiece) note_whole();
+  if (old_ != nullptr && old_->size() >= kMaxPerPiece) note_whole();
   return old_ != nullptr;
 }
 

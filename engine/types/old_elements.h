@@ -12,7 +12,7 @@
 namespace synchrodb {
 
 class Collection;
-class Turns;
+class WorkBudget;
 class Value;
 
 struct OldElement {
@@ -27,9 +27,9 @@ struct OldElement {
 // No vector, which would move millions at once when it grows.
 using OldElements = std::deque<OldElement>;
 
-// Brings them back, the last one first. Parks in `turns`, if there are any.
-void bring_back(Value& collection, const OldElements& old, Turns* turns);
+// Brings them back, the last one first. Parks in `budget`, if there are any.
+void bring_back(Value& collection, const OldElements& old, WorkBudget* budget);
 // Frees them in turns.
-void forget(OldElements& old, Turns& turns);
+void forget(OldElements& old, WorkBudget& budget);
 
 }  // namespace synchrodb

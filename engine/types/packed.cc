@@ -35,7 +35,7 @@ std::size_t Packed::count() const {
 void Packed::replace(Place from, Place to, std::initializer_list<std::string_view> strings) {
   std::size_t count = this->count() + strings.size();
   for (Place at = from; at != to; at = next(at)) --count;
-  SYNCHRODB_ASSERT(count <= kMostStrings, "a larger collection is not packed");
+  SYNCHRODB_ASSERT(count <= kMaxStrings, "a larger collection is not packed");
   std::string added;
   std::size_t size = 0;
   for (const std::string_view string : strings) size += string.size() + 2;

@@ -27,7 +27,7 @@ class Packed {
     kList = 4,
     kSortedSet = 5,
   };
-  static constexpr std::size_t kMostStrings = 0xffff;
+  static constexpr std::size_t kMaxStrings = 0xffff;
   static constexpr Text::Mark kMark = Text::Mark::kFirst;
 
   explicit Packed(Form form);

@@ -50,7 +50,7 @@ std::size_t text_bytes_in(const T& element) {
 
 template <class Tree>
 class Pieces {
-  static constexpr std::size_t kMost = Collection::kMostPerPiece;
+  static constexpr std::size_t kMost = Collection::kMaxPerPiece;
 
  public:
   using Element = typename Tree::value_type;

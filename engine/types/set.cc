@@ -12,8 +12,8 @@ namespace synchrodb {
 namespace {
 
 // What Redis' option set-max-intset-entries says by default.
-constexpr std::size_t kMostIntegers = 512;
-constexpr std::size_t kMostPackedMembers = 128;
+constexpr std::size_t kMaxIntegers = 512;
+constexpr std::size_t kMaxPackedMembers = 128;
 constexpr std::size_t kLongestPackedMember = 64;
 
 // The member's place, or end().
@@ -49,12 +49,12 @@ Value converted(const Packed& packed, bool large) {
 // False if the set has to take another form for it.
 bool add_packed(Packed& packed, std::string_view member) {
   if (packed.form() == Packed::Form::kIntegers) {
-    if (!parse_integer(member) || packed.count() == kMostIntegers) return false;
+    if (!parse_integer(member) || packed.count() == kMaxIntegers) return false;
     const Packed::Place at = place_of_integer(packed, member);
     packed.replace(at, at, {member});
     return true;
   }
-  if (member.size() > kLongestPackedMember || packed.count() == kMostPackedMembers) return false;
+  if (member.size() > kLongestPackedMember || packed.count() == kMaxPackedMembers) return false;
   packed.replace(packed.end(), packed.end(), {member});
   return true;
 }
@@ -115,8 +115,7 @@ bool add(Value& set, std::string_view member) {
     if (find_member(*packed, member) != packed->end()) return false;
     if (add_packed(*packed, member)) return true;
     const bool large = packed->form() == Packed::Form::kMembers ||
-                       packed->count() >= kMostPackedMembers ||
-                       member.size() > kLongestPackedMember;
+                       packed->count() >= kMaxPackedMembers || member.size() > kLongestPackedMember;
     set = converted(*packed, large);
   }
   return set.as<LargeSet>().add(member);
@@ -149,7 +148,7 @@ bool Probe::contains(std::string_view member) const {
 }
 
 void Builder::add(std::string_view member) {
-  if (set_.size() == 0 && integers_.size() < kMostIntegers) {
+  if (set_.size() == 0 && integers_.size() < kMaxIntegers) {
     if (const auto integer = parse_integer(member)) return integers_.push_back(*integer);
   }
   pack_integers();

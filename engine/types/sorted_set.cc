@@ -10,7 +10,7 @@ namespace synchrodb {
 namespace {
 
 // What Redis' options zset-max-listpack-entries and -value say by default.
-constexpr std::size_t kMostPackedScores = 128;
+constexpr std::size_t kMaxPackedScores = 128;
 constexpr std::size_t kLongestScored = 64;
 
 std::string pack_score(double score) {
@@ -133,7 +133,7 @@ std::optional<double> score(const Value& set, std::string_view member) {
 void set(Value& set, std::string_view member, double score) {
   if (Packed* packed = set.packed()) {
     remove(set, member);
-    if (member.size() <= kLongestScored && packed->size() < kMostPackedScores) {
+    if (member.size() <= kLongestScored && packed->size() < kMaxPackedScores) {
       std::size_t rank = 0;
       const Packed::Place at = place_behind(*packed, {score, false, member}, rank);
       return packed->replace(at, at, {member, pack_score(score)});

@@ -178,7 +178,7 @@ ConsumerGroup& Stream::own(std::shared_ptr<ConsumerGroup>& group) {
 
 bool Stream::add_group(std::string_view name, const StreamId& last_delivered,
                        std::int64_t entries_read) {
-  if (groups_.size() >= kMostGroups || groups_.contains(name)) return false;
+  if (groups_.size() >= kMaxGroups || groups_.contains(name)) return false;
   note_whole();
   auto group = std::make_shared<ConsumerGroup>();
   group->shared_name = std::make_shared<const std::string>(name);

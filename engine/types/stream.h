@@ -31,7 +31,7 @@ class Stream final : public Collection {
   using Groups = absl::btree_map<std::string_view, Listed>;
 
   // A copy of a stream copies the table of its groups at once.
-  static constexpr std::size_t kMostGroups = 10'000;
+  static constexpr std::size_t kMaxGroups = 10'000;
 
   const Entries& entries() const { return entries_; }
   StreamId last_id() const { return last_id_; }
@@ -55,7 +55,7 @@ class Stream final : public Collection {
   const Groups& groups() const { return groups_; }
   // Null: there is none.
   const ConsumerGroup* find_group(std::string_view name) const;
-  // False: there is one already, or there are kMostGroups.
+  // False: there is one already, or there are kMaxGroups.
   bool add_group(std::string_view name, const StreamId& last_delivered, std::int64_t entries_read);
   // Removes a group that is there. Copies of the stream may share it.
   std::shared_ptr<ConsumerGroup> take_group(std::string_view name);

@@ -88,7 +88,7 @@ kj::Promise<void> AdministrationService::in_fiber(std::function<void()> work) {
 Client AdministrationService::make_client(Duration patience,
                                           std::optional<Duration> of_an_attempt) const {
   ClientOptions options;
-  options.group = kFirstGroup;
+  options.group = kMetaGroup;
   options.call_timeout = patience;
   options.attempt_timeout = of_an_attempt.value_or(options.attempt_timeout);
   options.patience_growth = 2;  // or a slow network fails every attempt
@@ -383,7 +383,7 @@ kj::Promise<void> AdministrationService::transferLeader(TransferLeaderContext co
 // True: this node has applied whatever was acknowledged before.
 bool AdministrationService::catch_up(Duration patience) const {
   const Instant deadline = monotonic_now() + patience;
-  const Outcome fresh = make_client(patience).read_index(kFirstGroup);
+  const Outcome fresh = make_client(patience).read_index(kMetaGroup);
   if (fresh.kind != Outcome::Kind::kOk) return false;
   while (replica().state_machine().applied() < fresh.index) {
     if (monotonic_now() >= deadline) return false;

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Duration kShardsLook = milliseconds(20);
 // Ranges may overlap, but each is walked slot by slot within one turn of the loop.
-constexpr std::size_t kMostNamedSlots = std::size_t{4} * kHashSlots;
+constexpr std::size_t kMaxNamedSlots = std::size_t{4} * kHashSlots;
 
 const ShardState& first_group(const ServerParts& parts) {
   require(parts.replica() != nullptr, "the node is recovering: try again in a moment");
@@ -103,7 +103,7 @@ std::uint32_t slots_to_move(const ShardState& first) {
 
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
   ShardWish wish{params.getGroups(), params.getRebalance(), {}};
-  require(wish.groups <= kMostGroups, "a cluster has at most 1024 groups: nothing was changed");
+  require(wish.groups <= kMaxGroups, "a cluster has at most 1024 groups: nothing was changed");
   require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
   require(!wish.rebalance || params.getMoves().size() == 0,
           "slots are either moved or rebalanced: nothing was changed");
@@ -113,7 +113,7 @@ ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params)
     require(slots.first <= slots.last && slots.last < kHashSlots,
             "slots are 0 to 16383, the lower one first: nothing was changed");
     named += slots.size();
-    require(named <= kMostNamedSlots, "the same slots are named too often: nothing was changed");
+    require(named <= kMaxNamedSlots, "the same slots are named too often: nothing was changed");
     wish.moves.push_back({slots, GroupId{move.getTarget()}});
   }
   return wish;
@@ -153,7 +153,7 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
   options.patience_growth = 2;  // or a slow network fails every attempt
   Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
                 {parts.identity.node});
-  const Outcome outcome = client.run_step(kFirstGroup, std::move(step));
+  const Outcome outcome = client.run_step(kMetaGroup, std::move(step));
   if (outcome.kind == Outcome::Kind::kUnknown) {
     return Error{ErrorCode::kTimeout,
                  "whether it has taken effect, or will, is unknown: look at `cluster groups`"};
@@ -220,8 +220,7 @@ Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node)
   const SlotMap& map = first_group(parts).map;
   if (parts.leader(map.owner(slot)) == node) return {};
   GroupId target;
-  for (GroupId id = kFirstGroup; id.value <= first_group(parts).directory.groups();
-       id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= first_group(parts).directory.groups(); id = id.next()) {
     if (parts.leader(id) == node && (!target || map.count_of(id) < map.count_of(target)))
       target = id;
   }

@@ -38,7 +38,7 @@ std::string lack_of_durable(const Replica& leader, NodeId node) {
 
 std::optional<Standing> ask_standing(const ServerParts& parts, NodeId node, Duration patience) {
   const Result<ClientReply> reply =
-      ask_status(parts.loop, parts.transport, node, kFirstGroup, monotonic_now() + patience);
+      ask_status(parts.loop, parts.transport, node, kMetaGroup, monotonic_now() + patience);
   if (!reply) return std::nullopt;
   if (reply.value().status == ClientReply::Status::kRefused) {
     return Standing{{}, {}, {}, reply.value().why};

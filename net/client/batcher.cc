@@ -15,12 +15,12 @@ namespace {
 
 using Step = Transaction::Step;
 
-constexpr std::size_t kMostCallsInBatch = 64;
+constexpr std::size_t kMaxCallsInBatch = 64;
 constexpr std::size_t kLargestBatched = 2048;                   // bytes of a key and its value
 constexpr std::size_t kMostAnswerBytes = std::size_t{1} << 20;  // of a batch, as expected
 constexpr kj::Duration kLargeValueMemory = 10 * kj::SECONDS;
 // A batch outlives its cancelled calls until it is checked, so this bounds their memory.
-constexpr std::size_t kMostBatchesUnderWay = 64;
+constexpr std::size_t kMaxBatchesUnderWay = 64;
 constexpr kj::Duration kCancellationCheck = 20 * kj::MILLISECONDS;
 constexpr kj::Duration kLongestWait = 5 * kj::MILLISECONDS;
 constexpr kj::Duration kShortestTimeout = 10 * kLongestWait;
@@ -136,7 +136,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
   using Batch = std::vector<Waiter>;
 
   bool is_open() const {
-    return under_way_ < kMostBatchesUnderWay && host_.timer.now() >= paused_until_ &&
+    return under_way_ < kMaxBatchesUnderWay && host_.timer.now() >= paused_until_ &&
            !host_.database.has_several_groups();
   }
 
@@ -163,7 +163,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
   // When the last batch under way has ended, with so many calls.
   void linger(std::size_t answered) {
     if (!host_.lull) return;
-    expected_ = std::min(kMostCallsInBatch, (answered + waiting_.size()) * kExpectedPercent / 100);
+    expected_ = std::min(kMaxCallsInBatch, (answered + waiting_.size()) * kExpectedPercent / 100);
     if (expected_ <= std::max<std::size_t>(waiting_.size(), 1)) return;
     lingering_ = host_.lull()
                      .then([this] {
@@ -183,7 +183,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
     std::stable_sort(all.begin(), all.end(),
                      [](const Waiter& a, const Waiter& b) { return a.deadline < b.deadline; });
     Batch batch;
-    batch.reserve(std::min(all.size(), kMostCallsInBatch));
+    batch.reserve(std::min(all.size(), kMaxCallsInBatch));
     for (Waiter& waiter : all) {
       if (!batch.empty() && !fits(batch, waiter)) send(std::exchange(batch, {}));
       batch.push_back(std::move(waiter));
@@ -194,7 +194,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
   // Takes out the calls whose key an earlier one has, if they are few: they join the next batch
   // rather than split this one. The many callers of a hot key would wait in vain.
   static Batch take_few_repeats(Batch& calls) {
-    if (calls.size() > kMostCallsInBatch) return {};
+    if (calls.size() > kMaxCallsInBatch) return {};
     std::vector<std::size_t> places;
     for (std::size_t i = 1; i < calls.size(); ++i) {
       if (has_key(std::span(calls).first(i), calls[i].step.key)) places.push_back(i);
@@ -215,7 +215,7 @@ class BatchQueue final : private kj::TaskSet::ErrorHandler {
 
   bool fits(const Batch& batch, const Waiter& waiter) const {
     const kj::Duration lost = waiter.deadline - batch.front().deadline;
-    return batch.size() < kMostCallsInBatch &&
+    return batch.size() < kMaxCallsInBatch &&
            (batch.size() + 1) * largest_value() <= kMostAnswerBytes &&
            lost * kDeadlineSlack <= waiter.deadline - host_.timer.now() &&
            !(Kind::kKeysDiffer && has_key(batch, waiter.step.key));

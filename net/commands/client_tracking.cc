@@ -10,7 +10,7 @@ namespace synchrodb::net {
 namespace {
 
 // Above what real use brings: each write looks for the prefixes of its keys.
-constexpr std::size_t kMostPrefixes = 1'000;
+constexpr std::size_t kMaxPrefixes = 1'000;
 
 struct TrackingOptions {
   TrackingMode mode;
@@ -92,9 +92,8 @@ std::optional<Reply> overlapping(const std::set<std::string>& known,
     return Reply::error("ERR Prefix '" + prefix + "' overlaps with " + what + " prefix '" + other +
                         "'. Prefixes for a single client must not overlap.");
   };
-  if (known.size() + prefixes.size() > kMostPrefixes) {
-    return errors::failed("a connection has at most " + std::to_string(kMostPrefixes) +
-                          " prefixes");
+  if (known.size() + prefixes.size() > kMaxPrefixes) {
+    return errors::failed("a connection has at most " + std::to_string(kMaxPrefixes) + " prefixes");
   }
   for (std::size_t i = 0; i < prefixes.size(); ++i) {
     if (prefixes[i].size() > Subscriptions::kLongestName)

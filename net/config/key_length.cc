@@ -44,7 +44,7 @@ std::optional<std::size_t> line_of_long_key(std::string_view text) {
       continue;
     }
     if (c == '.') {
-      if (++dots >= kMostKeyParts) {
+      if (++dots >= kMaxKeyParts) {
         const auto before = text.substr(0, i);
         return 1 + static_cast<std::size_t>(std::count(before.begin(), before.end(), '\n'));
       }

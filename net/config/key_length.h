@@ -9,7 +9,7 @@ namespace synchrodb::net {
 
 // Of "a.b.c", 3; options need 2. Each part is a table within the one before it, and toml++ destroys
 // tables by recursion: a key of 200,000 parts would overflow the stack.
-inline constexpr std::size_t kMostKeyParts = 16;
+inline constexpr std::size_t kMaxKeyParts = 16;
 
 // The number of the first line of a TOML text whose key has more parts; nothing: there is none
 // before the first string that does not end, which ends the parser, too.

@@ -143,9 +143,9 @@ NodeOptions node_options(const ServerOptions& options) {
   node.storage.confirm_after = milliseconds(storage.wal_confirm_after_ms);
   node.replica.snapshot.policy = snapshot_policy(storage, node_id(options));
   // One entry, and no parts: what clients write to the target waits behind less.
-  node.steward.parcel_bytes = as_size(120 * kKiB);
-  node.steward.lock_patience = milliseconds(options.requests.lock_patience_ms);
-  node.steward.sleep_after = milliseconds(250);
+  node.shard_services.batch_bytes = as_size(120 * kKiB);
+  node.shard_services.lock_patience = milliseconds(options.requests.lock_patience_ms);
+  node.shard_services.sleep_after = milliseconds(250);
   node.replica.max_memory_bytes = as_size(options.limits.maxmemory_bytes);
   node.replica.repeated_writes_wait = true;
   node.replica.max_pending_requests = as_size(options.limits.max_pending_requests);

@@ -221,7 +221,7 @@ Result<> apply_toml(std::string_view text, const std::string& name, ServerOption
   }
   if (const std::optional<std::size_t> line = line_of_long_key(text)) {
     return Error{ErrorCode::kInvalid, name + ":" + std::to_string(*line) + ": a key of more than " +
-                                          std::to_string(kMostKeyParts) +
+                                          std::to_string(kMaxKeyParts) +
                                           " parts; options have two, as in network.port"};
   }
   const toml::parse_result parsed = toml::parse(text);

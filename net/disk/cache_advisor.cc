@@ -32,7 +32,7 @@ bool CacheAdvisor::bypasses_cache(std::uint64_t offset, std::uint64_t bytes) con
 void CacheAdvisor::note_write(std::uint64_t offset, std::uint64_t bytes) {
   if (is_large_batch(bytes)) {
     in_run_ = offset < run_ends_;
-    run_ends_ = offset + bytes + kMostBetweenBulk;
+    run_ends_ = offset + bytes + kMaxBetweenBulk;
   }
   unsynced_.begin = unsynced_.size() == 0 ? offset : std::min(unsynced_.begin, offset);
   unsynced_.end = std::max(unsynced_.end, offset + bytes);

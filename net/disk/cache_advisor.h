@@ -30,7 +30,7 @@ class CacheAdvisor {
   // Written between two syncs.
   static constexpr std::uint64_t kBulkBytes = std::uint64_t{56} << 10;
   // Of small batches, within a run of large ones.
-  static constexpr std::uint64_t kMostBetweenBulk = std::uint64_t{16} << 10;
+  static constexpr std::uint64_t kMaxBetweenBulk = std::uint64_t{16} << 10;
   // Advice is given once for so many bytes.
   static constexpr std::uint64_t kStep = std::uint64_t{1} << 20;
 

@@ -18,7 +18,7 @@ namespace {
 
 // A key and a value of the greatest size, and what names them. What is within this and above the
 // schema's limits is refused in words.
-constexpr int kMostMessageBytes = 9 << 20;
+constexpr int kMaxMessageBytes = 9 << 20;
 // A client with more of them waits by itself; or it opens another connection.
 constexpr int kStreamsOfAConnection = 1000;
 constexpr unsigned kCertificateLookSeconds = 60;
@@ -56,7 +56,7 @@ void limit(grpc::ServerBuilder& builder, const GrpcOptions& options) {
   grpc::ResourceQuota quota("synchrodb-grpc");
   quota.Resize(options.limits.bytes);
   builder.SetResourceQuota(quota);
-  builder.SetMaxReceiveMessageSize(kMostMessageBytes);
+  builder.SetMaxReceiveMessageSize(kMaxMessageBytes);
   builder.SetMaxSendMessageSize(-1);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsOfAConnection);
   // Otherwise a second server on the same port would take a part of the connections.

@@ -13,7 +13,7 @@ namespace synchrodb::net {
 namespace {
 
 // The loop gets its jobs when the queue runs dry, or after this many completions.
-constexpr int kMostCompletionsInBatch = 64;
+constexpr int kMaxCompletionsInBatch = 64;
 // The kernel adds its timer slack, 50 µs by default.
 constexpr std::chrono::microseconds kLull(30);
 
@@ -55,7 +55,7 @@ bool Poller::complete_ready() {
   void* tag = nullptr;
   bool ok = false;
   int done = 0;
-  for (; done < kMostCompletionsInBatch; ++done) {
+  for (; done < kMaxCompletionsInBatch; ++done) {
     const auto found = queue_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC));
     if (found != grpc::CompletionQueue::GOT_EVENT) break;
     complete(tag, ok);

@@ -29,9 +29,9 @@ kj::Promise<grpc::Status> ScanStream::next_page() {
   CallOptions call;
   call.timeout = patience_for(context(), most_patience_);
   const std::uint32_t limit = request().limit() == 0 ? 0 : request().limit() - told_;
-  constexpr std::uint32_t kMostOfOneAnswer = 10'000;  // database.capnp
+  constexpr std::uint32_t kMaxOfOneAnswer = 10'000;  // database.capnp
   return database_
-      .scan(keys_, cursor_, std::min(limit, kMostOfOneAnswer), request().keys_only(), freshness_,
+      .scan(keys_, cursor_, std::min(limit, kMaxOfOneAnswer), request().keys_only(), freshness_,
             call)
       .then([this](ScanAnswer answer) { return tell(std::move(answer)); });
 }

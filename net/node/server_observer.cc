@@ -96,7 +96,7 @@ void ServerObserver::on_storage_fault(GroupId group, const StorageFault& fault) 
 }
 
 void ServerObserver::on_clock(GroupId group, Duration ahead, bool far) {
-  if (group != kFirstGroup) return;  // the others would only repeat it
+  if (group != kMetaGroup) return;  // the others would only repeat it
   if (far) {
     log_event(
         LogLevel::kWarning, "clock",

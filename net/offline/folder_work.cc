@@ -30,12 +30,12 @@ OfflineStorage::OfflineStorage(Disk& disk, const ServerOptions& options)
 Result<DurableState> OfflineStorage::recover() {
   Result<std::map<GroupId, DurableState>> recovered = storage_->recover();
   if (!recovered) return recovered.error();
-  if (recovered.value().upper_bound(kFirstGroup) != recovered.value().end()) {
+  if (recovered.value().upper_bound(kMetaGroup) != recovered.value().end()) {
     return Error{ErrorCode::kUnsupported,
                  "the data folder has several groups, and cannot be recovered in place: add --to "
                  "FILE, and restore that backup"};
   }
-  return std::move(recovered.value()[kFirstGroup]);
+  return std::move(recovered.value()[kMetaGroup]);
 }
 
 }  // namespace synchrodb::net

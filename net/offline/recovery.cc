@@ -82,7 +82,7 @@ Result<> take_over(Disk& disk, const ServerOptions& options,
   // Whoever objected did so in the cluster that this node leaves.
   if (Result<> settled = save_objections(disk, Objections()); !settled) return settled;
   Result<TakenOver> entry =
-      make_sole_voter(offline.storage(), kFirstGroup, survivor.state, self, RealClock().wall_now());
+      make_sole_voter(offline.storage(), kMetaGroup, survivor.state, self, RealClock().wall_now());
   if (!entry) return entry.error();
   recovered.entry = entry.value();
   return {};

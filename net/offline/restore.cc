@@ -35,7 +35,7 @@ Error unloadable(const std::string& file, const Error& why) {
 Result<std::uint32_t> lay_snapshot(Storage& storage, const std::string& file,
                                    const Restored& restored) {
   const SnapshotMeta meta = founding_snapshot(restored.index, restored.members);
-  FirstState first(storage, kFirstGroup, meta, restored.backup.bytes);
+  FirstState first(storage, kMetaGroup, meta, restored.backup.bytes);
   SnapshotIntake intake(meta, restored.backup.bytes);
   Result<> written;
   const Result<> read = read_again(file, restored.backup, [&](std::string_view piece) {
@@ -69,8 +69,7 @@ Result<std::uint32_t> lay_cut(Storage& storage, const std::string& file, Restore
     bytes += piece.size();
     return Result<>();
   });
-  FirstState first(storage, kFirstGroup, founding_snapshot(restored.index, restored.members),
-                   bytes);
+  FirstState first(storage, kMetaGroup, founding_snapshot(restored.index, restored.members), bytes);
   if (written) written = write_sealed(state, [&](std::string_view one) { return first.add(one); });
   if (written) written = first.finish();
   if (!written) return written.error();

@@ -52,7 +52,7 @@ void Deliveries::push(Reply message) {
 void Deliveries::add(Message message) {
   if (ended_) return;
   waiting_bytes_ += bytes_of(message);
-  if (waiting_bytes_ > kMostWaitingBytes) return close("it does not read its messages");
+  if (waiting_bytes_ > kMaxWaitingBytes) return close("it does not read its messages");
   waiting_.push_back(std::move(message));
   if (fiber_ == nullptr) {
     fiber_ = loop_.spawn("deliveries", [self = shared_from_this()] { self->run(); });

@@ -22,7 +22,7 @@ namespace synchrodb::net {
 class Deliveries final : public Subscriber, public std::enable_shared_from_this<Deliveries> {
  public:
   // What may wait for a client that does not read, as in Redis by default.
-  static constexpr std::size_t kMostWaitingBytes = std::size_t{32} << 20;
+  static constexpr std::size_t kMaxWaitingBytes = std::size_t{32} << 20;
 
   // `close`: ends the connection soon, and why; must not park. `written` is told of bytes that have
   // left. Neither is called after end().

@@ -15,8 +15,8 @@ constexpr std::size_t kKeptArguments = 1024;
 
 // What is refused is passed over if it announces no more than this; otherwise it is taken for no
 // command at all.
-constexpr std::uint64_t kMostBytesPassed = std::uint64_t{512} << 20;
-constexpr std::uint64_t kMostElementsPassed = std::uint64_t{16} << 20;
+constexpr std::uint64_t kMaxBytesPassed = std::uint64_t{512} << 20;
+constexpr std::uint64_t kMaxElementsPassed = std::uint64_t{16} << 20;
 // Of an encoded command, beside its arguments; at least.
 constexpr std::uint64_t kLeastHead = 8;
 
@@ -37,9 +37,9 @@ std::size_t bytes_within(const RequestLimits& limits) {
 
 // Takes a whole line such as "$12\r\n" off `rest`, if its number is short and plain.
 inline std::optional<std::size_t> take_length(char type, std::string_view& rest) {
-  constexpr std::size_t kMostDigits = 5;
+  constexpr std::size_t kMaxDigits = 5;
   if (rest.empty() || rest.front() != type) return std::nullopt;
-  const std::size_t most = std::min(rest.size(), 1 + kMostDigits);
+  const std::size_t most = std::min(rest.size(), 1 + kMaxDigits);
   std::size_t length = 0;
   std::size_t end = 1;
   for (; end < most && rest[end] >= '0' && rest[end] <= '9'; ++end) {
@@ -173,7 +173,7 @@ RequestParser::Progress RequestParser::read_count() {
   const Progress found = find_line('\r', "too big mbulk count string");
   if (found != Progress::kDone) return found;
   const std::optional<std::int64_t> count = parse_integer(line().substr(1));
-  if (!count || *count > static_cast<std::int64_t>(kMostElementsPassed)) {
+  if (!count || *count > static_cast<std::int64_t>(kMaxElementsPassed)) {
     return fail("invalid multibulk length");
   }
   if (!authenticated_ && *count > static_cast<std::int64_t>(limits_.unauthenticated_elements)) {
@@ -233,7 +233,7 @@ RequestParser::Progress RequestParser::read_bulk_length() {
 
 std::optional<std::uint64_t> RequestParser::bulk_length() {
   const std::optional<std::int64_t> length = parse_integer(line().substr(1));
-  if (!length || *length < 0 || *length > static_cast<std::int64_t>(kMostBytesPassed)) {
+  if (!length || *length < 0 || *length > static_cast<std::int64_t>(kMaxBytesPassed)) {
     return std::nullopt;
   }
   return static_cast<std::uint64_t>(*length);

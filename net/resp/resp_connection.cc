@@ -9,7 +9,7 @@
 #include "engine/env/sync.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/large_requests.h"
-#include "engine/router/yielding_turns.h"
+#include "engine/router/yielding_budget.h"
 #include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/resp/client_wait.h"
@@ -43,10 +43,10 @@ RequestLimits limits_of(const ServerOptions& options) {
 }
 
 std::vector<std::string> copy_in_turns(std::span<const std::string_view> words,
-                                       YieldingTurns turns) {
+                                       YieldingBudget budget) {
   std::vector<std::string> copies;
   copies.reserve(words.size());
-  for (const std::string_view word : words) append_in_turns(word, copies.emplace_back(), &turns);
+  for (const std::string_view word : words) append_in_turns(word, copies.emplace_back(), &budget);
   return copies;
 }
 
@@ -361,7 +361,7 @@ void RespConnection::note_manner() {
 // What is printed leaves piece by piece, so that a client that takes it is never far behind.
 void RespConnection::print_replies() {
   std::vector<Reply> replies = connection_.take_replies();
-  YieldingTurns turns(server_.clock_, server_.loop_);
+  YieldingBudget budget(server_.clock_, server_.loop_);
   const Outlet outlet{kSentAtOnce, [this] {
                         send();
                         let_others_run();
@@ -371,7 +371,7 @@ void RespConnection::print_replies() {
     const bool sent = manner.sent || replies[i].kind() == Reply::Kind::kPush;
     if (!sent || over_output_limit(replies[i])) continue;
     print(replies[i], manner.version, output_, outlet);
-    discard(replies[i], &turns);
+    discard(replies[i], &budget);
   }
   connection_.reuse(std::move(replies));
   manners_.clear();
@@ -385,8 +385,8 @@ void RespConnection::let_others_run() {
 bool RespConnection::over_output_limit(const Reply& reply) {
   const auto limit =
       static_cast<std::size_t>(server_.options_.limits.client_output_buffer_limit_bytes);
-  YieldingTurns turns(server_.clock_, server_.loop_);
-  const std::size_t bytes = output_.size() + bytes_of(reply, &turns);
+  YieldingBudget budget(server_.clock_, server_.loop_);
+  const std::size_t bytes = output_.size() + bytes_of(reply, &budget);
   if (limit == 0 || bytes <= limit) return false;
   ++server_.counters_.closed_output_limit;
   client_.close_at_once = true;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/commands/table/reach.h"
-#include "engine/placement/loan.h"
+#include "engine/commands/table/routing.h"
+#include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
 #include "net/loop/in_fiber.h"
 #include "net/rpc/database_requests.h"
@@ -52,7 +52,7 @@ class DatabaseHost::Room {
 namespace {
 
 bool is_position(capnp::List<std::uint64_t>::Reader indexes) {
-  bool sound = indexes.size() <= kMostGroups;
+  bool sound = indexes.size() <= kMaxGroups;
   for (unsigned i = 0; sound && i < indexes.size(); ++i) sound = indexes[i] < UINT64_MAX;
   return sound;
 }
@@ -67,7 +67,7 @@ bool is_beyond(const LogPosition& position, const LogPosition& other) {
 
 LogPosition completed_position(const DatabaseParts& parts) {
   LogPosition position;
-  for (GroupId group = kFirstGroup; parts.replica(group) != nullptr; group = group.next()) {
+  for (GroupId group = kMetaGroup; parts.replica(group) != nullptr; group = group.next()) {
     position.push_back(parts.replica(group)->completed());
   }
   return position;
@@ -105,7 +105,7 @@ class DatabaseService final : public wire::Database::Server {
  private:
   const DatabaseParts& parts() const { return host_.parts(); }
   bool leads() const {
-    const Replica* replica = parts().replica(kFirstGroup);
+    const Replica* replica = parts().replica(kMetaGroup);
     return replica != nullptr && replica->protocol().status().role == Role::kLeader;
   }
 
@@ -151,7 +151,7 @@ void DatabaseService::judge_error(const Reply& error, wire::Outcome::Builder out
   if (error.has_error_code("SESSIONEXPIRED")) reason = Reason::SESSION_EXPIRED;
   if (error.text() == errors::kStaleSequence) reason = Reason::STALE_SEQUENCE;
   if (errors::refused_before_the_log(error.text())) reason = Reason::OVERLOADED;
-  if (error.text().starts_with(errors::kHeldBack)) reason = Reason::UPGRADING;
+  if (error.text().starts_with(errors::kFeatureGated)) reason = Reason::UPGRADING;
   refuse(out, reason, error.text());
 }
 
@@ -163,7 +163,7 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
         return false;
       }
       out.setOk();
-      out.setKeptBytes(outcome.handed_back);
+      out.setKeptBytes(outcome.write_set_bytes);
       if (!leads()) out.setLeader(parts().leader_address());
       return true;
     case Outcome::Kind::kFailed:
@@ -183,7 +183,7 @@ bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) 
 }
 
 Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency consistency) {
-  if (consistency == ReadConsistency::kStale && parts().replica(kFirstGroup) == nullptr) {
+  if (consistency == ReadConsistency::kStale && parts().replica(kMetaGroup) == nullptr) {
     Outcome outcome;
     outcome.kind = Outcome::Kind::kFailed;
     outcome.why = kRecovering;
@@ -194,7 +194,7 @@ Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency c
   Request together = request;
   together.transaction = true;
   outcome = parts().gateway.write(together);
-  if (outcome.reply != Reply::error(std::string(kLoanTooLarge))) return outcome;
+  if (outcome.reply != Reply::error(std::string(kReadSetTooLarge))) return outcome;
   // Another attempt may find the keys at rest, and then needs no two-phase commit.
   outcome = {};
   outcome.kind = Outcome::Kind::kFailed;
@@ -216,9 +216,9 @@ Outcome DatabaseService::begin_scan(const Request& request, ReadConsistency cons
 
 void DatabaseService::tell_route(const Request& request, wire::Outcome::Builder out) const {
   if (!parts().gateway.sharded()) return;
-  const Reach reach = reach_of(request);
-  if (reach.keys.empty()) return;
-  const SlotMap::Run& run = parts().gateway.routes().map.at(hash_slot(reach.keys.front()));
+  const RoutingScope scope = routing_scope_of(request);
+  if (scope.keys.empty()) return;
+  const SlotMap::Run& run = parts().gateway.routes().map.at(hash_slot(scope.keys.front()));
   auto route = out.initRoute();
   route.setGroup(static_cast<std::uint32_t>(run.group.value));
   route.setFirstSlot(run.slots.first);
@@ -392,7 +392,7 @@ kj::Promise<void> DatabaseService::watch(WatchContext context) {
 
 void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
   auto results = context.getResults();
-  if (parts().replica(kFirstGroup) == nullptr) {
+  if (parts().replica(kMetaGroup) == nullptr) {
     return refuse(results.initOutcome(), Reason::NO_LEADER, kRecovering);
   }
   const std::uint64_t from = context.getParams().getFrom();
@@ -412,7 +412,7 @@ void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
     remembered = remembered && !is_beyond(after, newest);
     if (!remembered) {
       after = std::move(newest);
-      const Index forgotten{parts().histories.of(kFirstGroup).begin().value - 1};
+      const Index forgotten{parts().histories.of(kMetaGroup).begin().value - 1};
       if (after.size() == 1) after[0] = std::max(after[0], forgotten);
     }
   }

@@ -127,7 +127,7 @@ std::optional<Watching::End> Watching::reason_to_end() {
 }
 
 bool Watching::knows_all_leaders() const {
-  for (GroupId group = kFirstGroup; parts_.replica(group) != nullptr; group = group.next()) {
+  for (GroupId group = kMetaGroup; parts_.replica(group) != nullptr; group = group.next()) {
     if (!parts_.replica(group)->protocol().status().leader) return false;
   }
   return true;

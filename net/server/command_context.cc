@@ -180,7 +180,7 @@ ClusterFacts CommandContext::cluster() {
   if (replica == nullptr) return facts;
   const Protocol& protocol = replica->protocol();
   facts.leader = protocol.status().leader;
-  facts.last_leader = parts_.masters.of(kFirstGroup);
+  facts.last_leader = parts_.masters.of(kMetaGroup);
   if (parts_.sharded()) facts.ranges = parts_.masters.ranges();
   facts.redirects = parts_.options().requests.follower_mode == FollowerMode::kMoved;
   facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {

@@ -13,7 +13,7 @@ std::size_t make_room_for_clients(std::size_t clients) {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return clients;
   // A backup keeps the snapshot of each group open. Few clusters need that, so no client gives way.
-  const rlim_t ample = wanted + kMostGroups;
+  const rlim_t ample = wanted + kMaxGroups;
   if (limit.rlim_cur < ample) {
     rlimit raised = limit;
     raised.rlim_cur = std::min(ample, limit.rlim_max);

@@ -282,10 +282,10 @@ void Server::compose(Membership membership) {
   node.changes_of_others = [this](GroupId group) {
     return &listeners_.try_emplace(group, audience_, group).first->second;
   };
-  ChangeListener* listener = node.changes_of_others(kFirstGroup);
+  ChangeListener* listener = node.changes_of_others(kMetaGroup);
   node_ = std::make_unique<Node>(
       *env_, std::move(node),
-      std::vector<GroupOptions>{GroupOptions{kFirstGroup, membership_.founders, listener}});
+      std::vector<GroupOptions>{GroupOptions{kMetaGroup, membership_.founders, listener}});
   GatewayOptions gateway;
   gateway.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;

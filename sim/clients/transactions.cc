@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/scripting/catalog/sha.h"
 #include "sim/base/marks.h"
 
@@ -59,7 +59,7 @@ void name_keys(const std::vector<std::vector<std::string>>& commands, RandomStre
                std::vector<std::string>& eval) {
   std::vector<std::string_view> keys;
   for (const std::vector<std::string>& argv : commands) {
-    std::ranges::copy(reach_of(argv).keys, std::back_inserter(keys));
+    std::ranges::copy(routing_scope_of(argv).keys, std::back_inserter(keys));
   }
   const auto declared = static_cast<std::ptrdiff_t>(1 + random.below(keys.size()));
   eval[2] = std::to_string(declared);

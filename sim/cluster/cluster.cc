@@ -49,7 +49,7 @@ void Cluster::start_all() {
 std::vector<std::int64_t> Cluster::take_clock_errors() {
   seen_.resize(size());
   bool started = false;
-  for (GroupId id = kFirstGroup; id.value <= world_.oracles.groups(); id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= world_.oracles.groups(); id = id.next()) {
     const Process* leading = leader(id);
     started = started || (leading != nullptr && seen_[leading->index()].life != leading->life());
   }
@@ -89,7 +89,7 @@ std::uint64_t Cluster::groups() const {
 }
 
 bool Cluster::groups_agree() const {
-  for (GroupId group{groups()}; group > kFirstGroup; group = group.previous()) {
+  for (GroupId group{groups()}; group > kMetaGroup; group = group.previous()) {
     if (configuration(group) != configuration()) return false;
   }
   return true;

@@ -18,7 +18,7 @@ std::string about(const Process& process, const std::string& flaw) {
 // By the owners' own logs.
 std::vector<MasterRange> led_ranges(Cluster& cluster) {
   std::vector<MasterRange> ranges;
-  for (GroupId group = kFirstGroup; group.value <= cluster.groups(); group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= cluster.groups(); group = group.next()) {
     const Process& leader = *cluster.leader(group);
     const SlotMap& map = leader.replica(group)->state_machine().shards().map;
     for (const SlotRange slots : map.ranges_of(group)) ranges.push_back({slots, leader.id()});

@@ -27,7 +27,7 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
         world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
       }),
       transport_(world.network.attach(id, owner_, clock_)) {
-  for (GroupId group = kFirstGroup; group.value <= world.oracles.groups(); group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= world.oracles.groups(); group = group.next()) {
     broken_in_.emplace_back([this, group](const std::string& what) {
       world_.broken_rule(about_group(group, world_.oracles.groups()) + "n" +
                          std::to_string(id_.value) + " " + what);
@@ -87,7 +87,7 @@ void Process::start() {
   if (world_.behaviour != nullptr) return start_guest();
   if (world_.history_bytes > 0) histories_ = std::make_unique<GroupHistories>(world_.history_bytes);
   options_.changes_of_others = [this](GroupId group) { return make_listener(group); };
-  ChangeListener* listener = make_listener(kFirstGroup);
+  ChangeListener* listener = make_listener(kMetaGroup);
   watched_ =
       std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_in_, index_);
   watched_->on_snapshot_piece = [this] {
@@ -96,7 +96,7 @@ void Process::start() {
   env_ =
       std::make_unique<Env>(Env{id_, clock_, fibers_, *watched_, disk_, random_, buggify_, *this});
   node_ = std::make_unique<Node>(
-      *env_, options_, std::vector<GroupOptions>{GroupOptions{kFirstGroup, founders_, listener}});
+      *env_, options_, std::vector<GroupOptions>{GroupOptions{kMetaGroup, founders_, listener}});
   masters_ = std::make_unique<Masters>(*node_, id_);
   world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
 }
@@ -223,7 +223,7 @@ bool Process::leads(GroupId group) const {
 }
 
 bool Process::leads_any() const {
-  for (GroupId id = kFirstGroup; id.value <= world_.oracles.groups(); id = id.next()) {
+  for (GroupId id = kMetaGroup; id.value <= world_.oracles.groups(); id = id.next()) {
     if (leads(id)) return true;
   }
   return false;
@@ -248,7 +248,7 @@ void Process::on_trace(GroupId group, const TraceEvent& event) {
   if (world_.oracles.groups() > 1) {
     world_.oracles.shards().on_committed(group, world_.oracles.of(group).commit_index());
   }
-  if (group == kFirstGroup) mark_event(event);
+  if (group == kMetaGroup) mark_event(event);
   note_transfer(group, event.kind);
   if (event.kind == TraceKind::kBecameLeader && on_leader) on_leader(*this, group);
 }
@@ -362,14 +362,14 @@ void Process::on_fatal(const char* why) {
 // A leader can repair any damage but the loss of both copies of the hard state. One start may fail
 // over a fault that came or went meanwhile.
 void Process::judge_failed_start() {
-  constexpr unsigned kMostFailedStarts = 3;
+  constexpr unsigned kMaxFailedStarts = 3;
   const DiskOptions& disk = disk_.options();
   const bool failing = disk.read_error_ppm + disk.sync_failure_ppm + disk.misdirect_ppm > 0 ||
                        disk.capacity != DiskOptions{}.capacity;
   const bool excused = failing || reason_.starts_with("hard state lost") ||
                        options_.replica.feature_level < kFeatureLevel;
   failed_starts_ = excused ? 0 : failed_starts_ + 1;
-  if (failed_starts_ == kMostFailedStarts)
+  if (failed_starts_ == kMaxFailedStarts)
     broken_("cannot start, although its disk works: " + reason_);
 }
 

@@ -97,9 +97,9 @@ class Process final : public Observer {
   SimBuggify& buggify() { return buggify_; }
   NodeOptions& options() { return options_; }
   // Null while down or recovering.
-  Replica* replica(GroupId group = kFirstGroup);
-  const Replica* replica(GroupId group = kFirstGroup) const;
-  const Protocol* protocol(GroupId group = kFirstGroup) const;
+  Replica* replica(GroupId group = kMetaGroup);
+  const Replica* replica(GroupId group = kMetaGroup) const;
+  const Protocol* protocol(GroupId group = kMetaGroup) const;
   // None while down.
   std::vector<Replica*> replicas() const;
   // The log of one of its groups is damaged, and not mended yet.
@@ -112,7 +112,7 @@ class Process final : public Observer {
   Masters* masters() { return replica() != nullptr ? masters_.get() : nullptr; }
   // Of a running node.
   const SlotMap& slot_map() const { return node_->routes().map; }
-  bool leads(GroupId group = kFirstGroup) const;
+  bool leads(GroupId group = kMetaGroup) const;
   bool leads_any() const;
 
   // A fiber of the running node, which ends with the process.

@@ -17,7 +17,7 @@ namespace synchrodb::sim {
 
 struct WorkCosts {
   Duration byte;          // of log that is applied or sent, of snapshots that are made or sent
-  Duration unit;          // of a command's work, as engine/base/turns.h counts it
+  Duration unit;          // of a command's work, as engine/base/work_budget.h counts it
   Duration long_command;  // of one command in Work::kLongOneIn
   Duration request = {};  // of a client, with its reply
   Duration message = {};  // between nodes, at either end

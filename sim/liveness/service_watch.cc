@@ -9,7 +9,7 @@ namespace synchrodb::sim {
 namespace {
 
 // A request may fail by chance, as when an impatient client tries a dead node first.
-constexpr std::uint32_t kMostMisses = 5;
+constexpr std::uint32_t kMaxMisses = 5;
 
 std::string names_of(const std::vector<NodeId>& nodes) {
   std::string names;
@@ -96,7 +96,7 @@ std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
     count_misses(service, misses_[i], asked.has_value(), now);
     const bool overdue = asked && now.ns - std::max(*asked, told_.ns) >= patience_.ns &&
                          service.failures >= service.least_failures;
-    if (!overdue && misses_[i].count < kMostMisses) continue;
+    if (!overdue && misses_[i].count < kMaxMisses) continue;
     const std::vector<NodeId> majority = owing_majority(now);
     if (majority.empty()) return std::nullopt;
     const std::int64_t since = overdue ? *asked : misses_[i].first.ns;

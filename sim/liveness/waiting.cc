@@ -106,7 +106,7 @@ std::vector<std::string> who_waits(Cluster& cluster, Network& network, GroupId s
   const Interview interview(cluster, network);
   const std::uint64_t groups = std::max(cluster.groups(), stuck.value);
   std::vector<std::string> lines;
-  for (GroupId group = kFirstGroup; group.value <= groups; group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= groups; group = group.next()) {
     if (stuck != GroupId{} && group != stuck) continue;
     const Configuration members = cluster.configuration(group);
     for (std::uint32_t i = 0; i < cluster.size(); ++i) {

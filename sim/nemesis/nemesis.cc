@@ -115,7 +115,7 @@ DiskOptions Nemesis::nature_of_disks(const Plan& plan) {
 void Nemesis::start() {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     cluster_[i].on_leader = [this](Process& leader, GroupId group) {
-      if (group != kFirstGroup && group != faulted_group()) return;
+      if (group != kMetaGroup && group != faulted_group()) return;
       world_.kernel.after(Duration{}, [this, &leader, group] { on_leader(leader, group); });
     };
   }

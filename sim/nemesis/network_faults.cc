@@ -89,7 +89,7 @@ void Nemesis::cut(Active& active, const LinkSet& links) {
 // membership for a while asks each new leader at once.
 void Nemesis::on_leader(Process& leader, GroupId group) {
   for (const auto& [serial, each] : active_) {
-    if (each->kind == FaultKind::kMembershipChange && group == kFirstGroup) {
+    if (each->kind == FaultKind::kMembershipChange && group == kMetaGroup) {
       change_membership_at(leader, *each);
     }
   }

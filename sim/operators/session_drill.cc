@@ -27,7 +27,7 @@ void SessionDrill::write(Client& client) {
   if (too_late && !evicts_) {
     wrong_(text_of(request_) + " was executed after the session was closed");
   }
-  SOMETIMES(outcome.group != kFirstGroup, "a session followed its write to another group");
+  SOMETIMES(outcome.group != kMetaGroup, "a session followed its write to another group");
   pending_ = false;
   judge(outcome.reply);
   settle(client);

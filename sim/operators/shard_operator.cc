@@ -85,7 +85,7 @@ void ShardOperator::carry_out_orders(Client& client) {
 bool ShardOperator::ask(Client& client, const ShardPlan& wanted) {
   client.set_nodes(cluster_.ids());
   const Outcome outcome =
-      client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
+      client.run_step(kMetaGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
   return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
 }
 

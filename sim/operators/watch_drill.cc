@@ -23,7 +23,7 @@ void WatchDrill::go_on_at(Process& process) {
   if (cursor.fell_behind()) return position_.clear();
   for (WatchCursor::Batch batch; !batch.caught_up;) {
     batch = cursor.next();
-    SOMETIMES(!batch.items.empty() && batch.group != kFirstGroup,
+    SOMETIMES(!batch.items.empty() && batch.group != kMetaGroup,
               "a watch followed a further group");
     for (const WatchCursor::Batch::Item& item : batch.items) {
       if (item.change != nullptr) judge(*item.change);

@@ -291,9 +291,9 @@ NodeOptions node_options(const Plan& plan) {
   node.replica.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;
   node.replica.part_bytes = size_option(plan, "part-bytes");
   node.replica.max_pending_requests = size_option(plan, "max-pending-requests");
-  node.steward.parcel_bytes = size_option(plan, "parcel-bytes");
-  node.steward.sleep_after = ms_option(plan, "sleep-after-ms");
-  node.steward.lock_patience = ms_option(plan, "lock-patience-ms");
+  node.shard_services.batch_bytes = size_option(plan, "parcel-bytes");
+  node.shard_services.sleep_after = ms_option(plan, "sleep-after-ms");
+  node.shard_services.lock_patience = ms_option(plan, "lock-patience-ms");
   return node;
 }
 

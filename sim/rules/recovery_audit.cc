@@ -76,10 +76,10 @@ std::optional<std::string> RecoveryAudit::recover(DiskImage& image, NodeId node)
   const std::unique_ptr<Storage> storage = make_storage(image, buggify, nobody, options_.storage);
   Result<std::map<GroupId, DurableState>> recovered = storage->recover();
   if (!recovered) return "cannot start: " + recovered.error().message;
-  for (GroupId group = kFirstGroup; group.value <= promised_.size(); group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= promised_.size(); group = group.next()) {
     const auto wrong = judge(*storage, group, std::move(recovered.value()[group]), node);
     if (!wrong) continue;
-    return group == kFirstGroup ? *wrong : *wrong + " (group " + std::to_string(group.value) + ")";
+    return group == kMetaGroup ? *wrong : *wrong + " (group " + std::to_string(group.value) + ")";
   }
   return std::nullopt;
 }

@@ -146,7 +146,7 @@ Outcome ScriptClient::ask(const ScriptCall& call) {
   auto state = std::make_shared<Call>(fibers_);
   ClientRequest request;
   request.kind = ClientRequest::Kind::kWrite;
-  request.group = kFirstGroup;
+  request.group = kMetaGroup;
   request.payload = call.request;
   transport_->call(nodes_[call.node], std::move(request), clock_.now() + call.timeout,
                    [state](Result<ClientReply> answer) {

@@ -47,7 +47,7 @@ RunResult run_with_coverage(const Plan& plan) {
   options.sample = [&](const WorldView& world) {
     // Later on no fault could make use of a state.
     if (world.now().ns >= plan.faulty_time.ns) return;
-    for (GroupId group{world.groups()}; group >= kFirstGroup; group = group.previous()) {
+    for (GroupId group{world.groups()}; group >= kMetaGroup; group = group.previous()) {
       states.emplace(abstract_state(world.nodes(group)), world.now().ns);
     }
   };

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kConsumerGroup = "workers";
 // So few that workers meet.
-constexpr std::uint32_t kMostStreams = 2;
+constexpr std::uint32_t kMaxStreams = 2;
 constexpr std::size_t kPage = 100;
 constexpr std::size_t kAllPending = 1'000'000;
 
@@ -35,7 +35,7 @@ const Reply* find_field(const Reply& map, std::string_view name) {
 }  // namespace
 
 JobStreams::JobStreams(std::uint32_t streams, std::function<std::int64_t()> now)
-    : streams_(std::min(streams, kMostStreams)), now_(std::move(now)) {}
+    : streams_(std::min(streams, kMaxStreams)), now_(std::move(now)) {}
 
 JobStreams::End JobStreams::perform(RedisClient& connection, RandomStream& random,
                                     std::int32_t process, Kind& kind) {

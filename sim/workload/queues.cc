@@ -12,11 +12,11 @@ namespace {
 // Where BLMOVE moves elements to.
 constexpr const char* kDone = "done";
 // So few that workers meet.
-constexpr std::uint32_t kMostQueues = 3;
+constexpr std::uint32_t kMaxQueues = 3;
 // Enough for most runs to have some in a higher group than the queues, which then takes a lock.
 constexpr std::size_t kReceipts = 8;
 // What one command may take.
-constexpr std::size_t kMostTaken = 2;
+constexpr std::size_t kMaxTaken = 2;
 constexpr std::int64_t kSoon = 10'000'000'000;
 // A leader keeps a wait that is not renewed for less than this.
 constexpr Duration kLongestOrphan = seconds(3);
@@ -46,7 +46,7 @@ std::size_t number_of(const std::string& name, std::size_t none) {
 
 Queues::Queues(std::uint32_t queues, std::string tag, std::uint64_t receipt_percent,
                std::function<std::int64_t()> now)
-    : queues_(std::min(queues, kMostQueues)),
+    : queues_(std::min(queues, kMaxQueues)),
       tag_(std::move(tag)),
       receipt_percent_(receipt_percent),
       now_(std::move(now)) {}
@@ -77,7 +77,7 @@ Queues::Argv Queues::draw_take(RandomStream& random, const std::vector<std::size
                        : Argv{how == 1 ? "BLPOP" : "BRPOP"};
   for (const std::size_t queue : queues) argv.push_back(queue_name(queue));
   if (how == 0) {
-    argv.insert(argv.end(), {"LEFT", "COUNT", std::to_string(kMostTaken)});
+    argv.insert(argv.end(), {"LEFT", "COUNT", std::to_string(kMaxTaken)});
   } else {
     argv.push_back(timeout);
   }
@@ -262,7 +262,7 @@ void Queues::judge_places(const std::vector<Reply>& lists) {
 void Queues::judge_lost(const std::vector<bool>& found) {
   std::vector<std::size_t> room(queues_);
   for (const Try& tried : unknown_) {
-    for (const std::size_t queue : tried.queues) room[queue] += kMostTaken;
+    for (const std::size_t queue : tried.queues) room[queue] += kMaxTaken;
   }
   for (std::size_t i = 0; i < elements_.size(); ++i) {
     Element& element = elements_[i];

@@ -181,7 +181,7 @@ bool World::lost_for_good(NodeId member) const {
 }
 
 std::optional<std::string> World::legitimate_outage() const {
-  for (GroupId group = kFirstGroup; group.value <= cluster_->groups(); group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= cluster_->groups(); group = group.next()) {
     if (std::optional<std::string> why = legitimate_outage(group)) return why;
   }
   return std::nullopt;

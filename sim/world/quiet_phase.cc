@@ -78,7 +78,7 @@ void World::await_convergence(TrueTime deadline) {
 std::string World::unsettled() {
   if (shard_operator_ != nullptr && !shard_operator_->idle())
     return "the operator was not answered";
-  for (GroupId group = kFirstGroup; group.value <= cluster_->groups(); group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= cluster_->groups(); group = group.next()) {
     if (std::string open = unsettled(group); !open.empty()) return open;
   }
   return cluster_->groups() > 1 ? outdated_cluster_map(*cluster_).value_or("") : "";
@@ -99,7 +99,7 @@ std::string World::unsettled(GroupId group) {
     const Process* process = cluster_->find(id);
     return process != nullptr && process->running();
   };
-  if (group != kFirstGroup && std::ranges::all_of(wanted, runs) &&
+  if (group != kMetaGroup && std::ranges::all_of(wanted, runs) &&
       leading.configuration().members() != wanted) {
     return "group " + std::to_string(group.value) + " did not get the members of the first";
   }

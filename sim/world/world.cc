@@ -262,7 +262,7 @@ void World::watch_leadership() {
   }
   conditions_->look(kernel_.now());
   watch_service();
-  for (GroupId id = kFirstGroup; id.value <= oracles_.groups(); id = id.next()) watch_followers(id);
+  for (GroupId id = kMetaGroup; id.value <= oracles_.groups(); id = id.next()) watch_followers(id);
   watch_states();
   if (!finished_) kernel_.after(kLook, [this] { watch_leadership(); });
 }

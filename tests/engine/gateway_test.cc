@@ -45,7 +45,7 @@ TEST_F(GatewayTest, AStaleReadOfAGatewayNeedsNoOtherNode) {
 class ReadShortcut : public GatewayTest {
  protected:
   Outcome get(ReadConsistency consistency = ReadConsistency::kLinearizable) {
-    return gateway_.read(one_command({"GET", "k"}), kFirstGroup, time_.now(), consistency, false);
+    return gateway_.read(one_command({"GET", "k"}), kMetaGroup, time_.now(), consistency, false);
   }
   void SetUp() override { leader_ = NodeId{1}; }
 
@@ -147,9 +147,9 @@ TEST_F(GatewayTest, WhatNotEveryNodeKnowsIsNotSentToALeaderWhoMightNotKnowIt) {
   later.commands = {{"DELEX", "k"}};
   const Outcome refused = gateway.write(later);
   EXPECT_EQ(refused.kind, Outcome::Kind::kFailed);
-  EXPECT_TRUE(refused.reply.has_error_code(errors::kHeldBack));
+  EXPECT_TRUE(refused.reply.has_error_code(errors::kFeatureGated));
   EXPECT_EQ(gateway.read(encode_command({"HGET", "h", "f"}), ReadConsistency::kLinearizable).reply,
-            Reply::error(errors::held_back("hget")));
+            Reply::error(errors::feature_gated("hget")));
   const auto sent = [&](std::string_view command) {
     return std::any_of(nodes_.payloads.begin(), nodes_.payloads.end(), [&](const auto& payload) {
       return payload.find(command) != std::string::npos;

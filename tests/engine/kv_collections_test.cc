@@ -216,12 +216,12 @@ RC_GTEST_PROP(Collections, DamagedOnesAreRefusedOrReadable, ()) {
 }
 
 TEST(Collections, PausesWithinLargeOnes) {
-  class Pauses final : public Turns {
+  class Pauses final : public WorkBudget {
    public:
     std::size_t count = 0;
 
    private:
-    void pause() override { ++count; }
+    void yield() override { ++count; }
   };
   Machine machine;
   machine.upgrade();

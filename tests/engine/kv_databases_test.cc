@@ -102,11 +102,11 @@ TEST_F(DatabasesTest, TheFirstReleaseHasOne) {
   Request request;
   request.commands = {{"SET", "k", "v"}};
   request.database = 1;
-  EXPECT_EQ(machine.state().held_back(encode(request)), "select");
+  EXPECT_EQ(machine.state().feature_gated(encode(request)), "select");
   EXPECT_EQ(line_of(machine.apply(request)), R"(-"ERR malformed log entry")");
   EXPECT_EQ(ask(0, {"COPY", "k", "j", "DB", "1"}), R"(-"ERR DB index is out of range")");
   machine.upgrade();
-  EXPECT_EQ(machine.state().held_back(encode(request)), "");
+  EXPECT_EQ(machine.state().feature_gated(encode(request)), "");
   EXPECT_EQ(line_of(machine.apply(request)), R"(+"OK")");
 }
 

@@ -31,9 +31,9 @@ TEST(FeatureLevel, BelowItACommandIsUnknownInTheLogAndChangesNothing) {
   const Argv later{"DELEX", "k"};
   EXPECT_EQ(machine.run(later), errors::unknown_command(later));
   EXPECT_EQ(machine.read({"GET", "k"}), Reply::bulk("v"));
-  EXPECT_EQ(machine.state().held_back(encode_command(later)), "delex");
-  EXPECT_EQ(machine.state().held_back(encode_command({"DEL", "k"})), "");
-  EXPECT_TRUE(machine.read({"DIGEST", "k"}).has_error_code(errors::kHeldBack));
+  EXPECT_EQ(machine.state().feature_gated(encode_command(later)), "delex");
+  EXPECT_EQ(machine.state().feature_gated(encode_command({"DEL", "k"})), "");
+  EXPECT_TRUE(machine.read({"DIGEST", "k"}).has_error_code(errors::kFeatureGated));
 }
 
 TEST(FeatureLevel, IsRaisedByAnEntryAndNeverFalls) {
@@ -42,7 +42,7 @@ TEST(FeatureLevel, IsRaisedByAnEntryAndNeverFalls) {
   raise(machine);
   raise(machine, 0);
   EXPECT_EQ(machine.state().feature_level(), kFeatureLevel);
-  EXPECT_EQ(machine.state().held_back(encode_command({"DELEX", "k"})), "");
+  EXPECT_EQ(machine.state().feature_gated(encode_command({"DELEX", "k"})), "");
   EXPECT_EQ(machine.run({"DELEX", "k"}), Reply::integer(1));
 }
 

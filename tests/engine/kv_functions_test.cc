@@ -191,7 +191,7 @@ TEST_F(KvFunctions, TheLongestAreRestored) {
   const auto library = [&](std::size_t spaces, std::size_t comment) {
     return mark + std::string(spaces, ' ') + body + " --" + std::string(comment, 'x');
   };
-  const std::size_t room = kMostScriptBytes - library(0, 0).size();
+  const std::size_t room = kMaxScriptBytes - library(0, 0).size();
   for (const auto& [spaces, comment] : {std::pair(room, std::size_t{0}), {std::size_t{0}, room}}) {
     EXPECT_EQ(machine.run({"FUNCTION", "LOAD", "REPLACE", library(spaces, comment)}),
               Reply::bulk("l"));
@@ -204,21 +204,21 @@ TEST_F(KvFunctions, TheLongestAreRestored) {
     machine.state().serialize(snapshot);
     EXPECT_TRUE(StateMachine().restore(snapshot));
   }
-  const std::string longer = "#!lua" + std::string(kMostScriptBytes, ' ') + "\nreturn 1";
+  const std::string longer = "#!lua" + std::string(kMaxScriptBytes, ' ') + "\nreturn 1";
   EXPECT_TRUE(machine.run({"EVAL", longer, "0"}).is_error());
 }
 
 TEST_F(KvFunctions, HaveRoomForSoManyLibraries) {
   std::size_t loaded = 0;
   const std::string body = "\nredis.register_function('f";
-  while (loaded <= FunctionLibraries::kMostLibraries) {
+  while (loaded <= FunctionLibraries::kMaxLibraries) {
     const std::string name = std::to_string(loaded);
     const Reply reply = machine.run(
         {"FUNCTION", "LOAD", "#!lua name=l" + name + body + name + "', function() end)"});
     if (reply.is_error()) break;
     ++loaded;
   }
-  EXPECT_EQ(loaded, FunctionLibraries::kMostLibraries);
+  EXPECT_EQ(loaded, FunctionLibraries::kMaxLibraries);
   EXPECT_EQ(load("l0", "redis.register_function('f0', function() end)"), Reply::bulk("l0"));
 }
 
@@ -280,7 +280,7 @@ TEST_F(KvFunctions, AreToldOfWithoutTheLog) {
 TEST_F(KvFunctions, AreUnknownToOlderMembers) {
   Machine older;
   EXPECT_TRUE(older.run({"FCALL", "f", "0"}).text().starts_with("ERR unknown command"));
-  EXPECT_FALSE(older.state().held_back(encode_command({"FUNCTION", "FLUSH"})).empty());
+  EXPECT_FALSE(older.state().feature_gated(encode_command({"FUNCTION", "FLUSH"})).empty());
 }
 
 }  // namespace kv_functions_test

@@ -27,39 +27,39 @@ TEST(LargeReplies, NestedElementsCount) {
 
 TEST(LargeReplies, EveryPassTakesTurns) {
   Reply reply = nested_reply(100'000);
-  PauseCount turns;
-  EXPECT_EQ(bytes_of(reply, &turns), 300'000U);
-  EXPECT_GE(turns.take(), 10U);
-  const EncodedReply encoded(reply, &turns);
+  PauseCount budget;
+  EXPECT_EQ(bytes_of(reply, &budget), 300'000U);
+  EXPECT_GE(budget.take(), 10U);
+  const EncodedReply encoded(reply, &budget);
   EXPECT_EQ(encoded.hash(), EncodedReply(reply, nullptr).hash());
-  EXPECT_GE(turns.take(), 10U);
-  EXPECT_TRUE(encoded.decode(&turns) == reply);
-  EXPECT_GE(turns.take(), 10U);
-  discard(reply, &turns);
-  EXPECT_GE(turns.take(), 10U);
+  EXPECT_GE(budget.take(), 10U);
+  EXPECT_TRUE(encoded.decode(&budget) == reply);
+  EXPECT_GE(budget.take(), 10U);
+  discard(reply, &budget);
+  EXPECT_GE(budget.take(), 10U);
   EXPECT_TRUE(reply.is_nil());
 }
 
 TEST(LargeReplies, OneLongStringTakesTurnsToo) {
   const Reply reply = Reply::bulk(std::string(10'000'001, 'x'));
-  PauseCount turns;
-  const EncodedReply encoded(reply, &turns);
-  EXPECT_GE(turns.take(), 5U);
-  EXPECT_TRUE(encoded.decode(&turns) == reply);
-  EXPECT_GE(turns.take(), 5U);
+  PauseCount budget;
+  const EncodedReply encoded(reply, &budget);
+  EXPECT_GE(budget.take(), 5U);
+  EXPECT_TRUE(encoded.decode(&budget) == reply);
+  EXPECT_GE(budget.take(), 5U);
 }
 
 TEST(LongVectors, SortingInTurnsIsStable) {
-  PauseCount turns;
+  PauseCount budget;
   std::vector<int> numbers;
-  for (int i = 0; i < 50'000; ++i) append_in_turns(&turns, numbers, i);
-  EXPECT_GT(turns.take(), 0U);
+  for (int i = 0; i < 50'000; ++i) append_in_turns(&budget, numbers, i);
+  EXPECT_GT(budget.take(), 0U);
   std::vector<int> expected = numbers;
   const auto less = [](int a, int b) { return a % 97 < b % 97; };
   std::stable_sort(expected.begin(), expected.end(), less);
-  stable_sort_in_turns(&turns, numbers, less);
+  stable_sort_in_turns(&budget, numbers, less);
   EXPECT_TRUE(numbers == expected);
-  EXPECT_GE(turns.take(), 100U);
+  EXPECT_GE(budget.take(), 100U);
 }
 
 TEST(LargeReplies, ACachedOneIsSavedInPiecesWhileItsSessionGoesOn) {

@@ -30,7 +30,7 @@ Reply eval(Machine& machine, const std::string& script, Argv keys = {},
 
 class NoCommands final : public ScriptCommands {
  public:
-  Reply call(Args, Turns&) override { return Reply::ok(); }
+  Reply call(Args, WorkBudget&) override { return Reply::ok(); }
 };
 
 constexpr std::uint64_t kFewSteps = 1'000'000;
@@ -404,12 +404,12 @@ TEST(KvScripts, ATransactionGoesOnAfterOne) {
   EXPECT_EQ(machine.apply(request).elements()[2], Reply::integer(2));
 }
 
-class Pauses final : public Turns {
+class Pauses final : public WorkBudget {
  public:
   std::size_t count = 0;
 
  private:
-  void pause() override { ++count; }
+  void yield() override { ++count; }
 };
 
 TEST(KvScripts, LongOnesTakeTurns) {
@@ -538,7 +538,7 @@ TEST(KvScripts, ReachEveryLibraryWithoutNamingIt) {
 TEST(KvScripts, AreUnknownToOlderMembers) {
   Machine machine;
   EXPECT_TRUE(eval(machine, "return 1").text().starts_with("ERR unknown command"));
-  EXPECT_FALSE(machine.state().held_back(encode_command({"EVAL", "return 1", "0"})).empty());
+  EXPECT_FALSE(machine.state().feature_gated(encode_command({"EVAL", "return 1", "0"})).empty());
 }
 
 }  // namespace kv_scripts_test

@@ -116,27 +116,27 @@ TEST_F(Streams, ManyConsumersKeepTheirOrderAndOutliveASnapshot) {
 }
 
 TEST(ConsumerGroups, AreCopiedAndFreedPieceByPiece) {
-  constexpr std::size_t kConsumers = 20 * Collection::kMostPerPiece;
+  constexpr std::size_t kConsumers = 20 * Collection::kMaxPerPiece;
   ConsumerGroup group;
   for (std::size_t i = 0; i < kConsumers; ++i) group.see(std::to_string(i), 0);
   {
     ConsumerGroup copy = group;
     copy.see("7", 1);
     EXPECT_THAT(copy.take_copied(),
-                ::testing::AllOf(::testing::Gt(0U), ::testing::Le(Collection::kMostPerPiece)));
+                ::testing::AllOf(::testing::Gt(0U), ::testing::Le(Collection::kMaxPerPiece)));
     EXPECT_EQ(group.find("7")->seen_ms, 0);
   }
   std::size_t turns = 0;
   for (bool done = false; !done; ++turns) {
-    std::size_t limit = Collection::kMostPerPiece;
+    std::size_t limit = Collection::kMaxPerPiece;
     done = group.free_some(limit);
   }
-  EXPECT_GE(turns, kConsumers / Collection::kMostPerPiece);
+  EXPECT_GE(turns, kConsumers / Collection::kMaxPerPiece);
 }
 
 TEST_F(Streams, HaveALimitOfGroups) {
   fill(1);
-  for (std::size_t i = 0; i < Stream::kMostGroups; ++i) {
+  for (std::size_t i = 0; i < Stream::kMaxGroups; ++i) {
     ASSERT_EQ(machine.run({"XGROUP", "CREATE", "s", std::to_string(i), "0"}), Reply::ok());
   }
   EXPECT_EQ(machine.run({"XGROUP", "CREATE", "s", "more", "0"}),
@@ -159,9 +159,9 @@ TEST_F(Streams, RestoreNamesTheLimitOfGroups) {
         9, [] {}, dump);
     return dump;
   };
-  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMostGroups + 1)}),
+  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMaxGroups + 1)}),
             Reply::error("ERR a stream has at most 10000 consumer groups"));
-  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMostGroups)}), Reply::ok());
+  EXPECT_EQ(machine.run({"RESTORE", "s", "0", dump_with(Stream::kMaxGroups)}), Reply::ok());
 }
 
 TEST(StreamCopies, ShareTheNamesOfGroupsAndOutliveTheOriginal) {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/change_history.h"
 #include "tests/engine/kv_support.h"
 
@@ -13,13 +13,13 @@ namespace kv_turns_test {
 
 constexpr std::size_t kMany = 50'000;
 
-class Pauses final : public Turns {
+class Pauses final : public WorkBudget {
  public:
   std::size_t count = 0;
   bool slow = false;
 
  private:
-  void pause() override { ++count; }
+  void yield() override { ++count; }
   bool time_slice_is_over() override { return slow; }
 };
 

@@ -118,7 +118,7 @@ TEST(WaitingCommand, IsUnknownBelowItsFeatureLevel) {
   request.waiting = Waiting::kAgain;
   request.commands.push_back({"BLPOP", "q", "0"});
   EXPECT_EQ(line_of(machine.apply(request)), "-\"ERR malformed log entry\"");
-  EXPECT_EQ(machine.state().held_back(encode(request)), "blpop");
+  EXPECT_EQ(machine.state().feature_gated(encode(request)), "blpop");
 }
 
 TEST(WaitingCommand, IsSoughtAndOffered) {

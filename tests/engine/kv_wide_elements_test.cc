@@ -95,10 +95,10 @@ TEST(WideElements, ReadingThemTakesATurnForEachMegabyteOrTwo) {
                                             {"SMEMBERS", "set"},
                                             {"ZRANGE", "sorted", "0", "-1"},
                                             {"XRANGE", "stream", "-", "+"}}) {
-    PauseCount turns;
+    PauseCount budget;
     bool due = false;
-    machine.state().read_encoded(encode_command(read), {}, due, &turns);
-    EXPECT_GE(turns.take(), 5U) << read[0];
+    machine.state().read_encoded(encode_command(read), {}, due, &budget);
+    EXPECT_GE(budget.take(), 5U) << read[0];
   }
 }
 

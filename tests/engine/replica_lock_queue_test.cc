@@ -23,7 +23,7 @@ RequestName name(int client, std::uint64_t sequence = 1) {
 }
 
 TransactionId transaction(int client) {
-  return {kFirstGroup, name(client)};
+  return {kMetaGroup, name(client)};
 }
 
 // Clients have numbers. What does not wait is proposed at once.

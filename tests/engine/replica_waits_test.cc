@@ -1,5 +1,5 @@
 // Who gets what of those that wait, on a leader whose log commits when the test says so.
-#include "engine/replica/blocking/waits.h"
+#include "engine/replica/blocking/blocked_clients.h"
 
 #include <gtest/gtest.h>
 
@@ -61,22 +61,22 @@ class WaitsTest : public ::testing::Test {
     asked.payload = encode(request);
     asked.waited = waited;
     asked.patience = patience;
-    waits_.add(now_, std::move(asked), std::make_unique<Answer>(*this, who), seen_);
+    blocked_.add(now_, std::move(asked), std::make_unique<Answer>(*this, who), seen_);
     turn();
   }
   void write(const Argv& argv) {
     const std::string payload = encode_command(argv);
-    std::vector<Waits::Awaited> awaited = waits_.awaited_from(payload);
+    std::vector<BlockedClients::Awaited> awaited = blocked_.awaited_from(payload);
     protocol_.propose(now_, payload);
-    waits_.follow(now_, std::move(awaited));
+    blocked_.follow(now_, std::move(awaited));
   }
-  void turn() { waits_.serve(now_, true); }
+  void turn() { blocked_.serve(now_, true); }
   // All that is in the log by now.
   void commit() {
     for (std::size_t count = protocol_.log.size(); count > 0; --count) {
       const std::string payload = protocol_.log.front();
       protocol_.log.pop_front();
-      machine_.state().listen(waits_.listener());
+      machine_.state().listen(blocked_.listener());
       ClientReply reply;
       reply.reply = machine_.apply_payload(payload);
       reply.status = ClientReply::Status::kOk;
@@ -91,9 +91,9 @@ class WaitsTest : public ::testing::Test {
   }
 
   void expect_idle() {
-    EXPECT_TRUE(waits_.none());
-    EXPECT_FALSE(waits_.has_work());
-    EXPECT_EQ(waits_.deadline(), kNever);
+    EXPECT_TRUE(blocked_.none());
+    EXPECT_FALSE(blocked_.has_work());
+    EXPECT_EQ(blocked_.deadline(), kNever);
   }
 
   class Answer final : public Responder {
@@ -120,7 +120,7 @@ class WaitsTest : public ::testing::Test {
   PendingWrites writes_;
   WaitLimits limits_{.waits = 5, .bytes = 1 << 20};
   LockQueue locks_;
-  Waits waits_{protocol_, machine_.state(), writes_, locks_, limits_};
+  BlockedClients blocked_{protocol_, machine_.state(), writes_, locks_, limits_};
   std::vector<SessionId> sessions_;
   std::map<std::size_t, std::string> answers_;
   std::map<std::size_t, bool> gone_;
@@ -142,7 +142,7 @@ TEST_F(WaitsTest, WaitingWritesNothing) {
     turn();
   }
   EXPECT_TRUE(protocol_.log.empty());
-  EXPECT_FALSE(waits_.has_work());
+  EXPECT_FALSE(blocked_.has_work());
   EXPECT_TRUE(answers_.empty());
 }
 
@@ -199,12 +199,12 @@ TEST_F(WaitsTest, ChainsOfMovesEndWithWhoWaitsAtTheirEnd) {
 
 TEST_F(WaitsTest, PatienceEndsWithoutAnEntry) {
   wait(0, {"BLPOP", "q", "0"}, {}, seconds(2));
-  EXPECT_EQ(waits_.deadline(), now_.mono + seconds(2));
+  EXPECT_EQ(blocked_.deadline(), now_.mono + seconds(2));
   now_.mono = now_.mono + seconds(2);
   turn();
   EXPECT_EQ(answers_[0], "-\"" + std::string(errors::kNothingYet) + "\"");
   EXPECT_TRUE(protocol_.log.empty());
-  EXPECT_TRUE(waits_.none());
+  EXPECT_TRUE(blocked_.none());
 }
 
 // The element goes to the next.
@@ -233,11 +233,11 @@ TEST_F(WaitsTest, ANewLeaderLetsThoseWhoWaitedComeBackBeforeItServes) {
   wait(1, {"BLPOP", "q", "0"}, seconds(1));
   write({"RPUSH", "q", "a"});
   commit_all();
-  EXPECT_FALSE(waits_.has_work());
+  EXPECT_FALSE(blocked_.has_work());
   now_.mono = now_.mono + milliseconds(100);
   wait(0, {"BLPOP", "q", "0"}, seconds(2));
   EXPECT_TRUE(protocol_.log.empty());
-  now_.mono = waits_.deadline();
+  now_.mono = blocked_.deadline();
   turn();
   commit_all();
   EXPECT_EQ(answers_, (std::map<std::size_t, std::string>{{0, R"(["q", "a"])"}}));
@@ -305,13 +305,13 @@ TEST_F(WaitsTest, WhoWasServedBeforeHasTheSameAnswer) {
 
 TEST_F(WaitsTest, AFullLogIsTriedAgain) {
   wait(0, {"BLPOP", "q", "0"});
-  machine_.state().listen(waits_.listener());
+  machine_.state().listen(blocked_.listener());
   machine_.run({"RPUSH", "q", "a"});
   protocol_.last = machine_.state().applied().value;
   protocol_.full = true;
   turn();
-  EXPECT_FALSE(waits_.has_work());
-  EXPECT_LE(waits_.deadline(), now_.mono + milliseconds(10));
+  EXPECT_FALSE(blocked_.has_work());
+  EXPECT_LE(blocked_.deadline(), now_.mono + milliseconds(10));
   protocol_.full = false;
   turn();
   commit();
@@ -321,14 +321,14 @@ TEST_F(WaitsTest, AFullLogIsTriedAgain) {
 TEST_F(WaitsTest, AFullLogIsNobodysConcernOnceNobodyWaits) {
   wait(0, {"BLPOP", "q", "0"});
   protocol_.full = true;
-  waits_.follow(now_, {{"q", Type::kList, 1}});
-  EXPECT_NE(waits_.deadline(), kNever);
+  blocked_.follow(now_, {{"q", Type::kList, 1}});
+  EXPECT_NE(blocked_.deadline(), kNever);
   Request over;
   over.session = sessions_[0];
   over.sequence = 1;
   over.waiting = Waiting::kOver;
   over.commands.push_back({"BLPOP", "q", "0"});
-  waits_.awaited_from(encode(over));
+  blocked_.awaited_from(encode(over));
   EXPECT_EQ(answers_[0], "unknown");
   turn();
   expect_idle();
@@ -350,9 +350,9 @@ class LockedWaitsTest : public WaitsTest {
 TEST_F(LockedWaitsTest, ALineStandsStillAndFollowsTheUnlock) {
   for (const std::size_t who : {2U, 0U, 1U}) wait(who, {"BLPOP", "q", "0"});
   EXPECT_TRUE(protocol_.log.empty());
-  EXPECT_FALSE(waits_.has_work());
+  EXPECT_FALSE(blocked_.has_work());
   note(SlotUse::Kind::kUnlock);
-  waits_.follow_unlocks(now_);
+  blocked_.follow_unlocks(now_);
   note(SlotUse::Kind::kLock);
   commit();
   EXPECT_EQ(answers_.size(), 2U);
@@ -363,8 +363,8 @@ TEST_F(LockedWaitsTest, ALineStandsStillAndFollowsTheUnlock) {
 TEST_F(LockedWaitsTest, ALockThatWasNeverGrantedHoldsUpNobody) {
   wait(0, {"BLPOP", "q", "0"});
   locks_.on_applied(Index{protocol_.last}, {});
-  EXPECT_TRUE(waits_.has_work());
-  waits_.follow_unlocks(now_);
+  EXPECT_TRUE(blocked_.has_work());
+  blocked_.follow_unlocks(now_);
   commit();
   EXPECT_EQ(answers_.size(), 1U);
   expect_idle();
@@ -374,7 +374,7 @@ TEST_F(LockedWaitsTest, WhoFindsNothingBehindTheUnlockKeepsItsPlace) {
   for (const std::size_t who : {1U, 0U}) wait(who, {"BLPOP", "q", "0"});
   write({"DEL", "q"});
   note(SlotUse::Kind::kUnlock);
-  waits_.follow_unlocks(now_);
+  blocked_.follow_unlocks(now_);
   commit_all();
   EXPECT_TRUE(answers_.empty());
   write({"RPUSH", "q", "c"});
@@ -392,7 +392,7 @@ TEST_F(LockedWaitsTest, OtherSlotsAreServedMeanwhile) {
 
 TEST_F(WaitsTest, ThereIsALimit) {
   for (std::size_t i = 0; i < 7; ++i) wait(i, {"BLPOP", "q", "0"});
-  EXPECT_EQ(waits_.size(), 5U);
+  EXPECT_EQ(blocked_.size(), 5U);
   EXPECT_EQ(answers_[5], "too many clients wait for elements");
   EXPECT_EQ(answers_.size(), 2U);
 }

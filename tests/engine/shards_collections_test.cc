@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 #include "engine/types/delta/delta.h"
 #include "tests/engine/support/two_groups.h"
 
@@ -119,8 +119,8 @@ class MovingCollection : public TwoGroups, public ::testing::WithParamInterface<
   // Each of its edits.
   static Argv delta(const Value& before, const Value& after) {
     Argv edits;
-    PauseCount turns;
-    write_delta(*before.large(), *after.large(), turns,
+    PauseCount budget;
+    write_delta(*before.large(), *after.large(), budget,
                 [&](std::string_view edit, std::size_t /*weight*/) { edits.emplace_back(edit); });
     return edits;
   }
@@ -171,16 +171,17 @@ TEST_P(MovingCollection, AfterTheFirstRoundOnlyEditsTravel) {
 }
 
 TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
-  constexpr std::size_t kParcelBytes = std::size_t{8} << 20;
+  constexpr std::size_t kKeyBatchBytes = std::size_t{8} << 20;
   Writes writes(GetParam(), 9);
   fill(writes, 20'000);
   open();
-  while (!keys_.round_over()) ASSERT_EQ(keys_.next_parcel(first_.state().keys(), kParcelBytes), "");
-  PauseCount turns;
-  const std::optional<std::string> parcel = keys_.collections().send(
-      kParcelBytes, false, turns, [](const std::string&) { return false; });
-  EXPECT_GE(turns.take(), 4U);
-  ASSERT_EQ(second_.run(step(Kind::kImport).command(parcel.value_or(""))), Reply::ok());
+  while (!keys_.round_over())
+    ASSERT_EQ(keys_.next_batch(first_.state().keys(), kKeyBatchBytes), "");
+  PauseCount budget;
+  const std::optional<std::string> key_batch = keys_.collections().send(
+      kKeyBatchBytes, false, budget, [](const std::string&) { return false; });
+  EXPECT_GE(budget.take(), 4U);
+  ASSERT_EQ(second_.run(step(Kind::kImport).command(key_batch.value_or(""))), Reply::ok());
   expect_arrived();
 }
 
@@ -340,15 +341,15 @@ TEST_F(TwoGroups, AParcelEndsAfterSomeThousandElements) {
   }
   open();
   for (const std::size_t arrived : {2U, 4U, 6U}) {
-    ASSERT_EQ(send_parcel(120'000), Reply::ok());
+    ASSERT_EQ(send_batch(120'000), Reply::ok());
     EXPECT_EQ(second_.state().key_count(), arrived);
   }
 }
 
 TEST_F(TwoGroups, EditsNeedALargeCollection) {
   Databases target;
-  const auto unpacks = [&](const std::string& parcel) {
-    return unpack(parcel, {target, 1, false, [](std::uint16_t) { return true; }});
+  const auto unpacks = [&](const std::string& key_batch) {
+    return unpack(key_batch, {target, 1, false, [](std::uint16_t) { return true; }});
   };
   std::string edits;
   pack_edits({0, "a", kNoExpiry, 1}, 1, "\x01\x01m", true, edits);
@@ -356,7 +357,7 @@ TEST_F(TwoGroups, EditsNeedALargeCollection) {
   for (const Argv& small : {Argv{"SET", "a", "text"}, Argv{"SADD", "a", "member"}}) {
     first_.run({"DEL", "a"});
     first_.run(small);
-    ASSERT_TRUE(unpacks(SlotExport(kUpperHalf).next_parcel(first_.state().keys(), 1'000)));
+    ASSERT_TRUE(unpacks(SlotExport(kUpperHalf).next_batch(first_.state().keys(), 1'000)));
     EXPECT_FALSE(unpacks(edits));
   }
 }

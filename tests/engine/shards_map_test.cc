@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/placement/directory.h"
 #include "engine/sharding/balancer.h"
 
@@ -29,7 +29,7 @@ std::vector<SlotMap::Run> draw_moves() {
 
 RC_GTEST_PROP(SlotMap, ComesToTheSameInAnyOrderOfNews, ()) {
   const std::vector<SlotMap::Run> moves = draw_moves();
-  std::vector<GroupId> owners(kHashSlots, kFirstGroup);
+  std::vector<GroupId> owners(kHashSlots, kMetaGroup);
   SlotMap forwards;
   SlotMap backwards;
   for (const SlotMap::Run& move : moves) {
@@ -69,20 +69,20 @@ RC_GTEST_PROP(SlotMap, FindsTheFirstSlotThatAnotherMapHasOlderNewsOf, ()) {
 RC_GTEST_PROP(Directory, SpreadsSlotsEvenlyAndMovesNoMoreThanItMust, ()) {
   SlotMap map;
   for (const SlotMap::Run& move : draw_moves()) map.learn(move);
-  const auto groups = *rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(4, kMostGroups + 1));
+  const auto groups = *rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(4, kMaxGroups + 1));
   const SlotMap before = map;
   const std::vector<Assignment> plan = spread_evenly(map, groups);
   Directory directory{{}, {}, {plan.begin(), plan.end()}, 100};
   std::uint32_t moved = 0;
   for (directory.advance(map); directory.move; directory.advance(map)) {
     const Move& move = *directory.move;
-    RC_ASSERT(move.slots.size() <= Directory::kMostSlotsOfAMove);
+    RC_ASSERT(move.slots.size() <= Directory::kMaxSlotsOfAMove);
     RC_ASSERT(map.owner(move.slots.last) == move.source);
     moved += move.slots.size();
     map.learn({move.slots, move.target, move.id});
   }
   std::uint32_t gained = 0;
-  for (GroupId group = kFirstGroup; group.value <= groups; group = group.next()) {
+  for (GroupId group = kMetaGroup; group.value <= groups; group = group.next()) {
     RC_ASSERT(map.count_of(group) - kHashSlots / groups <= 1U);
     gained += map.count_of(group) - std::min(map.count_of(group), before.count_of(group));
   }
@@ -105,20 +105,21 @@ std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
 constexpr MembershipMode kJoint = MembershipMode::kJoint;
 constexpr MembershipMode kSingle = MembershipMode::kSingleServer;
 
-Reach::Scope scope_of(const std::vector<std::string>& argv) {
-  return reach_of(argv).scope;
+RoutingScope::Kind scope_of(const std::vector<std::string>& argv) {
+  return routing_scope_of(argv).kind;
 }
 
-TEST(Reach, OfSortIsUnknownOnlyIfItLooksUpAPattern) {
-  EXPECT_EQ(scope_of({"SORT", "l*", "STORE", "{l*}*"}), Reach::Scope::kKeys);
-  EXPECT_EQ(scope_of({"SORT_RO", "l*", "BY", "nosort", "GET", "#"}), Reach::Scope::kKeys);
-  EXPECT_EQ(scope_of({"SORT", "l", "by", "w*"}), Reach::Scope::kUnknown);
-  EXPECT_EQ(scope_of({"SORT_RO", "l", "DESC", "GET", "#", "Get", "o*->f"}), Reach::Scope::kUnknown);
+TEST(RoutingScope, OfSortIsUnknownOnlyIfItLooksUpAPattern) {
+  EXPECT_EQ(scope_of({"SORT", "l*", "STORE", "{l*}*"}), RoutingScope::Kind::kKeys);
+  EXPECT_EQ(scope_of({"SORT_RO", "l*", "BY", "nosort", "GET", "#"}), RoutingScope::Kind::kKeys);
+  EXPECT_EQ(scope_of({"SORT", "l", "by", "w*"}), RoutingScope::Kind::kUnknown);
+  EXPECT_EQ(scope_of({"SORT_RO", "l", "DESC", "GET", "#", "Get", "o*->f"}),
+            RoutingScope::Kind::kUnknown);
 }
 
-TEST(Reach, OfAnUnknownSubcommandOfFunctionIsOneGroup) {
-  EXPECT_EQ(scope_of({"FUNCTION", "bogus"}), Reach::Scope::kKeys);
-  EXPECT_EQ(scope_of({"FUNCTION", "FLUSH"}), Reach::Scope::kEverywhere);
+TEST(RoutingScope, OfAnUnknownSubcommandOfFunctionIsOneGroup) {
+  EXPECT_EQ(scope_of({"FUNCTION", "bogus"}), RoutingScope::Kind::kKeys);
+  EXPECT_EQ(scope_of({"FUNCTION", "FLUSH"}), RoutingScope::Kind::kEverywhere);
 }
 
 TEST(Balancer, KeepsAVoterUntilItsReplacementHasCaughtUp) {

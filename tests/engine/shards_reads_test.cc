@@ -42,7 +42,7 @@ class ReadsOverGroups : public TwoGroups, private Transport {
   bool send(PeerMessage) override { return true; }
   void serve(PeerHandler*) override {}
   void call(NodeId, ClientRequest request, Instant, Done done) override {
-    Machine& machine = request.group == kFirstGroup ? first_ : second_;
+    Machine& machine = request.group == kMetaGroup ? first_ : second_;
     ClientReply answer;
     answer.status = ClientReply::Status::kOk;
     if (request.kind == ClientRequest::Kind::kWrite) {
@@ -183,8 +183,8 @@ TEST_F(ReadsOverGroups, AFingerprintShowsASlotThatHasBeenAway) {
     from.run(step(Kind::kSeal).command());
     ASSERT_EQ(to.run(step(Kind::kActivate).command("")), Reply::ok());
   };
-  move(second_, first_, {3, kUpperHalf, kSecond, kFirstGroup});
-  move(first_, second_, {5, kUpperHalf, kFirstGroup, kSecond});
+  move(second_, first_, {3, kUpperHalf, kSecond, kMetaGroup});
+  move(first_, second_, {5, kUpperHalf, kMetaGroup, kSecond});
   EXPECT_NE(fingerprint_at(second_.state(), "a"), before);
 }
 

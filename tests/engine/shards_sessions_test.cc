@@ -82,10 +82,10 @@ class MovingSessions : public TwoGroups, private Transport {
     const bool closes = decode(request.payload).value().kind == RequestKind::kCloseSession;
     const bool lost = closes && ++closes_ == lost_close_;
     if (closes) before_close_();
-    Machine& machine = request.group == kFirstGroup ? first_ : second_;
+    Machine& machine = request.group == kMetaGroup ? first_ : second_;
     ClientReply answer;
     answer.status = ClientReply::Status::kOk;
-    const bool to_home = !closes && request.group == kFirstGroup &&
+    const bool to_home = !closes && request.group == kMetaGroup &&
                          decode(request.payload).value().session == session_;
     const bool shares = to_home && std::exchange(home_shares_reply_, false);
     answer.reply = shares ? home_reply_ : machine.apply_payload(std::move(request.payload));
@@ -181,7 +181,7 @@ TEST_F(MovingSessions, ANodeTakesOverACommitOnlyAfterItsOwnersBackoff) {
 TEST_F(MovingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {
   open_and_move_session();
   before_close_ = [this] {
-    if (closes_ == 2) unreachable_ = kFirstGroup;
+    if (closes_ == 2) unreachable_ = kMetaGroup;
   };
   EXPECT_EQ(close_session(), Outcome::Kind::kUnknown);
   EXPECT_EQ(second_.state().session_count(), 0U);

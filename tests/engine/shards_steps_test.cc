@@ -6,8 +6,8 @@
 
 #include "engine/placement/session_place.h"
 #include "engine/sharding/finished.h"
-#include "engine/state/lookahead.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
+#include "engine/state/speculative_executor.h"
 #include "tests/engine/support/two_groups.h"
 
 namespace synchrodb::testing {
@@ -21,7 +21,7 @@ TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
     SlotExport keys(kUpperHalf);
     int pieces = 0;
     while (!keys.round_over()) {
-      keys.next_parcel(first_.state().keys(), 1000);
+      keys.next_batch(first_.state().keys(), 1000);
       pieces += keys.amid_value() ? 1 : 0;
     }
     return pieces;
@@ -37,9 +37,9 @@ TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
   const std::string key = "{a}" + std::string(2'000, 'k');
   first_.run({"SET", key, std::string(10'000, 'v')});
   open();
-  int parcels = 0;
-  for (; !keys_.round_over(); ++parcels) ASSERT_EQ(send_parcel(), Reply::ok());
-  EXPECT_LE(parcels, 7);
+  int key_batches = 0;
+  for (; !keys_.round_over(); ++key_batches) ASSERT_EQ(send_batch(), Reply::ok());
+  EXPECT_LE(key_batches, 7);
   switch_over();
   EXPECT_EQ(ask(second_, {"STRLEN", key}), Reply::integer(10'000));
 }
@@ -58,7 +58,7 @@ TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
   switch_over();
   EXPECT_EQ(second_.read({"FUNCTION", "DUMP"}), loaded);
 
-  move_ = {3, kUpperHalf, kSecond, kFirstGroup};
+  move_ = {3, kUpperHalf, kSecond, kMetaGroup};
   attempt_ = 4;
   ASSERT_EQ(first_.run(step(Kind::kOpen).command(none)), Reply::ok());  // a copy from before
   EXPECT_EQ(first_.read({"FUNCTION", "DUMP"}), loaded);
@@ -78,14 +78,14 @@ TEST_F(TwoGroups, NoFunctionIsLoadedAboveMaxmemory) {
 
 TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
-  std::string parcel;
+  std::string key_batch;
   std::size_t done = 0;
   const Record& record = *first_.state().keys().at(0).find(KeyRef("a"));
-  ASSERT_TRUE(pack_record(0, record, done, 1 << 20, parcel));
+  ASSERT_TRUE(pack_record(0, record, done, 1 << 20, key_batch));
   Databases imported;
-  PauseCount turns;
-  ASSERT_TRUE(unpack(parcel, {imported, 1, false, [](std::uint16_t) { return true; }, &turns}));
-  EXPECT_GE(turns.take(), 9U);  // after every 512 elements
+  PauseCount budget;
+  ASSERT_TRUE(unpack(key_batch, {imported, 1, false, [](std::uint16_t) { return true; }, &budget}));
+  EXPECT_GE(budget.take(), 9U);  // after every 512 elements
 }
 
 TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {
@@ -93,9 +93,9 @@ TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {
   first_.run({"SET", "d", std::string(1000, 'x'), "PX", "5000"});
   first_.run({"SET", "{d}gone", "soon"});
   open();
-  for (int i = 0; i < 5; ++i) send_parcel();
+  for (int i = 0; i < 5; ++i) send_batch();
   first_.run({"RPUSH", "a", "amid its pieces"});
-  while (!keys_.round_over()) send_parcel();
+  while (!keys_.round_over()) send_batch();
   first_.run({"DEL", "{d}gone"});
   const Argv questions[] = {{"DUMP", "a"},
                             {"GET", "d"},
@@ -118,11 +118,11 @@ TEST_F(TwoGroups, ASnapshotLeavesOutKeysThatArriveWhileItIsWritten) {
   for (int i = 0; i < 200; ++i)
     first_.run({"SET", "key" + std::to_string(i), std::string(150, 'v')});
   open();
-  for (int i = 0; i < 21; ++i) send_parcel();
+  for (int i = 0; i < 21; ++i) send_batch();
   std::string expected;
   second_.state().serialize(expected);
   second_.state().begin_snapshot();
-  while (!keys_.round_over()) send_parcel();
+  while (!keys_.round_over()) send_batch();
   std::string pieces;
   while (!second_.state().next_piece(64, pieces)) {
   }
@@ -155,12 +155,12 @@ TEST_F(TwoGroups, ARefusedWriteStaysRefused) {
 TEST_F(TwoGroups, ALaterAttemptFencesTheEarlierOneAndPurgesItsKeys) {
   first_.run({"SET", "a", "1"});
   open();
-  send_parcel();
+  send_batch();
   ++attempt_;
   open();
   EXPECT_EQ(second_.state().key_count(), 0U);
   --attempt_;
-  EXPECT_EQ(send_parcel(), status(kSuperseded));
+  EXPECT_EQ(send_batch(), status(kSuperseded));
   EXPECT_EQ(first_.run(step(Kind::kSeal).command()), status(kSuperseded));
   EXPECT_EQ(second_.run(step(Kind::kActivate).command("")), status(kSuperseded));
 }
@@ -220,7 +220,7 @@ TEST_F(TwoGroups, AReplicaShowsThatATransactionIsFinishedOnlyOnceItIs) {
   }
   first_.run(step(Kind::kFinish).command(carried));
   EXPECT_TRUE(has_finished(first_.state(), transaction_, carried));
-  EXPECT_FALSE(has_finished(first_.state(), {kFirstGroup, transaction_.name}, carried));
+  EXPECT_FALSE(has_finished(first_.state(), {kMetaGroup, transaction_.name}, carried));
 }
 
 TEST_F(TwoGroups, ATransactionOverGroupsCountsHitsAndMisses) {
@@ -240,7 +240,7 @@ TEST_F(TwoGroups, RandomkeyFindsTheLastServedKeyAmongManyExpiredOnes) {
   for (int i = 0; i < 100'000; ++i) first_.run({"SET", "{b}" + std::to_string(i), "v", "PX", "10"});
   first_.tick(1000);
   const auto draw = [&] {
-    Request request = one_command(ShardStep{Kind::kSurvey}.command());
+    Request request = one_command(ShardStep{Kind::kScatterGather}.command());
     request.commands.push_back({"RANDOMKEY"});
     bool due = false;
     const Reply survey = first_.state().read_encoded(encode(request), {}, due);
@@ -259,13 +259,13 @@ TEST_F(TwoGroups, AScanDoesNotWalkOnThroughAnotherGroupsSlots) {
   for (int i = 0; i < 20'000; ++i) first_.run({"SET", "{a}" + std::to_string(i), "not purged yet"});
   open();
   switch_over();
-  Request request = one_command(ShardStep{Kind::kSurvey}.command());
+  Request request = one_command(ShardStep{Kind::kScatterGather}.command());
   request.commands.push_back({"SCAN", "0", "COUNT", "1000000"});
   bool due = false;
-  PauseCount turns;
-  const Reply survey = first_.state().read_encoded(encode(request), {}, due, &turns);
+  PauseCount budget;
+  const Reply survey = first_.state().read_encoded(encode(request), {}, due, &budget);
   EXPECT_EQ(survey.elements().at(1).elements().at(1), Reply::array({Reply::bulk("b")}));
-  EXPECT_EQ(turns.take(), 0U);
+  EXPECT_EQ(budget.take(), 0U);
 }
 
 TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
@@ -326,12 +326,12 @@ TEST_F(TwoGroups, ASessionThatHasMovedOnlyTellsItsLatestAddress) {
   const SessionId session = first_.open_session();
   const SessionPlace there{kSecond, SessionId{9}, 1, 2};
   const SessionPlace rival{kSecond, SessionId{10}, 1, 2};
-  const SessionPlace later{kFirstGroup, SessionId{11}, 2, 4, true};
+  const SessionPlace later{kMetaGroup, SessionId{11}, 2, 4, true};
   EXPECT_EQ(SessionPlace::in(first_.run(there.command(), session, 2)), there);
   EXPECT_EQ(first_.run(rival.command(), session, 2), there.refusal());
   EXPECT_TRUE(first_.run({"INCR", "b"}, session, 1).is_error());
 
-  Lookahead ahead(first_.state());
+  SpeculativeExecutor ahead(first_.state());
   const Index next = first_.state().applied().next();
   EXPECT_EQ(ahead.take(*make_entry(Term{1}, next, EntryKind::kCommand, wall_at_ms(first_.now_ms),
                                    encode_command({"INCR", "b"}, session, 3))),
@@ -380,7 +380,7 @@ TEST_F(TwoGroups, ABusyGroupDoesNotPushAQuietOneOutOfTheHistory) {
   second_.run({"SET", "a", std::string(400'000, 'x')});
   for (int i = 0; i < 9; ++i) first_.run({"SET", "b", std::string(200'000, 'x')});
   const Index end = first_.state().applied();
-  EXPECT_LE(histories_.of(kFirstGroup).bytes() + histories_.of(kSecond).bytes(), 2U << 20);
+  EXPECT_LE(histories_.of(kMetaGroup).bytes() + histories_.of(kSecond).bytes(), 2U << 20);
   EXPECT_TRUE(watch(start, end).fell_behind());
   EXPECT_FALSE(watch({end, start[1]}, end).fell_behind());
 }
@@ -419,7 +419,7 @@ TEST_F(TwoGroups, AMergeTakesEachSlotFromTheGroupThatServedItLast) {
   first_.run({"MSET", "a", "old", "b", "stays", "d", "deleted later"});
   StateMachine source_before = copy_of(first_);
   open();
-  send_parcel();
+  send_batch();
   first_.run({"SET", "a", "sealed"});
   EXPECT_EQ(value_in(merged(), "a"), "sealed");
   StateMachine target_importing = copy_of(second_);
@@ -443,7 +443,7 @@ TEST_F(TwoGroups, AMergeTakesEachSlotFromTheGroupThatServedItLast) {
 TEST_F(TwoGroups, AMergeNamesSlotsThatTheSourceHasReleasedAndTheTargetNotActivated) {
   first_.run({"SET", "a", "arrived"});
   open();
-  send_parcel();
+  send_batch();
   StateMachine target_importing = copy_of(second_);
   switch_over();
   first_.run(step(Kind::kRelease).command());

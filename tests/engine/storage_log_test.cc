@@ -532,7 +532,7 @@ TEST_F(StorageLog, ANewSegmentIsWrittenAheadOfTheLog) {
 }
 
 TEST_F(StorageLog, TheParcelsOfAMoveAreWrittenOnce) {
-  constexpr std::size_t kHalfAParcel = 60 << 10;
+  constexpr std::size_t kHalfABatch = 60 << 10;
   options_.segment_bytes = 1 << 20;
   options_.fill_ahead_bytes = 256 << 10;
   open();
@@ -543,12 +543,12 @@ TEST_F(StorageLog, TheParcelsOfAMoveAreWrittenOnce) {
   };
   std::uint64_t index = 0;
   while (index == 0 || has_filler()) {  // what the first, small batch has filled
-    append(kGroup, ++index, 1, kHalfAParcel);
+    append(kGroup, ++index, 1, kHalfABatch);
     ASSERT_LE(index, 5U);
   }
-  append(kGroup, ++index, 1);  // a client's write between two parcels
+  append(kGroup, ++index, 1);  // a client's write between two key batches
   EXPECT_FALSE(has_filler());
-  append(kGroup, ++index, 1, kHalfAParcel);
+  append(kGroup, ++index, 1, kHalfABatch);
   EXPECT_FALSE(has_filler());
   EXPECT_EQ(reopen().at(kGroup).entries.size(), index);
 }

@@ -95,13 +95,13 @@ TEST(CacheAdvisor, DoesNotReadAheadBetweenBulkWrites) {
     ASSERT_EQ(append(kBulk), CacheAdvice{}) << end;
     ASSERT_EQ(append(kSmall), CacheAdvice{}) << end;
   }
-  const std::uint64_t resumes = end - kSmall + CacheAdvisor::kMostBetweenBulk;
+  const std::uint64_t resumes = end - kSmall + CacheAdvisor::kMaxBetweenBulk;
   while (end + kSmall < resumes) ASSERT_EQ(append(kSmall), CacheAdvice{}) << end;
   EXPECT_EQ(append(kSmall), reading_from(resumes));
 }
 
 TEST(CacheAdvisor, OnlyARunOfLargeBatchesBypassesTheCache) {
-  constexpr std::uint64_t kRunEnds = kBulk + CacheAdvisor::kMostBetweenBulk;
+  constexpr std::uint64_t kRunEnds = kBulk + CacheAdvisor::kMaxBetweenBulk;
   CacheAdvisor advisor(true);
   EXPECT_FALSE(advisor.bypasses_cache(0, kBulk));
   advisor.note_write(0, kBulk);
@@ -121,8 +121,8 @@ TEST(CacheAdvisor, SmallBatchesBypassTheCacheOnlyWithinARun) {
   write_large(0);
   EXPECT_FALSE(advisor.bypasses_cache(kBulk, kSmall));
   write_large(kBulk);
-  EXPECT_TRUE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMostBetweenBulk));
-  EXPECT_FALSE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMostBetweenBulk + 1));
+  EXPECT_TRUE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMaxBetweenBulk));
+  EXPECT_FALSE(advisor.bypasses_cache(2 * kBulk, CacheAdvisor::kMaxBetweenBulk + 1));
   write_large(4 * kBulk);
   EXPECT_FALSE(advisor.bypasses_cache(5 * kBulk, kSmall));
 }

@@ -1,4 +1,4 @@
-#include "engine/state/lookahead.h"
+#include "engine/state/speculative_executor.h"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ Argv with_many(Argv argv) {
 }
 
 // The first pause of a long command, with entries behind it.
-class LookaheadTest : public ::testing::Test, private Turns {
+class LookaheadTest : public ::testing::Test, private WorkBudget {
  protected:
   explicit LookaheadTest(StateMachineOptions options = {}) : machine(options) { machine.upgrade(); }
 
@@ -65,14 +65,14 @@ class LookaheadTest : public ::testing::Test, private Turns {
     return make_entry(Term{1}, index.next(), EntryKind::kCommand, wall_at_ms(machine.now_ms),
                       std::move(payload));
   }
-  void pause() override {
-    if (!meanwhile_ || !Lookahead::possible(machine.state())) return;
+  void yield() override {
+    if (!meanwhile_ || !SpeculativeExecutor::possible(machine.state())) return;
     ahead_.emplace(machine.state());
     std::exchange(meanwhile_, nullptr)();
   }
 
   std::function<void()> meanwhile_;
-  std::optional<Lookahead> ahead_;
+  std::optional<SpeculativeExecutor> ahead_;
   std::vector<std::pair<EntryRef, std::optional<Reply>>> taken_;
 };
 
@@ -160,7 +160,7 @@ TEST_F(LookaheadTest, ABlockingPopFindsNothingUntilItTakesOnce) {
 
 TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {
   machine.run(with_many({"SADD", "set"}));
-  machine.run({"SET", "text", std::string(Lookahead::kLargestCopy + 1, 'x')});
+  machine.run({"SET", "text", std::string(SpeculativeExecutor::kLargestCopy + 1, 'x')});
   during_long_push([&] {
     EXPECT_FALSE(read({"SMEMBERS", "set"}));
     EXPECT_EQ(take({"SREM", "set", "many:7"}), Reply::integer(1));
@@ -174,7 +174,7 @@ TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {
 
 TEST_F(LookaheadTest, ItsMemoryIsBounded) {
   during_long_push([&] {
-    const std::string value(Lookahead::kMostBytes / 64, 'x');
+    const std::string value(SpeculativeExecutor::kMostBytes / 64, 'x');
     int answered = 0;
     for (int i = 0; i < 100; ++i) answered += take({"SET", std::to_string(i), value}) ? 1 : 0;
     EXPECT_GT(answered, 16);
@@ -185,7 +185,7 @@ TEST_F(LookaheadTest, ItsMemoryIsBounded) {
 TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
   constexpr std::size_t kListBytes = 250'000;
   static_assert(Collection::most_per_piece(kListBytes / 500) >= 500, "a list is one piece");
-  static_assert(Lookahead::kMostBytes / kListBytes + 1 < 100, "not all lists fit");
+  static_assert(SpeculativeExecutor::kMostBytes / kListBytes + 1 < 100, "not all lists fit");
   Argv push(502, std::string(kListBytes / 500, 'x'));
   push[0] = "RPUSH";
   for (int i = 0; i < 100; ++i) {
@@ -196,7 +196,7 @@ TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
     std::size_t answered = 0;
     for (int i = 0; i < 100; ++i) answered += take({"RPUSH", std::to_string(i), "x"}) ? 1U : 0U;
     EXPECT_GT(answered, 0U);
-    EXPECT_LE(answered, Lookahead::kMostBytes / kListBytes + 1);
+    EXPECT_LE(answered, SpeculativeExecutor::kMostBytes / kListBytes + 1);
   });
 }
 

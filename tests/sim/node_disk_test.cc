@@ -39,7 +39,7 @@ struct EndlessSnapshot final : Transport {
     chunk.offset = wanted;
     chunk.total = std::uint64_t{1} << 20;
     chunk.data = std::make_shared<const std::string>("x");
-    node->on_message(PeerMessage{kFirstGroup, NodeId{1}, NodeId{2}, std::move(chunk)});
+    node->on_message(PeerMessage{kMetaGroup, NodeId{1}, NodeId{2}, std::move(chunk)});
   }
 
   PeerHandler* node = nullptr;
@@ -51,7 +51,7 @@ struct NodeDisk : ::testing::Test, Machine {};
 TEST_F(NodeDisk, ASnapshotArrivesNoFasterThanItIsWritten) {
   EndlessSnapshot leader;
   Env env{NodeId{2}, clock, fibers, leader, disk, random, buggify, observer};
-  GroupOptions group{kFirstGroup, {}};
+  GroupOptions group{kMetaGroup, {}};
   group.founders = some_snapshot().configuration;
   Node node(env, {}, {group});
   const auto pieces_within = [&](Duration time) {
@@ -88,8 +88,8 @@ TEST_F(NodeDisk, RecoverySucceedsAfterASnapshotHasFilledTheDisk) {
   fibers.spawn("node", [&] {
     std::unique_ptr<Storage> storage = make_storage(disk, buggify, observer, options);
     ASSERT_TRUE(storage->recover());
-    ASSERT_TRUE(storage->begin_snapshot(kFirstGroup, some_snapshot()));
-    while (extended) extended = storage->extend_snapshot(kFirstGroup, std::string(4096, 's'));
+    ASSERT_TRUE(storage->begin_snapshot(kMetaGroup, some_snapshot()));
+    while (extended) extended = storage->extend_snapshot(kMetaGroup, std::string(4096, 's'));
     storage = make_storage(disk, buggify, observer, options);
     recovered = storage->recover().ok();
   });

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "engine/node/node.h"
-#include "engine/placement/loan.h"
+#include "engine/placement/read_set.h"
 #include "engine/placement/shard_state.h"
 #include "engine/router/client.h"
 #include "tests/sim/support/machine.h"
@@ -57,12 +57,12 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   static NodeOptions options() {
     NodeOptions options;
     options.replica.snapshot.policy.every_bytes = kSnapshotEvery;
-    options.steward.parcel_bytes = kSnapshotEvery / 10;
-    options.steward.sleep_after = seconds(10);
+    options.shard_services.batch_bytes = kSnapshotEvery / 10;
+    options.shard_services.sleep_after = seconds(10);
     return options;
   }
   static GroupOptions first_group() {
-    GroupOptions group{kFirstGroup, {}};
+    GroupOptions group{kMetaGroup, {}};
     group.founders.voters = {kSelf};
     return group;
   }
@@ -83,8 +83,8 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   void carry_out(
       const ShardPlan& plan, const std::function<void()>& meanwhile = [] {}) {
     const ShardStep step{ShardStep::Kind::kPlan};
-    EXPECT_EQ(client_.run_step(kFirstGroup, step.command(plan.encode())).reply, Reply::ok());
-    while (shards(kFirstGroup).directory.slots_left() > 0) {
+    EXPECT_EQ(client_.run_step(kMetaGroup, step.command(plan.encode())).reply, Reply::ok());
+    while (shards(kMetaGroup).directory.slots_left() > 0) {
       meanwhile();
       wait(microseconds(100));
     }
@@ -185,9 +185,9 @@ TEST_F(NodeWithTwoGroups, WatchAsksEachGroupOnce) {
 TEST_F(NodeWithTwoGroups, LocksEndSoonAlthoughNoRequestFollows) {
   run_client([this] {
     write({"MSET", "a", "1", "b", "1"});
-    EXPECT_EQ(shards(kFirstGroup).transactions.locks().size(), 1U);
+    EXPECT_EQ(shards(kMetaGroup).transactions.locks().size(), 1U);
     wait(milliseconds(2));
-    EXPECT_TRUE(shards(kFirstGroup).transactions.locks().empty());
+    EXPECT_TRUE(shards(kMetaGroup).transactions.locks().empty());
   });
 }
 
@@ -198,11 +198,11 @@ TEST_F(NodeWithTwoGroups, ASilentCoordinatorDelaysOtherLocksByOneTimeout) {
       const ShardStep step{.kind = ShardStep::Kind::kPrepare, .transaction = id};
       EXPECT_FALSE(client_.run_step(at, step.command(key)).reply.is_error());
     };
-    for (const char* key : {"b", "c", "f", "g", "j"}) abandon(kFirstGroup, GroupId{9}, key);
+    for (const char* key : {"b", "c", "f", "g", "j"}) abandon(kMetaGroup, GroupId{9}, key);
     wait(seconds(3));
-    abandon(GroupId{2}, kFirstGroup, "a");
+    abandon(GroupId{2}, kMetaGroup, "a");
     wait(seconds(15));
-    EXPECT_EQ(shards(kFirstGroup).transactions.locks().size(), 5U);
+    EXPECT_EQ(shards(kMetaGroup).transactions.locks().size(), 5U);
     EXPECT_TRUE(shards(GroupId{2}).transactions.locks().empty());
   });
 }
@@ -271,7 +271,7 @@ TEST_F(NodeWithTwoGroups, ABackupKeepsTheSnapshotOfABusyGroupBehindALargeOne) {
     fibers.spawn("load", [this, busy, value] {
       Client client{clock, fibers, transport_, random, {}, {kSelf}};
       for (; *busy; wait(microseconds(100))) {
-        if (node_.replica(kFirstGroup)->snapshot_in_progress()) client.write({"SET", "a", value});
+        if (node_.replica(kMetaGroup)->snapshot_in_progress()) client.write({"SET", "a", value});
       }
     });
     const Result<std::unique_ptr<SnapshotReader>> cut = node_.take_cut();
@@ -310,7 +310,7 @@ TEST_F(NodeWithTwoGroups, OnlyTheDatabasesOfACommandLendKeys) {
       Request request = one_command(std::move(argv), database);
       return client_.execute(request).reply;
     };
-    ASSERT_FALSE(run_in(5, {"SETRANGE", "b", std::to_string(kMostLoanBytes), "v"}).is_error());
+    ASSERT_FALSE(run_in(5, {"SETRANGE", "b", std::to_string(kMaxReadSetBytes), "v"}).is_error());
     EXPECT_EQ(run_in(0, {"MSET", "a", "1", "b", "1"}), Reply::ok());
     EXPECT_TRUE(run_in(5, {"MSET", "a", "1", "b", "1"}).has_error_code("CROSSSLOT"));
 

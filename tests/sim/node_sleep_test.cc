@@ -27,7 +27,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
         : world_(world),
           disk_(world.kernel, world.streams, static_cast<std::uint32_t>(id.value), world.counters),
           env_{id, world.clock, world.fibers, *this, disk_, world.random, *this, world.observer},
-          node_(env_, options(), {{kFirstGroup, founders()}}) {}
+          node_(env_, options(), {{kMetaGroup, founders()}}) {}
 
     bool send(PeerMessage message) override {
       if (message.group == kSecond) ++sent_in_second;
@@ -67,7 +67,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
 
     static NodeOptions options() {
       NodeOptions options;
-      options.steward.sleep_after = milliseconds(250);
+      options.shard_services.sleep_after = milliseconds(250);
       return options;
     }
 
@@ -98,7 +98,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
       wait(seconds(5));
       Client client{clock, fibers, members_.front(), random, {}, founders().voters};
       const ShardPlan plan{2, founders().voters, spread_evenly({}, 2)};
-      client.run_step(kFirstGroup, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+      client.run_step(kMetaGroup, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
       wait(seconds(20));
       body();
       ended = true;

@@ -267,7 +267,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   split->add_option("groups", arguments->wish.groups, "how many the cluster is to have")
       ->required()
       ->transform(without_leading_zeros)
-      ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
+      ->check(CLI::Range(std::uint64_t{1}, kMaxGroups));
   split->footer("Groups cannot be removed: the way back to one is to restore a backup.");
   split->callback(rebalance);
   add_planning("rebalance")->callback(rebalance);
@@ -277,7 +277,7 @@ void add_shard_words(CLI::App& cluster, Operator& op, int& exit_code) {
   move->add_option("group", arguments->target)
       ->required()
       ->transform(without_leading_zeros)
-      ->check(CLI::Range(std::uint64_t{1}, kMostGroups));
+      ->check(CLI::Range(std::uint64_t{1}, kMaxGroups));
   move->callback([=, &op, &exit_code] { exit_code = move_command(op, *arguments); });
 
   add_word(cluster, op, "cancel-moves")->callback([&op, &exit_code] {

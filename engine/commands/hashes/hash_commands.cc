@@ -48,8 +48,8 @@ Reply all_of(const ReadContext& context, Args args, bool fields, bool values,
     found.reserve(hash::size(record->value) * (fields + values));
     hash::for_each(record->value, [&](std::string_view field, std::string_view value) {
       context.step();
-      if (fields) add_element(context.turns, found, bulk(field));
-      if (values) add_element(context.turns, found, bulk(value));
+      if (fields) add_element(context.budget, found, bulk(field));
+      if (values) add_element(context.budget, found, bulk(value));
     });
   }
   return make(std::move(found));
@@ -93,7 +93,7 @@ Reply hmget(const ReadContext& context, Args args) {
       pass.step();
       const std::optional<std::string_view> value = value_of(record, args[i]);
       if (trial.keeps(value ? value->size() : 0))
-        add_element(pass.turns, values, bulk_or_nil(value));
+        add_element(pass.budget, values, bulk_or_nil(value));
     }
     return Reply::array(std::move(values));
   });
@@ -192,7 +192,7 @@ Reply hrandfield(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
   if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
-  if (*count < -Draws::kMostRepeated) return errors::out_of_range();
+  if (*count < -Draws::kMaxRepeated) return errors::out_of_range();
 
   Draws draws(context.entropy);
   const std::vector<std::size_t> ranks =
@@ -200,10 +200,10 @@ Reply hrandfield(const ReadContext& context, Args args) {
   Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
     std::vector<Reply> found;
     const auto add = [&](std::string_view text) {
-      if (trial.keeps(text.size())) add_element(pass.turns, found, bulk(text));
+      if (trial.keeps(text.size())) add_element(pass.budget, found, bulk(text));
     };
     hash::for_ranks(record->value, ranks, [&](std::string_view field, std::string_view value) {
-      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      if (pass.budget != nullptr) pass.budget->worked(Draws::kUnits);
       add(field);
       if (with_values) add(value);
     });
@@ -226,8 +226,8 @@ Reply hscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view field, std::string_view value) {
     context.step();
     if (!options.matches(field)) return;
-    add_bulk(context.turns, found, field);
-    add_bulk(context.turns, found, value);
+    add_bulk(context.budget, found, field);
+    add_bulk(context.budget, found, value);
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {

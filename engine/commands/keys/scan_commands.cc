@@ -42,7 +42,7 @@ int coarse_bits(const ReadContext& context) {
 }
 
 // Whether a key is in the range of slots that has the cursor. With several groups a page is cut
-// where that range ends (shards/survey.cc), so to scan on would be wasted.
+// where that range ends (shards/scatter_gather.cc), so to scan on would be wasted.
 auto range_of_cursor(const ReadContext& context, std::string_view cursor) {
   const bool sharded = context.shards != nullptr && context.shards->in_use();
   const SlotRange slots =
@@ -61,7 +61,7 @@ Reply keys(const ReadContext& context, Args args) {
   context.keys.for_each([&](const Record& record) {
     context.step();
     if (!context.expired(record) && pattern.matches(record.key())) {
-      add_element(context.turns, found, bulk(record.key()));
+      add_element(context.budget, found, bulk(record.key()));
     }
   });
   return Reply::array(std::move(found));
@@ -82,7 +82,7 @@ Reply scan(const ReadContext& context, Args args) {
         const bool asked =
             !options.type || equals_ignoring_case(*options.type, to_string(record.value.type()));
         if (asked && !context.expired(record) && options.matches(record.key())) {
-          add_element(context.turns, found, bulk(record.key()));
+          add_element(context.budget, found, bulk(record.key()));
         }
         return ++visited < options.count && in_range(record);
       },

@@ -112,7 +112,7 @@ std::vector<Element> elements_of(const ReadContext& context, const Value& value,
   if (window.count == 0) return elements;
   elements.reserve(window.count);
   const auto add = [&](std::string_view text) {
-    if (context.turns != nullptr) context.turns->worked(Turns::units_of(text.size()));
+    if (context.budget != nullptr) context.budget->worked(WorkBudget::units_of(text.size()));
     elements.push_back({std::string(text), 0, std::nullopt});
     return elements.size() < window.count;
   };
@@ -166,7 +166,7 @@ void sort(const ReadContext& context, const Sorting& sorting, std::vector<Elemen
     if (sorting.by_text) return sorting.by ? a.name < b.name : a.text < b.text;
     return a.weight != b.weight ? a.weight < b.weight : a.text < b.text;
   };
-  stable_sort_in_turns(context.turns, elements, [&](const Element& a, const Element& b) {
+  stable_sort_in_turns(context.budget, elements, [&](const Element& a, const Element& b) {
     return sorting.descends ? less(b, a) : less(a, b);
   });
 }
@@ -177,12 +177,12 @@ Reply answer(const ReadContext& context, const Sorting& sorting, std::span<const
   for (const Element& element : elements) {
     context.step();
     const std::string& text = element.text;
-    if (sorting.get.empty()) add_element(context.turns, found, Reply::bulk(text));
+    if (sorting.get.empty()) add_element(context.budget, found, Reply::bulk(text));
     for (const std::string_view pattern : sorting.get) {
       context.step();
       const std::optional<std::string_view> value = look_up(context, pattern, text);
       if (trial.keeps(value ? value->size() : 0))
-        add_element(context.turns, found, bulk_or_nil(value));
+        add_element(context.budget, found, bulk_or_nil(value));
       if (trial.exceeded()) return Reply::array(std::move(found));
     }
   }
@@ -210,7 +210,7 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
   ReplyLimit limit(context.feature_level);
   if (sorting.sorted) {
     if (!weigh(context, sorting, elements, limit)) {
-      truncate_in_turns(context.turns, elements);
+      truncate_in_turns(context.budget, elements);
       return Reply::error("ERR One or more scores can't be converted into double");
     }
     if (!limit.exceeded()) sort(context, sorting, elements);
@@ -219,7 +219,7 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
   Reply reply = reply_within(limit, context, [&](const ReadContext& pass, ReplyTrial& trial) {
     return trial.exceeded() ? Reply::nil() : answer(pass, sorting, shown, trial);
   });
-  truncate_in_turns(context.turns, elements);
+  truncate_in_turns(context.budget, elements);
   if (reply.is_error()) return reply;
   found = std::move(reply).elements();
   return std::nullopt;
@@ -246,7 +246,7 @@ Reply sort(WriteContext& context, Args args) {
     context.step();
     list::insert(kept, kept.size(), element.is_nil() ? "" : std::string_view(element.text()));
   }
-  truncate_in_turns(context.turns, found);
+  truncate_in_turns(context.budget, found);
   return store_collection(context, *sorting.store, std::move(kept), EventClass::kList, "sortstore");
 }
 

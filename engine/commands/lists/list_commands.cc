@@ -49,7 +49,7 @@ std::vector<Reply> pop_one_by_one(WriteContext& context, CollectionEdit& edit, s
     context.step();
     Value& list = edit.write();
     const std::size_t index = at_head ? 0 : list.size() - 1;
-    add_element(context.turns, popped, bulk(list::at(list, index)));
+    add_element(context.budget, popped, bulk(list::at(list, index)));
     list::erase(list, index);
   }
   return popped;
@@ -63,7 +63,7 @@ std::vector<Reply> pop_packed(WriteContext& context, CollectionEdit& edit, std::
   list::for_each_from(*edit.value(), at_head ? 0 : size - 1, at_head,
                       [&](std::string_view element) {
                         context.step();
-                        add_bulk(context.turns, popped, element);
+                        add_bulk(context.budget, popped, element);
                         return popped.size() < count;
                       });
   list::keep_packed(edit.write(), at_head ? count : 0, size - count);
@@ -165,7 +165,7 @@ Reply lrange(const ReadContext& context, Args args) {
   found.reserve(range.size());
   list::for_each_from(record->value, range.first, true, [&](std::string_view element) {
     context.step();
-    add_bulk(context.turns, found, element);
+    add_bulk(context.budget, found, element);
     return found.size() < range.size();
   });
   return Reply::array(std::move(found));
@@ -217,14 +217,14 @@ Reply lrem(WriteContext& context, Args args) {
   std::size_t index = forwards ? 0 : edit.value()->size() - 1;
   list::for_each_from(*edit.value(), index, forwards, [&](std::string_view element) {
     context.step();
-    if (element == args[3]) append_in_turns(context.turns, gone, index);
+    if (element == args[3]) append_in_turns(context.budget, gone, index);
     index += forwards ? 1 : std::size_t{0} - 1;
     return gone.size() < most;
   });
   // From the end, so that the other indexes stay right.
   if (forwards) std::reverse(gone.begin(), gone.end());
   if (!gone.empty()) {
-    list::erase_all(edit.write(), gone, context.turns);
+    list::erase_all(edit.write(), gone, context.budget);
     edit.tell(EventClass::kList, "lrem");
   }
   return Reply::integer(static_cast<std::int64_t>(gone.size()));
@@ -269,7 +269,7 @@ Reply lpos(const ReadContext& context, Args args) {
     list::for_each_from(record->value, index, forwards, [&](std::string_view element) {
       context.step();
       if (element == args[2] && --to_skip < 0) {
-        add_element(context.turns, found, Reply::integer(static_cast<std::int64_t>(index)));
+        add_element(context.budget, found, Reply::integer(static_cast<std::int64_t>(index)));
       }
       index += forwards ? 1 : std::size_t{0} - 1;
       return ++compared != search.most_compared && (wanted == 0 || found.size() < wanted);

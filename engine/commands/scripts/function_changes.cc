@@ -17,14 +17,15 @@ namespace {
 
 // `existing`: what must not have its name.
 Result<FunctionLibraries::Library> load_library(std::string_view code,
-                                                const FunctionLibraries* existing, Turns* turns) {
+                                                const FunctionLibraries* existing,
+                                                WorkBudget* budget) {
   Result<LibraryHeader> header = read_library_header(code);
   if (!header) return header.error();
   std::string& name = header.value().name;
   if (existing != nullptr && existing->find(name) != nullptr) {
     return Error{ErrorCode::kInvalid, "ERR Library '" + name + "' already exists"};
   }
-  auto functions = Interpreter::Lease(turns)->functions_of(header.value().body, turns);
+  auto functions = Interpreter::Lease(budget)->functions_of(header.value().body, budget);
   if (!functions) return functions.error();
   if (functions.value().empty()) {
     return Error{ErrorCode::kInvalid, "ERR No functions registered"};
@@ -45,7 +46,7 @@ Reply load(WriteContext& context, Args argv) {
     replace = true;
   }
   const auto library =
-      load_library(argv.back(), replace ? nullptr : context.functions, context.turns);
+      load_library(argv.back(), replace ? nullptr : context.functions, context.budget);
   if (!library) return Reply::error(library.error().message);
   const Result<> added = context.functions->add({library.value()});
   return added ? Reply::bulk(library.value()->name) : Reply::error(added.error().message);
@@ -79,7 +80,7 @@ Reply restore(WriteContext& context, Args argv) {
   if (!codes) return Reply::error(codes.error().message);
   FunctionLibraries restored;
   for (const std::string& code : codes.value()) {
-    const auto library = load_library(code, &restored, context.turns);
+    const auto library = load_library(code, &restored, context.budget);
     if (!library) return Reply::error(library.error().message);
     if (Result<> added = restored.add({library.value()}); !added) {
       return Reply::error(added.error().message);

@@ -47,7 +47,7 @@ Reply run(const ReadContext& context, Args argv, std::string_view sha, std::stri
 Reply load(WriteContext& context, std::string_view text) {
   const Result<ScriptHeader> header = read_header(text);
   if (!header) return Reply::error(header.error().message);
-  Reply checked = Interpreter::Lease(context.turns)->check(header.value().body, context.turns);
+  Reply checked = Interpreter::Lease(context.budget)->check(header.value().body, context.budget);
   if (checked.is_error()) return checked;
   return Reply::bulk(context.scripts->add(text)->sha);
 }

@@ -9,7 +9,7 @@
 #include "engine/commands/handlers.h"
 #include "engine/commands/streams/stream_read.h"
 #include "engine/commands/table/command_table.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/keyspace/undo.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
@@ -67,14 +67,14 @@ class WritingCommands final : public ScriptCommands {
         may_write_((flags & kNoWrites) == 0),
         may_grow_(context.may_grow || (flags & kAllowOom) != 0) {}
 
-  Reply call(Args argv, Turns& turns) override {
+  Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
     const CommandSpec* command = find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     WriteContext context = context_;
-    context.turns = &turns;
+    context.budget = &budget;
     context.databases = nullptr;  // nor does it know what happens in another one
     context.entropy = ++context_.entropy;
     if (command->write == nullptr) return command->read(context.reading(), argv);
@@ -95,7 +95,7 @@ class ReadingCommands final : public ScriptCommands {
  public:
   explicit ReadingCommands(const ReadContext& context) : context_(context) {}
 
-  Reply call(Args argv, Turns& turns) override {
+  Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) {
       // The log's time stands still while nobody writes.
       return time_of(std::max(context_.now_ms, context_.clock_ms));
@@ -105,7 +105,7 @@ class ReadingCommands final : public ScriptCommands {
     if (command->write != nullptr) return read_only();
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
-    context_.turns = &turns;
+    context_.budget = &budget;
     ++context_.entropy;
     return command->read(context_, argv);
   }
@@ -131,18 +131,18 @@ Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t fla
   WritingCommands commands(context, flags);
   Undo undo(context.keys);
   const std::size_t published = context.published->size();
-  ScriptResult result = Interpreter::Lease(context.turns)->run(call, commands, context.turns);
+  ScriptResult result = Interpreter::Lease(context.budget)->run(call, commands, context.budget);
   if (!result.within_bounds) {
-    undo.apply(context.version, context.turns);
+    undo.apply(context.version, context.budget);
     context.published->resize(published);
   }
-  undo.forget(context.turns);
+  undo.forget(context.budget);
   return std::move(result.reply);
 }
 
 Reply run_script(const ReadContext& context, const ScriptCall& call) {
   ReadingCommands commands(context);
-  return Interpreter::Lease(context.turns)->run(call, commands, context.turns).reply;
+  return Interpreter::Lease(context.budget)->run(call, commands, context.budget).reply;
 }
 
 }  // namespace synchrodb

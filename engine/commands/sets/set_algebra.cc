@@ -100,7 +100,7 @@ Reply answer(const ReadContext& context, Args keys, SetOperation operation) {
   if (!sets) return errors::wrong_type();
   std::vector<Reply> members;
   operation(context, *sets, [&](std::string_view member) {
-    add_bulk(context.turns, members, member);
+    add_bulk(context.budget, members, member);
     return true;
   });
   return Reply::set(std::move(members));

@@ -31,8 +31,8 @@ std::vector<Reply> members_at_ranks(const ReadContext& context, const Value& set
   std::vector<Reply> drawn;
   drawn.reserve(ranks.size());
   set::for_ranks(set, ranks, [&](std::string_view member) {
-    if (context.turns != nullptr) context.turns->worked(Draws::kUnits);
-    if (trial.keeps(member.size())) add_element(context.turns, drawn, bulk(member));
+    if (context.budget != nullptr) context.budget->worked(Draws::kUnits);
+    if (trial.keeps(member.size())) add_element(context.budget, drawn, bulk(member));
   });
   return drawn;
 }
@@ -78,7 +78,7 @@ Reply smismember(const ReadContext& context, Args args) {
   found.reserve(args.size() - 2);
   for (const std::string_view member : args.subspan(2)) {
     context.step();
-    add_element(context.turns, found, Reply::integer(holds_member(record, member)));
+    add_element(context.budget, found, Reply::integer(holds_member(record, member)));
   }
   return Reply::array(std::move(found));
 }
@@ -97,7 +97,7 @@ Reply smembers(const ReadContext& context, Args args) {
     members.reserve(record->value.size());
     set::for_each(record->value, [&](std::string_view member) {
       context.step();
-      add_bulk(context.turns, members, member);
+      add_bulk(context.budget, members, member);
       return true;
     });
   }
@@ -154,7 +154,7 @@ Reply srandmember(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kSet)) return errors::wrong_type();
   if (record == nullptr) return many ? Reply::array({}) : Reply::nil();
-  if (*count < -Draws::kMostRepeated) return errors::out_of_range();
+  if (*count < -Draws::kMaxRepeated) return errors::out_of_range();
   const std::vector<std::size_t> ranks = draw_ranks(context, record->value, *count);
   Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
     return Reply::array(members_at_ranks(pass, record->value, ranks, trial));
@@ -175,7 +175,7 @@ Reply sscan(const ReadContext& context, Args args) {
   std::vector<Reply> found;
   const auto visit = [&](std::string_view member) {
     context.step();
-    if (options.matches(member)) add_element(context.turns, found, bulk(member));
+    if (options.matches(member)) add_element(context.budget, found, bulk(member));
     return true;
   };
   std::uint64_t rest = 0;

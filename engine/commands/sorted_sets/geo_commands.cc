@@ -43,7 +43,7 @@ Reply store(WriteContext& context, const GeoSearch& search, std::vector<GeoFound
     count_write(context);
     sorted_set::set(kept, one.member, search.store_distance ? one.metres / search.unit : one.score);
   }
-  truncate_in_turns(context.turns, found);
+  truncate_in_turns(context.budget, found);
   return store_collection(context, *search.store, std::move(kept), EventClass::kSortedSet, event);
 }
 
@@ -63,9 +63,9 @@ Reply list(const ReadContext& context, const GeoSearch& search, std::vector<GeoF
   places.reserve(found.size());
   for (const GeoFound& one : found) {
     context.step();
-    add_element(context.turns, places, place(one, search));
+    add_element(context.budget, places, place(one, search));
   }
-  truncate_in_turns(context.turns, found);
+  truncate_in_turns(context.budget, found);
   return Reply::array(std::move(places));
 }
 
@@ -140,7 +140,7 @@ Reply geohash(const ReadContext& context, Args args) {
   for (const std::string_view member : args.subspan(2)) {
     context.step();
     const auto position = position_of(record, member);
-    add_element(context.turns, texts,
+    add_element(context.budget, texts,
                 position ? Reply::bulk(geo::text_of(*position)) : Reply::nil());
   }
   return Reply::array(std::move(texts));
@@ -153,7 +153,7 @@ Reply geopos(const ReadContext& context, Args args) {
   for (const std::string_view member : args.subspan(2)) {
     context.step();
     const auto position = position_of(record, member);
-    add_element(context.turns, positions, position ? coordinates(*position) : Reply::nil_array());
+    add_element(context.budget, positions, position ? coordinates(*position) : Reply::nil_array());
   }
   return Reply::array(std::move(positions));
 }

@@ -13,7 +13,7 @@
 namespace synchrodb {
 namespace {
 
-// Its trigonometry takes as long as several lookups (Turns).
+// Its trigonometry takes as long as several lookups (WorkBudget).
 constexpr std::size_t kUnitsPerDistance = 4;
 
 std::optional<Reply> take_length(std::string_view text, const char* name, double& length) {
@@ -169,14 +169,14 @@ class Options {
   bool shaped_ = false;
 };
 
-void put_in_order(Turns* turns, const GeoSearch& search, std::vector<GeoFound>& found) {
+void put_in_order(WorkBudget* budget, const GeoSearch& search, std::vector<GeoFound>& found) {
   GeoSearch::Order order = search.order;
   if (search.count > 0 && order == GeoSearch::Order::kNone && !search.any) {
     order = GeoSearch::Order::kNearest;
   }
   if (order == GeoSearch::Order::kNone) return;
   const bool nearest = order == GeoSearch::Order::kNearest;
-  stable_sort_in_turns(turns, found, [&](const GeoFound& a, const GeoFound& b) {
+  stable_sort_in_turns(budget, found, [&](const GeoFound& a, const GeoFound& b) {
     return nearest ? a.metres < b.metres : b.metres < a.metres;
   });
 }
@@ -237,19 +237,19 @@ std::vector<GeoFound> find_places(const ReadContext& context, const Value& set,
     const std::size_t first = sorted_set::rank_of(set, {static_cast<double>(cells.first), false});
     const std::size_t end = sorted_set::rank_of(set, {static_cast<double>(cells.end), false});
     const auto look = [&](std::string_view member, double score) {
-      if (context.turns != nullptr) context.turns->worked(kUnitsPerDistance);
+      if (context.budget != nullptr) context.budget->worked(kUnitsPerDistance);
       const geo::Position position = geo::decode(geo::cell_of_score(score));
       double metres = 0;
       if (enough() || !search.shape.contains(position, metres)) return;
-      append_in_turns(context.turns, found, {std::string(member), score, metres, position});
+      append_in_turns(context.budget, found, {std::string(member), score, metres, position});
     };
     constexpr std::size_t kRun = 100;
     for (std::size_t at = first; at < end && !enough(); at += kRun) {
       sorted_set::for_range(set, at, std::min(kRun, end - at), true, look);
     }
   }
-  put_in_order(context.turns, search, found);
-  if (search.count > 0) truncate_in_turns(context.turns, found, search.count);
+  put_in_order(context.budget, search, found);
+  if (search.count > 0) truncate_in_turns(context.budget, found, search.count);
   return found;
 }
 

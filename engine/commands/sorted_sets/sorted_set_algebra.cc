@@ -231,8 +231,8 @@ Reply answer_algebra(const ReadContext& context, std::string_view name, Args arg
   std::vector<Reply> found;
   sorted_set::for_range(result, 0, result.size(), true, [&](std::string_view member, double score) {
     context.step();
-    add_bulk(context.turns, found, member);
-    if (algebra.with_scores) add_element(context.turns, found, Reply::real(score));
+    add_bulk(context.budget, found, member);
+    if (algebra.with_scores) add_element(context.budget, found, Reply::real(score));
   });
   discard(context, std::move(result));
   return algebra.with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));

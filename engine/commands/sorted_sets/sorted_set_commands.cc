@@ -128,11 +128,11 @@ std::vector<Reply> pop(WriteContext& context, CollectionEdit& edit, std::size_t 
   const auto add = [&](std::string_view member, double score) {
     context.step();
     if (nested) {
-      add_element(context.turns, popped,
+      add_element(context.budget, popped,
                   Reply::array(replies_of(bulk(member), Reply::real(score))));
     } else {
-      add_bulk(context.turns, popped, member);
-      add_element(context.turns, popped, Reply::real(score));
+      add_bulk(context.budget, popped, member);
+      add_element(context.budget, popped, Reply::real(score));
     }
   };
   sorted_set::for_range(*edit.value(), least ? 0 : size - 1, most, least, add);
@@ -228,7 +228,7 @@ Reply zmscore(const ReadContext& context, Args args) {
   for (const std::string_view member : args.subspan(2)) {
     context.step();
     const auto score = record != nullptr ? sorted_set::score(record->value, member) : std::nullopt;
-    add_element(context.turns, scores, score ? Reply::real(*score) : Reply::nil());
+    add_element(context.budget, scores, score ? Reply::real(*score) : Reply::nil());
   }
   return Reply::array(std::move(scores));
 }
@@ -273,16 +273,16 @@ Reply zrandmember(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
-  if (*count < -Draws::kMostRepeated) return errors::out_of_range();
+  if (*count < -Draws::kMaxRepeated) return errors::out_of_range();
   const std::vector<std::size_t> ranks =
       Draws(context.entropy).ranks(*count, record->value.size(), [&] { context.step(); });
   Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
     std::vector<Reply> found;
     sorted_set::for_ranks(record->value, ranks, [&](std::string_view member, double score) {
-      if (pass.turns != nullptr) pass.turns->worked(Draws::kUnits);
+      if (pass.budget != nullptr) pass.budget->worked(Draws::kUnits);
       if (!trial.keeps(member.size())) return;
-      add_element(pass.turns, found, bulk(member));
-      if (with_scores) add_element(pass.turns, found, Reply::real(score));
+      add_element(pass.budget, found, bulk(member));
+      if (with_scores) add_element(pass.budget, found, Reply::real(score));
     });
     return with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
   });
@@ -302,8 +302,8 @@ Reply zscan(const ReadContext& context, Args args) {
   const auto visit = [&](std::string_view member, double score) {
     context.step();
     if (!options.matches(member)) return;
-    add_bulk(context.turns, found, member);
-    add_element(context.turns, found, Reply::bulk(format_double(score)));
+    add_bulk(context.budget, found, member);
+    add_element(context.budget, found, Reply::bulk(format_double(score)));
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {

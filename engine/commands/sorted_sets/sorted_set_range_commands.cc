@@ -92,8 +92,8 @@ Reply answer_range(const ReadContext& context, Args args, const RangeSyntax& syn
   run(query, record != nullptr ? &record->value : nullptr,
       [&](std::string_view member, double score) {
         context.step();
-        add_bulk(context.turns, found, member);
-        if (query.with_scores) add_element(context.turns, found, Reply::real(score));
+        add_bulk(context.budget, found, member);
+        if (query.with_scores) add_element(context.budget, found, Reply::real(score));
       });
   return query.with_scores ? Reply::pairs(std::move(found)) : Reply::array(std::move(found));
 }

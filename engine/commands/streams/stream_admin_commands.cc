@@ -134,7 +134,7 @@ Reply change_consumers(WriteContext& context, CollectionEdit& edit, std::string_
     }
     const auto pending = group.remove_consumer(args[4], [&] {
       count_bulk_write(context);
-      count_copies(context.turns, group);
+      count_copies(context.budget, group);
     });
     edit.tell(EventClass::kStream, "xgroup-delconsumer");
     return Reply::integer(static_cast<std::int64_t>(pending.value_or(0)));
@@ -142,7 +142,7 @@ Reply change_consumers(WriteContext& context, CollectionEdit& edit, std::string_
 }
 
 void free_group(const WriteContext& context, const std::shared_ptr<ConsumerGroup>& group) {
-  if (group.use_count() == 1) free_in_turns(context.turns, *group);
+  if (group.use_count() == 1) free_in_turns(context.budget, *group);
 }
 
 Reply set_group(CollectionEdit& edit, Args args, const GroupOptions& options, bool creates) {
@@ -152,7 +152,7 @@ Reply set_group(CollectionEdit& edit, Args args, const GroupOptions& options, bo
     return Reply::error("BUSYGROUP Consumer Group name already exists");
   }
   if (creates && edit.value() != nullptr &&
-      stream::of(*edit.value()).groups().size() >= Stream::kMostGroups) {
+      stream::of(*edit.value()).groups().size() >= Stream::kMaxGroups) {
     return errors::too_many_groups();
   }
   Stream& all = stream::of(edit.write());
@@ -234,8 +234,8 @@ Reply brief(const Stream& all) {
 // all of them again, in one turn.
 void add_counted(const ReadContext& context, std::vector<Reply>& all, std::string_view name,
                  Reply one) {
-  if (context.turns != nullptr) context.turns->worked(Turns::units_of(name.size()));
-  append_in_turns(context.turns, all, std::move(one));
+  if (context.budget != nullptr) context.budget->worked(WorkBudget::units_of(name.size()));
+  append_in_turns(context.budget, all, std::move(one));
 }
 
 Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, std::size_t most) {
@@ -248,7 +248,7 @@ Reply consumers_in_full(const ReadContext& context, const ConsumerGroup& group, 
          ++at) {
       context.step();
       const PendingEntry& entry = group.pending().find(at->id)->second;
-      add_element(context.turns, pending,
+      add_element(context.budget, pending,
                   Reply::array({id_reply(at->id), Reply::integer(entry.delivered_ms),
                                 Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
     }
@@ -270,7 +270,7 @@ Reply group_in_full(const ReadContext& context, const Stream& all, std::string_v
        at != group.pending().end() && (most == 0 || pending.size() < most); ++at) {
     context.step();
     const PendingEntry& entry = at->second;
-    add_element(context.turns, pending,
+    add_element(context.budget, pending,
                 Reply::array({id_reply(at->first), Reply::bulk(group.name_of(entry.consumer)),
                               Reply::integer(entry.delivered_ms),
                               Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
@@ -291,7 +291,7 @@ Reply full(const ReadContext& context, const Stream& all, std::size_t most) {
   for_entries(all, {}, StreamId::most(), true, most,
               [&](const StreamId& id, std::string_view fields) {
                 context.step();
-                add_element(context.turns, entries, entry_reply(id, fields));
+                add_element(context.budget, entries, entry_reply(id, fields));
               });
   std::vector<Reply> groups;
   for (const auto& [name, listed] : all.groups()) {
@@ -326,7 +326,7 @@ Reply about_groups(const ReadContext& context, const Stream& all) {
   for (const auto& [name, listed] : all.groups()) {
     const ConsumerGroup& group = *listed.group;
     context.step();
-    add_element(context.turns, groups,
+    add_element(context.budget, groups,
                 Facts()
                     .put("name", bulk(name))
                     .put("consumers", group.consumers().size())
@@ -345,7 +345,7 @@ Reply about_consumers(const ReadContext& context, const ConsumerGroup& group) {
     context.step();
     const std::int64_t idle =
         std::max<std::int64_t>(std::max(context.now_ms, context.clock_ms) - consumer.seen_ms, 0);
-    add_element(context.turns, consumers,
+    add_element(context.budget, consumers,
                 Facts()
                     .put("name", Reply::bulk(name))
                     .put("pending", consumer.pending)

@@ -95,7 +95,7 @@ std::vector<Reply> claim_all(const WriteContext& context, const Stream& all, Con
   group.last_delivered = std::max(group.last_delivered, claim.last_id);
   for (const StreamId& id : claim.ids) {
     count_bulk_write(context);
-    count_copies(context.turns, group);
+    count_copies(context.budget, group);
     if (all.entries().find(id) == nullptr) {
       group.acknowledge(id);  // nobody can work on it any more
       continue;
@@ -111,7 +111,7 @@ std::vector<Reply> claim_all(const WriteContext& context, const Stream& all, Con
       deliveries = static_cast<std::uint64_t>(*claim.deliveries);
     }
     group.give(id, {see(), *claim.delivered_ms, deliveries});
-    add_element(context.turns, found, claimed(all, id, claim.only_ids));
+    add_element(context.budget, found, claimed(all, id, claim.only_ids));
   }
   return found;
 }
@@ -124,7 +124,7 @@ struct AutoClaim {
 };
 
 std::optional<Reply> parse_auto_claim(Args args, AutoClaim& claim) {
-  constexpr std::int64_t kMostCount = std::numeric_limits<std::int64_t>::max() / 16;
+  constexpr std::int64_t kMaxCount = std::numeric_limits<std::int64_t>::max() / 16;
   const auto idle = parse_integer(args[4]);
   if (!idle) return Reply::error("ERR Invalid min-idle-time argument for XAUTOCLAIM");
   claim.least_idle_ms = std::max<std::int64_t>(*idle, 0);
@@ -135,7 +135,7 @@ std::optional<Reply> parse_auto_claim(Args args, AutoClaim& claim) {
   for (std::size_t at = 6; at < args.size(); ++at) {
     if (at + 1 < args.size() && equals_ignoring_case(args[at], "count")) {
       const auto count = parse_integer(args[++at]);
-      if (!count || *count < 1 || *count > kMostCount) return Reply::error("ERR COUNT must be > 0");
+      if (!count || *count < 1 || *count > kMaxCount) return Reply::error("ERR COUNT must be > 0");
       claim.count = static_cast<std::size_t>(*count);
     } else if (equals_ignoring_case(args[at], "justid")) {
       claim.only_ids = true;
@@ -165,11 +165,11 @@ Reply claim_next(const WriteContext& context, const Stream& all, ConsumerGroup& 
     next = id.next().value_or(StreamId::most());
     if (all.entries().find(id) == nullptr) {
       group.acknowledge(id);
-      add_element(context.turns, gone, id_reply(id));
+      add_element(context.budget, gone, id_reply(id));
     } else if (idle_enough(entry, context.now_ms, claim.least_idle_ms)) {
       const std::uint64_t deliveries = entry.deliveries + (claim.only_ids ? 0 : 1);
       group.give(id, {see(), context.now_ms, deliveries});
-      add_element(context.turns, found, claimed(all, id, claim.only_ids));
+      add_element(context.budget, found, claimed(all, id, claim.only_ids));
     }
   }
   const auto at = group.pending().lower_bound(next);

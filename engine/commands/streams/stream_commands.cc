@@ -80,7 +80,7 @@ Reply range(const ReadContext& context, Args args, bool forwards) {
               static_cast<std::size_t>(count.value_or(0)),
               [&](const StreamId& id, std::string_view fields) {
                 context.step();
-                add_element(context.turns, found, entry_reply(id, fields));
+                add_element(context.budget, found, entry_reply(id, fields));
               });
   return Reply::array(std::move(found));
 }
@@ -154,7 +154,7 @@ Reply entries_after(const ReadContext& context, const StreamReading& wanted,
                 [&](const StreamId& id, std::string_view fields) {
                   context.step();
                   if (!keeps_entry(trial, id, fields)) return;
-                  add_element(context.turns, entries, entry_reply(id, fields));
+                  add_element(context.budget, entries, entry_reply(id, fields));
                 });
     if (entries.empty()) continue;
     found.push_back(Reply::bulk(std::string(wanted.keys[i])));

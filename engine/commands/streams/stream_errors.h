@@ -30,7 +30,7 @@ inline Reply no_group_of_key(std::string_view key, std::string_view group) {
                       quoted(key) + "'");
 }
 inline Reply too_many_groups() {
-  return Reply::error("ERR a stream has at most " + std::to_string(Stream::kMostGroups) +
+  return Reply::error("ERR a stream has at most " + std::to_string(Stream::kMaxGroups) +
                       " consumer groups");
 }
 

@@ -68,13 +68,13 @@ std::vector<Reply> read_again(const WriteContext& context, const CollectionEdit&
     for (auto at = group.owned().lower_bound(OwnedEntry{consumer, *first});
          at != group.owned().end() && at->consumer == consumer; ++at) {
       context.step();
-      append_in_turns(context.turns, ids, at->id);
+      append_in_turns(context.budget, ids, at->id);
       if (ids.size() == wanted.count) break;
     }
     for (const StreamId& id : ids) {
       context.step();
-      count_copies(context.turns, group);
-      add_element(context.turns, found, entry_reply(all, id));
+      count_copies(context.budget, group);
+      add_element(context.budget, found, entry_reply(all, id));
       if (all.entries().find(id) == nullptr) continue;  // there was nothing to deliver
       const std::uint64_t deliveries = group.pending().find(id)->second.deliveries;
       group.give(id, {consumer, context.now_ms, deliveries + 1});
@@ -93,7 +93,7 @@ std::vector<Reply> read_fresh(const WriteContext& context, const CollectionEdit&
     for_entries(all, *first, StreamId::most(), true, wanted.count,
                 [&](const StreamId& id, std::string_view fields) {
                   count_bulk_write(context);
-                  add_element(context.turns, found, entry_reply(id, fields));
+                  add_element(context.budget, found, entry_reply(id, fields));
                   group.entries_read = counted(all, group, id);
                   group.last_delivered = id;
                   if (!wanted.acknowledged) group.give(id, {consumer, context.now_ms, 1});
@@ -150,7 +150,7 @@ Reply summary(const ReadContext& context, const ConsumerGroup& group) {
   for (const auto& [name, consumer] : group.consumers()) {
     context.step();
     if (consumer.pending == 0) continue;
-    add_element(context.turns, consumers,
+    add_element(context.budget, consumers,
                 Reply::array({Reply::bulk(name), Reply::bulk(std::to_string(consumer.pending))}));
   }
   return Reply::array(replies_of(
@@ -168,7 +168,7 @@ bool add_pending(const ReadContext& context, const ConsumerGroup& group, const P
       std::max<std::int64_t>(std::max(context.now_ms, context.clock_ms) - entry.delivered_ms, 0);
   if (range.least_idle_ms > 0 && idle < range.least_idle_ms) return true;
   add_element(
-      context.turns, found,
+      context.budget, found,
       Reply::array({id_reply(id), Reply::bulk(group.name_of(entry.consumer)), Reply::integer(idle),
                     Reply::integer(static_cast<std::int64_t>(entry.deliveries))}));
   return true;
@@ -225,7 +225,7 @@ Reply xack(WriteContext& context, Args args) {
     context.step();
     const auto id = parse_stream_id(text);
     if (!id) return errors::invalid_stream_id();
-    append_in_turns(context.turns, ids, *id);
+    append_in_turns(context.budget, ids, *id);
   }
   const ConsumerGroup& before = *stream::of(*edit.value()).find_group(args[2]);
   const auto pending = [&](const StreamId& id) {
@@ -237,7 +237,7 @@ Reply xack(WriteContext& context, Args args) {
   stream::of(edit.write()).change_group(args[2], [&](ConsumerGroup& group) {
     for (const StreamId& id : ids) {
       count_bulk_write(context);
-      count_copies(context.turns, group);
+      count_copies(context.budget, group);
       if (group.acknowledge(id)) ++acknowledged;
     }
   });

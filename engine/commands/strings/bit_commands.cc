@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kStretch = std::size_t{1} << 16;
 
 void worked_on(const ReadContext& context, std::size_t bytes) {
-  if (context.turns != nullptr) context.turns->worked(1 + bytes / Turns::kBytesPerUnit);
+  if (context.budget != nullptr) context.budget->worked(1 + bytes / WorkBudget::kBytesPerUnit);
 }
 
 // Of bits; the last is included. Empty if it is before the first.
@@ -201,7 +201,7 @@ Reply bitop(WriteContext& context, Args args) {
       worked_on(context.reading(), count);
     }
   };
-  Text result = make_text(context.turns, longest, fill);
+  Text result = make_text(context.budget, longest, fill);
   const KeyRef destination(args[2]);
   if (longest > 0) {
     context.put_value(destination, std::move(result), kNoExpiry);

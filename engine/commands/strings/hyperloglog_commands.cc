@@ -68,7 +68,7 @@ Reply pfcount(const ReadContext& context, Args args) {
   for (const std::string_view key : args.subspan(1)) {
     const Record* source = context.find(key);
     if (source == nullptr) continue;
-    if (context.turns != nullptr) context.turns->worked(kUnitsEach);
+    if (context.budget != nullptr) context.budget->worked(kUnitsEach);
     if (args.size() == 2 && source->value.is_text()) {
       const auto count = HyperLogLog::count_in(source->value.text());
       if (count) return Reply::integer(static_cast<std::int64_t>(*count));
@@ -86,7 +86,7 @@ Reply pfmerge(WriteContext& context, Args args) {
   for (const std::string_view key : args.subspan(1)) {
     const Record* source = context.find(KeyRef(key));
     if (source == nullptr) continue;
-    if (context.turns != nullptr) context.turns->worked(kUnitsEach);
+    if (context.budget != nullptr) context.budget->worked(kUnitsEach);
     HyperLogLog one;
     if (auto error = load(source, one)) return std::move(*error);
     all.merge(one);

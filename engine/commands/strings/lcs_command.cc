@@ -12,7 +12,7 @@ namespace synchrodb::commands {
 namespace {
 
 // Of the table of lengths, one number for each pair of places.
-constexpr std::size_t kMostCells = std::size_t{32} << 20;
+constexpr std::size_t kMaxCells = std::size_t{32} << 20;
 
 struct Wanted {
   bool length = false;
@@ -47,7 +47,7 @@ class Lengths {
   Lengths(const ReadContext& context, std::string_view a, std::string_view b)
       : width_(b.size() + 1), cells_((a.size() + 1) * width_) {
     for (std::size_t i = 1; i <= a.size(); ++i) {
-      if (context.turns != nullptr) context.turns->worked(1 + b.size() / kCellsPerUnit);
+      if (context.budget != nullptr) context.budget->worked(1 + b.size() / kCellsPerUnit);
       for (std::size_t j = 1; j <= b.size(); ++j) {
         cells_[i * width_ + j] =
             a[i - 1] == b[j - 1] ? at(i - 1, j - 1) + 1 : std::max(at(i - 1, j), at(i, j - 1));
@@ -119,10 +119,10 @@ Reply lcs(const ReadContext& context, Args args) {
   if (auto error = parse(args.subspan(3), wanted)) return std::move(*error);
   const std::string_view a = first != nullptr ? first->value.text() : std::string_view();
   const std::string_view b = second != nullptr ? second->value.text() : std::string_view();
-  if (a.size() + 1 > kMostCells / (b.size() + 1)) {
+  if (a.size() + 1 > kMaxCells / (b.size() + 1)) {
     return Reply::error(
         "ERR Insufficient memory: the product of the lengths of the two strings is limited to " +
-        std::to_string(kMostCells));
+        std::to_string(kMaxCells));
   }
   const Lengths lengths(context, a, b);
   Reply length = Reply::integer(lengths.at(a.size(), b.size()));

@@ -11,8 +11,8 @@
 namespace synchrodb {
 namespace {
 
-constexpr std::size_t kMostUnderWay = 4;
-constexpr std::size_t kMostWaitingBytes = 256 * 1024 * 1024;
+constexpr std::size_t kMaxUnderWay = 4;
+constexpr std::size_t kMaxWaitingBytes = 256 * 1024 * 1024;
 // Less than clients wait for an answer by default, so that they learn that nothing was executed.
 constexpr Duration kPatience = seconds(3);
 
@@ -20,7 +20,7 @@ constexpr Duration kPatience = seconds(3);
 
 void LargeWrites::add(const Now& now, std::string payload, std::unique_ptr<Responder> responder,
                       std::optional<RequestName> name) {
-  if (!waiting_.empty() && waiting_bytes_ + payload.size() > kMostWaitingBytes) {
+  if (!waiting_.empty() && waiting_bytes_ + payload.size() > kMaxWaitingBytes) {
     responder->reply(refused_for_room(true));
     return;
   }
@@ -84,7 +84,7 @@ bool LargeWrites::has_room(const ProtocolStatus& status) {
   while (!under_way_.empty() && under_way_.front() <= status.commit) under_way_.pop_front();
   // Of a leadership that is over; the log may be shorter since.
   if (status.role != Role::kLeader || status.term != term_) under_way_.clear();
-  return under_way_.size() < kMostUnderWay && protocol_.has_room(part_bytes_);
+  return under_way_.size() < kMaxUnderWay && protocol_.has_room(part_bytes_);
 }
 
 void LargeWrites::refuse_late(const Now& now) {

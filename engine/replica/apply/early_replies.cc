@@ -20,57 +20,58 @@ std::uint64_t hash_of_reply(const Reply& reply) {
 
 EarlyReplies::EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
                            const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
-                           Waits& waits, HeldReplies& held)
+                           BlockedClients& waits, HeldReplies& held)
     : group_(group),
       observer_(observer),
       state_(state),
       queue_(queue),
       writes_(writes),
       reads_(reads),
-      waits_(waits),
+      blocked_(waits),
       held_(held) {}
 
 void EarlyReplies::serve(Term term, WallTime now) {
   // One pause may fall into any command; only a long one has two.
   if (!std::exchange(paused_, true)) return;
-  if (!lookahead_) {
+  if (!speculation_) {
     const bool wanted =
-        reads_.size() > 0 || !waits_.none() || (writes_.size() > 0 && !queue_.empty());
-    if (!wanted || !Lookahead::possible(state_)) return;
-    lookahead_.emplace(state_);
+        reads_.size() > 0 || !blocked_.none() || (writes_.size() > 0 && !queue_.empty());
+    if (!wanted || !SpeculativeExecutor::possible(state_)) return;
+    speculation_.emplace(state_);
     term_ = term;
   }
   // Entries get a turn of work in each pause, and reads another.
-  for (const std::size_t turn = lookahead_->turns();
-       lookahead_->turns() == turn && !lookahead_->ended();) {
-    const Entry* next = queue_.entry_at(lookahead_->index().value - state_.applied().value);
-    if (next == nullptr || next->index() != lookahead_->index().next()) break;
+  for (const std::size_t turn = speculation_->turns();
+       speculation_->turns() == turn && !speculation_->ended();) {
+    const Entry* next = queue_.entry_at(speculation_->index().value - state_.applied().value);
+    if (next == nullptr || next->index() != speculation_->index().next()) break;
     serve_write(*next);
   }
-  if (!lookahead_->ended()) serve_reads(now);
+  if (!speculation_->ended()) serve_reads(now);
 }
 
 void EarlyReplies::serve_write(const Entry& entry) {
   term_ = entry.term();
-  std::optional<Reply> reply = lookahead_->take(entry);
-  for (const std::string& key : lookahead_->written()) waits_.note_written(key);
+  std::optional<Reply> reply = speculation_->take(entry);
+  for (const std::string& key : speculation_->written()) blocked_.note_written(key);
   const Proposed at{entry.term(), entry.index()};
   if (!reply || writes_.waiting_for(at) == nullptr) return;
-  if (lookahead_->published()) published_ = entry.index();
+  if (speculation_->published()) published_ = entry.index();
   unconfirmed_.emplace(entry.index(), hash_of_reply(*reply));
   observer_.on_mark("a write was answered during a long command");
   send(*writes_.take(at), *std::move(reply));
 }
 
 void EarlyReplies::serve_reads(WallTime now) {
-  const std::size_t turn = lookahead_->turns();
-  reads_.remove_ready_if(lookahead_->index(), [&](PendingReads::Waiting& waiting) {
+  const std::size_t turn = speculation_->turns();
+  reads_.remove_ready_if(speculation_->index(), [&](PendingReads::Waiting& waiting) {
     PendingReads::Read& read = waiting.read;
-    if (lookahead_->turns() > turn || std::exchange(read.tried_early, true)) return false;
+    if (speculation_->turns() > turn || std::exchange(read.tried_early, true)) return false;
     if (read.request.size() > kLargestEarlyRead) return false;
-    std::optional<Reply> reply = lookahead_->read(read.request, now);
+    std::optional<Reply> reply = speculation_->read(read.request, now);
     if (!reply) return false;
-    if (read.mode) observer_.on_read_served(group_, waiting.index, lookahead_->index(), *read.mode);
+    if (read.mode)
+      observer_.on_read_served(group_, waiting.index, speculation_->index(), *read.mode);
     observer_.on_mark("a read was answered during a long command");
     send(*read.responder, *std::move(reply));
     return true;
@@ -78,8 +79,8 @@ void EarlyReplies::serve_reads(WallTime now) {
 }
 
 void EarlyReplies::send(Responder& responder, Reply reply) {
-  shown_ = std::max(shown_, lookahead_->index());
-  held_.send(responder, executed(std::move(reply), term_, lookahead_->index()), nullptr);
+  shown_ = std::max(shown_, speculation_->index());
+  held_.send(responder, executed(std::move(reply), term_, speculation_->index()), nullptr);
 }
 
 void EarlyReplies::confirm(Index index, const Reply& reply) {

@@ -1,5 +1,5 @@
-// Answers clients between the turns of somebody else's long command, as far as a lookahead
-// (engine/state/lookahead.h) knows their replies.
+// Answers clients between the turns of somebody else's long command, as far as a speculative
+// executor (engine/state/speculative_executor.h) knows their replies.
 //
 // Linearizability is untouched: a write is answered only once it is committed, and a read only from
 // a committed state at or past its read index.
@@ -11,10 +11,10 @@
 
 #include "engine/env/observer.h"
 #include "engine/replica/apply/apply_queue.h"
-#include "engine/replica/blocking/waits.h"
+#include "engine/replica/blocking/blocked_clients.h"
 #include "engine/replica/pending/held_replies.h"
 #include "engine/replica/pending/pending.h"
-#include "engine/state/lookahead.h"
+#include "engine/state/speculative_executor.h"
 
 namespace synchrodb {
 
@@ -22,21 +22,21 @@ class EarlyReplies {
  public:
   // All references outlive this.
   EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads, Waits& waits,
-               HeldReplies& held);
+               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
+               BlockedClients& waits, HeldReplies& held);
 
   // In each pause of the state machine; `term` is of the entry that it has begun last. Never parks.
   void serve(Term term, WallTime now);
   // Before the state machine begins an entry or is restored, and when it is done.
   void reset() {
     paused_ = false;
-    lookahead_.reset();
+    speculation_.reset();
   }
   // Of every applied entry. Asserts that an early reply was the same.
   void confirm(Index index, const Reply& reply);
 
   // Null unless serve() has needed one since reset().
-  const Lookahead* lookahead() const { return lookahead_ ? &*lookahead_ : nullptr; }
+  const SpeculativeExecutor* speculation() const { return speculation_ ? &*speculation_ : nullptr; }
   // The newest state that any client has been shown early.
   Index shown() const { return shown_; }
   // The last entry with messages that was answered early.
@@ -53,12 +53,12 @@ class EarlyReplies {
   const ApplyQueue& queue_;
   PendingWrites& writes_;
   PendingReads& reads_;
-  Waits& waits_;
+  BlockedClients& blocked_;
   HeldReplies& held_;
 
   bool paused_ = false;  // before, since reset()
-  std::optional<Lookahead> lookahead_;
-  Term term_;  // at the lookahead's index
+  std::optional<SpeculativeExecutor> speculation_;
+  Term term_;  // at the speculative executor's index
   Index shown_;
   Index published_;
   std::map<Index, std::uint64_t> unconfirmed_;  // hashes of replies

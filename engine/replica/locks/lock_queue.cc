@@ -10,7 +10,7 @@ constexpr Duration kGapsLast = seconds(1);
 // A lock that is older has probably lost its client, and stays until it is resolved.
 constexpr Duration kUsualLock = milliseconds(100);
 // Not every client comes back for its place.
-constexpr std::size_t kMostKeptPlaces = 16'384;
+constexpr std::size_t kMaxKeptPlaces = 16'384;
 
 RequestName next_attempt(const RequestName& name) {
   return {name.session, name.sequence + 1};
@@ -20,7 +20,7 @@ RequestName next_attempt(const RequestName& name) {
 
 // ---- who waits ---------------------------------------------------------------------------------
 
-LockQueue::Ticket LockQueue::Line::first() const {
+LockQueue::Ticket LockQueue::WaitQueue::first() const {
   if (accesses.empty()) return *locks.begin();
   return locks.empty() ? *accesses.begin() : std::min(*accesses.begin(), *locks.begin());
 }
@@ -144,7 +144,7 @@ LockQueue::Write LockQueue::take(Ticket ticket) {
   deadlines_.erase({waiter.deadline, ticket});
   if (waiter.write.name) named_.erase(*waiter.write.name);
   for (const std::uint16_t slot : waiter.write.use.slots) {
-    Line& line = lines_.at(slot);
+    WaitQueue& line = lines_.at(slot);
     line.of(waiter.write.use).erase(ticket);
     if (line.accesses.empty() && line.locks.empty()) lines_.erase(slot);
     note_change(slot);
@@ -153,7 +153,7 @@ LockQueue::Write LockQueue::take(Ticket ticket) {
 }
 
 void LockQueue::keep_place(const RequestName& name, Ticket ticket) {
-  if (kept_places_.size() >= kMostKeptPlaces) kept_places_.clear();
+  if (kept_places_.size() >= kMaxKeptPlaces) kept_places_.clear();
   kept_places_.insert_or_assign(next_attempt(name), ticket);
 }
 

@@ -65,7 +65,7 @@ class LockQueue {
     Write write;
     Instant deadline;
   };
-  struct Line {
+  struct WaitQueue {
     std::set<Ticket> accesses;
     std::set<Ticket> locks;
     std::set<Ticket>& of(const SlotUse& use) {
@@ -97,7 +97,7 @@ class LockQueue {
 
   Ticket last_ticket_ = 0;
   std::map<Ticket, Waiter> waiters_;
-  std::map<std::uint16_t, Line> lines_;
+  std::map<std::uint16_t, WaitQueue> lines_;
   std::set<std::pair<Instant, Ticket>> deadlines_;
   std::map<RequestName, Ticket> named_;
   // Of writes whose patience was over, by the name that their next attempt will have.

@@ -10,17 +10,17 @@
 
 namespace synchrodb {
 
-void HeldReplies::send(Responder& responder, ClientReply&& answer, Turns* turns) {
+void HeldReplies::send(Responder& responder, ClientReply&& answer, WorkBudget* budget) {
   if (responder.max_elements == 0 || !outweighs(answer.reply, responder.max_elements)) {
     return responder.reply(std::move(answer));
   }
   ClientReply first;  // unknown
   if (bytes_ < most_bytes_ && responder.wanted())
-    first = piece(hold(EncodedReply(answer.reply, turns)), 0);
+    first = piece(hold(EncodedReply(answer.reply, budget)), 0);
   first.term = answer.term;
   first.index = answer.index;
   responder.reply(std::move(first));
-  discard(answer.reply, turns);
+  discard(answer.reply, budget);
 }
 
 std::uint64_t HeldReplies::hold(EncodedReply reply) {

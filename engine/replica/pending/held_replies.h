@@ -29,8 +29,8 @@ class HeldReplies {
       : clock_(clock), random_(random), most_bytes_(most_bytes) {}
 
   // Sends the whole reply, or its first piece if it exceeds the responder's limit. Pauses in
-  // `turns`, which may be null.
-  void send(Responder& responder, ClientReply&& answer, Turns* turns);
+  // `budget`, which may be null.
+  void send(Responder& responder, ClientReply&& answer, WorkBudget* budget);
   // The answer to a request of kind kReplyPiece.
   ClientReply piece(std::uint64_t id, std::uint64_t offset);
 

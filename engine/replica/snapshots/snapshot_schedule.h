@@ -72,15 +72,15 @@ class SnapshotSchedule {
   bool waits_for_import(Instant now) const { return now < import_ends_; }
   // Nothing justifies waiting any longer: the log since the last one takes disk and memory. The
   // limit is not shared: few groups wait at once, except for the seconds of a backup.
-  bool overdue() const { return bytes_since_ >= kMostIntervals * interval(1); }
+  bool overdue() const { return bytes_since_ >= kMaxIntervals * interval(1); }
   // For Protocol::limit_log. Over a link that carries twice the write rate, a follower needs an
   // interval of log, and half of the snapshot's size for what is written during the transfer.
   std::uint64_t log_limit() const {
-    return std::max(kMostIntervals * interval(node_.groups), size_);
+    return std::max(kMaxIntervals * interval(node_.groups), size_);
   }
 
  private:
-  static constexpr std::uint64_t kMostIntervals = 4;
+  static constexpr std::uint64_t kMaxIntervals = 4;
   static constexpr std::uint64_t kQuietShare = 16;
   // A plan is carried out as a series of moves.
   static constexpr Duration kBetweenMoves = seconds(2);

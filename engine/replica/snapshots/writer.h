@@ -66,7 +66,7 @@ class Writer {
   // Ids must rise over all groups, as IoSequence makes them.
   void submit(GroupId group, AppendBatch batch);
   // So many pieces of received snapshots wait for the disk that no more should be asked for.
-  bool pieces_pile_up() const { return pieces_ > kMostPieces; }
+  bool pieces_pile_up() const { return pieces_ > kMaxPieces; }
   // At most one a group at a time.
   void submit(SnapshotJob job);
 
@@ -79,7 +79,7 @@ class Writer {
   Error run();
 
  private:
-  static constexpr std::size_t kMostPieces = 64;
+  static constexpr std::size_t kMaxPieces = 64;
 
   // Runs one of the following.
   Result<> keep_busy(Result<> (Writer::*work)());

@@ -74,16 +74,16 @@ Result<> FunctionLibraries::add(const std::vector<Library>& added) {
       return not_added("Function " + function.name + " already exists");
     }
     const std::size_t size = bytes_of(*library);
-    if (size > kMostBytesOfOne) {
-      return not_added("the library is larger than " + std::to_string(kMostBytesOfOne >> 10) +
+    if (size > kMaxBytesOfOne) {
+      return not_added("the library is larger than " + std::to_string(kMaxBytesOfOne >> 10) +
                        " KiB");
     }
     const Library old = find(library->name);
     count += old == nullptr ? 1 : 0;
     bytes += size - (old != nullptr ? bytes_of(*old) : 0);
   }
-  if (count > kMostLibraries || bytes > kMostBytes) {
-    return not_added("there is no room for more than " + std::to_string(kMostLibraries) +
+  if (count > kMaxLibraries || bytes > kMostBytes) {
+    return not_added("there is no room for more than " + std::to_string(kMaxLibraries) +
                      " libraries, nor for more than " + std::to_string(kMostBytes >> 20) + " MiB");
   }
   for (const Library& library : added) remove(library->name);

@@ -38,9 +38,9 @@ struct FunctionLibrary {
 
 class FunctionLibraries {
  public:
-  static constexpr std::size_t kMostLibraries = 1024;
+  static constexpr std::size_t kMaxLibraries = 1024;
   static constexpr std::size_t kMostBytes = std::size_t{32} << 20;
-  static constexpr std::size_t kMostBytesOfOne = std::size_t{1} << 20;
+  static constexpr std::size_t kMaxBytesOfOne = std::size_t{1} << 20;
 
   // Shared with snapshots, and with calls.
   using Library = std::shared_ptr<const FunctionLibrary>;

@@ -19,8 +19,8 @@ Error bad_header(std::string_view text) {
 }  // namespace
 
 Result<LibraryHeader> read_library_header(std::string_view code) {
-  if (code.size() > kMostScriptBytes) {
-    return bad_header("the library is longer than " + std::to_string(kMostScriptBytes) + " bytes");
+  if (code.size() > kMaxScriptBytes) {
+    return bad_header("the library is longer than " + std::to_string(kMaxScriptBytes) + " bytes");
   }
   constexpr std::string_view kMark = "#!";
   constexpr std::string_view kName = "name=";

@@ -45,7 +45,7 @@ std::shared_ptr<const ScriptCache::Script> ScriptCache::add(std::string_view tex
   if (auto known = use(sha)) return known;
   link(
       std::make_shared<const Script>(Script{std::move(sha), std::string(text), stable_hash(text)}));
-  while (by_use_.size() > kMostScripts || bytes_ > kMostBytes) remove_oldest();
+  while (by_use_.size() > kMaxScripts || bytes_ > kMostBytes) remove_oldest();
   return by_use_.back();
 }
 
@@ -80,7 +80,7 @@ void ScriptCache::clear() {
 
 bool ScriptCache::restore(std::string_view text) {
   const std::size_t before = by_use_.size();
-  if (text.size() > kMostScriptBytes) return false;
+  if (text.size() > kMaxScriptBytes) return false;
   add(text);
   return by_use_.size() == before + 1;
 }

@@ -19,7 +19,7 @@ namespace synchrodb {
 
 class ScriptCache {
  public:
-  static constexpr std::size_t kMostScripts = 4096;
+  static constexpr std::size_t kMaxScripts = 4096;
   static constexpr std::size_t kMostBytes = std::size_t{32} << 20;
 
   struct Script {

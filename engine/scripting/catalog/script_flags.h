@@ -11,7 +11,7 @@
 namespace synchrodb {
 
 // Of the whole text of a script or library. Whoever reads its first line refuses a longer one.
-inline constexpr std::size_t kMostScriptBytes = std::size_t{256} << 10;
+inline constexpr std::size_t kMaxScriptBytes = std::size_t{256} << 10;
 
 // Bits; their numbers are in snapshots.
 enum ScriptFlag : std::uint8_t {

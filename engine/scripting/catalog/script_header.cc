@@ -24,8 +24,8 @@ Error refused(std::string_view what, std::string_view word) {
 }  // namespace
 
 Result<ScriptHeader> read_header(std::string_view script) {
-  if (script.size() > kMostScriptBytes) {
-    return refused("the script is longer than", std::to_string(kMostScriptBytes) + " bytes");
+  if (script.size() > kMaxScriptBytes) {
+    return refused("the script is longer than", std::to_string(kMaxScriptBytes) + " bytes");
   }
   ScriptHeader header{script};
   if (!script.starts_with("#!")) return header;

@@ -215,7 +215,7 @@ Token JsonReader::next() {
 
 void JsonReader::descend() {
   ++depth_;
-  if (depth_ > options_.decode_depth || depth_ > kMostJsonNested || lua_checkstack(lua_, 4) == 0) {
+  if (depth_ > options_.decode_depth || depth_ > kMaxJsonNested || lua_checkstack(lua_, 4) == 0) {
     luaL_error(lua_, "Found too many nested data structures (%d) at character %d", depth_,
                static_cast<int>(at_ - text_));
   }

@@ -151,7 +151,7 @@ void JsonWriter::write_object(int depth) {
 }
 
 void JsonWriter::write_table(int depth) {
-  if (depth > options_.encode_depth || depth > kMostJsonNested || lua_checkstack(lua_, 4) == 0) {
+  if (depth > options_.encode_depth || depth > kMaxJsonNested || lua_checkstack(lua_, 4) == 0) {
     luaL_error(lua_, "Cannot serialise, excessive nesting (%d)", depth);
   }
   const int length = length_of_list();

@@ -19,7 +19,7 @@ struct JsonOptions {
 };
 
 // Whatever the options say: Lua's stack and ours have an end.
-inline constexpr int kMostJsonNested = 2000;
+inline constexpr int kMaxJsonNested = 2000;
 
 // Of a function of the module, which has them as its first upvalue.
 inline JsonOptions& json_options(lua_State* lua) {

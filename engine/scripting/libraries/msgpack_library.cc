@@ -12,9 +12,9 @@ namespace synchrodb::scripts {
 namespace {
 
 // Tables within tables; what is deeper is written as nil.
-constexpr int kMostPacked = 16;
+constexpr int kMaxPacked = 16;
 // Read from a text that may come from anywhere.
-constexpr int kMostUnpacked = 1000;
+constexpr int kMaxUnpacked = 1000;
 
 void add_big_endian(std::uint64_t value, int bytes, Output& out) {
   while (bytes-- > 0) out.add(static_cast<char>(value >> (8 * bytes) & 0xff));
@@ -130,7 +130,7 @@ void pack_value(lua_State* lua, int depth, Output& out) {
     out.add(static_cast<char>(lua_toboolean(lua, -1) != 0 ? 0xc3 : 0xc2));
   } else if (type == LUA_TNUMBER) {
     pack_number(lua_tonumber(lua, -1), out);
-  } else if (type == LUA_TTABLE && depth < kMostPacked) {
+  } else if (type == LUA_TTABLE && depth < kMaxPacked) {
     pack_table(lua, depth, out);
   } else {
     out.add(static_cast<char>(0xc0));
@@ -244,7 +244,7 @@ void Unpacker::push_tagged(int tag, int depth) {
 
 void Unpacker::push_value(int depth) {
   ScriptRun::current()->work(lua_, 1);
-  if (depth > kMostUnpacked) luaL_error(lua_, "Bad data format in input.");
+  if (depth > kMaxUnpacked) luaL_error(lua_, "Bad data format in input.");
   luaL_checkstack(lua_, 4,
                   "too many return values at once; use unpack_one or unpack_limit instead.");
   const int tag = static_cast<unsigned char>(take(1)[0]);

@@ -74,7 +74,7 @@ std::size_t PatternMatcher::match(std::size_t from) {
 }
 
 std::size_t PatternMatcher::attempt(std::size_t s, std::size_t p) {
-  if (++nested_ > kMostNested) luaL_error(lua_, "pattern too complex");
+  if (++nested_ > kMaxNested) luaL_error(lua_, "pattern too complex");
   const std::size_t end = match_here(s, p);
   --nested_;
   return end;

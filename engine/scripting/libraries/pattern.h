@@ -27,7 +27,7 @@ class PatternMatcher {
   int push_captures(std::size_t from, std::size_t to, bool or_all);
 
  private:
-  static constexpr int kMostNested = 1000;
+  static constexpr int kMaxNested = 1000;
   static constexpr std::size_t kOpen = kNone;
   static constexpr std::size_t kPosition = kNone - 1;
 

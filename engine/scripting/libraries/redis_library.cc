@@ -380,7 +380,7 @@ void open_redis(lua_State* lua) {
 namespace {
 
 // What is left for others, MULTI and a pipeline, which put a reply into arrays of theirs.
-constexpr int kMostNested = kMaxReplyDepth - 3;
+constexpr int kMaxNested = kMaxReplyDepth - 3;
 
 Reply reply_of(lua_State* lua, int at, int depth);
 
@@ -433,8 +433,8 @@ std::optional<Reply> special_reply(lua_State* lua, int table, int depth) {
 }
 
 Reply reply_of_table(lua_State* lua, int table, int depth) {
-  if (depth >= kMostNested) {
-    luaL_error(lua, "the reply is nested more than %d times", kMostNested);
+  if (depth >= kMaxNested) {
+    luaL_error(lua, "the reply is nested more than %d times", kMaxNested);
   }
   if (std::optional<Reply> special = special_reply(lua, table, depth)) return *std::move(special);
   std::vector<Reply> elements;

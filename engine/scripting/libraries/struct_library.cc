@@ -24,7 +24,7 @@ bool is_power_of_two(std::size_t number) {
   return number != 0 && (number & (number - 1)) == 0;
 }
 
-constexpr std::size_t kMostIntegerBytes = 32;
+constexpr std::size_t kMaxIntegerBytes = 32;
 
 // A format, item by item.
 class Format {
@@ -91,9 +91,9 @@ std::size_t Format::size_of(char kind) {
     case 'i':
     case 'I': {
       const std::size_t size = number(sizeof(int));
-      if (size > kMostIntegerBytes) {
+      if (size > kMaxIntegerBytes) {
         luaL_error(lua_, "integral size %d is larger than limit of %d", static_cast<int>(size),
-                   static_cast<int>(kMostIntegerBytes));
+                   static_cast<int>(kMaxIntegerBytes));
       }
       return size;
     }

@@ -91,7 +91,7 @@ struct alignas(kUnit) Arena::Heap {
     return reinterpret_cast<char*>(this) + place;
   }
 
-  void give_back(void* block, std::size_t size) {
+  void requeue(void* block, std::size_t size) {
     const std::uint32_t place = place_of(block);
     std::uint32_t& first = free[class_of(size).number];
     next_of(place) = first;
@@ -132,7 +132,7 @@ void Arena::load(const Image& image) {
 void* Arena::allocate(void* arena, void* block, std::size_t old_size, std::size_t new_size) {
   Heap& heap = *static_cast<Heap*>(arena);
   if (new_size == 0) {
-    if (block != nullptr && old_size > 0) heap.give_back(block, old_size);
+    if (block != nullptr && old_size > 0) heap.requeue(block, old_size);
     return nullptr;
   }
   if (block != nullptr && class_of(old_size).number == class_of(new_size).number) return block;
@@ -149,7 +149,7 @@ void* Arena::allocate(void* arena, void* block, std::size_t old_size, std::size_
   }
   if (block != nullptr) {
     std::memcpy(moved, block, std::min(old_size, new_size));
-    heap.give_back(block, old_size);
+    heap.requeue(block, old_size);
   }
   return moved;
 }

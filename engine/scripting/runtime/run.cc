@@ -8,7 +8,7 @@ namespace synchrodb {
 
 thread_local ScriptRun* ScriptRun::running = nullptr;
 
-void ScriptRun::pause() {
+void ScriptRun::yield() {
   steps_ += kStepsPerTurn;
   seen_ += kStepsPerTurn;
   give_turn(take_work());
@@ -51,12 +51,12 @@ void ScriptRun::watch(lua_State* lua) {
 // distances, which a loop cannot keep time with. The first crowded stack counts for itself alone: a
 // script that passes many values once must not fail by the luck of the draw.
 void ScriptRun::on_count(lua_State* lua, lua_Debug*) {
-  constexpr int kMostRegisters = 250;  // of a function
+  constexpr int kMaxRegisters = 250;  // of a function
   constexpr std::uint64_t kValuesPerStep = 4;
   const int values = lua_gettop(lua);
   const auto instructions = static_cast<std::uint64_t>(lua_gethookcount(lua));
   running->steps_ += instructions;
-  if (values > kMostRegisters) {
+  if (values > kMaxRegisters) {
     const std::uint64_t copies = std::exchange(running->saw_many_values_, true) ? instructions : 1;
     running->steps_ += copies * (static_cast<std::uint64_t>(values) / kValuesPerStep);
   }

@@ -1,8 +1,8 @@
 // One run of a script: what it has used up, and what of it may end it.
 //
 // A step is about what an instruction of Lua takes. Functions of the library count what they do in
-// steps as well, and so does the memory they copy; a command counts the units of turns.h. All of it
-// depends on the script, its arguments and the keys alone, so that a script which exceeds its
+// steps as well, and so does the memory they copy; a command counts the units of work_budget.h. All
+// of it depends on the script, its arguments and the keys alone, so that a script which exceeds its
 // bounds does so at the same point on every node.
 #pragma once
 
@@ -11,7 +11,7 @@
 #include <lua.hpp>
 #include <vector>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/commands/context.h"
 #include "engine/requests/reply.h"
 
@@ -23,8 +23,8 @@ struct LibraryFunction;
 class ScriptCommands {
  public:
   virtual ~ScriptCommands() = default;
-  // `turns`: the script's, for the command's own pauses.
-  virtual Reply call(Args argv, Turns& turns) = 0;
+  // `budget`: the script's, for the command's own pauses.
+  virtual Reply call(Args argv, WorkBudget& budget) = 0;
 };
 
 // The numbers of math.random(), as Redis makes them of a seed (those of lrand48).
@@ -44,25 +44,26 @@ class ScriptRandom {
   std::uint64_t state_;
 };
 
-class ScriptRun final : public Turns {
+class ScriptRun final : public WorkBudget {
  public:
   enum class End : std::uint8_t { kNone, kSteps, kMemory, kCancelled };
 
   // About two seconds.
   static constexpr std::uint64_t kMostSteps = 250'000'000;
   // Of a library that is loaded. It has nothing to do but to register functions, and others wait.
-  static constexpr std::uint64_t kMostStepsOfLoading = 1'000'000;
+  static constexpr std::uint64_t kMaxStepsOfLoading = 1'000'000;
   // Between two looks at what has been used up.
   static constexpr int kStepsAtOnce = 1024;
-  static constexpr std::uint64_t kStepsPerUnit = 32;  // of Turns
+  static constexpr std::uint64_t kStepsPerUnit = 32;  // of WorkBudget
   static constexpr std::uint64_t kStepsPerCommand = 100;
   static constexpr std::size_t kBytesPerStep = 64;
   // Of texts and replies that functions put together outside of Lua's memory, and of what commands
   // write.
-  static constexpr std::size_t kMostBytesOutside = std::size_t{128} << 20;
+  static constexpr std::size_t kMaxBytesOutside = std::size_t{128} << 20;
 
   // `others` get their turn now and then; null: nobody waits for one.
-  ScriptRun(Turns* others, ScriptCommands* commands, std::uint64_t seed, std::uint64_t most_steps)
+  ScriptRun(WorkBudget* others, ScriptCommands* commands, std::uint64_t seed,
+            std::uint64_t most_steps)
       : commands_(commands),
         random_(seed),
         distances_(~seed),
@@ -117,7 +118,7 @@ class ScriptRun final : public Turns {
   // So many bytes more outside of Lua's memory; `release` when they are gone.
   void hold(lua_State* lua, std::size_t bytes) {
     outside_ += bytes;
-    if (outside_ > kMostBytesOutside) end(End::kMemory);
+    if (outside_ > kMaxBytesOutside) end(End::kMemory);
     work(lua, 1 + bytes / kBytesPerStep);
   }
   void release(std::size_t bytes) { outside_ -= bytes; }
@@ -130,7 +131,7 @@ class ScriptRun final : public Turns {
 
  protected:
   // Within a command.
-  void pause() override;
+  void yield() override;
 
  private:
   static constexpr std::uint64_t kStepsPerTurn = kWorkPerTurn * kStepsPerUnit;
@@ -147,7 +148,7 @@ class ScriptRun final : public Turns {
   ScriptRandom random_;
   ScriptRandom distances_;  // between looks
   bool saw_many_values_ = false;
-  Turns* others_;
+  WorkBudget* others_;
   std::uint64_t most_steps_;
   std::uint64_t steps_ = 0;
   std::uint64_t seen_ = 0;  // of them others had their turns

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
-#include "engine/commands/table/reach.h"
-#include "engine/placement/loan.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/commands/table/routing.h"
+#include "engine/placement/read_set.h"
+#include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
 namespace synchrodb::shard_steps {
@@ -12,23 +12,24 @@ namespace {
 
 // `databases`: as kPrepare's number. Nothing: they are too large.
 std::optional<std::string> lend(const MachineState& state, Args names, std::uint64_t databases) {
-  std::string parcel;
+  std::string key_batch;
   bool fits = true;
   state.databases.for_each([&](std::size_t database, const Keyspace& keys) {
     if (databases != 0 && (databases >> database & 1) == 0) return;
     ReadContext context{keys, state.now_ms(), 0};
-    context.turns = state.turns;
+    context.budget = state.budget;
     for (const std::string_view name : names) {
       const Record* record = fits ? context.peek(name) : nullptr;
       if (record == nullptr) continue;
-      const std::size_t before = parcel.size();
+      const std::size_t before = key_batch.size();
       std::size_t done = 0;
-      fits = pack_record(database, *record, done, kMostLoanBytes, parcel) &&
-             parcel.size() < kMostLoanBytes;
-      if (state.turns != nullptr) state.turns->worked(Turns::units_of(parcel.size() - before));
+      fits = pack_record(database, *record, done, kMaxReadSetBytes, key_batch) &&
+             key_batch.size() < kMaxReadSetBytes;
+      if (state.budget != nullptr)
+        state.budget->worked(WorkBudget::units_of(key_batch.size() - before));
     }
   });
-  return fits ? std::optional(std::move(parcel)) : std::nullopt;
+  return fits ? std::optional(std::move(key_batch)) : std::nullopt;
 }
 
 // A copy that has begun knows nothing of such a command, so it begins again.
@@ -48,13 +49,13 @@ bool commit_for_all(MachineState& state, std::string_view payload) {
   RequestHead head;
   RequestViews request;
   if (!read_request(payload, head, request)) return false;
-  if (reach_of(request, false).scope != Reach::Scope::kEverywhere) return false;
+  if (routing_scope_of(request, false).kind != RoutingScope::Kind::kEverywhere) return false;
   run_for_all(state, head, request.arguments);
   return true;
 }
 
 bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::string_view carried) {
-  const std::optional<VersionedParcel> keys = VersionedParcel::decode(carried);
+  const std::optional<VersionedBatch> keys = VersionedBatch::decode(carried);
   if (!keys) return false;
   state.raise_version_to(keys->version);
   const auto is_locked = [&lock](std::uint16_t slot) {
@@ -62,7 +63,7 @@ bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::str
   };
   const std::size_t events = state.databases.events().size();
   const bool sound =
-      unpack(keys->parcel, {state.databases, state.version(), true, is_locked, state.turns});
+      unpack(keys->key_batch, {state.databases, state.version(), true, is_locked, state.budget});
   state.databases.events().shorten(events);  // the coordinator has reported them
   return sound;
 }
@@ -74,21 +75,21 @@ Reply prepare(const Call& call) {
   if (call.arguments.empty() || shards.transactions.find_lock(call.step.transaction) != nullptr) {
     return malformed();
   }
-  Reach reach;
-  reach.keys.assign(call.arguments.begin(), call.arguments.end());
-  if (const std::optional<Refusal> refusal = shards.refusal_of(reach)) return refusal->reply();
+  RoutingScope scope;
+  scope.keys.assign(call.arguments.begin(), call.arguments.end());
+  if (const std::optional<Refusal> refusal = shards.refusal_of(scope)) return refusal->reply();
   std::vector<std::uint16_t> slots;
-  for (const std::string_view key : reach.keys) slots.push_back(hash_slot(key));
+  for (const std::string_view key : scope.keys) slots.push_back(hash_slot(key));
   std::ranges::sort(slots);
   slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
   const auto closes = [&](std::uint16_t slot) { return shards.moving.contains(slot); };
   if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
     return Refusal{}.reply();
   }
-  std::optional<std::string> parcel = lend(call.state, call.arguments, call.step.number);
-  if (!parcel) return Reply::error(std::string(kLoanTooLarge));
+  std::optional<std::string> key_batch = lend(call.state, call.arguments, call.step.number);
+  if (!key_batch) return Reply::error(std::string(kReadSetTooLarge));
   shards.transactions.lock(call.step.transaction, {call.state.applied, std::move(slots)});
-  return Reply::bulk(VersionedParcel{call.state.version(), *parcel}.encode());
+  return Reply::bulk(VersionedBatch{call.state.version(), *key_batch}.encode());
 }
 
 // The lock is taken at once, so that no new transaction begins while the others end.
@@ -110,7 +111,7 @@ Reply decide_all(const Call& call) {
   const TransactionTable::Lock* lock = table.find_lock(call.step.transaction);
   if (lock == nullptr || !lock->whole()) return Refusal{}.reply();
   const RequestViews next = commands_behind(state.views);
-  if (reach_of(next, false).scope != Reach::Scope::kEverywhere) return malformed();
+  if (routing_scope_of(next, false).kind != RoutingScope::Kind::kEverywhere) return malformed();
   Reply reply = run_for_all(state, call.head, next.arguments);
   table.unlock(call.step.transaction);
   std::string carried;

@@ -9,9 +9,9 @@
 #include <map>
 
 #include "consensus/defects.h"
-#include "engine/commands/table/reach.h"
-#include "engine/placement/loan.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/commands/table/routing.h"
+#include "engine/placement/read_set.h"
+#include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
 namespace synchrodb::shard_steps {
@@ -24,15 +24,15 @@ class Scratch {
     state_.applied = real.applied;
     state_.stamp = real.stamp;
     state_.feature_level = real.feature_level;
-    state_.turns = real.turns;
+    state_.budget = real.budget;
     state_.shards.version_offset = version - real.applied.value;
   }
 
   std::uint64_t version() const { return state_.version(); }
 
-  bool borrow(const VersionedParcel& lent) {
-    return unpack(lent.parcel, {state_.databases, lent.version, true,
-                                [](std::uint16_t) { return true; }, real_.turns});
+  bool borrow(const VersionedBatch& lent) {
+    return unpack(lent.key_batch, {state_.databases, lent.version, true,
+                                   [](std::uint16_t) { return true; }, real_.budget});
   }
 
   void copy(std::string_view name, const WriteContext& context) {
@@ -61,7 +61,7 @@ class Scratch {
   void changes_of(std::string_view name, Visit&& visit) {
     const KeyRef key(name);
     state_.databases.for_each([&](std::size_t database, Keyspace& keys) {
-      if (real_.turns != nullptr) real_.turns->worked();
+      if (real_.budget != nullptr) real_.budget->worked();
       const Record* record = ReadContext{keys, state_.now_ms(), 0}.peek(key);
       if (record != nullptr ? record->version == version()
                             : had_.find(name_in(database, name)) != nullptr) {
@@ -87,22 +87,23 @@ class Scratch {
 
 // Nothing: more than may travel.
 std::optional<TransactionTable::Decision> hand_back(Scratch& scratch,
-                                                    const std::vector<Loan>& loans) {
+                                                    const std::vector<ReadSet>& loans) {
   TransactionTable::Decision decision;
-  std::size_t room = kMostLoanBytes;
-  for (const Loan& loan : loans) {
-    std::string parcel;
+  std::size_t room = kMaxReadSetBytes;
+  for (const ReadSet& loan : loans) {
+    std::string key_batch;
     bool whole = true;
     for (const std::string_view key : loan.keys) {
       scratch.changes_of(key, [&](std::size_t database, const Record* record) {
-        if (record == nullptr) return pack_gone(database, key, parcel);
+        if (record == nullptr) return pack_gone(database, key, key_batch);
         std::size_t done = 0;
-        whole = whole && pack_record(database, *record, done, room, parcel);
+        whole = whole && pack_record(database, *record, done, room, key_batch);
       });
-      if (!whole || parcel.size() >= room) return std::nullopt;
+      if (!whole || key_batch.size() >= room) return std::nullopt;
     }
-    room -= parcel.size();
-    if (!parcel.empty()) decision[loan.group] = VersionedParcel{scratch.version(), parcel}.encode();
+    room -= key_batch.size();
+    if (!key_batch.empty())
+      decision[loan.group] = VersionedBatch{scratch.version(), key_batch}.encode();
   }
   return decision;
 }
@@ -122,9 +123,9 @@ void write_back(Scratch& scratch, std::string_view name, const Call& call) {
 }
 
 // Each once.
-void leave_out_lent(const std::vector<Loan>& loans, std::vector<std::string_view>& keys) {
+void leave_out_lent(const std::vector<ReadSet>& loans, std::vector<std::string_view>& keys) {
   HashMap<std::string_view, char> seen;
-  for (const Loan& loan : loans) {
+  for (const ReadSet& loan : loans) {
     for (const std::string_view key : loan.keys) seen.insert(key, 1);
   }
   std::erase_if(keys, [&](std::string_view key) { return !seen.insert(key, 1); });
@@ -134,31 +135,31 @@ void leave_out_lent(const std::vector<Loan>& loans, std::vector<std::string_view
 
 Reply decide(const Call& call) {
   MachineState& state = call.state;
-  std::vector<Loan> loans;
-  std::vector<VersionedParcel> lent;
+  std::vector<ReadSet> loans;
+  std::vector<VersionedBatch> lent;
   std::uint64_t version = state.version();
   for (const std::string_view bytes : call.arguments) {
-    std::optional<Loan> loan = Loan::decode(bytes);
-    const auto keys = loan ? VersionedParcel::decode(loan->lent) : std::nullopt;
+    std::optional<ReadSet> loan = ReadSet::decode(bytes);
+    const auto keys = loan ? VersionedBatch::decode(loan->lent) : std::nullopt;
     if (!keys) return malformed();
     loans.push_back(*std::move(loan));
     lent.push_back(*keys);
     if (!defect(Defect::kCommitVersionTooLow)) version = std::max(version, keys->version + 1);
   }
   RequestViews commands = commands_behind(state.views);
-  Reach own = reach_of(commands, call.head.transaction);
+  RoutingScope own = routing_scope_of(commands, call.head.transaction);
   if (own.runs_script) return malformed();
   leave_out_lent(loans, own.keys);
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();
 
   Scratch scratch(state, version);
-  for (const VersionedParcel& keys : lent) {
+  for (const VersionedBatch& keys : lent) {
     if (!scratch.borrow(keys)) return malformed();
   }
   for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
   Reply reply = scratch.run(std::move(commands), call.head);
   std::optional<TransactionTable::Decision> decision = hand_back(scratch, loans);
-  if (!decision) return Reply::error(std::string(kLoanTooLarge));
+  if (!decision) return Reply::error(std::string(kReadSetTooLarge));
 
   state.raise_version_to(version);
   const std::size_t events = state.databases.events().size();
@@ -166,7 +167,7 @@ Reply decide(const Call& call) {
   state.databases.events().shorten(events);  // the commands' own say more than their net effect
   scratch.pass_on_news();
   std::vector<Reply> answer = replies_of(std::move(reply));
-  for (const Loan& loan : loans) {
+  for (const ReadSet& loan : loans) {
     const auto carried = decision->find(loan.group);
     answer.push_back(Reply::bulk(carried != decision->end() ? carried->second : ""));
   }

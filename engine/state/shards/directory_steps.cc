@@ -29,7 +29,7 @@ std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shard
 
 Reply plan(const Call& call) {
   ShardState& shards = call.state.shards;
-  if (shards.self != kFirstGroup || call.arguments.size() != 1) return malformed();
+  if (shards.self != kMetaGroup || call.arguments.size() != 1) return malformed();
   const std::optional<ShardPlan> wanted = ShardPlan::decode(call.arguments[0]);
   if (!wanted) return malformed();
   if (std::optional<Reply> objection = objection_to(*wanted, shards)) return *objection;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "engine/commands/table/named_values.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
@@ -39,7 +39,7 @@ template <class BytesOf>
 std::size_t sum_over(const RequestViews& commands, BytesOf bytes_of_command) {
   std::size_t bytes = 0;
   Args rest(commands.arguments);
-  for (std::size_t i = 0; i < commands.counts.size() && bytes <= kMostReplyBytes; ++i) {
+  for (std::size_t i = 0; i < commands.counts.size() && bytes <= kMaxReplyBytes; ++i) {
     bytes += bytes_of_command(rest.first(commands.counts[i]));
     rest = rest.subspan(commands.counts[i]);
   }
@@ -54,8 +54,8 @@ std::size_t measure(ReadContext context, const RequestViews& commands) {
     const CommandSpec* command = find_command(args[0]);
     if (command == nullptr || command->read == nullptr || !command->accepts(args.size())) return 0;
     Reply reply = command->read(context, args);
-    const std::size_t bytes = bytes_of(reply, context.turns);
-    discard(reply, context.turns);
+    const std::size_t bytes = bytes_of(reply, context.budget);
+    discard(reply, context.budget);
     return bytes;
   });
 }
@@ -63,8 +63,8 @@ std::size_t measure(ReadContext context, const RequestViews& commands) {
 // Adds the commands' reply to `answer`; or, if that has more than `most_mib`, nil and its size.
 void add_part(MachineState& state, const ReadContext& context, const RequestViews& commands,
               std::uint64_t most_mib, std::vector<Reply>& answer) {
-  if (most_mib == 0) return answer.push_back(state.read(context, commands, kMostReplyBytes));
-  const std::size_t most = std::min<std::uint64_t>(most_mib, kMostReplyBytes >> 20) << 20;
+  if (most_mib == 0) return answer.push_back(state.read(context, commands, kMaxReplyBytes));
+  const std::size_t most = std::min<std::uint64_t>(most_mib, kMaxReplyBytes >> 20) << 20;
   const auto named = [&](Args args) { return bytes_of_named_values(context, args).value_or(0); };
   if (sum_over(commands, named) <= most) {
     Reply reply = state.read(context, commands, most);
@@ -79,12 +79,12 @@ void add_part(MachineState& state, const ReadContext& context, const RequestView
 
 Reply read_part(MachineState& state, const ReadContext& context, const ShardStep& step,
                 const RequestViews& commands) {
-  const Reach reach = reach_of(commands, true);
-  if (commands.counts.empty() || reach.runs_script) return malformed();
-  if (const std::optional<Refusal> refusal = state.shards.refusal_of(reach)) {
+  const RoutingScope scope = routing_scope_of(commands, true);
+  if (commands.counts.empty() || scope.runs_script) return malformed();
+  if (const std::optional<Refusal> refusal = state.shards.refusal_of(scope)) {
     return refusal->reply();
   }
-  std::vector<Reply> answer = replies_of(Reply::bulk(fingerprint_of(state, context, reach.keys)));
+  std::vector<Reply> answer = replies_of(Reply::bulk(fingerprint_of(state, context, scope.keys)));
   if (step.kind == ShardStep::Kind::kReadPart)
     add_part(state, context, commands, step.number, answer);
   return Reply::array(std::move(answer));

@@ -6,7 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/base/prefetch.h"
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
 namespace synchrodb::shard_steps {
@@ -14,8 +14,8 @@ namespace {
 
 using Phase = ShardState::Phase;
 
-constexpr std::size_t kMostPurged = 2048;  // by one entry
-constexpr std::size_t kMostPrefetched = 1024;
+constexpr std::size_t kMaxPurged = 2048;  // by one entry
+constexpr std::size_t kMaxPrefetched = 1024;
 
 Reply say(std::string_view status) {
   return Reply::status(std::string(status));
@@ -54,18 +54,18 @@ bool has_given_away(const ShardState& shards, SlotRange slots) {
 
 // Removes some keys of slots that are not served; `most` 0: as many as may be. True: none is left.
 bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
-  std::size_t left = most == 0 ? kMostPurged : std::min<std::uint64_t>(most, kMostPurged);
+  std::size_t left = most == 0 ? kMaxPurged : std::min<std::uint64_t>(most, kMaxPurged);
   state.databases.for_each([&](std::size_t, Keyspace& keys) {
     std::vector<std::string> names;
     std::vector<std::string_view> texts;
     keys.scan(Keyspace::cursor_at(slots.first), [&](const Record& record) {
       if (names.size() == left || hash_slot(record.key()) > slots.last) return false;
       names.emplace_back(record.key());
-      texts.push_back(record.value.is_text() ? record.value.text().substr(0, kMostPrefetched) : "");
+      texts.push_back(record.value.is_text() ? record.value.text().substr(0, kMaxPrefetched) : "");
       return true;
     });
     for (std::size_t i = 0; i < names.size(); ++i) {
-      if (state.turns != nullptr) state.turns->worked();
+      if (state.budget != nullptr) state.budget->worked();
       // To erase a string is to hash it.
       if (i + 2 < texts.size()) prefetch_bytes(texts[i + 2].data(), texts[i + 2].size());
       keys.erase(KeyRef(names[i]));
@@ -81,7 +81,7 @@ bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
 // the first group would show it: it runs calls without keys even while it has no slots.
 void adopt_functions(const Call& call) {
   const ShardState& shards = call.state.shards;
-  if (shards.self == kFirstGroup || shards.map.count_of(shards.self) > 0) return;
+  if (shards.self == kMetaGroup || shards.map.count_of(shards.self) > 0) return;
   const std::string_view restore[] = {"function", "restore", call.arguments[0], "flush"};
   WriteContext context = call.state.writing(call.head);
   call.state.execute(context, restore);
@@ -138,7 +138,7 @@ Reply import_keys(const Call& call) {
     return slots.contains(slot);
   };
   const bool keeps_versions = !defect(Defect::kMovedKeyGetsNewVersion);
-  const Unpacking into{state.databases, state.version(), keeps_versions, expects, state.turns};
+  const Unpacking into{state.databases, state.version(), keeps_versions, expects, state.budget};
   const std::size_t events = state.databases.events().size();
   const bool sound = unpack(call.arguments[0], into);
   state.databases.events().shorten(events);  // no key is new

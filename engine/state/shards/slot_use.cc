@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/placement/shard_state.h"
 #include "engine/state/shards/steps.h"
 
@@ -18,7 +18,7 @@ std::vector<std::string_view> keys_needed(std::string_view payload,
   RequestHead head;
   RequestViews request;
   if (payload.size() > kLargestInspected || !read_request(payload, head, request)) return {};
-  if (!step) return reach_of(request, head.transaction).keys;
+  if (!step) return routing_scope_of(request, head.transaction).keys;
   if (step->kind == Kind::kPrepare) {
     const Args keys = Args(request.arguments).subspan(2, request.counts[0] - 2);
     return {keys.begin(), keys.end()};
@@ -26,7 +26,7 @@ std::vector<std::string_view> keys_needed(std::string_view payload,
   const bool has_commands = step->kind == Kind::kDecide || step->kind == Kind::kReadPart ||
                             step->kind == Kind::kFingerprint;
   if (!has_commands) return {};
-  return reach_of(shard_steps::commands_behind(request), head.transaction).keys;
+  return routing_scope_of(shard_steps::commands_behind(request), head.transaction).keys;
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 #include "engine/state/shards/steps.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 
 namespace synchrodb::shard_steps {
 namespace {
@@ -8,7 +8,7 @@ using Kind = ShardStep::Kind;
 
 Reply run_locally(const Call& call) {
   const RequestViews next = commands_behind(call.state.views);
-  if (reach_of(next, false).scope != Reach::Scope::kScriptCaches) return malformed();
+  if (routing_scope_of(next, false).kind != RoutingScope::Kind::kScriptCaches) return malformed();
   WriteContext context = call.state.writing(call.head);
   return call.state.execute(context, next.arguments);
 }

@@ -25,7 +25,7 @@ inline Reply malformed() {
 // steps.cc: the request in `state.views`.
 Reply apply(MachineState& state, const RequestHead& head);
 
-// survey.cc: steps that only read. `context` is of the request's database.
+// scatter_gather.cc: steps that only read. `context` is of the request's database.
 Reply read(MachineState& state, const ReadContext& context, const RequestViews& request);
 // fingerprint.cc: kReadPart and kFingerprint.
 Reply read_part(MachineState& state, const ReadContext& context, const ShardStep& step,

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "engine/base/codec.h"
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/types/collection.h"
 
 namespace synchrodb {
@@ -18,13 +18,13 @@ namespace synchrodb {
 // `weight`: the edit takes about as long to apply as so many bytes of new elements do.
 using EmitEdit = std::function<void(std::string_view edit, std::size_t weight)>;
 
-// Emits the edits in order. Both collections have the same type, and stay as they are while `turns`
-// or `emit` park.
-void write_delta(const Collection& before, const Collection& after, Turns& turns,
+// Emits the edits in order. Both collections have the same type, and stay as they are while
+// `budget` or `emit` park.
+void write_delta(const Collection& before, const Collection& after, WorkBudget& budget,
                  const EmitEdit& emit);
 
 // Reads one edit. Hostile input is safe. False: it is malformed, or made for another collection.
-// `turns` may be null.
-bool apply_edit(Collection& collection, ByteReader& in, Turns* turns);
+// `budget` may be null.
+bool apply_edit(Collection& collection, ByteReader& in, WorkBudget* budget);
 
 }  // namespace synchrodb

@@ -45,7 +45,7 @@ bool apply_to_sorted_set(LargeSortedSet& set, DeltaEdit kind, ByteReader& in) {
   return true;
 }
 
-bool apply_to_list(LargeList& list, DeltaEdit kind, ByteReader& in, Turns* turns) {
+bool apply_to_list(LargeList& list, DeltaEdit kind, ByteReader& in, WorkBudget* budget) {
   const std::uint64_t index = in.varint();
   if (index > list.size()) return false;
   if (kind == DeltaEdit::kInsert) {
@@ -53,17 +53,17 @@ bool apply_to_list(LargeList& list, DeltaEdit kind, ByteReader& in, Turns* turns
     if (!in.ok()) return false;
     // The piece is hashed again.
     const bool amid = index > 0 && index < list.size();
-    if (amid && turns != nullptr) turns->worked_here(Collection::kMostPerPiece);
+    if (amid && budget != nullptr) budget->worked_here(Collection::kMaxPerPiece);
     list.insert(index, element);
     return true;
   }
   const std::uint64_t count = in.varint();
   const std::size_t most =
-      std::min({Collection::kMostPerPiece, list.size() - index, list.size() - 1});
+      std::min({Collection::kMaxPerPiece, list.size() - index, list.size() - 1});
   if (!in.ok() || kind != DeltaEdit::kEraseRange || count > most) return false;
   std::vector<std::size_t> indexes(count);
   std::iota(indexes.rbegin(), indexes.rend(), index);
-  list.erase_all(indexes, turns);
+  list.erase_all(indexes, budget);
   return true;
 }
 
@@ -91,7 +91,7 @@ bool apply_to_group(ConsumerGroup& group, DeltaEdit kind, ByteReader& in) {
   return group.restore(id, {static_cast<std::uint32_t>(number), delivered_ms, deliveries});
 }
 
-bool apply_to_groups(Stream& stream, DeltaEdit kind, ByteReader& in, Turns* turns) {
+bool apply_to_groups(Stream& stream, DeltaEdit kind, ByteReader& in, WorkBudget* budget) {
   const std::string_view name = in.string();
   if (in.ok() && kind == DeltaEdit::kPutGroup) stream.add_group(name, {}, 0);
   if (!in.ok() || stream.find_group(name) == nullptr) return false;
@@ -100,7 +100,7 @@ bool apply_to_groups(Stream& stream, DeltaEdit kind, ByteReader& in, Turns* turn
         name, [&](ConsumerGroup& group) { return apply_to_group(group, kind, in); });
   }
   const std::shared_ptr<ConsumerGroup> gone = stream.take_group(name);
-  if (gone.use_count() == 1) free_in_turns(turns, *gone);
+  if (gone.use_count() == 1) free_in_turns(budget, *gone);
   return true;
 }
 
@@ -129,7 +129,7 @@ bool apply_to_entries(Stream& stream, DeltaEdit kind, ByteReader& in) {
 
 }  // namespace
 
-bool apply_edit(Collection& collection, ByteReader& in, Turns* turns) {
+bool apply_edit(Collection& collection, ByteReader& in, WorkBudget* budget) {
   const auto kind = static_cast<DeltaEdit>(in.byte());
   if (kind == DeltaEdit::kCheck) return in.fixed64() == collection.hash() && in.ok();
   switch (collection.type()) {
@@ -140,13 +140,13 @@ bool apply_edit(Collection& collection, ByteReader& in, Turns* turns) {
     case Type::kSortedSet:
       return apply_to_sorted_set(collection.as<LargeSortedSet>(), kind, in);
     case Type::kList:
-      return apply_to_list(collection.as<LargeList>(), kind, in, turns);
+      return apply_to_list(collection.as<LargeList>(), kind, in, budget);
     case Type::kStream:
       if (kind >= DeltaEdit::kPutEntry && kind <= DeltaEdit::kCounters) {
         return apply_to_entries(collection.as<Stream>(), kind, in);
       }
       return kind >= DeltaEdit::kPutGroup && kind <= DeltaEdit::kErasePending &&
-             apply_to_groups(collection.as<Stream>(), kind, in, turns);
+             apply_to_groups(collection.as<Stream>(), kind, in, budget);
     case Type::kString:
       break;
   }

@@ -13,7 +13,7 @@ enum class DeltaEdit : std::uint8_t {
   kErase = 2,  // name
   // Lists.
   kInsert = 3,      // index, element
-  kEraseRange = 4,  // index, count (at most Collection::kMostPerPiece)
+  kEraseRange = 4,  // index, count (at most Collection::kMaxPerPiece)
   // Streams.
   kPutEntry = 5,       // id, fields
   kEraseEntry = 6,     // id

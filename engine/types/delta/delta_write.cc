@@ -19,7 +19,7 @@ namespace {
 
 class DeltaWriter {
  public:
-  DeltaWriter(Turns& turns, const EmitEdit& emit) : turns_(turns), emit_(emit) {}
+  DeltaWriter(WorkBudget& budget, const EmitEdit& emit) : budget_(budget), emit_(emit) {}
 
   void write(const Collection& before, const Collection& after);
 
@@ -73,7 +73,7 @@ class DeltaWriter {
   template <class Tree, class Gone, class Written>
   void compare(const Pieces<Tree>& before, const Pieces<Tree>& after, Gone gone, Written written) {
     after.for_each_unshared(before, [&](const auto* old, const auto* now) {
-      turns_.worked(Turns::units_of(now != nullptr ? text_bytes_in(*now) : 0));
+      budget_.worked(WorkBudget::units_of(now != nullptr ? text_bytes_in(*now) : 0));
       if (now != nullptr && (old == nullptr || !same(*old, *now))) written(*now, old == nullptr);
       if (now == nullptr && old != nullptr) gone(*old);
     });
@@ -89,7 +89,7 @@ class DeltaWriter {
   void write_stream(const Stream& before, const Stream& after);
   void write_group(std::string_view name, const ConsumerGroup* before, const ConsumerGroup& after);
 
-  Turns& turns_;
+  WorkBudget& budget_;
   const EmitEdit& emit_;
   std::string edit_;
 };
@@ -133,7 +133,7 @@ std::size_t DeltaWriter::count_equal(const LargeList& before, const LargeList& a
     const std::vector<std::string_view> old = next_batch(before, hunk.before, hunk.erased);
     const std::vector<std::string_view> now = next_batch(after, hunk.after, hunk.inserted);
     for (std::size_t i = 0; i < now.size(); ++i, ++equal) {
-      turns_.worked(Turns::units_of(now[i].size()));
+      budget_.worked(WorkBudget::units_of(now[i].size()));
       if (old[i] != now[i]) return equal;
     }
   }
@@ -179,8 +179,8 @@ std::vector<DeltaWriter::Hunk> DeltaWriter::hunks_of(const LargeList& before,
 // The new elements come first, at an end of the list if the hunk has one.
 void DeltaWriter::write_list(const LargeList& before, const LargeList& after) {
   const auto insert = [this](std::size_t index, std::string_view element, bool amid) {
-    turns_.worked(Turns::units_of(element.size()));
-    heavy_edit(amid ? Collection::kMostPerPiece : 0, DeltaEdit::kInsert, index, element);
+    budget_.worked(WorkBudget::units_of(element.size()));
+    heavy_edit(amid ? Collection::kMaxPerPiece : 0, DeltaEdit::kInsert, index, element);
   };
   for (const Hunk& hunk : hunks_of(before, after)) {
     const bool at_tail = hunk.before + hunk.erased == before.size();
@@ -197,8 +197,8 @@ void DeltaWriter::write_list(const LargeList& before, const LargeList& after) {
       });
     }
     for (std::size_t left = hunk.erased; left > 0;) {
-      const std::size_t count = std::min(left, Collection::kMostPerPiece);
-      heavy_edit(Collection::kMostPerPiece + 4 * count, DeltaEdit::kEraseRange,
+      const std::size_t count = std::min(left, Collection::kMaxPerPiece);
+      heavy_edit(Collection::kMaxPerPiece + 4 * count, DeltaEdit::kEraseRange,
                  at_tail ? hunk.after : hunk.after + hunk.inserted, count);
       left -= count;
     }
@@ -216,11 +216,11 @@ void DeltaWriter::write_stream(const Stream& before, const Stream& after) {
       });
   edit(DeltaEdit::kCounters, after.last_id(), after.greatest_deleted(), after.entries_added());
   for (const auto& [name, listed] : before.groups()) {
-    turns_.worked(Turns::units_of(name.size()));
+    budget_.worked(WorkBudget::units_of(name.size()));
     if (after.find_group(name) == nullptr) edit(DeltaEdit::kEraseGroup, name);
   }
   for (const auto& [name, listed] : after.groups()) {
-    turns_.worked(Turns::units_of(name.size()));
+    budget_.worked(WorkBudget::units_of(name.size()));
     const ConsumerGroup* old = before.find_group(name);
     if (old != listed.group.get()) write_group(name, old, *listed.group);
   }
@@ -233,7 +233,7 @@ void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before
   bool lost = false;
   if (before != nullptr) {
     after.consumers().for_each_unshared(before->consumers(), [&](const auto* old, const auto* now) {
-      turns_.worked();
+      budget_.worked();
       if (old != nullptr && (now == nullptr || now->second.number != old->second.number)) {
         lost = true;
       }
@@ -247,7 +247,7 @@ void DeltaWriter::write_group(std::string_view name, const ConsumerGroup* before
   if (before == nullptr) before = &empty;
   edit(DeltaEdit::kPutGroup, name, after.last_delivered, after.entries_read);
   after.consumers().for_each_unshared(before->consumers(), [&](const auto* old, const auto* now) {
-    turns_.worked();
+    budget_.worked();
     const auto& [consumer, state] = *now;  // none is lost
     if (old != nullptr && old->second.seen_ms == state.seen_ms) return;
     edit(DeltaEdit::kPutConsumer, name, consumer, std::uint64_t{state.number}, state.seen_ms);
@@ -286,9 +286,9 @@ void DeltaWriter::write(const Collection& before, const Collection& after) {
 
 }  // namespace
 
-void write_delta(const Collection& before, const Collection& after, Turns& turns,
+void write_delta(const Collection& before, const Collection& after, WorkBudget& budget,
                  const EmitEdit& emit) {
-  DeltaWriter(turns, emit).write(before, after);
+  DeltaWriter(budget, emit).write(before, after);
 }
 
 }  // namespace synchrodb

@@ -128,14 +128,14 @@ class Events {
   }
 
   void note_names() {
-    constexpr std::size_t kMostNamed = 10;
+    constexpr std::size_t kMaxNamed = 10;
     const std::vector<std::string>& names = processes_.all();
     if (names.empty()) return;
     std::string note = "processes by number:";
-    for (std::size_t i = 0; i < std::min(names.size(), kMostNamed); ++i) {
+    for (std::size_t i = 0; i < std::min(names.size(), kMaxNamed); ++i) {
       note += (i == 0 ? " " : ", ") + std::to_string(i) + " is " + printable(names[i], 40);
     }
-    if (names.size() > kMostNamed) note += ", …";
+    if (names.size() > kMaxNamed) note += ", …";
     result_.notes.push_back(std::move(note));
   }
 

@@ -12,7 +12,7 @@ namespace synchrodb::check {
 namespace {
 
 // The search for an order of a counter's operations only adds to a verdict, and must not be dear.
-constexpr std::uint64_t kMostStepsForCounters = 1'000'000;
+constexpr std::uint64_t kMaxStepsForCounters = 1'000'000;
 
 // Empty, or what is wrong with it.
 std::string take_initial(const std::string& word, ObjectModel model, ObjectOptions* options) {
@@ -163,7 +163,7 @@ class ObjectJudge {
     JudgedKeys keys{std::move(read.history), {}, {}};
     keys.options.model = Model::kKeyValue;
     keys.options.initial = Value::integer(options_.initial.value_or(0));
-    keys.options.limits = {std::min(request_.limits.steps, kMostStepsForCounters),
+    keys.options.limits = {std::min(request_.limits.steps, kMaxStepsForCounters),
                            request_.limits.memory_bytes};
     keys.options.explain = found_.judgement.verdict == Verdict::kInvalid && !lagging_;
     keys.options.poll = request_.poll;

@@ -41,7 +41,7 @@ class Collections {
     Index ceiling = {};  // committed when it ended
     Outcome::Kind outcome = Outcome::Kind::kUnknown;
     std::string reply = {};
-    GroupId group = kFirstGroup;  // of the request's name
+    GroupId group = kMetaGroup;  // of the request's name
     bool ended = false;
   };
 

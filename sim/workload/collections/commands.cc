@@ -8,7 +8,7 @@ namespace synchrodb::sim {
 namespace {
 
 // So few that each command often finds what another has left.
-constexpr std::uint32_t kMostCollections = 4;
+constexpr std::uint32_t kMaxCollections = 4;
 constexpr std::uint32_t kTaggedKeys = 2;
 constexpr std::uint64_t kDistinctMembers = 8;
 // A member of this size takes a hash, set or sorted set out of its compact form.
@@ -212,7 +212,7 @@ const Repertoire* find_repertoire(std::string_view workload) {
 }
 
 CommandDraw::CommandDraw(std::uint32_t keys, std::size_t value_bytes, bool sharded)
-    : keys_(std::min(keys, kMostCollections)),
+    : keys_(std::min(keys, kMaxCollections)),
       sharded_(sharded),
       long_member_(std::max(value_bytes, kLongMemberBytes), 'm') {}
 

@@ -21,9 +21,9 @@ inline constexpr Index kNoHorizon{~std::uint64_t{0}};
 
 struct PlacedWrite {
   Index index;
-  std::vector<Argv> commands;   // executed as one step
-  std::string reply;            // flattened; its session's, if the client got none
-  GroupId group = kFirstGroup;  // that executed it
+  std::vector<Argv> commands;  // executed as one step
+  std::string reply;           // flattened; its session's, if the client got none
+  GroupId group = kMetaGroup;  // that executed it
 };
 
 // Must hold in some state from index `from` to index `to`.

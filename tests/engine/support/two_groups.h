@@ -5,7 +5,7 @@
 
 #include "engine/connection/watch_cursor.h"
 #include "engine/node/offline.h"
-#include "engine/placement/loan.h"
+#include "engine/placement/read_set.h"
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/cut.h"
 #include "engine/sharding/slot_export.h"
@@ -50,20 +50,19 @@ class TwoGroups : public ::testing::Test {
     const std::string functions = first_.read({"FUNCTION", "DUMP"}).text();
     ASSERT_EQ(second_.run(step(Kind::kOpen).command(functions)), Reply::ok());
   }
-  Reply send_parcel(std::size_t bytes = 100) {
-    return second_.run(
-        step(Kind::kImport).command(keys_.next_parcel(first_.state().keys(), bytes)));
+  Reply send_batch(std::size_t bytes = 100) {
+    return second_.run(step(Kind::kImport).command(keys_.next_batch(first_.state().keys(), bytes)));
   }
   // The rest of it. Returns how many bytes of collections have travelled.
   std::size_t send_round(bool last, std::size_t bytes = 100) {
-    while (!keys_.round_over()) EXPECT_EQ(send_parcel(bytes), Reply::ok());
+    while (!keys_.round_over()) EXPECT_EQ(send_batch(bytes), Reply::ok());
     std::size_t sent = 0;
-    const auto deliver = [&](std::string parcel) {
-      sent += parcel.size();
-      return second_.run(step(Kind::kImport).command(std::move(parcel))) == Reply::ok();
+    const auto deliver = [&](std::string key_batch) {
+      sent += key_batch.size();
+      return second_.run(step(Kind::kImport).command(std::move(key_batch))) == Reply::ok();
     };
-    PauseCount turns;
-    std::optional<std::string> rest = keys_.collections().send(bytes, last, turns, deliver);
+    PauseCount budget;
+    std::optional<std::string> rest = keys_.collections().send(bytes, last, budget, deliver);
     EXPECT_TRUE(rest && deliver(*rest));
     return sent;
   }
@@ -82,7 +81,7 @@ class TwoGroups : public ::testing::Test {
   std::string decide(const Argv& command, const Reply& expected) {
     const Reply lent = first_.run(step(Kind::kPrepare).command("b"));
     Request request =
-        one_command(step(Kind::kDecide).command(Loan{kFirstGroup, {"b"}, lent.text()}.encode()));
+        one_command(step(Kind::kDecide).command(ReadSet{kMetaGroup, {"b"}, lent.text()}.encode()));
     request.commands.push_back(command);
     const Reply decided = second_.apply(request);
     EXPECT_EQ(decided.elements().at(0), expected);
@@ -146,12 +145,12 @@ class TwoGroups : public ::testing::Test {
     EXPECT_EQ(copy.digest(), machine.state().digest());
   }
 
-  Move move_{1, kUpperHalf, kFirstGroup, kSecond};
+  Move move_{1, kUpperHalf, kMetaGroup, kSecond};
   std::uint64_t attempt_ = 2;
   TransactionId transaction_{kSecond, {SessionId{7}, 1}};
   SlotExport keys_{kUpperHalf};
   GroupHistories histories_{std::size_t{2} << 20};
-  ExportTap tap_{&histories_.of(kFirstGroup)};
+  ExportTap tap_{&histories_.of(kMetaGroup)};
   Machine first_;
   Machine second_{{.group = kSecond}};
 };

@@ -41,7 +41,7 @@ inline Aim leader_of_nothing() {
   return [](const WorldView& view) -> std::uint32_t {
     for (const NodeView& node : view.nodes()) {
       bool leads = false;
-      for (GroupId group = kFirstGroup; group.value <= view.groups(); group = group.next()) {
+      for (GroupId group = kMetaGroup; group.value <= view.groups(); group = group.next()) {
         leads = leads || view.node(node.index, group).role == Role::kLeader;
       }
       if (node.founder && !leads) return node.index;

@@ -1,5 +1,5 @@
-// Sends imports to a group several at a time, so that the next parcel travels while the last one is
-// synced and applied. A session has one request under way, so each courier has its own.
+// Sends imports to a group several at a time, so that the next key batch travels while the last one
+// is synced and applied. A session has one request under way, so each sender has its own.
 #pragma once
 
 #include <cstddef>
@@ -13,29 +13,29 @@
 namespace synchrodb {
 
 // For one fiber. Destroyed after its own fibers have unwound.
-class Couriers {
+class ImportPipeline {
  public:
-  // References outlive the couriers.
-  Couriers(Env& env, ShardHost& host, std::size_t most);
-  ~Couriers();
+  // References outlive the senders.
+  ImportPipeline(Env& env, ShardHost& host, std::size_t most);
+  ~ImportPipeline();
 
-  // Parks until a courier is free. The step may overtake others and may run twice, but only before
+  // Parks until a sender is free. The step may overtake others and may run twice, but only before
   // the next finish() succeeds. False: an earlier step has failed, and this one was not sent.
   bool send(GroupId group, std::vector<std::string> step);
   // Parks until all steps are answered. False: one since the last call was not answered with OK.
   bool finish();
 
  private:
-  struct Courier;
+  struct Sender;
 
-  Courier& find_idle();
-  void work(Courier& courier);
-  bool deliver(Courier& courier);
+  Sender& find_idle();
+  void work(Sender& sender);
+  bool deliver(Sender& sender);
 
   Env& env_;
   ShardHost& host_;
   std::size_t most_;
-  std::vector<std::unique_ptr<Courier>> couriers_;
+  std::vector<std::unique_ptr<Sender>> pipeline_;
   Event answered_;
   std::size_t busy_ = 0;
   bool failed_ = false;

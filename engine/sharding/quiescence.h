@@ -15,10 +15,10 @@
 
 namespace synchrodb {
 
-class Sleepers {
+class Quiescence {
  public:
   // A group falls asleep once its log has stood still for `idle`. References outlive this.
-  Sleepers(Env& env, ShardHost& host, const RaftOptions& raft, Duration idle);
+  Quiescence(Env& env, ShardHost& host, const RaftOptions& raft, Duration idle);
 
   // A fiber's body; ends only by cancellation.
   void run();

@@ -14,37 +14,37 @@
 namespace synchrodb {
 
 // Of the keys that one transaction borrows, and of those that it hands back.
-inline constexpr std::size_t kMostLoanBytes = std::size_t{8} << 20;
-inline constexpr std::string_view kLoanTooLarge =
+inline constexpr std::size_t kMaxReadSetBytes = std::size_t{8} << 20;
+inline constexpr std::string_view kReadSetTooLarge =
     "CROSSSLOT the keys are in several groups, and more than 8 MiB would travel between them: give "
     "them one hash tag; nothing was executed";
 
 // Lent: the keys that exist, and the participant's version when it locked them. Handed back: the
 // keys that have changed, and the version that the transaction gives them in every group.
-struct VersionedParcel {
+struct VersionedBatch {
   std::uint64_t version = 0;
-  std::string_view parcel;
+  std::string_view key_batch;
 
   std::string encode() const {
     std::string out;
     put_varint(version, out);
-    put_string(parcel, out);
+    put_string(key_batch, out);
     return out;
   }
 
-  static std::optional<VersionedParcel> decode(std::string_view bytes) {
+  static std::optional<VersionedBatch> decode(std::string_view bytes) {
     ByteReader in(bytes);
-    const VersionedParcel read{in.varint(), in.string()};
+    const VersionedBatch read{in.varint(), in.string()};
     const bool sound = in.ok() && in.at_end() && read.version <= kHighestVersion;
     return sound ? std::optional(read) : std::nullopt;
   }
 };
 
 // Views, into the bytes that it was decoded from.
-struct Loan {
+struct ReadSet {
   GroupId group;
   std::vector<std::string_view> keys;
-  std::string_view lent;  // a VersionedParcel
+  std::string_view lent;  // a VersionedBatch
 
   std::string encode() const {
     std::string out;
@@ -55,9 +55,9 @@ struct Loan {
     return out;
   }
 
-  static std::optional<Loan> decode(std::string_view bytes) {
+  static std::optional<ReadSet> decode(std::string_view bytes) {
     ByteReader in(bytes);
-    Loan loan{read_group(in), {}, {}};
+    ReadSet loan{read_group(in), {}, {}};
     for (std::size_t left = in.count(); left > 0; --left) loan.keys.push_back(in.string());
     loan.lent = in.string();
     return in.ok() && in.at_end() ? std::optional(std::move(loan)) : std::nullopt;

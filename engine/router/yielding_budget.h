@@ -1,18 +1,18 @@
 // Turns for long work on data of the fiber's own: between two of them every other fiber may run.
 #pragma once
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/env/clock.h"
 #include "engine/env/sync.h"
 
 namespace synchrodb {
 
-class YieldingTurns final : public Turns {
+class YieldingBudget final : public WorkBudget {
  public:
-  YieldingTurns(Clock& clock, Fibers& fibers) : clock_(clock), fibers_(fibers) {}
+  YieldingBudget(Clock& clock, Fibers& fibers) : clock_(clock), fibers_(fibers) {}
 
  private:
-  void pause() override { sleep_until(fibers_, clock_.now()); }
+  void yield() override { sleep_until(fibers_, clock_.now()); }
   bool time_slice_is_over() override { return fibers_.time_slice_is_over(); }
 
   Clock& clock_;

@@ -12,10 +12,10 @@
 
 namespace synchrodb {
 
-Reach reach_of(const RequestViews& request, bool transaction);
-Reach reach_of(const Request& request);
-Reach reach_of(const std::vector<std::string>& argv);
-Reach reach_of(const CommandSpec& command, Args args);
+RoutingScope routing_scope_of(const RequestViews& request, bool transaction);
+RoutingScope routing_scope_of(const Request& request);
+RoutingScope routing_scope_of(const std::vector<std::string>& argv);
+RoutingScope routing_scope_of(const CommandSpec& command, Args args);
 
 // The error for a script's command that needs what is not served here; `shards` may be null.
 std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,

@@ -5,14 +5,14 @@
 
 #include "engine/sharding/balancer.h"
 #include "engine/sharding/mover.h"
+#include "engine/sharding/quiescence.h"
 #include "engine/sharding/resolver.h"
-#include "engine/sharding/sleepers.h"
 
 namespace synchrodb {
 
-struct StewardOptions {
+struct ShardServicesOptions {
   // Of the keys in one entry of a move.
-  std::size_t parcel_bytes = std::size_t{512} << 10;
+  std::size_t batch_bytes = std::size_t{512} << 10;
   // A transaction whose client is gone holds its locks for one to two of these.
   Duration lock_patience = seconds(1);
   // A group whose log has stood still for so long falls asleep; zero: none does.
@@ -20,14 +20,15 @@ struct StewardOptions {
 };
 
 // Destroyed after its fibers have unwound.
-class Steward {
+class ShardServices {
  public:
   // Starts the fibers. References outlive the steward.
-  Steward(Env& env, ShardHost& host, const StewardOptions& options, const RaftOptions& raft);
+  ShardServices(Env& env, ShardHost& host, const ShardServicesOptions& options,
+                const RaftOptions& raft);
 
   // Groups were founded, or a move is due. Never parks.
   void wake();
-  Sleepers& sleepers() { return sleepers_; }
+  Quiescence& quiescence() { return quiescence_; }
 
  private:
   void host_groups();
@@ -42,7 +43,7 @@ class Steward {
   Mover mover_;
   Resolver resolver_;
   Balancer balancer_;
-  Sleepers sleepers_;
+  Quiescence quiescence_;
 };
 
 }  // namespace synchrodb

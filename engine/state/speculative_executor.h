@@ -19,8 +19,8 @@
 
 namespace synchrodb {
 
-// Nothing here parks, and no request runs for more than two turns (turns.h).
-class Lookahead final : private Turns, private ScriptGuard {
+// Nothing here parks, and no request runs for more than two turns (work_budget.h).
+class SpeculativeExecutor final : private WorkBudget, private ScriptGuard {
  public:
   // Of entries and copied keys together. Whatever follows waits for the long command.
   static constexpr std::size_t kMostBytes = std::size_t{16} << 20;
@@ -31,9 +31,9 @@ class Lookahead final : private Turns, private ScriptGuard {
   static bool possible(const StateMachine& base);
   // `base` is between two turns or two entries. This is of use until it begins another entry, or is
   // restored.
-  explicit Lookahead(const StateMachine& base);
-  Lookahead(const Lookahead&) = delete;
-  Lookahead& operator=(const Lookahead&) = delete;
+  explicit SpeculativeExecutor(const StateMachine& base);
+  SpeculativeExecutor(const SpeculativeExecutor&) = delete;
+  SpeculativeExecutor& operator=(const SpeculativeExecutor&) = delete;
 
   // The last entry taken; at first the one that `base` has begun last.
   Index index() const { return copies_.applied(); }
@@ -61,7 +61,7 @@ class Lookahead final : private Turns, private ScriptGuard {
   // Nothing if it takes too long, or is a script that meets an uncertain key.
   template <class Run>
   std::optional<Reply> attempt(Run&& run);
-  void pause() override;
+  void yield() override;
   void note_unshared(std::size_t elements) override { unshared_ += elements; }
   void charge(std::size_t bytes);
   void charge_unshared();

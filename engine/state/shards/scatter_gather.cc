@@ -4,7 +4,7 @@
 
 #include "consensus/hash.h"
 #include "engine/commands/handlers.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/requests/scan_cursor.h"
 #include "engine/state/shards/steps.h"
 
@@ -50,12 +50,12 @@ const Record& served_at(const std::vector<SlotRange>& ranges, const ReadContext&
 
 // A draw walks through its slot, so if nearly all keys have expired, one scan ends the search.
 Reply draw_served(const ShardState& shards, const ReadContext& context, std::size_t count) {
-  constexpr std::uint64_t kMostDraws = 100;
+  constexpr std::uint64_t kMaxDraws = 100;
   if (context.statistics != nullptr) ++context.statistics->draws;
   if (count == 0) return Reply::nil();
   const std::vector<SlotRange> ranges = shards.map.ranges_of(shards.self);
   std::uint64_t draw = hash_mix(context.entropy, count);
-  for (std::uint64_t i = 0; i < kMostDraws; ++i, draw = hash_mix(draw, i)) {
+  for (std::uint64_t i = 0; i < kMaxDraws; ++i, draw = hash_mix(draw, i)) {
     const Record& record = served_at(ranges, context, draw % count);
     if (!context.expired(record)) return Reply::bulk(std::string(record.key()));
   }
@@ -119,8 +119,8 @@ Reply read(MachineState& state, const ReadContext& context, const RequestViews& 
   if (step->kind == ShardStep::Kind::kReadPart || step->kind == ShardStep::Kind::kFingerprint) {
     return read_part(state, context, *step, next);
   }
-  if (step->kind != ShardStep::Kind::kSurvey ||
-      reach_of(next, false).scope != Reach::Scope::kSurvey) {
+  if (step->kind != ShardStep::Kind::kScatterGather ||
+      routing_scope_of(next, false).kind != RoutingScope::Kind::kScatterGather) {
     return malformed();
   }
   // Its client may have had the answer of a transaction that is not finished here.

@@ -1,9 +1,9 @@
 // Keys as they travel from one group's log to another's. Numbers are varints (codec.h).
 //
-//   parcel = item*
+//   key batch = item*
 //   item   = database key (0                          it is gone
-//                         | 4                        its string is a parcel, which takes its place
-//                         | form count bytes end)     a value, or a piece of one
+//                         | 4                        its string is a key batch, which takes its
+//                         place | form count bytes end)     a value, or a piece of one
 //   form   = 1 (a string) | 2 (a small collection) | 3 (more of the last piece)
 //            | 5 (edits of the large collection that the key holds) | 5 + Type (a large one)
 //   end    = 0 (more follows) | 1 expiry version
@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/turns.h"
+#include "engine/base/work_budget.h"
 #include "engine/keyspace/databases.h"
 
 namespace synchrodb {
@@ -32,30 +32,30 @@ bool pack_record(std::size_t database, const Record& record, std::size_t& done, 
                  std::string& out);
 
 // Each piece of a value repeats its key. So that a long key leaves room for as much of its value, a
-// move raises the limit of the parcel `out` to this.
+// move raises the limit of the key batch `out` to this.
 inline std::size_t limit_with_room_for(std::string_view key, const std::string& out,
                                        std::size_t limit) {
   return std::max(limit, out.size() + 2 * key.size());
 }
 
 // What travels with a value.
-struct ParceledKey {
+struct BatchedKey {
   std::size_t database;
   std::string_view name;
   std::int64_t expiry_ms;
   std::uint64_t version;
 };
 // As pack_record.
-bool pack_value(const ParceledKey& key, const Value& value, std::size_t& done, std::size_t limit,
+bool pack_value(const BatchedKey& key, const Value& value, std::size_t& done, std::size_t limit,
                 std::string& out);
 // `ends`: they are the last ones.
-void pack_edits(const ParceledKey& key, std::size_t count, std::string_view edits, bool ends,
+void pack_edits(const BatchedKey& key, std::size_t count, std::string_view edits, bool ends,
                 std::string& out);
 
-// A parcel that one element has made too large for a request, as several of about `limit` bytes.
+// A key batch that one element has made too large for a request, as several of about `limit` bytes.
 // They gather it under `spare_key`, which the receiver has no other use for.
-std::vector<std::string> cut_parcel(std::string_view parcel, std::string_view spare_key,
-                                    std::size_t limit);
+std::vector<std::string> cut_batch(std::string_view key_batch, std::string_view spare_key,
+                                   std::size_t limit);
 
 struct Unpacking {
   Databases& databases;
@@ -63,11 +63,11 @@ struct Unpacking {
   // Keys keep the versions that they had, none of which is above `version`.
   bool keeps_versions;
   std::function<bool(std::uint16_t slot)> expects;
-  Turns* turns = nullptr;
+  WorkBudget* budget = nullptr;
 };
 
 // Hostile input is safe. False: it is malformed, or has a key of an unexpected slot; the items
 // before that one are written.
-bool unpack(std::string_view parcel, const Unpacking& into);
+bool unpack(std::string_view key_batch, const Unpacking& into);
 
 }  // namespace synchrodb

@@ -1,4 +1,4 @@
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 
 #include "engine/base/ascii.h"
 #include "engine/commands/scripts/function_subcommands.h"
@@ -8,8 +8,8 @@
 namespace synchrodb {
 namespace {
 
-Reach::Scope scope_of(const CommandSpec& command, Args args) {
-  using Scope = Reach::Scope;
+RoutingScope::Kind scope_of(const CommandSpec& command, Args args) {
+  using Scope = RoutingScope::Kind;
   if (command.name == "script") return Scope::kScriptCaches;
   if (command.name == "function") {
     return commands::functions::queries(args[1]) ? Scope::kKeys : Scope::kEverywhere;
@@ -17,77 +17,77 @@ Reach::Scope scope_of(const CommandSpec& command, Args args) {
   if (command.has(kMayStore) || command.name == "sort_ro") {
     return footprint_of(command, args).needs_more ? Scope::kUnknown : Scope::kKeys;
   }
-  if (command.name == "synchrodb.scan") return Scope::kSurvey;
+  if (command.name == "synchrodb.scan") return Scope::kScatterGather;
   const bool keyless = command.key_step == 0 && command.key_count_at == 0;
   if (!keyless || command.has(kStateless) || command.has(kSession)) return Scope::kKeys;
   if (command.since.empty()) return Scope::kUnknown;
-  return command.has(kWrite) ? Scope::kEverywhere : Scope::kSurvey;
+  return command.has(kWrite) ? Scope::kEverywhere : Scope::kScatterGather;
 }
 
-void add_to_reach(const CommandSpec& command, Args args, Reach& reach) {
+void add_to_scope(const CommandSpec& command, Args args, RoutingScope& scope) {
   if (command.group == CommandGroup::kPubSub) {
-    reach.publishes = true;
+    scope.publishes = true;
     return;  // every node hears every group
   }
-  if (const Reach::Scope scope = scope_of(command, args); scope != Reach::Scope::kKeys) {
-    reach.scope = scope;
+  if (const RoutingScope::Kind kind = scope_of(command, args); kind != RoutingScope::Kind::kKeys) {
+    scope.kind = kind;
   }
-  reach.runs_script |= command.group == CommandGroup::kScripting;
+  scope.runs_script |= command.group == CommandGroup::kScripting;
   for (const std::size_t position : key_positions(command, args)) {
-    reach.keys.push_back(args[position]);
+    scope.keys.push_back(args[position]);
   }
   if (!command.has(kMayStore)) return;
   // Only the command's own parser can tell which of these words is the option.
   for (std::size_t at = first_option_position(args) + 1; at < args.size(); ++at) {
     const std::string_view word = args[at - 1];
     if (equals_ignoring_case(word, "store") || equals_ignoring_case(word, "storedist")) {
-      reach.keys.push_back(args[at]);
+      scope.keys.push_back(args[at]);
     }
   }
 }
 
 }  // namespace
 
-Reach reach_of(const CommandSpec& command, Args args) {
-  Reach reach;
-  add_to_reach(command, args, reach);
-  return reach;
+RoutingScope routing_scope_of(const CommandSpec& command, Args args) {
+  RoutingScope scope;
+  add_to_scope(command, args, scope);
+  return scope;
 }
 
-Reach reach_of(const RequestViews& request, bool transaction) {
-  Reach reach;
-  for (const auto& [key, version] : request.watched) reach.keys.push_back(key);
+RoutingScope routing_scope_of(const RequestViews& request, bool transaction) {
+  RoutingScope scope;
+  for (const auto& [key, version] : request.watched) scope.keys.push_back(key);
   Args rest(request.arguments);
   for (const std::size_t count : request.counts) {
     const CommandSpec* command = count > 0 ? find_command(rest[0]) : nullptr;
     if (command != nullptr && command->accepts(count)) {
-      add_to_reach(*command, rest.first(count), reach);
+      add_to_scope(*command, rest.first(count), scope);
     }
     rest = rest.subspan(count);
   }
   const bool alone = !transaction && request.counts.size() == 1 && request.watched.empty();
-  if (!alone && reach.scope != Reach::Scope::kKeys) reach.scope = Reach::Scope::kUnknown;
-  return reach;
+  if (!alone && scope.kind != RoutingScope::Kind::kKeys) scope.kind = RoutingScope::Kind::kUnknown;
+  return scope;
 }
 
-Reach reach_of(const std::vector<std::string>& argv) {
-  return reach_of(RequestViews{{argv.begin(), argv.end()}, {argv.size()}, {}}, false);
+RoutingScope routing_scope_of(const std::vector<std::string>& argv) {
+  return routing_scope_of(RequestViews{{argv.begin(), argv.end()}, {argv.size()}, {}}, false);
 }
 
-Reach reach_of(const Request& request) {
+RoutingScope routing_scope_of(const Request& request) {
   RequestViews views;
   for (const std::vector<std::string>& argv : request.commands) {
     views.counts.push_back(argv.size());
     views.arguments.insert(views.arguments.end(), argv.begin(), argv.end());
   }
   for (const WatchedKey& watched : request.watched) views.watch(watched.key, watched.version);
-  return reach_of(views, request.transaction);
+  return routing_scope_of(views, request.transaction);
 }
 
 std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
                                       Args args) {
   if (shards == nullptr || !shards->in_use()) return std::nullopt;
-  return refuse_in_script(*shards, reach_of(command, args));
+  return refuse_in_script(*shards, routing_scope_of(command, args));
 }
 
 }  // namespace synchrodb

@@ -1,4 +1,4 @@
-#include "engine/state/shards/parcel.h"
+#include "engine/state/shards/key_batch.h"
 
 #include <algorithm>
 #include <optional>
@@ -12,7 +12,7 @@
 namespace synchrodb {
 namespace {
 
-enum ParcelForm : std::uint64_t {
+enum KeyBatchForm : std::uint64_t {
   kFormGone,
   kFormText,
   kFormPacked,
@@ -22,7 +22,7 @@ enum ParcelForm : std::uint64_t {
   kFormLarge = kFormEdits  // plus a Type, and strings are never large
 };
 
-struct ParcelPiece {
+struct KeyPiece {
   std::uint64_t form;
   std::uint64_t count;
   std::string_view bytes;
@@ -37,32 +37,32 @@ std::uint64_t form_of(const Value& value) {
   return kFormLarge + static_cast<std::uint64_t>(value.type());
 }
 
-bool add_elements(Collection& collection, const ParcelPiece& piece, Turns* turns) {
+bool add_elements(Collection& collection, const KeyPiece& piece, WorkBudget* budget) {
   ByteReader in(piece.bytes);
   for (std::uint64_t i = 0; i < piece.count; ++i) {
-    if (turns != nullptr) turns->worked(kUnitsPerWrite);
+    if (budget != nullptr) budget->worked(kUnitsPerWrite);
     const bool sound =
-        piece.form == kFormEdits ? apply_edit(collection, in, turns) : collection.restore_one(in);
+        piece.form == kFormEdits ? apply_edit(collection, in, budget) : collection.restore_one(in);
     if (!sound) return false;
   }
   return in.at_end() && piece.count > 0;
 }
 
-std::optional<Value> first_piece(const ParcelPiece& piece, Turns* turns) {
+std::optional<Value> first_piece(const KeyPiece& piece, WorkBudget* budget) {
   if (piece.form == kFormText) return Value(piece.bytes);
   if (piece.form == kFormPacked) {
     std::optional<Packed> packed = Packed::read(piece.bytes);
     return packed ? std::optional<Value>(std::move(*packed)) : std::nullopt;
   }
   std::unique_ptr<Collection> large = make_collection(piece.form - kFormLarge);
-  if (large == nullptr || !add_elements(*large, piece, turns)) return std::nullopt;
+  if (large == nullptr || !add_elements(*large, piece, budget)) return std::nullopt;
   return Value(std::move(large));
 }
 
 // Null: it is malformed. The key gets its expiry and version at once: each change hashes the value.
-Record* write_first_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece& piece,
+Record* write_first_piece(Keyspace& keys, const KeyRef& key, const KeyPiece& piece,
                           const Unpacking& into) {
-  std::optional<Value> value = first_piece(piece, into.turns);
+  std::optional<Value> value = first_piece(piece, into.budget);
   if (!value) return nullptr;
   Record* record = keys.find(key);
   if (record == nullptr) {
@@ -73,7 +73,7 @@ Record* write_first_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece& 
 }
 
 // Null: it is malformed.
-Record* write_further_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece& piece,
+Record* write_further_piece(Keyspace& keys, const KeyRef& key, const KeyPiece& piece,
                             const Unpacking& into) {
   Record* record = keys.find(key);
   if (record == nullptr || record->value.packed() != nullptr) return nullptr;
@@ -84,12 +84,12 @@ Record* write_further_piece(Keyspace& keys, const KeyRef& key, const ParcelPiece
     return record;
   }
   keys.begin_change(*record);
-  const bool sound = add_elements(*record->value.large(), piece, into.turns);
+  const bool sound = add_elements(*record->value.large(), piece, into.budget);
   keys.end_change(*record, into.version);
   return sound ? record : nullptr;
 }
 
-bool unpack_items(std::string_view parcel, const Unpacking& into, bool may_gather);
+bool unpack_items(std::string_view key_batch, const Unpacking& into, bool may_gather);
 
 bool unpack_gathered(Keyspace& keys, const KeyRef& key, const Unpacking& into) {
   const Record* record = keys.find(key);
@@ -108,14 +108,14 @@ bool unpack_item(ByteReader& in, const Unpacking& into, bool may_gather) {
     return true;
   }
   if (form == kFormGathered) return may_gather && unpack_gathered(keys, key, into);
-  ParcelPiece piece{form, in.varint(), in.string()};
+  KeyPiece piece{form, in.varint(), in.string()};
   const bool ends = in.varint() != 0;
   const std::int64_t expiry_ms = ends ? in.signed_varint() : kNoExpiry;
   const std::uint64_t version = ends ? in.varint() : 0;
   if (!in.ok() || expiry_ms < kNoExpiry || (into.keeps_versions && version > into.version)) {
     return false;
   }
-  if (into.turns != nullptr) into.turns->worked(Turns::units_of(piece.bytes.size()));
+  if (into.budget != nullptr) into.budget->worked(WorkBudget::units_of(piece.bytes.size()));
   const bool backdated = ends && into.keeps_versions;
   piece.expiry_ms = expiry_ms;
   piece.version = backdated ? version : into.version;
@@ -127,8 +127,8 @@ bool unpack_item(ByteReader& in, const Unpacking& into, bool may_gather) {
   return true;
 }
 
-bool unpack_items(std::string_view parcel, const Unpacking& into, bool may_gather) {
-  ByteReader in(parcel);
+bool unpack_items(std::string_view key_batch, const Unpacking& into, bool may_gather) {
+  ByteReader in(key_batch);
   while (!in.at_end()) {
     if (!unpack_item(in, into, may_gather)) return false;
   }
@@ -142,7 +142,7 @@ void put_item_head(std::size_t database, std::string_view key, std::uint64_t for
   put_varint(form, out);
 }
 
-void put_item_rest(const ParceledKey& key, std::size_t count, std::string_view bytes, bool ends,
+void put_item_rest(const BatchedKey& key, std::size_t count, std::string_view bytes, bool ends,
                    std::string& out) {
   put_varint(count, out);
   put_string(bytes, out);
@@ -164,7 +164,7 @@ bool pack_record(std::size_t database, const Record& record, std::size_t& done, 
                     limit, out);
 }
 
-bool pack_value(const ParceledKey& key, const Value& value, std::size_t& done, std::size_t limit,
+bool pack_value(const BatchedKey& key, const Value& value, std::size_t& done, std::size_t limit,
                 std::string& out) {
   put_item_head(key.database, key.name, done > 0 ? kFormMore : form_of(value), out);
   const std::size_t room =
@@ -182,17 +182,17 @@ bool pack_value(const ParceledKey& key, const Value& value, std::size_t& done, s
   return ends;
 }
 
-void pack_edits(const ParceledKey& key, std::size_t count, std::string_view edits, bool ends,
+void pack_edits(const BatchedKey& key, std::size_t count, std::string_view edits, bool ends,
                 std::string& out) {
   put_item_head(key.database, key.name, kFormEdits, out);
   put_item_rest(key, count, edits, ends, out);
 }
 
-std::vector<std::string> cut_parcel(std::string_view parcel, std::string_view spare_key,
-                                    std::size_t limit) {
+std::vector<std::string> cut_batch(std::string_view key_batch, std::string_view spare_key,
+                                   std::size_t limit) {
   std::vector<std::string> pieces;
-  for (std::size_t at = 0; at < parcel.size(); at += limit) {
-    const std::string_view bytes = parcel.substr(at, limit);
+  for (std::size_t at = 0; at < key_batch.size(); at += limit) {
+    const std::string_view bytes = key_batch.substr(at, limit);
     std::string& out = pieces.emplace_back();
     put_item_head(0, spare_key, at == 0 ? kFormText : kFormMore, out);
     put_varint(bytes.size(), out);
@@ -203,8 +203,8 @@ std::vector<std::string> cut_parcel(std::string_view parcel, std::string_view sp
   return pieces;
 }
 
-bool unpack(std::string_view parcel, const Unpacking& into) {
-  return unpack_items(parcel, into, true);
+bool unpack(std::string_view key_batch, const Unpacking& into) {
+  return unpack_items(key_batch, into, true);
 }
 
 }  // namespace synchrodb

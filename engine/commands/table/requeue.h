@@ -11,6 +11,6 @@ namespace synchrodb {
 
 // The command that puts back, where it was, what `args` has taken, as `reply` says. Empty: it has
 // taken nothing, or what it took is in another list, as after BLMOVE.
-std::vector<std::string> giving_back(Args args, const Reply& reply, Turns* turns);
+std::vector<std::string> giving_back(Args args, const Reply& reply, WorkBudget* budget);
 
 }  // namespace synchrodb

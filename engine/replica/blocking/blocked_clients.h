@@ -33,7 +33,7 @@
 #include "engine/keyspace/changes.h"
 #include "engine/replica/locks/lock_queue.h"
 #include "engine/replica/pending/pending.h"
-#include "engine/state/lookahead.h"
+#include "engine/state/speculative_executor.h"
 #include "engine/state/state_machine.h"
 
 namespace synchrodb {
@@ -44,15 +44,15 @@ struct WaitLimits {
   std::size_t bytes = std::size_t{256} << 20;  // of all requests, and of their places in the queues
 };
 
-class Waits final : public ChangeListener {
+class BlockedClients final : public ChangeListener {
  public:
   // All outlive this. `writes` waits for the entries of the requests.
-  Waits(Protocol& protocol, const StateMachine& state, PendingWrites& writes,
-        const LockQueue& locks, const WaitLimits& limits = {})
+  BlockedClients(Protocol& protocol, const StateMachine& state, PendingWrites& writes,
+                 const LockQueue& locks, const WaitLimits& limits = {})
       : protocol_(protocol), state_(state), writes_(writes), locks_(locks), limits_(limits) {}
 
-  bool none() const { return waits_.empty(); }
-  std::size_t size() const { return waits_.size(); }
+  bool none() const { return blocked_.empty(); }
+  std::size_t size() const { return blocked_.size(); }
   std::size_t limit() const { return limits_.waits; }
 
   // Who else is told of what entries change; null: nobody.
@@ -83,8 +83,8 @@ class Waits final : public ChangeListener {
   // Proposes the requests for which there is something, and answers those whose patience is over.
   // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
   // ever have done. During a long command the keys are those of `ahead`.
-  void serve(const Now& now, bool own_term, const Lookahead* ahead = nullptr);
-  // A lookahead has written this key, a name_in().
+  void serve(const Now& now, bool own_term, const SpeculativeExecutor* ahead = nullptr);
+  // A speculative executor has written this key, a name_in().
   void note_written(const std::string& key);
   // Slots may have left: who waits for their keys is to hear so.
   void look_again() { all_changed_ = !none(); }
@@ -119,11 +119,11 @@ class Waits final : public ChangeListener {
     Index seen;
     bool proposed = false;
   };
-  struct Line {
+  struct WaitQueue {
     std::set<Place> places;    // of those who are not proposed
     std::size_t proposed = 0;  // the others
   };
-  using Queue = std::map<Want, Line>;  // of one key
+  using Queue = std::map<Want, WaitQueue>;  // of one key
   // How many of each line are due.
   using HeldUp = std::map<std::pair<std::string, Want>, std::size_t>;
   using Waiter = std::map<Place, Wait>::iterator;
@@ -146,17 +146,17 @@ class Waits final : public ChangeListener {
   void note_leadership(const Now& now);
   void set_end(Waiter wait, Instant until);
   // Null while the key depends on a long command.
-  const StateMachine* holder_of(const std::string& key, const Lookahead* ahead) const;
-  bool can_begin(const Wait& wait, const Lookahead* ahead) const;
+  const StateMachine* holder_of(const std::string& key, const SpeculativeExecutor* ahead) const;
+  bool can_begin(const Wait& wait, const SpeculativeExecutor* ahead) const;
   void postpone(Waiter wait);
   void resume_postponed();
-  void begin(const Now& now, Waiter wait, const Lookahead* ahead);
+  void begin(const Now& now, Waiter wait, const SpeculativeExecutor* ahead);
   void propose_when_there_is_room(const Now& now, Waiter wait);
-  void serve_key(const Now& now, const std::string& key, const Lookahead* ahead);
+  void serve_key(const Now& now, const std::string& key, const SpeculativeExecutor* ahead);
   void follow_moves(const Now& now);
   // A copy, since whoever is served leaves the queue.
   std::vector<Want> wants_of(const std::string& key) const;
-  Line* find_line(const std::string& key, const Want& want);
+  WaitQueue* find_queue(const std::string& key, const Want& want);
   // For how many of a line there is an answer, counted up to `most` at least.
   static std::size_t answers_for(const StateMachine& holder, const std::string& key,
                                  const Want& want, std::size_t most);
@@ -174,7 +174,7 @@ class Waits final : public ChangeListener {
   ChangeListener* next_ = nullptr;
   std::uint64_t last_number_ = 0;
   std::size_t bytes_ = 0;
-  std::map<Place, Wait> waits_;
+  std::map<Place, Wait> blocked_;
   std::map<RequestName, Place> named_;
   std::map<std::string, Queue, std::less<>> queues_;  // by key
   std::set<std::pair<Instant, Place>> ends_;          // of those who are not proposed

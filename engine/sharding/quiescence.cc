@@ -1,4 +1,4 @@
-#include "engine/sharding/sleepers.h"
+#include "engine/sharding/quiescence.h"
 
 #include <algorithm>
 #include <string>
@@ -11,7 +11,7 @@ namespace {
 
 // As a replica's own lateness is judged, and as often as Raft excuses it.
 constexpr Duration kLateLook = milliseconds(50);
-constexpr unsigned kMostExcusedLooks = 5;
+constexpr unsigned kMaxExcusedLooks = 5;
 
 bool names(const std::string& groups, GroupId group) {
   const std::size_t byte = group.value / 8;
@@ -31,14 +31,14 @@ void set_named(std::string& groups, GroupId group, bool named) {
 
 // Followers must be awake by their election timeout, but no earlier than that takes: waking all
 // groups is costly.
-Sleepers::Sleepers(Env& env, ShardHost& host, const RaftOptions& raft, Duration idle)
+Quiescence::Quiescence(Env& env, ShardHost& host, const RaftOptions& raft, Duration idle)
     : env_(env),
       host_(host),
       interval_(raft.heartbeat_interval),
       silence_(std::max(raft.election_timeout - interval_ * 2, raft.election_timeout / 2)),
       idle_(idle) {}
 
-void Sleepers::run() {
+void Quiescence::run() {
   while (true) {
     const Instant due = env_.clock.now() + interval_;
     sleep_until(env_.fibers, due);
@@ -58,7 +58,7 @@ void Sleepers::run() {
 
 // ---- nodes -------------------------------------------------------------------------------------
 
-void Sleepers::hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat) {
+void Quiescence::hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat) {
   const auto member = peers_.find(from);
   if (member == peers_.end()) return;
   Peer& peer = member->second;
@@ -74,13 +74,13 @@ void Sleepers::hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat)
 }
 
 // Its heartbeats wait behind a large message.
-void Sleepers::on_sign_of_life(NodeId from) {
+void Quiescence::on_sign_of_life(NodeId from) {
   const auto peer = peers_.find(from);
   if (peer != peers_.end() && peer->second.said != nullptr) peer->second.heard = env_.clock.now();
 }
 
-void Sleepers::follow_members() {
-  const Protocol& first = host_.replica(kFirstGroup)->protocol();
+void Quiescence::follow_members() {
+  const Protocol& first = host_.replica(kMetaGroup)->protocol();
   const Configuration& members = first.configuration();
   const bool member = first.status().leader && members.contains(env_.self);
   if (std::exchange(member_, member) != member) news_ = true;
@@ -92,15 +92,15 @@ void Sleepers::follow_members() {
 }
 
 // What the others have sent meanwhile may be unread.
-void Sleepers::excuse_absence(Instant now) {
+void Quiescence::excuse_absence(Instant now) {
   const Instant heard = std::min(now, now - silence_ + interval_ * 2);
   for (auto& [node, peer] : peers_) {
-    if (peer.said == nullptr || peer.excused++ >= kMostExcusedLooks) continue;
+    if (peer.said == nullptr || peer.excused++ >= kMaxExcusedLooks) continue;
     peer.heard = std::max(peer.heard, heard);
   }
 }
 
-void Sleepers::note_silence(Instant now) {
+void Quiescence::note_silence(Instant now) {
   present_.clear();
   for (auto& [node, peer] : peers_) {
     if (peer.said == nullptr) continue;
@@ -113,9 +113,9 @@ void Sleepers::note_silence(Instant now) {
   }
 }
 
-void Sleepers::send_heartbeats() {
+void Quiescence::send_heartbeats() {
   for (const auto& [node, peer] : peers_) {
-    PeerMessage message{kFirstGroup, env_.self, node, {}};
+    PeerMessage message{kMetaGroup, env_.self, node, {}};
     message.node_heartbeat = std::make_shared<NodeHeartbeat>(peer.to_say);
     env_.transport.send(std::move(message));
   }
@@ -123,12 +123,12 @@ void Sleepers::send_heartbeats() {
 
 // ---- groups ------------------------------------------------------------------------------------
 
-GroupSummary Sleepers::summary(std::size_t position) const {
+GroupSummary Quiescence::summary(std::size_t position) const {
   const bool kept = position < groups_.size() && groups_[position].undisturbed;
   return kept ? groups_[position].summary : summarize(*host_.replicas()[position]);
 }
 
-void Sleepers::look_at(Replica& replica, Group& group, Instant now) {
+void Quiescence::look_at(Replica& replica, Group& group, Instant now) {
   const ProtocolStatus status = replica.protocol().status();
   const bool leads = status.role == Role::kLeader;
   const bool asleep =
@@ -149,13 +149,13 @@ void Sleepers::look_at(Replica& replica, Group& group, Instant now) {
 
 // Nobody sends node heartbeats to a removed node, and it need not know of its removal. Asleep, it
 // would take the learner that is to replace it for dead, and never promote it.
-bool Sleepers::may_miss_a_learner(const Replica& replica) const {
+bool Quiescence::may_miss_a_learner(const Replica& replica) const {
   const auto is_absent = [&](NodeId node) { return std::ranges::count(present_, node) == 0; };
   return !member_ && std::ranges::any_of(replica.protocol().configuration().learners, is_absent);
 }
 
-bool Sleepers::leader_sleeps(Replica& replica, const ProtocolStatus& status, Group& group,
-                             Instant now) {
+bool Quiescence::leader_sleeps(Replica& replica, const ProtocolStatus& status, Group& group,
+                               Instant now) {
   if (std::exchange(group.last, status.last) != status.last) group.idle_since = now;
   if (!status.asleep && now - group.idle_since < idle_) return false;
   if (may_miss_a_learner(replica)) return false;
@@ -172,7 +172,7 @@ bool Sleepers::leader_sleeps(Replica& replica, const ProtocolStatus& status, Gro
   return true;
 }
 
-bool Sleepers::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
+bool Quiescence::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
   const auto leader = peers_.find(status.leader);
   if (leader == peers_.end() || leader->second.said == nullptr) {
     if (status.asleep) env_.observer.on_mark("a follower woke because its leader fell silent");
@@ -188,11 +188,11 @@ bool Sleepers::follower_sleeps(Replica& replica, const ProtocolStatus& status) {
 }
 
 // With what it has missed asleep: the time, and when its leader was last heard.
-void Sleepers::bring_up_to_date(Replica& replica) {
+void Quiescence::bring_up_to_date(Replica& replica) {
   Group& group = groups_[replica.group().value - 1];
   SYNCHRODB_ASSERT(group.summary == summarize(replica), "a sleeping group changes only by input");
   group.undisturbed = false;
-  replica.keep_time_by(host_.replica(kFirstGroup)->clock());
+  replica.keep_time_by(host_.replica(kMetaGroup)->clock());
   const auto leader = peers_.find(replica.protocol().status().leader);
   if (leader != peers_.end()) replica.sleep_as_follower(leader->second.heard);
 }

@@ -17,9 +17,9 @@
 
 namespace synchrodb {
 
-class Turns {
+class WorkBudget {
  public:
-  virtual ~Turns() = default;
+  virtual ~WorkBudget() = default;
 
   // So many bytes of a value are copied into fresh memory in the time that a lookup takes.
   static constexpr std::size_t kBytesPerUnit = 256;
@@ -31,7 +31,7 @@ class Turns {
     untaken_ += units;
     done_ += units;
     if (done_ >= next_check_) [[unlikely]] {
-      pause_if_due();
+      yield_if_due();
     }
   }
   // The same for work that others of the group may not have, such as copying what a snapshot
@@ -45,23 +45,23 @@ class Turns {
   static constexpr std::size_t kWorkPerTurn = 4096;
 
   // Others have their turn. Parks.
-  virtual void pause() = 0;
+  virtual void yield() = 0;
   // True: pause now. Replicas disagree on this, so nothing but pauses may depend on it.
   virtual bool time_slice_is_over() { return false; }
 
   // The units since the last call.
   std::size_t take_work() { return std::exchange(untaken_, 0); }
   // The next pause comes after so many units.
-  void pause_after(std::size_t units) { done_ = kWorkPerTurn - units; }
+  void yield_after(std::size_t units) { done_ = kWorkPerTurn - units; }
 
  private:
   static constexpr std::size_t kWorkPerCheck = 256;
 
-  void pause_if_due() {
+  void yield_if_due() {
     const bool due = done_ >= kWorkPerTurn || time_slice_is_over();
     if (due) done_ = 0;
     next_check_ = std::min(done_ + kWorkPerCheck, kWorkPerTurn);
-    if (due) pause();
+    if (due) yield();
   }
 
   std::size_t done_ = 0;  // in this turn

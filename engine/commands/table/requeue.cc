@@ -1,4 +1,4 @@
-#include "engine/commands/table/given_back.h"
+#include "engine/commands/table/requeue.h"
 
 #include "engine/base/ascii.h"
 #include "engine/base/long_vectors.h"
@@ -9,14 +9,14 @@
 namespace synchrodb {
 namespace {
 
-void add_word(Turns* turns, std::vector<std::string>& words, std::string word) {
-  if (turns != nullptr) turns->worked(Turns::units_of(word.size()));
-  append_in_turns(turns, words, std::move(word));
+void add_word(WorkBudget* budget, std::vector<std::string>& words, std::string word) {
+  if (budget != nullptr) budget->worked(WorkBudget::units_of(word.size()));
+  append_in_turns(budget, words, std::move(word));
 }
 
 // Of BLMPOP and BRPOP alike, in the order in which they were taken.
-std::vector<std::string> give_back_elements(Args args, const std::vector<Reply>& taken,
-                                            Turns* turns) {
+std::vector<std::string> requeue_elements(Args args, const std::vector<Reply>& taken,
+                                          WorkBudget* budget) {
   const bool many = taken[1].kind() == Reply::Kind::kArray;
   commands::ManyPops pops;
   pops.first_end = equals_ignoring_case(args[0], "blpop");
@@ -26,21 +26,21 @@ std::vector<std::string> give_back_elements(Args args, const std::vector<Reply>&
   if (!many) return back;
   const std::vector<Reply>& elements = taken[1].elements();
   for (auto last = elements.rbegin(); last != elements.rend(); ++last)
-    add_word(turns, back, last->text());
+    add_word(budget, back, last->text());
   return back;
 }
 
-std::vector<std::string> give_back_members(const std::vector<Reply>& taken, Turns* turns) {
+std::vector<std::string> requeue_members(const std::vector<Reply>& taken, WorkBudget* budget) {
   std::vector<std::string> back{"ZADD", taken[0].text(), "NX"};
-  const auto give_back = [&](const Reply& member, const Reply& score) {
-    add_word(turns, back, format_double(score.real_number()));
-    add_word(turns, back, member.text());
+  const auto requeue = [&](const Reply& member, const Reply& score) {
+    add_word(budget, back, format_double(score.real_number()));
+    add_word(budget, back, member.text());
   };
   if (taken.size() == 3) {
-    give_back(taken[1], taken[2]);
+    requeue(taken[1], taken[2]);
   } else {
     for (const Reply& pair : taken[1].elements()) {
-      give_back(pair.elements()[0], pair.elements()[1]);
+      requeue(pair.elements()[0], pair.elements()[1]);
     }
   }
   return back;
@@ -48,14 +48,14 @@ std::vector<std::string> give_back_members(const std::vector<Reply>& taken, Turn
 
 }  // namespace
 
-std::vector<std::string> giving_back(Args args, const Reply& reply, Turns* turns) {
+std::vector<std::string> giving_back(Args args, const Reply& reply, WorkBudget* budget) {
   const CommandSpec* command = find_command(args[0]);
   if (command == nullptr || !command->has(kBlocking) || reply.kind() != Reply::Kind::kArray) {
     return {};
   }
   const std::vector<Reply>& taken = reply.elements();
-  return command->group == CommandGroup::kList ? give_back_elements(args, taken, turns)
-                                               : give_back_members(taken, turns);
+  return command->group == CommandGroup::kList ? requeue_elements(args, taken, budget)
+                                               : requeue_members(taken, budget);
 }
 
 }  // namespace synchrodb

@@ -1,44 +1,46 @@
-#include "engine/sharding/steward.h"
+#include "engine/sharding/shard_services.h"
 
 namespace synchrodb {
 namespace {
 
-constexpr Duration kStewardLook = milliseconds(100);
+constexpr Duration kServicesInterval = milliseconds(100);
 
 }  // namespace
 
 template <class Job>
-void Steward::repeat(const char* name, Job& job) {
+void ShardServices::repeat(const char* name, Job& job) {
   env_.fibers.spawn(name, [this, &job] {
     while (true) {
-      sleep_until(env_.fibers, env_.clock.now() + kStewardLook);
+      sleep_until(env_.fibers, env_.clock.now() + kServicesInterval);
       job.look();
     }
   });
 }
 
-Steward::Steward(Env& env, ShardHost& host, const StewardOptions& options, const RaftOptions& raft)
+ShardServices::ShardServices(Env& env, ShardHost& host, const ShardServicesOptions& options,
+                             const RaftOptions& raft)
     : env_(env),
       host_(host),
       founded_(env.fibers),
       move_due_(env.fibers),
-      mover_(env, host, options.parcel_bytes),
+      mover_(env, host, options.batch_bytes),
       resolver_(env, host, options.lock_patience),
       balancer_(env, host, raft.membership),
-      sleepers_(env, host, raft, options.sleep_after) {
+      quiescence_(env, host, raft, options.sleep_after) {
   env_.fibers.spawn("groups", [this] { host_groups(); });
   env_.fibers.spawn("mover", [this] { move_slots(); });
   repeat("resolver", resolver_);
   repeat("balancer", balancer_);
-  if (options.sleep_after > Duration{}) env_.fibers.spawn("sleepers", [this] { sleepers_.run(); });
+  if (options.sleep_after > Duration{})
+    env_.fibers.spawn("sleepers", [this] { quiescence_.run(); });
 }
 
-void Steward::wake() {
+void ShardServices::wake() {
   founded_.set();
   move_due_.set();
 }
 
-void Steward::host_groups() {
+void ShardServices::host_groups() {
   while (true) {
     founded_.wait();
     const Result<> hosted = host_.host_new_groups();
@@ -47,10 +49,10 @@ void Steward::host_groups() {
 }
 
 // Nobody tells when this node becomes the source's leader.
-void Steward::move_slots() {
+void ShardServices::move_slots() {
   while (true) {
-    move_due_.wait(env_.clock.now() + kStewardLook);
-    if (!mover_.move_if_due()) sleep_until(env_.fibers, env_.clock.now() + kStewardLook);
+    move_due_.wait(env_.clock.now() + kServicesInterval);
+    if (!mover_.move_if_due()) sleep_until(env_.fibers, env_.clock.now() + kServicesInterval);
   }
 }
 

@@ -1,11 +1,11 @@
-#include "engine/state/lookahead.h"
+#include "engine/state/speculative_executor.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/commands/table/reach.h"
+#include "engine/commands/table/routing.h"
 #include "engine/env/fibers.h"
 #include "engine/requests/errors.h"
 #include "engine/state/machine_state.h"
@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kBytesOfACopy = 128;
 constexpr std::size_t kUnitsOfARequest = 8;
 // The table of more functions is not copied in a turn.
-constexpr std::size_t kMostCopiedFunctions = 8192;
+constexpr std::size_t kMaxCopiedFunctions = 8192;
 
 // What a write to it copies at least: a large collection shares all other pieces.
 std::size_t bytes_to_write(const Value& value) {
@@ -26,33 +26,34 @@ std::size_t bytes_to_write(const Value& value) {
   const std::size_t each = value.large()->bytes_per_element();
   const std::size_t even = each * std::min(value.size(), Collection::most_per_piece(each));
   // One huge element may hide in the average.
-  const std::size_t skewed = each * std::min(value.size(), Collection::kMostPerPiece);
-  return skewed > Lookahead::kMostBytes ? skewed : even;
+  const std::size_t skewed = each * std::min(value.size(), Collection::kMaxPerPiece);
+  return skewed > SpeculativeExecutor::kMostBytes ? skewed : even;
 }
 
 bool is_too_large_to_copy(const Databases& databases, const KeyRef& key) {
   bool too_large = false;
   databases.for_each([&](std::size_t, const Keyspace& keys) {
     const Record* record = keys.find(key);
-    too_large |= record != nullptr && bytes_to_write(record->value) > Lookahead::kLargestCopy;
+    too_large |=
+        record != nullptr && bytes_to_write(record->value) > SpeculativeExecutor::kLargestCopy;
   });
   return too_large;
 }
 
 }  // namespace
 
-bool Lookahead::possible(const StateMachine& base) {
+bool SpeculativeExecutor::possible(const StateMachine& base) {
   return !base.state_->mid_entry || base.state_->executing.has_value();
 }
 
-Lookahead::Lookahead(const StateMachine& base)
+SpeculativeExecutor::SpeculativeExecutor(const StateMachine& base)
     : machine_(base), base_(*base.state_), copies_({base.options().max_sessions}) {
   SYNCHRODB_ASSERT(possible(base), "what the long command writes must be known");
   copies_.state_->applied = base_.applied;
   copies_.state_->stamp = base_.stamp;
   copies_.state_->feature_level = base_.feature_level;
   copies_.state_->shards.version_offset = base_.shards.version_offset;
-  copies_.state_->turns = this;
+  copies_.state_->budget = this;
   copies_.state_->guard = this;
   if (!base_.executing) return;
   ended_ = shard_steps::begins_with_step(base_.views);
@@ -63,7 +64,7 @@ Lookahead::Lookahead(const StateMachine& base)
 // ---- bounds ----------------------------------------------------------------------------------
 
 template <class Run>
-std::optional<Reply> Lookahead::attempt(Run&& run) {
+std::optional<Reply> SpeculativeExecutor::attempt(Run&& run) {
   last_turn_ = turns_ + 1;
   unshared_ = 0;
   std::optional<Reply> reply;
@@ -76,18 +77,18 @@ std::optional<Reply> Lookahead::attempt(Run&& run) {
   return reply;
 }
 
-void Lookahead::pause() {
+void SpeculativeExecutor::yield() {
   ++turns_;
   if (last_turn_ && turns_ > *last_turn_) throw Cancelled{};
 }
 
-void Lookahead::charge(std::size_t bytes) {
+void SpeculativeExecutor::charge(std::size_t bytes) {
   bytes_ += bytes;
   worked(bytes / kBytesPerUnit);
 }
 
 // For the pieces of large collections that the last request has copied.
-void Lookahead::charge_unshared() {
+void SpeculativeExecutor::charge_unshared() {
   std::size_t element_bytes = 0;
   for (const std::string_view name : written_) {
     Record* record = copies_.state_->databases.at(database_).find(KeyRef(name.substr(1)));
@@ -100,7 +101,7 @@ void Lookahead::charge_unshared() {
 
 // ---- requests --------------------------------------------------------------------------------
 
-std::optional<Reply> Lookahead::take(const Entry& entry) {
+std::optional<Reply> SpeculativeExecutor::take(const Entry& entry) {
   SYNCHRODB_ASSERT(entry.index() == index().next(), "no entry is left out");
   StateMachine::State& state = *copies_.state_;
   written_.clear();
@@ -120,7 +121,7 @@ std::optional<Reply> Lookahead::take(const Entry& entry) {
   return head ? take_request(*head) : std::nullopt;
 }
 
-std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
+std::optional<Reply> SpeculativeExecutor::take_request(const RequestHead& head) {
   if (head.kind == RequestKind::kOpenSession) return open_session();
   if (head.kind == RequestKind::kCloseSession) {
     sequences_[head.session.value] = std::numeric_limits<std::uint64_t>::max();
@@ -145,7 +146,8 @@ std::optional<Reply> Lookahead::take_request(const RequestHead& head) {
   return reply;
 }
 
-std::optional<Reply> Lookahead::run_on_copies(const RequestHead& head, const Footprint& footprint) {
+std::optional<Reply> SpeculativeExecutor::run_on_copies(const RequestHead& head,
+                                                        const Footprint& footprint) {
   StateMachine::State& state = *copies_.state_;
   const std::size_t before = state.databases.memory_bytes();
   database_ = head.database;
@@ -157,7 +159,7 @@ std::optional<Reply> Lookahead::run_on_copies(const RequestHead& head, const Foo
   return reply;
 }
 
-void Lookahead::admit(const CommandSpec& command, Args args) {
+void SpeculativeExecutor::admit(const CommandSpec& command, Args args) {
   const Footprint footprint = footprint_of(command, args);
   // A key that is half copied would pass for absent.
   const std::optional<std::size_t> last_turn = std::exchange(last_turn_, std::nullopt);
@@ -168,22 +170,22 @@ void Lookahead::admit(const CommandSpec& command, Args args) {
   note_written(footprint);
 }
 
-bool Lookahead::published() const {
+bool SpeculativeExecutor::published() const {
   return !copies_.state_->published.empty();
 }
 
-void Lookahead::note_written(const Footprint& footprint) {
+void SpeculativeExecutor::note_written(const Footprint& footprint) {
   for (const std::string_view key : footprint.written) written_.push_back(name_in(database_, key));
 }
 
-std::optional<Reply> Lookahead::open_session() {
+std::optional<Reply> SpeculativeExecutor::open_session() {
   // Which session would be evicted is not followed here.
   ended_ = base_.sessions.size() + ++opened_ > base_.sessions.limit();
   sequences_[index().value] = 0;
   return Reply::integer(static_cast<std::int64_t>(index().value));
 }
 
-bool Lookahead::runs_in_session(const RequestHead& head) const {
+bool SpeculativeExecutor::runs_in_session(const RequestHead& head) const {
   if (!head.session) return true;
   if (base_.shards.in_use() && shard_steps::has_moved(base_.sessions, head.session)) return false;
   const std::uint64_t* noted = sequences_.find(head.session.value);
@@ -192,16 +194,16 @@ bool Lookahead::runs_in_session(const RequestHead& head) const {
   return latest && head.sequence > *latest;
 }
 
-void Lookahead::note_sequence(const RequestHead& head) {
+void SpeculativeExecutor::note_sequence(const RequestHead& head) {
   if (head.session && runs_in_session(head)) sequences_[head.session.value] = head.sequence;
 }
 
-bool Lookahead::may_have_run(const RequestName& name) const {
+bool SpeculativeExecutor::may_have_run(const RequestName& name) const {
   const std::uint64_t* noted = sequences_.find(name.session.value);
   return ended() || (noted != nullptr && *noted >= name.sequence);
 }
 
-std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
+std::optional<Reply> SpeculativeExecutor::read(std::string_view request, WallTime now) {
   RequestHead head;
   RequestViews views;
   worked(kUnitsOfARequest + request.size() / kBytesPerUnit);
@@ -231,12 +233,12 @@ std::optional<Reply> Lookahead::read(std::string_view request, WallTime now) {
 
 // ---- keys ------------------------------------------------------------------------------------
 
-const StateMachine* Lookahead::holder_of(std::string_view key) const {
+const StateMachine* SpeculativeExecutor::holder_of(std::string_view key) const {
   if (ended() || uncertain_.find(stable_hash(key)) != nullptr) return nullptr;
   return copied_.find(std::string(key)) != nullptr ? &copies_ : &machine_;
 }
 
-bool Lookahead::is_certain(const Footprint& footprint) const {
+bool SpeculativeExecutor::is_certain(const Footprint& footprint) const {
   const auto is_uncertain = [this](std::string_view name) {
     return uncertain_.find(stable_hash(name)) != nullptr;
   };
@@ -244,29 +246,29 @@ bool Lookahead::is_certain(const Footprint& footprint) const {
          std::ranges::none_of(footprint.written, is_uncertain);
 }
 
-void Lookahead::make_uncertain(const Footprint& footprint) {
+void SpeculativeExecutor::make_uncertain(const Footprint& footprint) {
   ended_ |= footprint.writes_more;
   if (ended()) return;
   uncertain_.reserve(uncertain_.size() + footprint.written.size());
   for (const std::string_view name : footprint.written) uncertain_.insert(stable_hash(name), true);
 }
 
-bool Lookahead::copy(const Footprint& footprint) {
+bool SpeculativeExecutor::copy(const Footprint& footprint) {
   const auto copy_key = [this](std::string_view name) { return copy(name) && !ended(); };
   return (!footprint.scripts || copy_scripts()) && std::ranges::all_of(footprint.read, copy_key) &&
          std::ranges::all_of(footprint.written, copy_key);
 }
 
-bool Lookahead::copy_scripts() {
+bool SpeculativeExecutor::copy_scripts() {
   if (has_scripts_) return true;
-  if (base_.functions.function_count() > kMostCopiedFunctions) return false;
+  if (base_.functions.function_count() > kMaxCopiedFunctions) return false;
   copies_.state_->scripts = base_.scripts.copy();
   copies_.state_->functions = base_.functions;
   has_scripts_ = true;
   return true;
 }
 
-bool Lookahead::copy(std::string_view name) {
+bool SpeculativeExecutor::copy(std::string_view name) {
   if (copied_.find(std::string(name)) != nullptr) return true;
   worked();
   const KeyRef key(name);

@@ -1,4 +1,4 @@
-#include "engine/replica/blocking/waits.h"
+#include "engine/replica/blocking/blocked_clients.h"
 
 #include <algorithm>
 
@@ -14,28 +14,28 @@ namespace synchrodb {
 namespace {
 
 // Of an entry that writes more, all who wait look for themselves.
-constexpr std::size_t kMostChangedKeys = 10'000;
+constexpr std::size_t kMaxChangedKeys = 10'000;
 // Those who waited at the last leader are back within this time: a client's longest back-off, and a
 // few round trips. Otherwise the first to return would be served, not the longest waiting.
 constexpr Duration kReturnTime = milliseconds(250);
 
 }  // namespace
 
-class Waits::Attempt final : public Responder {
+class BlockedClients::Attempt final : public Responder {
  public:
-  Attempt(Waits& waits, const Wait& wait) : waits_(waits), name_(wait.name) {
+  Attempt(BlockedClients& waits, const Wait& wait) : blocked_(waits), name_(wait.name) {
     max_elements = wait.responder->max_elements;
   }
-  void reply(ClientReply&& reply) override { waits_.on_attempt(name_, std::move(reply)); }
+  void reply(ClientReply&& reply) override { blocked_.on_attempt(name_, std::move(reply)); }
 
  private:
-  Waits& waits_;
+  BlockedClients& blocked_;
   RequestName name_;
 };
 
 // ---- the queues --------------------------------------------------------------------------------
 
-std::size_t Waits::bytes_of(const Wait& wait) {
+std::size_t BlockedClients::bytes_of(const Wait& wait) {
   constexpr std::size_t kPlace = 256;  // in the maps and sets, with the key's name
   std::size_t bytes = sizeof(Wait) + kPlace + wait.payload.size();
   for (const std::string& key : wait.keys)
@@ -43,14 +43,14 @@ std::size_t Waits::bytes_of(const Wait& wait) {
   return bytes;
 }
 
-void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder,
-                Index seen) {
+void BlockedClients::add(const Now& now, ClientRequest request,
+                         std::unique_ptr<Responder> responder, Index seen) {
   const std::optional<Sought> sought = sought_by(request.payload);
   const std::optional<RequestName> name = name_of(request.payload);
   if (!sought || !name || request.payload.size() > kMaxWaitBytes)
     return responder->reply(refused("it is no request that waits", false));
   if (const auto known = named_.find(*name); known != named_.end()) {
-    return replace(now, waits_.find(known->second), request.patience, std::move(responder));
+    return replace(now, blocked_.find(known->second), request.patience, std::move(responder));
   }
   Wait wait{.name = *name,
             .payload = {},
@@ -65,38 +65,38 @@ void Waits::add(const Now& now, ClientRequest request, std::unique_ptr<Responder
   }
   wait.payload = std::move(request.payload);
   const std::size_t bytes = bytes_of(wait);
-  if (waits_.size() >= limits_.waits || bytes_ + bytes > limits_.bytes) {
+  if (blocked_.size() >= limits_.waits || bytes_ + bytes > limits_.bytes) {
     return wait.responder->reply(refused("too many clients wait for elements", true));
   }
   bytes_ += bytes;
   const Place place{now.mono - request.waited, ++last_number_};
   named_.emplace(*name, place);
-  enqueue(waits_.emplace(place, std::move(wait)).first);
+  enqueue(blocked_.emplace(place, std::move(wait)).first);
   new_.push_back(*name);
 }
 
 // Whoever asked before has given up.
-void Waits::replace(const Now& now, Waiter wait, Duration patience,
-                    std::unique_ptr<Responder> responder) {
+void BlockedClients::replace(const Now& now, Waiter wait, Duration patience,
+                             std::unique_ptr<Responder> responder) {
   set_end(wait, now.mono + patience);
   std::swap(wait->second.responder, responder);
   responder->reply(ClientReply{});
 }
 
-void Waits::set_end(Waiter wait, Instant until) {
+void BlockedClients::set_end(Waiter wait, Instant until) {
   if (!wait->second.proposed) ends_.erase({wait->second.until, wait->first});
   wait->second.until = until;
   if (!wait->second.proposed) ends_.insert({until, wait->first});
 }
 
-void Waits::enqueue(Waiter wait) {
+void BlockedClients::enqueue(Waiter wait) {
   for (const std::string& key : wait->second.keys) {
     queues_[key][wait->second.want].places.insert(wait->first);
   }
   ends_.insert({wait->second.until, wait->first});
 }
 
-void Waits::dequeue(Waiter wait) {
+void BlockedClients::dequeue(Waiter wait) {
   for (const std::string& key : wait->second.keys) {
     const auto queue = queues_.find(key);
     const auto line = queue->second.find(wait->second.want);
@@ -107,31 +107,31 @@ void Waits::dequeue(Waiter wait) {
   ends_.erase({wait->second.until, wait->first});
 }
 
-void Waits::answer(Waiter wait, ClientReply reply) {
+void BlockedClients::answer(Waiter wait, ClientReply reply) {
   SYNCHRODB_ASSERT(!wait->second.proposed, "what is in the log may still take something");
   const std::unique_ptr<Responder> responder = std::move(wait->second.responder);
   dequeue(wait);
   bytes_ -= bytes_of(wait->second);
   named_.erase(wait->second.name);
-  waits_.erase(wait);
+  blocked_.erase(wait);
   responder->reply(std::move(reply));
 }
 
-ClientReply Waits::nothing_yet() const {
+ClientReply BlockedClients::nothing_yet() const {
   return executed(Reply::error(std::string(errors::kNothingYet)), protocol_.status().term,
                   state_.applied());
 }
 
 // ---- what writes bring -------------------------------------------------------------------------
 
-std::vector<Waits::Awaited> Waits::awaited_from(std::string_view payload) {
+std::vector<BlockedClients::Awaited> BlockedClients::awaited_from(std::string_view payload) {
   std::vector<Awaited> awaited;
   if (none()) return awaited;
   const Prospect prospect = prospect_of(payload);
   if (prospect.ended) {
     const auto known = named_.find(*prospect.ended);
-    const auto wait = known != named_.end() ? waits_.find(known->second) : waits_.end();
-    if (wait != waits_.end() && !wait->second.proposed) answer(wait, ClientReply{});
+    const auto wait = known != named_.end() ? blocked_.find(known->second) : blocked_.end();
+    if (wait != blocked_.end() && !wait->second.proposed) answer(wait, ClientReply{});
   }
   for (const Offer& offer : prospect.offers) {
     std::string key = name_in(prospect.database, offer.key);
@@ -140,7 +140,7 @@ std::vector<Waits::Awaited> Waits::awaited_from(std::string_view payload) {
   return awaited;
 }
 
-void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
+void BlockedClients::follow(const Now& now, std::vector<Awaited> awaited) {
   note_leadership(now);
   if (now.mono < serves_from_) return;
   ahead_ = std::move(awaited);
@@ -148,7 +148,7 @@ void Waits::follow(const Now& now, std::vector<Awaited> awaited) {
 }
 
 // The transaction may have taken what they were due: then they find nothing, and keep their places.
-void Waits::follow_unlocks(const Now& now) {
+void BlockedClients::follow_unlocks(const Now& now) {
   if (held_up_.empty()) return;
   note_leadership(now);
   for (auto next = held_up_.begin(); next != held_up_.end();) {
@@ -164,11 +164,11 @@ void Waits::follow_unlocks(const Now& now) {
 }
 
 // Those who follow may move elements to where others wait.
-void Waits::follow_moves(const Now& now) {
+void BlockedClients::follow_moves(const Now& now) {
   for (std::size_t i = 0; i < ahead_.size(); ++i) {
     const Awaited next = ahead_[i];
     for (const Want& want : wants_of(next.key)) {
-      const Line* line = find_line(next.key, want);
+      const WaitQueue* line = find_queue(next.key, want);
       // Whoever is proposed already may find nothing, and would be overtaken.
       if (want.type != next.type || line == nullptr || line->proposed > 0) continue;
       propose_first(now, next.key, want, next.elements);
@@ -177,11 +177,11 @@ void Waits::follow_moves(const Now& now) {
   ahead_.clear();
 }
 
-void Waits::note_written(const std::string& key) {
+void BlockedClients::note_written(const std::string& key) {
   if (queues_.contains(key)) changed_.insert(key);
 }
 
-void Waits::on_changes(const EntryChanges& changes) {
+void BlockedClients::on_changes(const EntryChanges& changes) {
   // A key that is gone is news to those who read for a consumer group.
   all_changed_ = all_changed_ || changes.too_many || changes.cleared;
   for (const Change& change : changes.keys) {
@@ -193,36 +193,36 @@ void Waits::on_changes(const EntryChanges& changes) {
   next_->on_changes({changes.index, changes.cleared, {}, true, changes.database});
 }
 
-void Waits::on_event(const KeyEvent& event) {
+void BlockedClients::on_event(const KeyEvent& event) {
   if (next_ != nullptr) next_->on_event(event);
 }
 
-EventMask Waits::wanted_events() const {
+EventMask BlockedClients::wanted_events() const {
   return next_ != nullptr ? next_->wanted_events() : 0;
 }
 
-void Waits::on_published(const PublishedRef& message) {
+void BlockedClients::on_published(const PublishedRef& message) {
   if (next_ != nullptr) next_->on_published(message);
 }
 
-void Waits::on_replaced(Index applied) {
+void BlockedClients::on_replaced(Index applied) {
   all_changed_ = true;
   if (next_ != nullptr) next_->on_replaced(applied);
 }
 
-std::size_t Waits::most_keys() const {
-  return std::max(kMostChangedKeys, next_ != nullptr ? next_->most_keys() : 0);
+std::size_t BlockedClients::most_keys() const {
+  return std::max(kMaxChangedKeys, next_ != nullptr ? next_->most_keys() : 0);
 }
 
 // ---- who is served -----------------------------------------------------------------------------
 
-void Waits::note_leadership(const Now& now) {
+void BlockedClients::note_leadership(const Now& now) {
   const ProtocolStatus status = protocol_.status();
   if (status.role != Role::kLeader || std::exchange(led_, status.term) == status.term) return;
   if (status.term > Term{1}) serves_from_ = now.mono + kReturnTime;
 }
 
-void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
+void BlockedClients::serve(const Now& now, bool own_term, const SpeculativeExecutor* ahead) {
   retry_ = kNever;
   note_leadership(now);
   if (ahead == nullptr) resume_postponed();
@@ -233,7 +233,7 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
     }
     for (const RequestName& name : std::exchange(new_, {})) {
       const auto known = named_.find(name);
-      if (known != named_.end()) begin(now, waits_.find(known->second), ahead);
+      if (known != named_.end()) begin(now, blocked_.find(known->second), ahead);
     }
     if (now.mono >= serves_from_) {
       for (const std::string& key : std::exchange(changed_, {})) serve_key(now, key, ahead);
@@ -243,26 +243,27 @@ void Waits::serve(const Now& now, bool own_term, const Lookahead* ahead) {
     follow_moves(now);
   }
   while (!ends_.empty() && ends_.begin()->first <= now.mono) {
-    answer(waits_.find(ends_.begin()->second), nothing_yet());
+    answer(blocked_.find(ends_.begin()->second), nothing_yet());
   }
 }
 
-bool Waits::has_work() const {
+bool BlockedClients::has_work() const {
   if (retry_ != kNever) return false;
   const auto is_free = [this](const auto& slot) { return !locks_.is_locked(slot.first); };
   return all_changed_ || !new_.empty() || !postponed_.empty() || !changed_.empty() ||
          std::ranges::any_of(held_up_, is_free);
 }
 
-Instant Waits::deadline() const {
+Instant BlockedClients::deadline() const {
   return ends_.empty() ? retry_ : std::min(retry_, ends_.begin()->first);
 }
 
-const StateMachine* Waits::holder_of(const std::string& key, const Lookahead* ahead) const {
+const StateMachine* BlockedClients::holder_of(const std::string& key,
+                                              const SpeculativeExecutor* ahead) const {
   return ahead != nullptr ? ahead->holder_of(key_in_name(key)) : &state_;
 }
 
-bool Waits::can_begin(const Wait& wait, const Lookahead* ahead) const {
+bool BlockedClients::can_begin(const Wait& wait, const SpeculativeExecutor* ahead) const {
   if (ahead == nullptr) return state_.applied() >= wait.seen;
   const auto is_known = [&](const std::string& key) { return holder_of(key, ahead) != nullptr; };
   return ahead->index() >= wait.seen && !ahead->may_have_run(wait.name) &&
@@ -270,25 +271,25 @@ bool Waits::can_begin(const Wait& wait, const Lookahead* ahead) const {
 }
 
 // It keeps its place, and does not time out before its keys have been looked at.
-void Waits::postpone(Waiter wait) {
+void BlockedClients::postpone(Waiter wait) {
   postponed_.emplace_back(wait->second.name, wait->second.until);
   set_end(wait, kNever);
 }
 
-void Waits::resume_postponed() {
+void BlockedClients::resume_postponed() {
   for (const auto& [name, until] : std::exchange(postponed_, {})) {
     const auto known = named_.find(name);
     if (known == named_.end()) continue;
-    const auto wait = waits_.find(known->second);
+    const auto wait = blocked_.find(known->second);
     if (wait->second.until == kNever) set_end(wait, until);
     new_.push_back(name);
   }
 }
 
-void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
+void BlockedClients::begin(const Now& now, Waiter waiter, const SpeculativeExecutor* ahead) {
   Wait& wait = waiter->second;
   if (wait.proposed) return;
-  // The lookahead catches up within a few pauses.
+  // The speculative executor catches up within a few pauses.
   if (ahead != nullptr && !ahead->ended() && ahead->index() < wait.seen && wait.until > now.mono)
     return new_.push_back(wait.name);
   if (!can_begin(wait, ahead)) return postpone(waiter);
@@ -316,15 +317,16 @@ void Waits::begin(const Now& now, Waiter waiter, const Lookahead* ahead) {
   set_waiting(wait.payload, Waiting::kAgain);
 }
 
-void Waits::propose_when_there_is_room(const Now& now, Waiter wait) {
+void BlockedClients::propose_when_there_is_room(const Now& now, Waiter wait) {
   if (!propose(now, wait)) new_.push_back(wait->second.name);
 }
 
-void Waits::serve_key(const Now& now, const std::string& key, const Lookahead* ahead) {
+void BlockedClients::serve_key(const Now& now, const std::string& key,
+                               const SpeculativeExecutor* ahead) {
   const StateMachine* holder = holder_of(key, ahead);
   if (holder == nullptr) return note_written(key);  // for later
   for (const Want& want : wants_of(key)) {
-    const Line* line = find_line(key, want);
+    const WaitQueue* line = find_queue(key, want);
     if (line == nullptr) continue;
     const std::size_t answers =
         answers_for(*holder, key, want, line->places.size() + line->proposed);
@@ -332,7 +334,7 @@ void Waits::serve_key(const Now& now, const std::string& key, const Lookahead* a
   }
 }
 
-std::vector<Waits::Want> Waits::wants_of(const std::string& key) const {
+std::vector<BlockedClients::Want> BlockedClients::wants_of(const std::string& key) const {
   std::vector<Want> wants;
   const auto queue = queues_.find(key);
   if (queue == queues_.end()) return wants;
@@ -340,15 +342,15 @@ std::vector<Waits::Want> Waits::wants_of(const std::string& key) const {
   return wants;
 }
 
-Waits::Line* Waits::find_line(const std::string& key, const Want& want) {
+BlockedClients::WaitQueue* BlockedClients::find_queue(const std::string& key, const Want& want) {
   const auto queue = queues_.find(key);
   if (queue == queues_.end()) return nullptr;
   const auto line = queue->second.find(want);
   return line != queue->second.end() ? &line->second : nullptr;
 }
 
-std::size_t Waits::answers_for(const StateMachine& holder, const std::string& key, const Want& want,
-                               std::size_t most) {
+std::size_t BlockedClients::answers_for(const StateMachine& holder, const std::string& key,
+                                        const Want& want, std::size_t most) {
   if (!holder.shards().serves(key_in_name(key)))
     return most;  // that it has left is an answer for all
   if (want.type != Type::kStream)
@@ -358,8 +360,8 @@ std::size_t Waits::answers_for(const StateMachine& holder, const std::string& ke
       .value_or(most);
 }
 
-void Waits::propose_first(const Now& now, const std::string& key, const Want& want,
-                          std::size_t count) {
+void BlockedClients::propose_first(const Now& now, const std::string& key, const Want& want,
+                                   std::size_t count) {
   if (!locks_.idle()) {
     if (const std::uint16_t slot = hash_slot(key_in_name(key)); locks_.is_locked(slot)) {
       held_up_[slot].insert_or_assign({key, want}, count);
@@ -367,9 +369,9 @@ void Waits::propose_first(const Now& now, const std::string& key, const Want& wa
     }
   }
   while (count > 0) {
-    const Line* line = find_line(key, want);
+    const WaitQueue* line = find_queue(key, want);
     if (line == nullptr || line->places.empty()) return;
-    const auto first = waits_.find(*line->places.begin());
+    const auto first = blocked_.find(*line->places.begin());
     if (!first->second.responder->wanted()) {
       answer(first, ClientReply{});
     } else if (propose(now, first)) {
@@ -380,7 +382,7 @@ void Waits::propose_first(const Now& now, const std::string& key, const Want& wa
   }
 }
 
-bool Waits::propose(const Now& now, Waiter waiter) {
+bool BlockedClients::propose(const Now& now, Waiter waiter) {
   Wait& wait = waiter->second;
   const ProposeResult result = protocol_.propose(now, wait.payload);
   const auto* at = std::get_if<Proposed>(&result);
@@ -398,10 +400,10 @@ bool Waits::propose(const Now& now, Waiter waiter) {
   return true;
 }
 
-void Waits::on_attempt(const RequestName& name, ClientReply reply) {
+void BlockedClients::on_attempt(const RequestName& name, ClientReply reply) {
   const auto known = named_.find(name);
   SYNCHRODB_ASSERT(known != named_.end(), "whoever is proposed waits for the answer");
-  const auto waiter = waits_.find(known->second);
+  const auto waiter = blocked_.find(known->second);
   Wait& wait = waiter->second;
   wait.proposed = false;
   enqueue(waiter);
@@ -416,13 +418,13 @@ void Waits::on_attempt(const RequestName& name, ClientReply reply) {
 }
 
 // Who is proposed learns what became of that.
-void Waits::leave_all() {
+void BlockedClients::leave_all() {
   new_.clear();
   changed_.clear();
   held_up_.clear();
   all_changed_ = false;
   while (!ends_.empty()) {
-    answer(waits_.find(ends_.begin()->second), not_leader(protocol_.status().leader));
+    answer(blocked_.find(ends_.begin()->second), not_leader(protocol_.status().leader));
   }
 }
 
