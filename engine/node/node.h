@@ -10,8 +10,8 @@
 
 #include "consensus/options.h"
 #include "engine/env/env.h"
+#include "engine/replica/driver/writer.h"
 #include "engine/replica/replica.h"
-#include "engine/replica/snapshots/writer.h"
 #include "engine/sharding/shard_services.h"
 #include "engine/storage/storage.h"
 

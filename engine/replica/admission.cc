@@ -5,9 +5,9 @@
 
 #include "engine/placement/shard_state.h"
 #include "engine/placement/step.h"
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
+#include "engine/replica/driver/successor.h"
 #include "engine/replica/replica.h"
-#include "engine/replica/successor.h"
 #include "engine/requests/absolute_expiry.h"
 #include "engine/requests/errors.h"
 

@@ -6,7 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/placement/shard_state.h"
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 #include "engine/replica/replica.h"
 #include "engine/requests/large_replies.h"
 

@@ -5,8 +5,8 @@
 
 #include "consensus/defects.h"
 #include "engine/placement/shard_state.h"
-#include "engine/replica/pending/client_replies.h"
-#include "engine/replica/successor.h"
+#include "engine/replica/clients/client_replies.h"
+#include "engine/replica/driver/successor.h"
 
 namespace synchrodb {
 

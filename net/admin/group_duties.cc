@@ -4,7 +4,7 @@
 
 #include "engine/env/sync.h"
 #include "engine/placement/shard_state.h"
-#include "engine/replica/successor.h"
+#include "engine/replica/driver/successor.h"
 #include "net/admin/move_memory.h"
 #include "net/admin/shard_administration.h"
 #include "net/log/log.h"

@@ -1,8 +1,8 @@
-#include "engine/replica/pending/held_replies.h"
+#include "engine/replica/clients/held_replies.h"
 
 #include <gtest/gtest.h>
 
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 
 namespace synchrodb {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/replica/locks/lock_queue.h"
-#include "engine/replica/locks/locked_reads.h"
+#include "engine/replica/clients/lock_queue.h"
+#include "engine/replica/clients/locked_reads.h"
 #include "tests/engine/support/numbered_responder.h"
 
 namespace synchrodb {

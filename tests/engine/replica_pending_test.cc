@@ -1,4 +1,4 @@
-#include "engine/replica/pending/pending.h"
+#include "engine/replica/clients/pending.h"
 
 #include <gtest/gtest.h>
 

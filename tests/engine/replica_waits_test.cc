@@ -1,5 +1,5 @@
 // Who gets what of those that wait, on a leader whose log commits when the test says so.
-#include "engine/replica/blocking/blocked_clients.h"
+#include "engine/replica/clients/blocked_clients.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The writer fiber on a simulated disk: the log does not wait for snapshots.
-#include "engine/replica/snapshots/writer.h"
+#include "engine/replica/driver/writer.h"
 
 #include <gtest/gtest.h>
 

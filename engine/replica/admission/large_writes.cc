@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "consensus/defects.h"
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 #include "engine/requests/request_parts.h"
 
 namespace synchrodb {

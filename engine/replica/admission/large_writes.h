@@ -9,7 +9,7 @@
 
 #include "consensus/protocol.h"
 #include "engine/env/transport.h"
-#include "engine/replica/pending/pending.h"
+#include "engine/replica/clients/pending.h"
 #include "engine/requests/command.h"
 
 namespace synchrodb {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 
 namespace synchrodb {
 namespace {

@@ -11,9 +11,9 @@
 
 #include "engine/env/observer.h"
 #include "engine/replica/apply/apply_queue.h"
-#include "engine/replica/blocking/blocked_clients.h"
-#include "engine/replica/pending/held_replies.h"
-#include "engine/replica/pending/pending.h"
+#include "engine/replica/clients/blocked_clients.h"
+#include "engine/replica/clients/held_replies.h"
+#include "engine/replica/clients/pending.h"
 #include "engine/state/speculative_executor.h"
 
 namespace synchrodb {

@@ -20,10 +20,10 @@
 #include "consensus/protocol.h"
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
+#include "engine/replica/driver/writer.h"
 #include "engine/replica/snapshots/snapshot_intake.h"
 #include "engine/replica/snapshots/snapshot_schedule.h"
 #include "engine/replica/snapshots/snapshot_sender.h"
-#include "engine/replica/snapshots/writer.h"
 #include "engine/state/state_machine.h"
 
 namespace synchrodb {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/placement/transaction_table.h"
-#include "engine/replica/locks/lock_queue.h"
-#include "engine/replica/pending/pending.h"
+#include "engine/replica/clients/lock_queue.h"
+#include "engine/replica/clients/pending.h"
 
 namespace synchrodb {
 

@@ -1,4 +1,4 @@
-#include "engine/replica/snapshots/writer.h"
+#include "engine/replica/driver/writer.h"
 
 #include <utility>
 

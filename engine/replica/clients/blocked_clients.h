@@ -31,8 +31,8 @@
 #include "consensus/protocol.h"
 #include "engine/env/transport.h"
 #include "engine/keyspace/changes.h"
-#include "engine/replica/locks/lock_queue.h"
-#include "engine/replica/pending/pending.h"
+#include "engine/replica/clients/lock_queue.h"
+#include "engine/replica/clients/pending.h"
 #include "engine/state/speculative_executor.h"
 #include "engine/state/state_machine.h"
 

@@ -1,4 +1,4 @@
-#include "engine/replica/locks/lock_queue.h"
+#include "engine/replica/clients/lock_queue.h"
 
 #include <algorithm>
 

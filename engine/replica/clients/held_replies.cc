@@ -1,11 +1,11 @@
-#include "engine/replica/pending/held_replies.h"
+#include "engine/replica/clients/held_replies.h"
 
 #include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 #include "engine/requests/large_replies.h"
 
 namespace synchrodb {

@@ -1,4 +1,4 @@
-#include "engine/replica/successor.h"
+#include "engine/replica/driver/successor.h"
 
 namespace synchrodb {
 

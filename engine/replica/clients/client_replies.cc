@@ -1,4 +1,4 @@
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 
 #include <utility>
 #include <variant>

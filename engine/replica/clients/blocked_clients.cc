@@ -1,4 +1,4 @@
-#include "engine/replica/blocking/blocked_clients.h"
+#include "engine/replica/clients/blocked_clients.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "engine/commands/table/awaited.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"
-#include "engine/replica/pending/client_replies.h"
+#include "engine/replica/clients/client_replies.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb {
