@@ -288,9 +288,9 @@ NodeOptions node_options(const Plan& plan) {
   snapshots.quiet = ms_option(plan, "snapshot-quiet-ms");
   node.replica.snapshot.piece_bytes = size_option(plan, "snapshot-piece-bytes");
   node.replica.state.max_sessions = size_option(plan, "max-sessions");
-  node.replica.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;
-  node.replica.part_bytes = size_option(plan, "part-bytes");
-  node.replica.max_pending_requests = size_option(plan, "max-pending-requests");
+  node.replica.admission.repeated_writes_wait = option_value(plan, "repeated-writes-wait") != 0;
+  node.replica.admission.part_bytes = size_option(plan, "part-bytes");
+  node.replica.admission.max_pending_requests = size_option(plan, "max-pending-requests");
   node.shard_services.batch_bytes = size_option(plan, "parcel-bytes");
   node.shard_services.sleep_after = ms_option(plan, "sleep-after-ms");
   node.shard_services.lock_patience = ms_option(plan, "lock-patience-ms");

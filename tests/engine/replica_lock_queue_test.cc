@@ -77,7 +77,7 @@ class LockQueueTest : public ::testing::Test {
       return true;
     }
     LockQueue::Write write{
-        {}, std::make_unique<NumberedResponder>(client), name(client, sequence), std::move(use)};
+        {{}, std::make_unique<NumberedResponder>(client)}, name(client, sequence), std::move(use)};
     write.request.patience = patience_;
     superseded_ = number_of(queue_.push(now_, std::move(write)));
     return false;

@@ -13,7 +13,7 @@ namespace replica_write_queue_test {
 
 // The `number`th to arrive, with a deadline of as many seconds. Sequence 0: it has no name.
 WriteQueue::Write arrival(int number, std::uint64_t sequence, std::string payload) {
-  WriteQueue::Write write{{}, std::make_unique<NumberedResponder>(number), {}, {}};
+  WriteQueue::Write write{{{}, std::make_unique<NumberedResponder>(number)}, {}, {}};
   write.request.payload = std::move(payload);
   write.deadline = Instant{} + seconds(number);
   if (sequence != 0) write.name = RequestName{SessionId{1}, sequence};

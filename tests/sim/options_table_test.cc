@@ -99,9 +99,9 @@ TEST(OptionTable, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.replica.snapshot.policy.every_bytes, 1'000U);
   EXPECT_EQ(node.replica.snapshot.policy.growth_percent, 15U);
   EXPECT_EQ(node.replica.snapshot.policy.quiet, milliseconds(20));
-  EXPECT_EQ(node.replica.max_pending_requests, 13U);
-  EXPECT_TRUE(node.replica.repeated_writes_wait);
-  EXPECT_EQ(node.replica.part_bytes, 19U);
+  EXPECT_EQ(node.replica.admission.max_pending_requests, 13U);
+  EXPECT_TRUE(node.replica.admission.repeated_writes_wait);
+  EXPECT_EQ(node.replica.admission.part_bytes, 19U);
   EXPECT_EQ(node.storage.segment_bytes, 8'192U);
   EXPECT_EQ(node.storage.fill_ahead_bytes, 4'096U);
   EXPECT_EQ(node.storage.confirm_after, milliseconds(12));

@@ -15,6 +15,7 @@ std::unique_ptr<Responder> WriteQueue::push(Write write) {
       bytes_ -= queued.request.payload.size();
       // An abort is sent under the name of its commit, so the payloads can differ.
       queued.request = std::move(write.request);
+      queued.of = write.of;
       return std::exchange(queued.responder, std::move(write.responder));
     }
   }

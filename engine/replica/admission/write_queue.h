@@ -7,16 +7,14 @@
 #include <memory>
 #include <optional>
 
-#include "engine/env/transport.h"
+#include "engine/replica/clients/accepted_request.h"
 #include "engine/requests/command.h"
 
 namespace synchrodb {
 
 class WriteQueue {
  public:
-  struct Write {
-    ClientRequest request;
-    std::unique_ptr<Responder> responder;
+  struct Write : AcceptedRequest {
     std::optional<RequestName> name;
     Instant deadline;
   };

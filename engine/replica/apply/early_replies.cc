@@ -19,23 +19,15 @@ std::uint64_t hash_of_reply(const Reply& reply) {
 }  // namespace
 
 EarlyReplies::EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-                           const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
-                           BlockedClients& waits, HeldReplies& held)
-    : group_(group),
-      observer_(observer),
-      state_(state),
-      queue_(queue),
-      writes_(writes),
-      reads_(reads),
-      blocked_(waits),
-      held_(held) {}
+                           const ApplyQueue& queue, WaitingClients& clients)
+    : group_(group), observer_(observer), state_(state), queue_(queue), clients_(clients) {}
 
 void EarlyReplies::serve(Term term, WallTime now) {
   // One pause may fall into any command; only a long one has two.
   if (!std::exchange(paused_, true)) return;
   if (!speculation_) {
-    const bool wanted =
-        reads_.size() > 0 || !blocked_.none() || (writes_.size() > 0 && !queue_.empty());
+    const bool wanted = clients_.reads.size() > 0 || !clients_.blocked.none() ||
+                        (clients_.writes.size() > 0 && !queue_.empty());
     if (!wanted || !SpeculativeExecutor::possible(state_)) return;
     speculation_.emplace(state_);
     term_ = term;
@@ -53,18 +45,18 @@ void EarlyReplies::serve(Term term, WallTime now) {
 void EarlyReplies::serve_write(const Entry& entry) {
   term_ = entry.term();
   std::optional<Reply> reply = speculation_->take(entry);
-  for (const std::string& key : speculation_->written()) blocked_.note_written(key);
+  for (const std::string& key : speculation_->written()) clients_.blocked.note_written(key);
   const Proposed at{entry.term(), entry.index()};
-  if (!reply || writes_.waiting_for(at) == nullptr) return;
+  if (!reply || clients_.writes.waiting_for(at) == nullptr) return;
   if (speculation_->published()) published_ = entry.index();
   unconfirmed_.emplace(entry.index(), hash_of_reply(*reply));
   observer_.on_mark("a write was answered during a long command");
-  send(*writes_.take(at), *std::move(reply));
+  send(*clients_.writes.take(at), *std::move(reply));
 }
 
 void EarlyReplies::serve_reads(WallTime now) {
   const std::size_t turn = speculation_->turns();
-  reads_.remove_ready_if(speculation_->index(), [&](PendingReads::Waiting& waiting) {
+  clients_.reads.remove_ready_if(speculation_->index(), [&](PendingReads::Waiting& waiting) {
     PendingReads::Read& read = waiting.read;
     if (speculation_->turns() > turn || std::exchange(read.tried_early, true)) return false;
     if (read.request.size() > kLargestEarlyRead) return false;
@@ -80,7 +72,7 @@ void EarlyReplies::serve_reads(WallTime now) {
 
 void EarlyReplies::send(Responder& responder, Reply reply) {
   shown_ = std::max(shown_, speculation_->index());
-  held_.send(responder, executed(std::move(reply), term_, speculation_->index()), nullptr);
+  clients_.held.send(responder, executed(std::move(reply), term_, speculation_->index()), nullptr);
 }
 
 void EarlyReplies::confirm(Index index, const Reply& reply) {

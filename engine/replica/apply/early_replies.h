@@ -1,5 +1,5 @@
-// Answers clients between the turns of somebody else's long command, as far as a speculative
-// executor (engine/state/speculative_executor.h) knows their replies.
+// Answers clients between the turns of another client's long command, as far as speculative
+// execution (engine/state/speculative_executor.h) knows their replies.
 //
 // Linearizability is untouched: a write is answered only once it is committed, and a read only from
 // a committed state at or past its read index.
@@ -11,9 +11,7 @@
 
 #include "engine/env/observer.h"
 #include "engine/replica/apply/apply_queue.h"
-#include "engine/replica/clients/blocked_clients.h"
-#include "engine/replica/clients/held_replies.h"
-#include "engine/replica/clients/pending.h"
+#include "engine/replica/clients/waiting_clients.h"
 #include "engine/state/speculative_executor.h"
 
 namespace synchrodb {
@@ -22,8 +20,7 @@ class EarlyReplies {
  public:
   // All references outlive this.
   EarlyReplies(GroupId group, Observer& observer, const StateMachine& state,
-               const ApplyQueue& queue, PendingWrites& writes, PendingReads& reads,
-               BlockedClients& waits, HeldReplies& held);
+               const ApplyQueue& queue, WaitingClients& clients);
 
   // In each pause of the state machine; `term` is of the entry that it has begun last. Never parks.
   void serve(Term term, WallTime now);
@@ -51,10 +48,7 @@ class EarlyReplies {
   Observer& observer_;
   const StateMachine& state_;
   const ApplyQueue& queue_;
-  PendingWrites& writes_;
-  PendingReads& reads_;
-  BlockedClients& blocked_;
-  HeldReplies& held_;
+  WaitingClients& clients_;
 
   bool paused_ = false;  // before, since reset()
   std::optional<SpeculativeExecutor> speculation_;

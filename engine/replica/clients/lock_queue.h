@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/env/transport.h"
 #include "engine/placement/transaction_table.h"
+#include "engine/replica/clients/accepted_request.h"
 #include "engine/state/shards/slot_use.h"
 
 namespace synchrodb {
@@ -22,11 +22,14 @@ namespace synchrodb {
 // before its client takes the outcome for unknown.
 inline constexpr Duration kLockPatience = milliseconds(400);
 
+// Whether the state machine has refused a request because one of its slots is locked.
+inline bool is_busy(const Reply& reply) {
+  return Refusal::is(reply) && reply == Refusal{}.reply();
+}
+
 class LockQueue {
  public:
-  struct Write {
-    ClientRequest request;
-    std::unique_ptr<Responder> responder;
+  struct Write : AcceptedRequest {
     std::optional<RequestName> name;
     SlotUse use;
   };

@@ -7,11 +7,12 @@
 #include "consensus/protocol.h"
 #include "engine/env/env.h"
 #include "engine/replica/clock/group_clock.h"
+#include "engine/replica/driver/raft_driver.h"
 #include "engine/state/state_machine.h"
 
 namespace synchrodb {
 
-class Stamps {
+class Stamps final : public MessageClock {
  public:
   // All references outlive this.
   Stamps(Env& env, GroupId group, Protocol& protocol, const StateMachine& state_machine)
@@ -25,8 +26,7 @@ class Stamps {
   void keep_time_by(const GroupClock& awake) { clock_.copy(awake, env_.clock.now(), time_); }
   // The group's time when the turn began, as far as this node knows; never behind the log.
   WallTime time() const { return time_; }
-  // What a message to another node says of the time.
-  WallTime time_for(const Message& message) const;
+  WallTime time_for(const Message& message) const override;
 
   // Expiry is evaluated at the stamp of the last applied entry, so an idle leader must move the
   // stamp on by an entry of its own once a key is due. While none is, nothing is written.

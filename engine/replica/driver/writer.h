@@ -13,7 +13,7 @@
 
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
-#include "engine/replica/snapshots/snapshot_schedule.h"
+#include "engine/replica/driver/log_totals.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "consensus/types.h"
+#include "engine/replica/driver/log_totals.h"
 
 namespace synchrodb {
 
@@ -20,20 +21,6 @@ struct SnapshotPolicy {
   // A sixteenth of that is enough once nothing has been applied for this long: memory, and the next
   // start, do without the log then.
   Duration quiet = seconds(300);
-};
-
-// Each group holds its log in memory. All groups of a node share what this many would get alone.
-inline constexpr std::uint64_t kGroupsInBudget = 4;
-
-constexpr std::uint64_t share_of_one_group(std::uint64_t bytes, std::uint64_t groups) {
-  if (groups <= kGroupsInBudget) return bytes;
-  return std::max<std::uint64_t>(bytes * kGroupsInBudget / groups, 1);
-}
-
-// Of all groups of a node.
-struct LogTotals {
-  std::uint64_t groups = 0;
-  std::uint64_t bytes = 0;  // applied since each one's last snapshot
 };
 
 class SnapshotSchedule {

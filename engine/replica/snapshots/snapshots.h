@@ -20,6 +20,7 @@
 #include "consensus/protocol.h"
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
+#include "engine/replica/driver/raft_driver.h"
 #include "engine/replica/driver/writer.h"
 #include "engine/replica/snapshots/snapshot_intake.h"
 #include "engine/replica/snapshots/snapshot_schedule.h"
@@ -34,7 +35,7 @@ struct SnapshotOptions {
   std::size_t piece_bytes = std::size_t{128} << 10;
 };
 
-class Snapshots {
+class Snapshots final : public SnapshotTransfers {
  public:
   // All references outlive this. `wake`: what the replica's fiber waits for.
   Snapshots(Env& env, GroupId group, const SnapshotOptions& options, Storage& storage,
@@ -78,17 +79,14 @@ class Snapshots {
   // Frees some more of what has been replaced. True if there is more to free: come again soon.
   bool tidy();
 
-  void send(const SnapshotSend& send) { sender_.send(send); }
-  // A piece has come in; it is on its way to the writer as well.
-  void receive(const SnapshotPiece& piece);
-  // The snapshot loaded last is being installed.
-  void install(const SnapshotMeta& meta) { installing_ = meta.index; }
-  // The installation of this one is durable.
-  void on_installed(const SnapshotMeta& meta);
+  void send(const SnapshotSend& send) override { sender_.send(send); }
+  void receive(const SnapshotPiece& piece) override;
+  void install(const SnapshotMeta& meta) override { installing_ = meta.index; }
+  void on_installed(const SnapshotMeta& meta) override;
 
   // ---- Loading one that was received. The state machine has no keys from begin to end.
 
-  bool must_load() const { return to_load_.has_value(); }
+  bool must_load() const override { return to_load_.has_value(); }
   void begin_loading();
   bool loading() const { return loading_; }
   // end_loading() may be called.

@@ -1,0 +1,74 @@
+#include "engine/replica/admission/preconditions.h"
+
+#include <variant>
+
+#include "engine/placement/shard_state.h"
+#include "engine/replica/clients/client_replies.h"
+#include "engine/requests/errors.h"
+#include "engine/requests/feature_level.h"
+
+namespace synchrodb {
+
+std::optional<ClientReply> Preconditions::check_write(AcceptedRequest& write) const {
+  std::string& payload = write.request.payload;
+  if (payload.size() > kMaxRequestBytes) return refused("the request is too large", false);
+  if (memory_is_full()) {
+    if (state_.may_need_memory(payload)) return refused(std::string(errors::kOutOfMemory), false);
+    if (state_.runs_scripts(payload)) forbid_growth(payload);
+  }
+  if (const std::string_view command = feature_gated(payload); !command.empty()) {
+    return refuse_feature_gated(command);
+  }
+  if (write.of == RequestClass::kPlan && has_stale_voters(payload)) {
+    return refused(std::string(errors::kStaleFounders), false);
+  }
+  return std::nullopt;
+}
+
+std::optional<ClientReply> Preconditions::check_blocking(const std::string& payload) const {
+  if (const std::string_view command = state_.feature_gated(payload); !command.empty()) {
+    return refuse_feature_gated(command);
+  }
+  if (memory_is_full() && state_.may_need_memory(payload)) {
+    return refused(std::string(errors::kOutOfMemory), false);
+  }
+  return std::nullopt;
+}
+
+bool Preconditions::memory_is_full() const {
+  return (buggify_.buggify("replica.memory-full") || applier_.exceeds_max_memory()) && leads();
+}
+
+// Of a request that may not enter the log yet. An earlier release would let it in: there, as
+// everywhere, the state machine does not know it then.
+std::string_view Preconditions::feature_gated(const std::string& payload) const {
+  if (state_.feature_level() >= kFeatureLevel || feature_level_ < kFeatureLevel) return {};
+  return leads() ? state_.feature_gated(payload) : std::string_view{};
+}
+
+// The entry that raises the level may be among those that a new leader has yet to apply, after a
+// restart even if it was committed long ago. The client asks again then.
+ClientReply Preconditions::refuse_feature_gated(std::string_view command) const {
+  if (!applier_.own_term_applied()) return refused("the leader is catching up", false);
+  return refused(errors::feature_gated(command), false);
+}
+
+// Removed nodes never hear of a group, so one with them as its initial voters would never start.
+// Only the leader can tell: its configuration is the one in force at the entry's index.
+bool Preconditions::has_stale_voters(const std::string& plan_payload) const {
+  const std::optional<ShardPlan> plan = plan_in(plan_payload);
+  if (!plan || plan->groups <= state_.shards().directory.groups()) return false;
+  const Configuration& members = protocol_.configuration();
+  return leads() && (members.joint() || plan->founders != members.voters);
+}
+
+void Preconditions::raise_feature_level_if_due(const Now& now) {
+  const std::uint32_t level = state_.feature_level();
+  if (level >= feature_level_ || level_proposed_ > state_.applied()) return;
+  const std::uint32_t common = protocol_.common_feature_level();
+  if (common <= level) return;
+  const ProposeResult result = protocol_.propose_feature_level(now, encode_feature_level(common));
+  if (const auto* at = std::get_if<Proposed>(&result)) level_proposed_ = at->index;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,145 @@
+#include "engine/replica/driver/raft_driver.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "consensus/defects.h"
+#include "engine/replica/driver/log_totals.h"
+#include "engine/replica/driver/successor.h"
+
+namespace synchrodb {
+namespace {
+
+// Behind a disk that hangs, each heartbeat may add one. Any message may be lost, and later
+// acknowledgements include the earlier ones.
+constexpr std::size_t kMaxGated = 4096;
+constexpr Duration kStalledAfter = seconds(2);
+constexpr Duration kBetweenHandovers = seconds(3);
+
+// A reply asks for the next piece: gated until `batch` is written, it slows the sender to the pace
+// of the disk.
+void gate_snapshot_replies(Effects& effects, IoId batch) {
+  std::erase_if(effects.send, [&](const OutgoingMessage& out) {
+    if (!std::holds_alternative<SnapshotReply>(out.message)) return false;
+    effects.gated.push_back({batch, out.to, out.message});
+    return true;
+  });
+}
+
+}  // namespace
+
+RaftDriver::RaftDriver(Env& env, GroupId group, Protocol& protocol, Writer& writer,
+                       SnapshotTransfers& snapshots, const MessageClock& clock)
+    : env_(env),
+      group_(group),
+      protocol_(protocol),
+      writer_(writer),
+      snapshots_(snapshots),
+      clock_(clock) {}
+
+void RaftDriver::hear(NodeId from) {
+  if (std::ranges::find(heard_, from) == heard_.end()) heard_.push_back(from);
+}
+
+void RaftDriver::take_written(const Now& now) {
+  if (written_ <= reported_) return;
+  reported_ = written_;
+  protocol_.on_durable(now, reported_);
+  report_durable();
+  for (; !gated_.empty() && gated_.front().after <= written_; gated_.pop_front()) {
+    send(gated_.front().to, std::move(gated_.front().message));
+  }
+}
+
+void RaftDriver::report_durable() {
+  const ProtocolStatus status = protocol_.status();
+  env_.observer.on_durable(group_, status.durable, status.durable_term);
+}
+
+void RaftDriver::take_messages(const Now& now) {
+  for (const NodeId from : heard_) protocol_.on_sign_of_life(now, from);
+  heard_.clear();
+  stepping_.swap(inbox_);
+  for (auto& [from, message] : stepping_) {
+    if (!must_drop(now, message)) protocol_.step(now, from, std::move(message));
+  }
+  stepping_.clear();
+}
+
+// The sender repeats such a message. A piece would overwrite the file that is being loaded, or pile
+// up in memory; and a campaign needs the disk.
+bool RaftDriver::must_drop(const Now& now, const Message& message) const {
+  if (std::holds_alternative<TimeoutNow>(message)) return disk_is_stalled(now);
+  return std::holds_alternative<SnapshotChunk>(message) &&
+         (snapshots_.must_load() || disk_is_stalled(now));
+}
+
+void RaftDriver::time_out_if_due(const Now& now) {
+  if (now.mono >= deadline_) protocol_.timeout(now);
+}
+
+bool RaftDriver::disk_is_stalled(const Now& now) const {
+  return writer_.busy_for(now.mono) > kStalledAfter;
+}
+
+// Only if the others have committed without this disk: then they can elect without it, too. Writes
+// wait while a transfer is tried, so there is a pause between two attempts.
+void RaftDriver::hand_over_if_stalled(const Now& now) {
+  if (!disk_is_stalled(now) || now.mono < next_handover_) return;
+  const ProtocolStatus status = protocol_.status();
+  const NodeId successor = status.commit > status.durable ? best_successor(protocol_) : NodeId{};
+  if (!successor || defect(Defect::kStalledLeaderStays)) return;
+  env_.observer.on_mark("a leader with a stalled disk handed over");
+  protocol_.transfer(now, successor);
+  next_handover_ = now.mono + kBetweenHandovers;
+}
+
+Effects& RaftDriver::drain(const Now& now) {
+  protocol_.drain(now, effects_);
+  deadline_ = effects_.deadline;
+  for (const TraceEvent& event : effects_.trace) env_.observer.on_trace(group_, event);
+  if (effects_.append) submit(std::move(*effects_.append));
+  send_or_gate();
+  for (const SnapshotSend& snapshot : effects_.snapshots) snapshots_.send(snapshot);
+  if (effects_.restore) snapshots_.on_installed(*effects_.restore);
+  return effects_;
+}
+
+bool RaftDriver::has_handed_on() const {
+  return effects_.append || !effects_.send.empty() || !effects_.gated.empty();
+}
+
+void RaftDriver::submit(AppendBatch&& batch) {
+  if (batch.piece) {
+    snapshots_.receive(*batch.piece);
+    if (writer_.pieces_pile_up()) piled_up_ = batch.id;
+  }
+  if (!batch.entries.empty()) env_.observer.on_appended(group_, batch.entries);
+  if (batch.install) snapshots_.install(*batch.install);
+  writer_.submit(group_, std::move(batch));
+}
+
+void RaftDriver::send_or_gate() {
+  if (piled_up_ > written_) gate_snapshot_replies(effects_, piled_up_);
+  for (OutgoingMessage& out : effects_.send) send(out.to, std::move(out.message));
+  for (GatedMessage& gated : effects_.gated) {
+    if (gated.after <= written_) {
+      send(gated.to, std::move(gated.message));
+    } else {
+      gated_.push_back(std::move(gated));
+    }
+  }
+  while (gated_.size() > kMaxGated) gated_.pop_front();
+}
+
+void RaftDriver::send(NodeId to, Message message) {
+  // The snapshots of all groups travel over one connection, and heartbeats behind them.
+  if (auto* reply = std::get_if<SnapshotReply>(&message)) {
+    reply->window = std::max(share_of_one_group(reply->window, writer_.log_totals().groups),
+                             reply->window / 16);
+  }
+  const WallTime time = clock_.time_for(message);
+  env_.transport.send(PeerMessage{group_, env_.self, to, std::move(message), time});
+}
+
+}  // namespace synchrodb
