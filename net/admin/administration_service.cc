@@ -97,7 +97,7 @@ Client AdministrationService::make_client(Duration patience,
 }
 
 const Replica& AdministrationService::replica() const {
-  const Replica* replica = parts_.replica();
+  const Replica* replica = parts_.meta_replica();
   require(replica != nullptr, "the node is recovering: try again in a moment");
   return *replica;
 }
@@ -396,7 +396,7 @@ bool AdministrationService::catch_up(Duration patience) const {
 // Without a leader, what this node has is the best there is.
 kj::Promise<void> AdministrationService::takeSnapshot(TakeSnapshotContext context) {
   return in_fiber([this, context]() mutable {
-    Replica* replica = parts_.replica();
+    Replica* replica = parts_.meta_replica();
     require(replica != nullptr, "the node is recovering: try again in a moment");
     if (!catch_up(kFreshnessPatience)) {
       log_event(LogLevel::kWarning, "administration",

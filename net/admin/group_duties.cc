@@ -24,7 +24,7 @@ Result<> ask_for_plan(const ServerParts& parts, const ShardPlan& plan) {
 
 // Every member has been heard from, and runs a version with groups.
 bool can_be_split(const ServerParts& parts) {
-  const Replica* first = parts.replica();
+  const Replica* first = parts.meta_replica();
   return first != nullptr && first->state_machine().feature_level() >= kShardsLevel;
 }
 
@@ -33,12 +33,12 @@ bool can_be_split(const ServerParts& parts) {
 void found_groups(const ServerParts& parts, std::uint64_t groups) {
   for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
     sleep_until(parts.loop, monotonic_now() + milliseconds(20));
-    const bool leading = parts.leader() == parts.identity.node;
-    if (can_be_split(parts) || (parts.leader() && !leading)) {
+    const bool leading = parts.meta_leader() == parts.identity.node;
+    if (can_be_split(parts) || (parts.meta_leader() && !leading)) {
       deadline = std::min(deadline, monotonic_now() + seconds(5));
     }
     if (!leading || !can_be_split(parts)) continue;
-    const ShardPlan plan{groups, parts.replica()->protocol().configuration().voters,
+    const ShardPlan plan{groups, parts.meta_replica()->protocol().configuration().voters,
                          spread_evenly({}, groups)};
     const Result<> asked = ask_for_plan(parts, plan);
     if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
@@ -46,7 +46,7 @@ void found_groups(const ServerParts& parts, std::uint64_t groups) {
 }
 
 void warn_of_late_members(const ServerParts& parts) {
-  while (!parts.leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
+  while (!parts.meta_leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
   sleep_until(parts.loop, monotonic_now() + seconds(2));
   if (can_be_split(parts)) return;
   log_event(LogLevel::kWarning, "shards",
@@ -74,7 +74,7 @@ void follow_groups_option(const ServerParts& parts, bool is_founder) {
   if (wanted == 1) return;
   parts.loop.spawn("late members", [&parts] { warn_of_late_members(parts); });
   if (is_founder) found_groups(parts, wanted);
-  while (!parts.leader() || !can_be_split(parts)) {
+  while (!parts.meta_leader() || !can_be_split(parts)) {
     sleep_until(parts.loop, monotonic_now() + seconds(1));
   }
   // The founding may be under way, or not yet applied here.
@@ -95,12 +95,12 @@ void keep_slots_even(const ServerParts& parts) {
   for (int at_rest = 0;;) {
     sleep_until(parts.loop, monotonic_now() + seconds(1));
     const bool in_charge = parts.options().cluster.auto_rebalance && parts.sharded() &&
-                           parts.leader() == parts.identity.node;
+                           parts.meta_leader() == parts.identity.node;
     if (!in_charge) {
       at_rest = 0;
       continue;
     }
-    const ShardState& shards = parts.replica()->state_machine().shards();
+    const ShardState& shards = parts.meta_replica()->state_machine().shards();
     const bool moved = std::exchange(counter, shards.directory.counter) != shards.directory.counter;
     at_rest = moved || shards.directory.move ? 0 : at_rest + 1;
     if (at_rest < kUnevenSeconds) continue;

@@ -58,7 +58,7 @@ bool weigh_keys(Loop& loop, Replica& replica, std::size_t database, SlotRange sl
 // By slot; zero for those that stay.
 Result<std::vector<std::size_t>> weigh_slots(const ServerParts& parts,
                                              const std::vector<Assignment>& assignments) {
-  const SlotMap map = parts.replica()->state_machine().shards().map;
+  const SlotMap map = parts.meta_replica()->state_machine().shards().map;
   std::vector<std::size_t> bytes(kHashSlots);
   for (const Assignment& one : assignments) {
     std::fill_n(bytes.begin() + one.slots.first, one.slots.size(), 0);  // it may be named twice
@@ -117,9 +117,11 @@ Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
 
 void share_out_memory_during_moves(const ServerParts& parts) {
   for (bool moving = false;;) {
-    const bool limited = parts.options().limits.maxmemory_bytes > 0 && parts.replica() != nullptr;
+    const bool limited =
+        parts.options().limits.maxmemory_bytes > 0 && parts.meta_replica() != nullptr;
     const bool moved = std::exchange(
-        moving, limited && parts.replica()->state_machine().shards().directory.move.has_value());
+        moving,
+        limited && parts.meta_replica()->state_machine().shards().directory.move.has_value());
     if (moving || moved) share_out_memory(parts);
     sleep_until(parts.loop, monotonic_now() + (moving ? kBetweenShares : kBetweenLooksForMoves));
   }

@@ -19,8 +19,8 @@ constexpr Duration kShardsLook = milliseconds(20);
 constexpr std::size_t kMaxNamedSlots = std::size_t{4} * kHashSlots;
 
 const ShardState& first_group(const ServerParts& parts) {
-  require(parts.replica() != nullptr, "the node is recovering: try again in a moment");
-  return parts.replica()->state_machine().shards();
+  require(parts.meta_replica() != nullptr, "the node is recovering: try again in a moment");
+  return parts.meta_replica()->state_machine().shards();
 }
 
 // The assignments, cut where owners change, without what is in its place by then.
@@ -81,8 +81,8 @@ bool await_rest(const ServerParts& parts) {
   const Instant deadline = monotonic_now() + seconds(60);
   const Outcome fresh =
       parts.gateway.read(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
-  if (fresh.kind != Outcome::Kind::kOk || parts.replica() == nullptr) return false;
-  while (parts.replica()->completed() < fresh.index || first_group(parts).directory.move) {
+  if (fresh.kind != Outcome::Kind::kOk || parts.meta_replica() == nullptr) return false;
+  while (parts.meta_replica()->completed() < fresh.index || first_group(parts).directory.move) {
     if (monotonic_now() >= deadline) return false;
     sleep_until(parts.loop, monotonic_now() + milliseconds(1));
   }
@@ -131,7 +131,7 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
            " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
   }
   ShardPlan plan{
-      std::max(wish.groups, now), parts.replica()->protocol().configuration().voters, {}};
+      std::max(wish.groups, now), parts.meta_replica()->protocol().configuration().voters, {}};
   for (const Assignment& move : wish.moves) {
     if (move.target && move.target.value <= plan.groups) continue;
     refuse("there is no group " + std::to_string(move.target.value) + ", the cluster has " +
@@ -200,7 +200,7 @@ void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
   };
   for (GroupId id{2}; id.value <= first_group(parts).directory.groups();) {
     const Replica* replica = parts.node.replica(id);
-    if (replica != nullptr && members(*replica) == members(*parts.replica())) {
+    if (replica != nullptr && members(*replica) == members(*parts.meta_replica())) {
       id = id.next();
     } else if (monotonic_now() < deadline) {
       sleep_until(parts.loop, monotonic_now() + kShardsLook);

@@ -22,7 +22,7 @@ void take_snapshot(Loop& loop, Replica& replica) {
 }
 
 void SnapshotDownload::open(std::uint64_t index) {
-  Replica* replica = parts_.replica();
+  Replica* replica = parts_.meta_replica();
   require(replica != nullptr, "the node is recovering: try again in a moment");
   if (parts_.sharded()) return open_cut(index);
   if (!replica->snapshot_index()) {

@@ -48,7 +48,7 @@ std::optional<Standing> ask_standing(const ServerParts& parts, NodeId node, Dura
 }
 
 std::string what_it_lacks(const ServerParts& parts, NodeId node) {
-  const NodeId leader = parts.leader();
+  const NodeId leader = parts.meta_leader();
   if (!leader) return "no leader is known";
   const std::optional<Standing> ahead = ask_standing(parts, leader, kPatience);
   if (!ahead || ahead->leader != leader) return "the leader does not answer";
@@ -57,7 +57,7 @@ std::string what_it_lacks(const ServerParts& parts, NodeId node) {
   if (!own->kept_out.empty()) return own->kept_out;
   if (own->term != ahead->term || own->leader != leader) return "it does not hear from the leader";
   if (!close_enough(own->applied, ahead->applied)) return lag_text(own->applied, ahead->applied);
-  const Replica* replica = parts.replica();
+  const Replica* replica = parts.meta_replica();
   const bool leads = replica != nullptr && replica->protocol().status().role == Role::kLeader;
   return leads ? lack_of_durable(*replica, node) : "";
 }

@@ -10,8 +10,8 @@
 namespace synchrodb::net {
 
 std::size_t CopyCount::known() const {
-  if (parts_.replica() == nullptr) return 0;
-  const Protocol& protocol = parts_.replica()->protocol();
+  if (parts_.meta_replica() == nullptr) return 0;
+  const Protocol& protocol = parts_.meta_replica()->protocol();
   if (parts_.sharded() || protocol.status().role != Role::kLeader) {
     return protocol.configuration().voters.size() / 2;
   }

@@ -38,10 +38,10 @@ std::string Health::why_not_ready() {
 
 std::string Health::find_obstacle() const {
   if (parts_.fence->closed()) return parts_.fence->why();
-  if (parts_.replica() == nullptr) return "recovering";
+  if (parts_.meta_replica() == nullptr) return "recovering";
   if (!is_member()) {
     // One that joins learns of its membership from the end of the log.
-    if (parts_.leader() && !readiness_.why_not().empty()) return readiness_.why_not();
+    if (parts_.meta_leader() && !readiness_.why_not().empty()) return readiness_.why_not();
     return "this node is not a member of the cluster: `synchrodb-cli cluster add` makes it one";
   }
   if (std::string why = why_leaderless(); !why.empty()) return why;
@@ -49,7 +49,7 @@ std::string Health::find_obstacle() const {
 }
 
 bool Health::is_member() const {
-  return parts_.replica()->protocol().configuration().contains(parts_.identity.node);
+  return parts_.meta_replica()->protocol().configuration().contains(parts_.identity.node);
 }
 
 std::string Health::why_leaderless() const {
@@ -61,7 +61,7 @@ std::string Health::why_leaderless() const {
                : "no leader is known, and the log of this node is damaged: it cannot lead "
                  "before the others have mended it";
   }
-  return parts_.leader() ? "" : "no leader is known";
+  return parts_.meta_leader() ? "" : "no leader is known";
 }
 
 void Health::report(const std::string& why_not, Instant now) {
@@ -76,7 +76,7 @@ void Health::report(const std::string& why_not, Instant now) {
 
 // A client library connects elsewhere only once its connection is closed.
 void Health::dismiss_listeners(Instant now) {
-  if (parts_.replica() == nullptr) return;
+  if (parts_.meta_replica() == nullptr) return;
   const bool removed = std::exchange(was_member_, is_member()) && !is_member();
   if (!removed && (readiness_.lag() < kSubscribersPatience || now < next_dismissal_)) return;
   parts_.subscriptions.tell_gap();

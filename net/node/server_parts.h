@@ -64,8 +64,8 @@ struct ServerParts {
   Health* health = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
-  // Of the first group, which has the cluster's members. Null while the node recovers.
-  Replica* replica() const { return node.replica(kMetaGroup); }
+  // Of the meta group, which has the cluster's members. Null while the node recovers.
+  Replica* meta_replica() const { return node.replica(kMetaGroup); }
   bool sharded() const { return node.routes().sharded; }
   // Of all groups, since the node's start.
   KeyStatistics key_statistics() const {
@@ -81,11 +81,12 @@ struct ServerParts {
   // Why this node must not take part in its cluster; empty: it may.
   std::string kept_out() const { return fence != nullptr ? fence->why() : std::string(); }
   // Whom this node takes for the leader; 0: nobody, or it recovers, or it is kept out.
-  NodeId leader(GroupId group = kMetaGroup) const {
+  NodeId leader(GroupId group) const {
     if (fence != nullptr && fence->closed()) return NodeId{};
     const Replica* known = node.replica(group);
     return known != nullptr ? known->protocol().status().leader : NodeId{};
   }
+  NodeId meta_leader() const { return leader(kMetaGroup); }
 };
 
 }  // namespace synchrodb::net

@@ -176,7 +176,7 @@ ClusterFacts CommandContext::cluster() {
   ClusterFacts facts;
   facts.id = parts_.identity.cluster;
   facts.self = parts_.identity.node;
-  const Replica* replica = parts_.replica();
+  const Replica* replica = parts_.meta_replica();
   if (replica == nullptr) return facts;
   const Protocol& protocol = replica->protocol();
   facts.leader = protocol.status().leader;
@@ -213,7 +213,7 @@ ClusterFacts CommandContext::cluster() {
 
 ReplicaFacts CommandContext::replica() {
   ReplicaFacts facts;
-  const Replica* replica = parts_.replica();
+  const Replica* replica = parts_.meta_replica();
   if (replica == nullptr) return facts;
   const ProtocolStatus status = replica->protocol().status();
   facts.term = status.term;
@@ -229,7 +229,7 @@ ReplicaFacts CommandContext::replica() {
 
 std::vector<GroupFacts> CommandContext::groups() {
   std::vector<GroupFacts> groups;
-  if (parts_.replica() == nullptr) return groups;
+  if (parts_.meta_replica() == nullptr) return groups;
   for (const Replica* replica : parts_.node.replicas()) groups.push_back(facts_of(*replica));
   return groups;
 }
@@ -267,7 +267,8 @@ void CommandContext::reset_statistics() {
 }
 
 Result<> CommandContext::start_snapshot() {
-  if (parts_.replica() == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  if (parts_.meta_replica() == nullptr)
+    return Error{ErrorCode::kUnavailable, "the node is recovering"};
   for (Replica* replica : parts_.node.replicas()) replica->request_snapshot();
   return {};
 }
@@ -327,7 +328,7 @@ void CommandContext::note_published(Index index) {
 }
 
 void CommandContext::await_messages() {
-  const Replica* replica = parts_.replica();
+  const Replica* replica = parts_.meta_replica();
   if (replica == nullptr) return;
   const Index wanted = std::max(published_, replica->published());
   if (replica->completed() >= wanted) return;
@@ -342,7 +343,8 @@ void CommandContext::await_messages() {
 }
 
 Result<> CommandContext::save_snapshot() {
-  if (parts_.replica() == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  if (parts_.meta_replica() == nullptr)
+    return Error{ErrorCode::kUnavailable, "the node is recovering"};
   const Instant deadline = monotonic_now() + seconds(60);
   for (Replica* replica : std::vector(parts_.node.replicas())) {
     const Index wanted = replica->visible();

@@ -9,6 +9,7 @@
 #include "engine/connection/key_notifications.h"
 #include "engine/connection/subscriptions.h"
 #include "engine/connection/tracking.h"
+#include "engine/placement/slot_map.h"
 
 namespace synchrodb::net {
 
@@ -28,7 +29,7 @@ class GroupListener final : public ChangeListener {
  public:
   // `audience` outlives the listener.
   GroupListener(ChangeAudience& audience, GroupId group)
-      : audience_(audience), history_(audience.watches.of(group)), first_(group == GroupId{1}) {}
+      : audience_(audience), history_(audience.watches.of(group)), first_(group == kMetaGroup) {}
 
   void on_changes(const EntryChanges& changes) override {
     history_.on_changes(changes);

@@ -222,7 +222,7 @@ void add_keys(Families& out, const ServerParts& parts) {
 // The synchrodb_raft_ gauges are those of the first group.
 void add_groups(Families& out, const ServerParts& parts) {
   out.gauge("synchrodb_slots_to_move", "Slots that are moving, or queued to.",
-            slots_to_move(parts.replica()->state_machine().shards()));
+            slots_to_move(parts.meta_replica()->state_machine().shards()));
   for (const Replica* replica : parts.node.replicas()) {
     const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
       out.gauge(name, help, static_cast<double>(value),
@@ -281,7 +281,7 @@ std::string metrics_text(const ServerParts& parts) {
   add_loop(out, parts.turns, parts.loop.busy_poll());
   add_node(out, parts.observer.counters());
   add_health(out, *parts.health);
-  if (const Replica* replica = parts.replica()) {
+  if (const Replica* replica = parts.meta_replica()) {
     add_disk(out, *parts.node.writer());
     add_replica(out, *replica);
     add_keys(out, parts);

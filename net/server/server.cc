@@ -51,7 +51,7 @@ constexpr std::size_t kWatchHistoryBytes = std::size_t{8} << 20;
 
 // The RPC port of the leader, as this node knows it; empty: unknown.
 std::string leader_address(const ServerParts& parts) {
-  const NodeId leader = parts.leader();
+  const NodeId leader = parts.meta_leader();
   const NodeAddress* address = leader ? parts.book.find(leader) : nullptr;
   return address != nullptr ? address->rpc : std::string();
 }
@@ -251,7 +251,7 @@ void Server::main_fiber() {
 void Server::compose(Membership membership) {
   membership_ = std::move(membership);
   membership_.identity.feature_level_in_use = [this] {
-    const Replica* replica = parts_ != nullptr ? parts_->replica() : nullptr;
+    const Replica* replica = parts_ != nullptr ? parts_->meta_replica() : nullptr;
     return replica != nullptr ? replica->state_machine().feature_level() : 0;
   };
   addresses_changed_.emplace(loop_);
@@ -292,12 +292,12 @@ void Server::compose(Membership membership) {
   gateway.routes = &node_->routes();
   gateway.leader_of = [this](GroupId group) { return parts_->leader(group); };
   gateway.state = [this]() -> const StateMachine* {
-    const Replica* replica = parts_->replica();
+    const Replica* replica = parts_->meta_replica();
     return replica != nullptr ? &replica->state_machine() : nullptr;
   };
   gateway_ = std::make_unique<Gateway>(
       clock_, loop_, *transport_, random_, membership_.identity.node,
-      [this] { return parts_->leader(); }, gateway);
+      [this] { return parts_->meta_leader(); }, gateway);
   masters_ = std::make_unique<Masters>(*node_, membership_.identity.node);
   parts_ = std::make_unique<ServerParts>(
       ServerParts{loop_, clock_, config_, membership_.identity, membership_.book, *transport_,
@@ -497,7 +497,7 @@ void Server::keep_house() {
 void Server::note_silence() {
   looks_without_leader_.resize(std::max<std::size_t>(node_->replicas().size(), 1));
   for (std::size_t i = 0; i < looks_without_leader_.size(); ++i) {
-    const NodeId leader = i == 0 ? parts_->leader() : node_->summary(i).leader;
+    const NodeId leader = i == 0 ? parts_->meta_leader() : node_->summary(i).leader;
     looks_without_leader_[i] = leader ? 0 : looks_without_leader_[i] + 1;
   }
   if (std::ranges::count(looks_without_leader_, 2) > 0) tracking_.on_silence();

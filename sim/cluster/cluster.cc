@@ -64,7 +64,7 @@ std::vector<std::int64_t> Cluster::take_clock_errors() {
     right = right && errors.back() == 0;
   }
   if (right) return errors;
-  const Configuration members = configuration();
+  const Configuration members = configuration(kMetaGroup);
   std::vector<std::int64_t> of_members;
   for (std::uint32_t i = 0; i < size(); ++i) {
     if (members.contains(processes_[i]->id())) of_members.push_back(errors[i]);
@@ -82,7 +82,7 @@ void Cluster::upgrade(Process& process) {
 std::uint64_t Cluster::groups() const {
   std::uint64_t most = 1;
   for (const auto& process : processes_) {
-    const Replica* first = std::as_const(*process).replica();
+    const Replica* first = std::as_const(*process).replica(kMetaGroup);
     if (first != nullptr) most = std::max(most, first->state_machine().shards().directory.groups());
   }
   return most;
@@ -90,7 +90,7 @@ std::uint64_t Cluster::groups() const {
 
 bool Cluster::groups_agree() const {
   for (GroupId group{groups()}; group > kMetaGroup; group = group.previous()) {
-    if (configuration(group) != configuration()) return false;
+    if (configuration(group) != configuration(kMetaGroup)) return false;
   }
   return true;
 }
@@ -138,7 +138,7 @@ std::vector<NodeId> Cluster::ids() const {
 }
 
 Process* Cluster::spare() {
-  const Configuration members = configuration();
+  const Configuration members = configuration(kMetaGroup);
   for (std::uint32_t i = founders_; i < size(); ++i) {
     if (!processes_[i]->running() && !members.contains(processes_[i]->id())) {
       return processes_[i].get();

@@ -24,7 +24,7 @@ class Cluster {
   const Process& operator[](std::uint32_t index) const { return *processes_[index]; }
 
   // The running leader of the highest term; null when there is none.
-  Process* leader(GroupId group = kMetaGroup);
+  Process* leader(GroupId group);
   // How many have been founded, as far as running nodes know.
   std::uint64_t groups() const;
   // All groups have the members of the first.
@@ -33,7 +33,7 @@ class Cluster {
   Process* find(NodeId id);
   // The configuration that the node with the most committed log has, among the running ones; the
   // founders' when none runs.
-  Configuration configuration(GroupId group = kMetaGroup) const;
+  Configuration configuration(GroupId group) const;
   // Where clients may look for the leader: every id in use.
   std::vector<NodeId> ids() const;
   // How far the civil clock of each member has been off since the last call, in nanoseconds. Where

@@ -41,7 +41,7 @@ std::optional<std::string> flawed_cluster_map(Cluster& cluster) {
 
 std::optional<std::string> outdated_cluster_map(Cluster& cluster) {
   const std::vector<MasterRange> led = led_ranges(cluster);
-  const Configuration members = cluster.configuration();
+  const Configuration members = cluster.configuration(kMetaGroup);
   // With a member down, the other groups may not get the members of the first.
   if (!cluster.groups_agree()) return std::nullopt;
   for (const NodeId id : members.members()) {

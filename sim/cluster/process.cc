@@ -124,7 +124,7 @@ void Process::start_guest() {
 // unwinding fails an assertion.
 void Process::crash(bool power) {
   if (!running()) return;
-  SOMETIMES(replica() == nullptr, "a process was killed while it recovered");
+  SOMETIMES(replica(kMetaGroup) == nullptr, "a process was killed while it recovered");
   SOMETIMES(world_.kernel.now() - started_ < milliseconds(500),
             "a process was killed soon after its start");
   if (power) {
@@ -329,7 +329,7 @@ void Process::on_recovered(GroupId group, const DurableState& durable) {
 }
 
 void Process::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
-  SOMETIMES(leads(), "a leader made a snapshot");
+  SOMETIMES(leads(kMetaGroup), "a leader made a snapshot");
   record_in(group, "snapshot-taken", meta.term, meta.index, {}, bytes);
   world_.oracles.of(group).on_snapshot_taken(index_, meta);
   work_.charge_bytes(bytes);
@@ -343,11 +343,11 @@ void Process::on_storage_fault(GroupId group, const StorageFault& fault) {
 
 void Process::on_fatal(const char* why) {
   fatal_ = true;
-  SOMETIMES(replica() == nullptr, "a process could not use its disk at start");
-  SOMETIMES(replica() != nullptr, "a process ended because its disk failed");
+  SOMETIMES(replica(kMetaGroup) == nullptr, "a process could not use its disk at start");
+  SOMETIMES(replica(kMetaGroup) != nullptr, "a process ended because its disk failed");
   reason_ = why;
   record("ended-itself");
-  if (replica() == nullptr) judge_failed_start();
+  if (replica(kMetaGroup) == nullptr) judge_failed_start();
   // An older release stops at what it does not know.
   if (options().replica.feature_level == kFeatureLevel)
     world_.oracles.first().on_ended_itself(index_, why);

@@ -97,9 +97,9 @@ class Process final : public Observer {
   SimBuggify& buggify() { return buggify_; }
   NodeOptions& options() { return options_; }
   // Null while down or recovering.
-  Replica* replica(GroupId group = kMetaGroup);
-  const Replica* replica(GroupId group = kMetaGroup) const;
-  const Protocol* protocol(GroupId group = kMetaGroup) const;
+  Replica* replica(GroupId group);
+  const Replica* replica(GroupId group) const;
+  const Protocol* protocol(GroupId group) const;
   // None while down.
   std::vector<Replica*> replicas() const;
   // The log of one of its groups is damaged, and not mended yet.
@@ -109,10 +109,10 @@ class Process final : public Observer {
   // Of the process's latest life; null if nobody watches.
   GroupHistories* histories() { return histories_.get(); }
   // What its node tells cluster clients. Null while down or recovering.
-  Masters* masters() { return replica() != nullptr ? masters_.get() : nullptr; }
+  Masters* masters() { return replica(kMetaGroup) != nullptr ? masters_.get() : nullptr; }
   // Of a running node.
   const SlotMap& slot_map() const { return node_->routes().map; }
-  bool leads(GroupId group = kMetaGroup) const;
+  bool leads(GroupId group) const;
   bool leads_any() const;
 
   // A fiber of the running node, which ends with the process.

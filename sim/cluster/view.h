@@ -46,9 +46,9 @@ class WorldView {
   TrueTime now() const;
   // Founding members first, then the machines that stand by for membership changes. Roles,
   // terms, indexes and the configuration are those in `group`.
-  std::vector<NodeView> nodes(GroupId group = kMetaGroup) const;
+  std::vector<NodeView> nodes(GroupId group) const;
   std::uint32_t size() const;
-  NodeView node(std::uint32_t index, GroupId group = kMetaGroup) const;
+  NodeView node(std::uint32_t index, GroupId group) const;
   // As far as any running node knows; at least 1.
   std::uint64_t groups() const;
   // What a node has applied, or a protocol's node in its storage: a key's value, nothing where

@@ -18,7 +18,7 @@ void Conditions::look_at_machines(TrueTime now) {
   for (std::uint32_t i = 0; i < machines_.size(); ++i) {
     Machine& machine = machines_[i];
     const Process& process = std::as_const(cluster_)[i];
-    const Protocol* protocol = process.protocol();
+    const Protocol* protocol = process.protocol(kMetaGroup);
     const bool well = protocol != nullptr && !process.paused() && !nemesis_.disturbs(i) &&
                       !cluster_[i].disk().stalled() && !process.recovering();
     if (!well || process.life() != machine.life ||

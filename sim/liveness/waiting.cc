@@ -31,7 +31,7 @@ class Interview {
              (process.ended_itself() ? " has ended itself: " + process.reason() : " is down");
     }
     if (process.paused()) return name + " is paused";
-    if (process.protocol() == nullptr) return name + " still reads its disk";
+    if (process.protocol(kMetaGroup) == nullptr) return name + " still reads its disk";
     const Protocol* protocol = process.protocol(group);
     if (protocol == nullptr) return name + " does not host the group yet";
     const ProtocolStatus status = protocol->status();

@@ -62,7 +62,7 @@ void Nemesis::begin_cluster(Active& active) {
 
 void Nemesis::change_membership(Active& active) {
   world_.counters.offer(active.kind);
-  const Configuration members = cluster_.configuration();
+  const Configuration members = cluster_.configuration(kMetaGroup);
   if (members.joint()) return;
   std::int64_t kind = parameter(active, "kind");
   // Single servers are replaced one after the other.
@@ -129,9 +129,9 @@ std::vector<ConfigurationChange> Nemesis::replace_several(const Configuration& m
 
 // A leader that has just won is asked for one change, whatever its predecessors had begun.
 void Nemesis::change_membership_at(Process& leader, const Active& active) {
-  if (leader.protocol() == nullptr) return;
+  if (leader.protocol(kMetaGroup) == nullptr) return;
   world_.counters.offer(FaultKind::kMembershipChange);
-  const Configuration members = leader.protocol()->configuration();
+  const Configuration members = leader.protocol(kMetaGroup)->configuration();
   const auto fewest = static_cast<std::size_t>(parameter(active, "min-voters"));
   ConfigurationChange change;
   // Another removal may be under way, and a voter whose disk is damaged has to be outvoted.

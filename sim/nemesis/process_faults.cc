@@ -57,7 +57,8 @@ void Nemesis::begin_process(Active& active) {
       case FaultKind::kWipedUnderOldName:
         world_.counters.offer(active.kind);
         world_.counters.apply(active.kind);
-        if (process.protocol() != nullptr && process.protocol()->status().last > Index{}) {
+        if (process.protocol(kMetaGroup) != nullptr &&
+            process.protocol(kMetaGroup)->status().last > Index{}) {
           world_.counters.strike(active.kind);
         }
         process.wipe(process.id());
@@ -101,7 +102,7 @@ void Nemesis::crash_and_restart(Process& process, bool power, Duration down, Fau
   if (!process.running()) return;
   world_.counters.apply(kind);
   world_.counters.strike(kind);
-  SOMETIMES(process.leads(), "the leader was killed");
+  SOMETIMES(process.leads(kMetaGroup), "the leader was killed");
   SOMETIMES(process.paused(), "a paused process was killed");
   if (power && !plan_.beyond_budget) process.disk().heal_younger_than(kTellable);
   process.crash(power);
@@ -145,12 +146,13 @@ void Nemesis::watch_memory(std::uint64_t serial) {
 
 // The plan's budget for damage was drawn for more voters than two leaders' removals may leave.
 bool Nemesis::must_spare_disks() const {
-  return !plan_.beyond_budget && plan_.nodes > 2 && cluster_.configuration().voters.size() < 3;
+  return !plan_.beyond_budget && plan_.nodes > 2 &&
+         cluster_.configuration(kMetaGroup).voters.size() < 3;
 }
 
 // The machine's disk is gone for good: a new member takes the old one's place.
 void Nemesis::replace(Process& process, Duration down) {
-  const Configuration members = cluster_.configuration();
+  const Configuration members = cluster_.configuration(kMetaGroup);
   const NodeId old = process.id();
   if (!members.is_voter(old) || must_spare_disks()) return;
   const NodeId fresh = cluster_.fresh_id();

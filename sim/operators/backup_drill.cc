@@ -33,7 +33,7 @@ void BackupDrill::increment(Client& client) {
 }
 
 void BackupDrill::begin_backup(Process& process) {
-  if (process.replica() == nullptr || !under_way_.expired()) return;
+  if (process.replica(kMetaGroup) == nullptr || !under_way_.expired()) return;
   const auto token = std::make_shared<const bool>();
   under_way_ = token;
   process.spawn_in_node("backup", [this, token](Node& node) { back_up(node); });

@@ -59,7 +59,7 @@ void ShardOperator::found_and_move(Client& client) {
   const std::uint64_t groups = world_.oracles.groups();
   pause(milliseconds(option_value(plan_, "split-after-ms")));
   for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
-    ask(client, {groups, cluster_.configuration().voters, spread_evenly({}, groups)});
+    ask(client, {groups, cluster_.configuration(kMetaGroup).voters, spread_evenly({}, groups)});
   }
   const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
   for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) {
@@ -90,7 +90,7 @@ bool ShardOperator::ask(Client& client, const ShardPlan& wanted) {
 }
 
 bool ShardOperator::ask_to_move(Client& client, const Assignment& move) {
-  const Process* leader = cluster_.leader();
+  const Process* leader = cluster_.leader(kMetaGroup);
   const bool all_there = leader != nullptr &&
                          leader->slot_map().owner(move.slots.first) == move.target &&
                          leader->slot_map().owned_from(move.slots.first).contains(move.slots.last);

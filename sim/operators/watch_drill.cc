@@ -11,7 +11,7 @@ void WatchDrill::begin(Client& client) {
 }
 
 void WatchDrill::go_on_at(Process& process) {
-  if (process.replica() == nullptr) return;
+  if (process.replica(kMetaGroup) == nullptr) return;
   const auto completed = [&process](GroupId group) {
     const Replica* replica = process.replica(group);
     return replica != nullptr ? std::optional(replica->completed()) : std::nullopt;

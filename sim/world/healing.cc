@@ -58,14 +58,15 @@ void World::end_early(std::uint32_t machine) {
 void World::turn_off_removed() {
   const RaftOptions raft = raft_options(plan_);
   if (raft.pre_vote || raft.check_quorum || raft.lease == LeaseKind::kClassical) return;
-  const Process* leader = cluster_->leader();
+  const Process* leader = cluster_->leader(kMetaGroup);
   if (leader != nullptr && admin_->idle() && cluster_->groups_agree()) {
-    const Protocol& protocol = *leader->protocol();
+    const Protocol& protocol = *leader->protocol(kMetaGroup);
     const SnapshotMeta committed = protocol.snapshot_meta(protocol.status().applied);
     const bool settled = committed.configuration == protocol.configuration();
     for (std::uint32_t i = 0; settled && i < cluster_->size(); ++i) {
       Process& process = (*cluster_)[i];
-      if (process.protocol() == nullptr || protocol.configuration().contains(process.id()))
+      if (process.protocol(kMetaGroup) == nullptr ||
+          protocol.configuration().contains(process.id()))
         continue;
       SOMETIMES(true, "a removed machine was turned off");
       process.crash(false);
@@ -75,7 +76,7 @@ void World::turn_off_removed() {
 }
 
 void World::restart_stopped() {
-  const Configuration members = cluster_->configuration();
+  const Configuration members = cluster_->configuration(kMetaGroup);
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
     Process& process = (*cluster_)[i];
     // Another group may not have heard yet that it was removed, or is down with it.
@@ -87,16 +88,16 @@ void World::restart_stopped() {
 // A core of the members is only known where nobody has, or is about to get, another configuration.
 bool World::members_agree() const {
   if (!admin_->idle() || (oracles_.groups() > 1 && admin_->changes_begun() > 0)) return false;
-  const Configuration members = cluster_->configuration();
+  const Configuration members = cluster_->configuration(kMetaGroup);
   if (members.joint()) return false;
   for (const NodeId id : members.members()) {
     const Process* process = cluster_->find(id);
     const bool changes = admin_->changes_begun() > 0;
-    if (process == nullptr || process->protocol() == nullptr) {
+    if (process == nullptr || process->protocol(kMetaGroup) == nullptr) {
       if (changes) return false;
       continue;
     }
-    if (process->protocol()->configuration() != members) return false;
+    if (process->protocol(kMetaGroup)->configuration() != members) return false;
     // A change that its operator has given up may still wait there.
     if (changes && process->amid_long_command()) return false;
   }
@@ -106,7 +107,7 @@ bool World::members_agree() const {
 // A majority of each half of the configuration, drawn from those that have a vote; empty where they
 // are too few.
 std::vector<std::uint32_t> World::choose_core() {
-  const Configuration members = cluster_->configuration();
+  const Configuration members = cluster_->configuration(kMetaGroup);
   std::vector<std::uint32_t> core;
   for (const auto* half : {&members.voters, &members.outgoing}) {
     std::vector<NodeId> order = *half;

@@ -94,7 +94,7 @@ std::string World::unsettled(GroupId group) {
   if (leading.configuration().joint()) return "a change of the members was never completed";
   if (at_leader.commit < at_leader.last) return apart;
   // A member that is down never catches up, and the one that it replaces stays.
-  const std::vector<NodeId> wanted = cluster_->configuration().members();
+  const std::vector<NodeId> wanted = cluster_->configuration(kMetaGroup).members();
   const auto runs = [this](NodeId id) {
     const Process* process = cluster_->find(id);
     return process != nullptr && process->running();

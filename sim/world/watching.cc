@@ -75,7 +75,7 @@ void World::strike(const LiveNemesis& nemesis) {
 void World::stop_and_report() {
   if (finished_ || violation_) return;
   const WorldView view(kernel_, *cluster_);
-  for (const NodeView& node : view.nodes()) {
+  for (const NodeView& node : view.nodes(kMetaGroup)) {
     NodeContents contents{node, {}};
     for (const std::string& key : view.keys(node.index)) {
       if (std::optional<std::string> value = view.get(node.index, key)) {

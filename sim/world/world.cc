@@ -237,7 +237,7 @@ void World::watch_leadership() {
   std::uint32_t paused = 0;
   for (std::uint32_t i = 0; i < cluster_->founders(); ++i) {
     const Process& process = (*cluster_)[i];
-    if (process.leads()) ++leaders;
+    if (process.leads(kMetaGroup)) ++leaders;
     if (!process.running()) ++down;
     if (process.paused()) ++paused;
   }
@@ -249,15 +249,15 @@ void World::watch_leadership() {
   SOMETIMES(down == plan_.nodes, "all founders were down at once");
   SOMETIMES(paused > 0 && down > 0, "one process was paused while another was down");
   SOMETIMES(network_.in_flight() > 200, "more than 200 packets were under way");
-  const Process* leader = cluster_->leader();
+  const Process* leader = cluster_->leader(kMetaGroup);
   if (leader != nullptr) {
     SOMETIMES(leader->paused(), "the leader was paused");
     SOMETIMES(leader->index() >= cluster_->founders(), "a node that had joined led");
-    const ProtocolStatus status = leader->protocol()->status();
+    const ProtocolStatus status = leader->protocol(kMetaGroup)->status();
     SOMETIMES(status.last.value > status.commit.value + 10, "ten entries were uncommitted");
-    SOMETIMES(leader->protocol()->configuration().voters.size() % 2 == 0,
+    SOMETIMES(leader->protocol(kMetaGroup)->configuration().voters.size() % 2 == 0,
               "the number of voters was even");
-    SOMETIMES(leader->protocol()->configuration().voters.size() < plan_.nodes,
+    SOMETIMES(leader->protocol(kMetaGroup)->configuration().voters.size() < plan_.nodes,
               "there were fewer voters than founders");
   }
   conditions_->look(kernel_.now());

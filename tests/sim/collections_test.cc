@@ -90,7 +90,7 @@ std::optional<std::string> subscriber_hears(std::string_view heard) {
   for (std::uint64_t i = 1; i <= 3; ++i) {
     writes.push_back({Index{i}, {{"PUBLISH", "c0", std::to_string(i)}}, "0 "});
   }
-  NodeSubscriber subscriber(NodeId{1});
+  NodeSubscriber subscriber(NodeId{1}, kMetaGroup);
   ChangeListener& node = subscriber;
   for (const char message : heard) {
     if (message == '-') {

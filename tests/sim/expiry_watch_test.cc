@@ -276,7 +276,7 @@ bool first_group_keeps_its_leader(const Plan& plan) {
   Invariant look;
   look.when.at = {seconds(7), seconds(10)};
   look.check = [&terms](const WorldView& view) -> std::optional<Violation> {
-    terms.push_back(view.node(0).term);
+    terms.push_back(view.node(0, kMetaGroup).term);
     return std::nullopt;
   };
   RunOptions options;

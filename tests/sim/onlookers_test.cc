@@ -36,7 +36,7 @@ RunOptions watching(Seen& seen) {
   options.sample_every = milliseconds(100);
   options.sample = [&seen](const WorldView& view) {
     seen.moments.push_back(view.now().ns);
-    seen.samples.push_back(view.nodes());
+    seen.samples.push_back(view.nodes(kMetaGroup));
   };
   options.poll = [&seen] { ++seen.polls; };
   return options;

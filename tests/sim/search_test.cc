@@ -49,7 +49,9 @@ TEST(Coverage, SeesEveryGroup) {
   std::set<std::uint64_t> of_first;
   RunOptions options;
   options.sample_every = milliseconds(10);  // includes every moment of the coverage
-  options.sample = [&](const WorldView& world) { of_first.insert(abstract_state(world.nodes())); };
+  options.sample = [&](const WorldView& world) {
+    of_first.insert(abstract_state(world.nodes(kMetaGroup)));
+  };
   run(plan, options);
   const auto is_new = [&](const auto& state) { return !of_first.contains(state.first); };
   EXPECT_TRUE(std::ranges::any_of(run_with_coverage(plan).states, is_new));

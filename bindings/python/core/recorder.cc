@@ -62,7 +62,7 @@ py::dict TraceColumns::columns(const std::shared_ptr<TraceColumns>& self) {
 }
 
 void SampleColumns::add(const sim::WorldView& view) {
-  for (const sim::NodeView& node : view.nodes()) {
+  for (const sim::NodeView& node : view.nodes(kMetaGroup)) {
     time_.push_back(view.now().ns);
     node_.push_back(static_cast<std::int32_t>(node.index));
     running_.push_back(node.running ? 1 : 0);

@@ -272,7 +272,7 @@ void bind_views(py::module_& module) {
           "time", [](const Loan& l) { return static_cast<double>(l.get().now().ns) / 1e9; },
           "Seconds since the start of the run, true time.")
       .def_property_readonly(
-          "nodes", [](const Loan& l) { return l.get().nodes(); },
+          "nodes", [](const Loan& l) { return l.get().nodes(kMetaGroup); },
           "Founding members first, then machines that stand by.")
       .def(
           "get",

@@ -17,8 +17,7 @@ namespace synchrodb::sim {
 class NodeSubscriber final : public ChangeListener, private Subscriber {
  public:
   // `history`: is told of changes in its turn, while the process lives; null: nobody is.
-  explicit NodeSubscriber(NodeId node, GroupId group = kMetaGroup,
-                          ChangeListener* history = nullptr);
+  explicit NodeSubscriber(NodeId node, GroupId group, ChangeListener* history = nullptr);
   NodeSubscriber(const NodeSubscriber&) = delete;
   NodeSubscriber& operator=(const NodeSubscriber&) = delete;
 

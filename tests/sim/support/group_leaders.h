@@ -39,7 +39,7 @@ inline Aim leader_of_group(std::uint64_t group) {
 
 inline Aim leader_of_nothing() {
   return [](const WorldView& view) -> std::uint32_t {
-    for (const NodeView& node : view.nodes()) {
+    for (const NodeView& node : view.nodes(kMetaGroup)) {
       bool leads = false;
       for (GroupId group = kMetaGroup; group.value <= view.groups(); group = group.next()) {
         leads = leads || view.node(node.index, group).role == Role::kLeader;
