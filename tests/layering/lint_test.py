@@ -53,6 +53,12 @@ class Lint(unittest.TestCase):
         self.write({"engine/old.h": BAD_FUNCTION, "engine/new.cc": '#include "engine/old.h"\n'})
         self.assertEqual(self.lint()[0], 0)
 
+    def test_an_old_file_that_moved_and_was_then_rewritten_is_exempt(self):
+        self.git("mv old.py moved.py")
+        self.git("-c user.name=a -c user.email=a@b commit -qm move")
+        self.write({"moved.py": "import sys\nimport re\n"})
+        self.assertEqual(self.lint("--only", "scripts")[0], 0)
+
     def test_each_linter_reads_new_files(self):
         self.write({"tests/new_test.cc": f"\n\n{BAD_FUNCTION}", "engine/alone.h": BAD_FUNCTION,
                     "tests/new_test.py": "import os\n", "new.py": "def untyped(a):\n    pass\n",
