@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Checks the shape of the source tree and of the binaries built from it.
 
-usage: layering.py includes|banned|names|folders ROOT
+usage: layering.py includes|cycles|banned|names|folders|references ROOT
        layering.py world|no-defects BINARY...
        layering.py has-defects BINARY...     (the control: the defects build must be told apart)
 """
@@ -10,9 +10,11 @@ import sys
 from pathlib import Path
 
 import banned
+import cycles
 import folders
 import includes
 import names
+import references
 import symbols
 
 
@@ -22,9 +24,11 @@ def has_defects(binary):
 
 CHECKS = {
     "includes": includes.check,
+    "cycles": cycles.check,
     "banned": banned.check,
     "names": names.check,
     "folders": folders.check,
+    "references": references.check,
     "world": symbols.check_world,
     "no-defects": symbols.check_defects,
     "has-defects": has_defects,

@@ -8,9 +8,11 @@ import unittest
 from pathlib import Path
 
 import banned
+import cycles
 import folders
 import includes
 import names
+import references
 import source
 import symbols
 
@@ -196,6 +198,37 @@ class Names(TreeCase):
         self.assertEqual(names.check(self.root), [])
 
 
+class Cycles(TreeCase):
+    def setUp(self):
+        super().setUp()
+        self.plant("engine/a/one.h", '#include "engine/a/two.h"\n#include "engine/b/one.h"')
+        self.plant("engine/b/one.cc", '#include "engine/b/inner/one.h"')
+
+    def test_sound(self):
+        self.plant("engine/b/inner/one.h", '// #include "engine/a/one.h"\n#include <vector>')
+        self.assertEqual(cycles.check(self.root), [])
+
+    def test_a_cycle_is_shown_line_by_line(self):
+        self.plant("engine/b/inner/one.h", '#include "engine/a/two.h"')
+        (problem,) = cycles.check(self.root)
+        self.assertCountEqual(problem.split("\n  ")[1:], [
+            'engine/a/one.h:2 includes "engine/b/one.h"',
+            'engine/b/one.cc:1 includes "engine/b/inner/one.h"',
+            'engine/b/inner/one.h:1 includes "engine/a/two.h"'])
+
+    def test_a_subfolder_and_its_parent(self):
+        self.plant("engine/b/inner/one.h", '#include "engine/b/one.h"')
+        self.assertEqual(len(cycles.check(self.root)), 1)
+
+    def test_a_crowded_folder(self):
+        for number in range(cycles.MAX_MODULES):
+            self.plant(f"net/c/m{number}.h", "")
+            self.plant(f"net/c/m{number}.cc", "")
+        self.assertEqual(cycles.check(self.root), [])
+        self.plant("net/c/more.h", "")
+        self.assertEqual(cycles.check(self.root), ["net/c/: 25 modules, more than 24"])
+
+
 class Folders(TreeCase):
     def setUp(self):
         super().setUp()
@@ -215,6 +248,26 @@ class Folders(TreeCase):
         self.assertTrue(folders.check(self.root, []))
         (self.root / "net/README.md").unlink()
         self.assertTrue(folders.check(self.root, []))
+
+
+class References(TreeCase):
+    def problems(self, text, comment=""):
+        self.plant("engine/a/one.h", f"class One {{ void run(); }};  // walk {comment}")
+        self.plant("docs/other.md", "## Move `your` data, then\n")
+        self.plant("docs/page.md", text)
+        return references.check(self.root, ["engine/a/one.h", "docs/other.md", "docs/page.md"])
+
+    def test_sound(self):
+        text = ("# Top\n[a](other.md#move-your-data-then), [b](#top), [c](https://example.org/x), "
+                "`one.*`, `a/one.h`, `One::run`\n```\nyours.cc\n```\n")
+        self.assertEqual(self.problems(text, "see engine/a/one.h"), [])
+
+    def test_planted(self):
+        for text in ("[a](gone.md)", "[a](other.md#gone)", "`b/one.h`", "`two.*`", "`One::walk`",
+                     "`Two::run`"):
+            with self.subTest(text):
+                self.assertEqual(len(self.problems(text)), 1)
+        self.assertEqual(self.problems("", "see two.h"), ["engine/a/one.h: no such file: two.h"])
 
 
 class Symbols(TreeCase):
