@@ -6,6 +6,7 @@
 #include "consensus/assert.h"
 #include "engine/placement/session_place.h"
 #include "engine/placement/shard_state.h"
+#include "engine/requests/feature_level.h"
 
 namespace synchrodb::sim {
 

@@ -75,7 +75,7 @@ void BlockedClients::add(const Now& now, ClientRequest request,
   new_.push_back(*name);
 }
 
-// Whoever asked before has given up.
+// The client of the earlier request has given up.
 void BlockedClients::replace(const Now& now, Waiter wait, Duration patience,
                              std::unique_ptr<Responder> responder) {
   set_end(wait, now.mono + patience);
@@ -169,7 +169,7 @@ void BlockedClients::follow_moves(const Now& now) {
     const Awaited next = ahead_[i];
     for (const Want& want : wants_of(next.key)) {
       const WaitQueue* line = find_queue(next.key, want);
-      // Whoever is proposed already may find nothing, and would be overtaken.
+      // A request that is proposed already may find nothing, and would be overtaken.
       if (want.type != next.type || line == nullptr || line->proposed > 0) continue;
       propose_first(now, next.key, want, next.elements);
     }
@@ -214,7 +214,7 @@ std::size_t BlockedClients::most_keys() const {
   return std::max(kMaxChangedKeys, next_ != nullptr ? next_->most_keys() : 0);
 }
 
-// ---- who is served -----------------------------------------------------------------------------
+// ---- serving -----------------------------------------------------------------------------------
 
 void BlockedClients::note_leadership(const Now& now) {
   const ProtocolStatus status = protocol_.status();

@@ -1,19 +1,18 @@
-// Requests that wait for something to take, such as BLPOP: on the leader, and in memory alone.
+// Clients that are blocked in a command such as BLPOP. They wait in the leader's memory alone.
 //
-// A wait is no entry of the log. What is in the log is the taking: once a key has something, the
-// leader proposes the request of whoever has waited longest for it; in the log, under one name
-// (RequestName), it takes something once or finds nothing. So waiting costs no write, a wait ends
-// with whoever asks (a node takes no elements once it is known to be gone), and a fail-over
-// loses neither: whoever waits asks the next leader under the same name, says how long it has
-// waited already, and has its place in the queue again. A new leader serves nobody for a moment, in
-// which they come back.
+// Waiting is not in the log; only the pop is. Once a key has an element, the leader proposes the
+// request of the client that has waited longest. Under its name (RequestName) that request takes
+// something once, or finds nothing. So waiting costs no write, and no element is popped for a
+// client that is known to be gone. After a fail-over each client asks the next leader under the
+// same name, says how long it has waited, and regains its place in the queue. A new leader serves
+// no client for a moment, in which they come back.
 //
-// A write that says itself what it adds is followed in the log, without anything in between, by the
-// requests that wait for it: they have their elements with its commit, before anybody else sees
-// them. What that does not foresee is found when the write has been applied, one commit later.
+// If a write's arguments say what it adds, the requests that wait for it follow it directly in the
+// log: they get their elements with its commit, before any other client sees them. Other additions
+// are noticed when the write has been applied, one commit later.
 //
-// While a transaction over groups has locked a key's slot, its line stands still, and is served
-// right behind the unlock.
+// While a transaction over groups has locked a key's slot, the key's queues stand still. They are
+// served right behind the unlock.
 #pragma once
 
 #include <compare>
@@ -55,17 +54,17 @@ class BlockedClients final : public ChangeListener {
   std::size_t size() const { return blocked_.size(); }
   std::size_t limit() const { return limits_.waits; }
 
-  // Who else is told of what entries change; null: nobody.
+  // The other listener to what entries change; may be null.
   void pass_on_to(ChangeListener* next) { next_ = next; }
   ChangeListener* passes_on_to() const { return next_; }
-  // Who the state machine is to tell.
+  // The listener that the state machine is to have.
   ChangeListener* listener() { return none() ? next_ : this; }
 
-  // Of kind kWait. Whoever waits under this name already is replaced. Its client may have been told
+  // Of kind kWait. It replaces an earlier request of the same name. Its client may have been told
   // of entries up to `seen`, so no older state is looked at for it.
   void add(const Now& now, ClientRequest request, std::unique_ptr<Responder> responder, Index seen);
 
-  // A key to which a write is about to add elements, and for which somebody waits.
+  // A key to which a write is about to add elements, and for which a client waits.
   struct Awaited {
     std::string key;
     Type type;
@@ -73,20 +72,20 @@ class BlockedClients final : public ChangeListener {
   };
   // Of a write that is about to be proposed. It may also be the end of a wait.
   std::vector<Awaited> awaited_from(std::string_view payload);
-  // It was proposed, just now: those who wait follow.
+  // It was proposed, just now: the blocked requests follow.
   void follow(const Now& now, std::vector<Awaited> awaited);
-  // Lines whose slots are free again follow. Call it whenever a lock has ended, before the next one
-  // is proposed. It does not look at the state, so a command may be under way.
+  // Queues whose slots are free again follow. Call it whenever a lock has ended, before the next
+  // one is proposed. It does not look at the state, so a command may be under way.
   void follow_unlocks(const Now& now);
   bool awaits_unlock() const { return !held_up_.empty(); }
 
-  // Proposes the requests for which there is something, and answers those whose patience is over.
+  // Proposes the requests for which there is something, and answers those that have timed out.
   // `own_term`: an entry of this leadership has been applied, and so all that earlier ones will
   // ever have done. During a long command the keys are those of `ahead`.
   void serve(const Now& now, bool own_term, const SpeculativeExecutor* ahead = nullptr);
   // A speculative executor has written this key, a name_in().
   void note_written(const std::string& key);
-  // Slots may have left: who waits for their keys is to hear so.
+  // Slots may have left: the clients that wait for their keys are to be told.
   void look_again() { all_changed_ = !none(); }
   // Whether serve() or follow_unlocks() has something to do at once.
   bool has_work() const;
@@ -96,13 +95,13 @@ class BlockedClients final : public ChangeListener {
  private:
   class Attempt;  // answers to a request that was proposed
 
-  // Who has waited longest comes first; of two that came together, the first.
+  // In the order of arrival.
   struct Place {
     Instant since;
     std::uint64_t number = 0;
     auto operator<=>(const Place&) const = default;
   };
-  // Whoever wants the same of a key stands in one line.
+  // Clients that want the same of a key share a WaitQueue.
   struct Want {
     Type type;
     std::string group;  // of a stream, whose entries each consumer group gets once
@@ -123,8 +122,8 @@ class BlockedClients final : public ChangeListener {
     std::set<Place> places;    // of those who are not proposed
     std::size_t proposed = 0;  // the others
   };
-  using Queue = std::map<Want, WaitQueue>;  // of one key
-  // How many of each line are due.
+  using KeyQueues = std::map<Want, WaitQueue>;
+  // How many clients of each queue are due.
   using HeldUp = std::map<std::pair<std::string, Want>, std::size_t>;
   using Waiter = std::map<Place, Wait>::iterator;
 
@@ -136,8 +135,7 @@ class BlockedClients final : public ChangeListener {
   std::size_t most_keys() const override;
 
   static std::size_t bytes_of(const Wait& wait);
-  void replace(const Now& now, Waiter wait, Duration patience,
-               std::unique_ptr<Responder> responder);
+  void replace(const Now& now, Waiter wait, Duration timeout, std::unique_ptr<Responder> responder);
   void enqueue(Waiter wait);
   void dequeue(Waiter wait);
   void answer(Waiter wait, ClientReply reply);
@@ -154,13 +152,13 @@ class BlockedClients final : public ChangeListener {
   void propose_when_there_is_room(const Now& now, Waiter wait);
   void serve_key(const Now& now, const std::string& key, const SpeculativeExecutor* ahead);
   void follow_moves(const Now& now);
-  // A copy, since whoever is served leaves the queue.
+  // A copy, since a client that is served leaves the queue.
   std::vector<Want> wants_of(const std::string& key) const;
   WaitQueue* find_queue(const std::string& key, const Want& want);
-  // For how many of a line there is an answer, counted up to `most` at least.
+  // For how many clients of a queue there is an answer, counted up to `most` at least.
   static std::size_t answers_for(const StateMachine& holder, const std::string& key,
                                  const Want& want, std::size_t most);
-  // The first of a line, `count` of them at most.
+  // The first clients of a queue, `count` of them at most.
   void propose_first(const Now& now, const std::string& key, const Want& want, std::size_t count);
   bool propose(const Now& now, Waiter wait);
   void on_attempt(const RequestName& name, ClientReply reply);
@@ -176,13 +174,13 @@ class BlockedClients final : public ChangeListener {
   std::size_t bytes_ = 0;
   std::map<Place, Wait> blocked_;
   std::map<RequestName, Place> named_;
-  std::map<std::string, Queue, std::less<>> queues_;  // by key
-  std::set<std::pair<Instant, Place>> ends_;          // of those who are not proposed
-  std::vector<RequestName> new_;                      // nobody has looked for them yet
-  std::set<std::string, std::less<>> changed_;        // keys that may have something
-  std::map<std::uint16_t, HeldUp> held_up_;           // by the slot that was locked
-  std::vector<Awaited> ahead_;                        // what the last proposals are about to add
-  // New ones that await the end of a long command, each with the end of its patience.
+  std::map<std::string, KeyQueues, std::less<>> queues_;  // by key
+  std::set<std::pair<Instant, Place>> ends_;              // of those who are not proposed
+  std::vector<RequestName> new_;                          // their keys have not been looked at yet
+  std::set<std::string, std::less<>> changed_;            // keys that may have something
+  std::map<std::uint16_t, HeldUp> held_up_;               // by the slot that was locked
+  std::vector<Awaited> ahead_;  // what the last proposals are about to add
+  // New ones that await the end of a long command, each with its deadline.
   std::vector<std::pair<RequestName, Instant>> postponed_;
   bool all_changed_ = false;
   Instant retry_ = kNever;  // the log had no room, or it was too early

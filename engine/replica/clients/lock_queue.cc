@@ -18,7 +18,7 @@ RequestName next_attempt(const RequestName& name) {
 
 }  // namespace
 
-// ---- who waits ---------------------------------------------------------------------------------
+// ---- waiters -----------------------------------------------------------------------------------
 
 LockQueue::Ticket LockQueue::WaitQueue::first() const {
   if (accesses.empty()) return *locks.begin();
@@ -39,25 +39,25 @@ bool LockQueue::is_next(Instant now, Ticket ticket) const {
   return std::ranges::all_of(waiters_.at(ticket).write.use.slots, [&](std::uint16_t slot) {
     const auto locked = locked_.find(slot);
     const bool stuck = locked != locked_.end() && now - locked->second > kUsualLock;
-    return !stuck && lines_.at(slot).first() == ticket;
+    return !stuck && queues_.at(slot).first() == ticket;
   });
 }
 
 bool LockQueue::must_yield(Instant now, std::uint16_t slot, Ticket ticket) const {
   if (gaps_.contains(slot)) return true;
-  const auto line = lines_.find(slot);
-  return line != lines_.end() && line->second.first() < ticket &&
-         is_next(now, line->second.first());
+  const auto queue = queues_.find(slot);
+  return queue != queues_.end() && queue->second.first() < ticket &&
+         is_next(now, queue->second.first());
 }
 
 bool LockQueue::may_go(Instant now, const SlotUse& use, Ticket ticket) const {
   if (is_locked(use)) return false;
   if (use.kind != SlotUse::Kind::kLock) return true;
-  // One waiter can be first in many lines, and to judge it is to walk over all its slots.
+  // One waiter can be first in many queues, and to judge it is to walk over all its slots.
   std::set<Ticket> passed;
   return std::ranges::none_of(use.slots, [&](std::uint16_t slot) {
-    const auto line = lines_.find(slot);
-    const bool again = line != lines_.end() && !passed.insert(line->second.first()).second;
+    const auto queue = queues_.find(slot);
+    const bool again = queue != queues_.end() && !passed.insert(queue->second.first()).second;
     return again ? gaps_.contains(slot) : must_yield(now, slot, ticket);
   });
 }
@@ -77,7 +77,7 @@ std::unique_ptr<Responder> LockQueue::push(Instant now, Write write) {
   }
   const bool has_its_turn = may_go(now, write.use, ticket);  // by an earlier place
   for (const std::uint16_t slot : write.use.slots) {
-    lines_[slot].of(write.use).insert(ticket);
+    queues_[slot].of(write.use).insert(ticket);
     if (has_its_turn) note_change(slot);
   }
   if (write.name) named_.emplace(*write.name, ticket);
@@ -110,9 +110,9 @@ std::vector<LockQueue::Write> LockQueue::take_due(Instant now) {
 void LockQueue::take_accesses(const Slots& slots, std::vector<Write>& due) {
   std::set<Ticket> tickets;
   for (const std::uint16_t slot : slots) {
-    const auto line = lines_.find(slot);
-    if (line == lines_.end() || locked_.contains(slot)) continue;
-    tickets.insert(line->second.accesses.begin(), line->second.accesses.end());
+    const auto queue = queues_.find(slot);
+    if (queue == queues_.end() || locked_.contains(slot)) continue;
+    tickets.insert(queue->second.accesses.begin(), queue->second.accesses.end());
   }
   for (const Ticket ticket : tickets) {
     if (!is_locked(waiters_.at(ticket).write.use)) due.push_back(take(ticket));
@@ -122,18 +122,18 @@ void LockQueue::take_accesses(const Slots& slots, std::vector<Write>& due) {
 void LockQueue::take_locks(Instant now, const Slots& slots, std::vector<Write>& due) {
   Slots promised;  // they count as locked only once their prepares are proposed
   const auto is_promised = [&promised](std::uint16_t slot) { return promised.contains(slot); };
-  std::set<Ticket> judged;  // a waiter is in the line of each of its slots
+  std::set<Ticket> judged;  // a waiter is in the queue of each of its slots
   for (const std::uint16_t slot : slots) {
-    const auto line = lines_.find(slot);
-    if (line == lines_.end() || locked_.contains(slot) || is_promised(slot)) continue;
-    for (const Ticket ticket : line->second.locks) {
+    const auto queue = queues_.find(slot);
+    if (queue == queues_.end() || locked_.contains(slot) || is_promised(slot)) continue;
+    for (const Ticket ticket : queue->second.locks) {
       if (!judged.insert(ticket).second) continue;
       if (must_yield(now, slot, ticket)) break;
       const SlotUse& use = waiters_.at(ticket).write.use;
       if (!may_go(now, use, ticket) || std::ranges::any_of(use.slots, is_promised)) continue;
       promised.insert(use.slots.begin(), use.slots.end());
       due.push_back(take(ticket));
-      judged.clear();  // others may be first in their lines now
+      judged.clear();  // others may be first in their queues now
       break;
     }
   }
@@ -144,9 +144,9 @@ LockQueue::Write LockQueue::take(Ticket ticket) {
   deadlines_.erase({waiter.deadline, ticket});
   if (waiter.write.name) named_.erase(*waiter.write.name);
   for (const std::uint16_t slot : waiter.write.use.slots) {
-    WaitQueue& line = lines_.at(slot);
-    line.of(waiter.write.use).erase(ticket);
-    if (line.accesses.empty() && line.locks.empty()) lines_.erase(slot);
+    WaitQueue& queue = queues_.at(slot);
+    queue.of(waiter.write.use).erase(ticket);
+    if (queue.accesses.empty() && queue.locks.empty()) queues_.erase(slot);
     note_change(slot);
   }
   return std::move(waiter.write);
@@ -158,7 +158,7 @@ void LockQueue::keep_place(const RequestName& name, Ticket ticket) {
 }
 
 void LockQueue::note_change(std::uint16_t slot) {
-  if (lines_.contains(slot) && !locked_.contains(slot)) changed_.insert(slot);
+  if (queues_.contains(slot) && !locked_.contains(slot)) changed_.insert(slot);
 }
 
 // ---- the locks ---------------------------------------------------------------------------------

@@ -37,13 +37,13 @@ class LockQueue {
   // Nothing has to wait.
   bool idle() const { return locks_.empty() && gaps_.empty() && waiters_.empty(); }
   bool is_locked(std::uint16_t slot) const { return locked_.contains(slot); }
-  // A write that takes no lock delays nobody, so it passes those that wait. One that takes a lock
+  // A write that takes no lock delays no other, so it passes those that wait. One that takes a lock
   // yields to a waiter that is the oldest on all its slots, unless an old lock holds that one up.
   bool must_wait(Instant now, const SlotUse& use) const;
   // A write with the name of a waiting one takes over its place and its deadline. The older one is
   // dropped, and its responder returned; otherwise null.
   [[nodiscard]] std::unique_ptr<Responder> push(Instant now, Write write);
-  // Those whose turn has come or whose patience is over, to be proposed in this order. Others may
+  // Those whose turn has come or that have timed out, to be proposed in this order. Others may
   // be next then.
   std::vector<Write> take_due(Instant now);
 
@@ -100,12 +100,12 @@ class LockQueue {
 
   Ticket last_ticket_ = 0;
   std::map<Ticket, Waiter> waiters_;
-  std::map<std::uint16_t, WaitQueue> lines_;
+  std::map<std::uint16_t, WaitQueue> queues_;
   std::set<std::pair<Instant, Ticket>> deadlines_;
   std::map<RequestName, Ticket> named_;
-  // Of writes whose patience was over, by the name that their next attempt will have.
+  // Of writes that have timed out, by the name that their next attempt will have.
   std::map<RequestName, Ticket> kept_places_;
-  Slots changed_;  // slots whose lines may move
+  Slots changed_;  // slots whose queues may move
 };
 
 }  // namespace synchrodb
