@@ -104,10 +104,12 @@ def experiment(settings: Settings) -> Findings:
     first = next(iter(ENGINES))
     left = {kind: 100 * mean(found[kind, first], "available") for kind in KINDS}
     worst = min(left, key=lambda kind: left[kind])
-    answer = (f"A partition that takes the leader away costs "
-              f"{mean(found['the leader alone', first], 'gap'):.1f} s, one that does not, nothing. "
-              f"Worst is {worst!r}: {left[worst]:.0f} % of the operations are answered within a "
-              f"second.")
+    gaps = {kind: max(each.gap for each in found[kind, first]) for kind in KINDS}
+    longest = max(gaps, key=lambda kind: gaps[kind])
+    answer = (f"Isolating the leader stops service for "
+              f"{mean(found['the leader alone', first], 'gap'):.1f} s on average. Under {worst!r}, "
+              f"{left[worst]:.0f} % of the operations are answered within a second. Worst case: an "
+              f"outage of {gaps[longest]:.0f} s under {longest!r}.")
     return Findings({"availability": table}, answer, lambda figure: draw(figure, found),
                     (8.0, 5.0))
 

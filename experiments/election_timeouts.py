@@ -277,12 +277,14 @@ def experiment(settings: Settings) -> Findings:
     lines = [abs(cell) for row in plot.rows
              if row[0] != WITHOUT_RANDOMNESS.name and row[1] == "difference (%)"
              for cell in row[2:]]
-    answer = (f"Some randomness is enough: with 5 ms of it half of the crashes are over within "
-              f"{figure_of('median', times[Line(150, 155)]):.0f} ms, with 50 ms all within "
-              f"{figure_of('worst', times[Line(150, 200)]):.0f} ms. The paper's words are met "
-              f"within {words:.0f} %; {sum(each <= 15 for each in lines)} of {len(lines)} "
-              f"points of its lines with randomness within 15 %, the furthest {max(lines):.0f} % "
-              f"off.")
+    stuck = [time > 10_000 for time in times[WITHOUT_RANDOMNESS]]
+    answer = (f"With 5 ms of randomness the median is "
+              f"{figure_of('median', times[Line(150, 155)]):.0f} ms; with 50 ms the maximum is "
+              f"{figure_of('worst', times[Line(150, 200)]):.0f} ms. The paper's stated figures "
+              f"are met within {words:.0f} %, and {sum(each <= 15 for each in lines)} of "
+              f"{len(lines)} plotted points with randomness within 15 % (furthest: "
+              f"{max(lines):.0f} %). Worst case: without randomness, "
+              f"{100 * sum(stuck) / len(stuck):.0f} % of the elections take over 10 s.")
     return Findings({"election_timeouts": lines_table(times, spoiled), "against_paper": stated,
                      "against_plot": plot},
                     answer, lambda figure: draw(figure, times), (8.0, 6.4))

@@ -211,12 +211,11 @@ def experiment(settings: Settings) -> Findings:
     first = next((drift for drift, point in ignored if point.stale.count), None)
     seen = "at no drift that was tried" if first is None else f"from {first:,} ppm on"
     last, worst = ignored[-1]
-    answer = (f"With the bound ignored, reads by the classical lease are stale {seen}: at "
-              f"{last:,} ppm in {100 * worst.stale.value:.0f} % of the episodes, beyond the lease "
-              f"in {100 * worst.beyond.value:.0f} %. With the bound kept, in "
-              f"{sum(point.stale.count for point in kept)} of "
-              f"{sum(point.stale.total for point in kept):,}, beyond it in "
-              f"{sum(point.beyond.count for point in kept)}.")
+    answer = (f"With the drift bound ignored, classical leases serve stale reads {seen}. "
+              f"Worst case: {100 * worst.stale.value:.0f} % of the episodes at {last:,} ppm. "
+              f"With the bound kept, {sum(point.stale.count for point in kept)} of "
+              f"{sum(point.stale.total for point in kept):,} episodes have a stale read, and "
+              f"{sum(point.beyond.count for point in kept)} a read beyond the lease.")
     return Findings({"lease_reads": table}, answer, lambda figure: draw(figure, found), (9.0, 3.8))
 
 

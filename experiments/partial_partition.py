@@ -119,11 +119,12 @@ def experiment(settings: Settings) -> Findings:
         table.add(*pair, *service(several), 100 * mean(several, "leaderless"),
                   mean(several, "elections"), mean(several, "terms"), violations(several))
     bad, good = found["patient", "neither"], found["patient", "both"]
-    answer = (f"With pre-vote and check-quorum, yes: {mean(good, 'elections'):.1f} elections, and "
-              f"{100 * mean(good, 'available'):.1f} % of the operations are answered within a "
-              f"second. Without, no: {mean(bad, 'elections'):.1f} leaders come and go in 30 "
-              f"seconds if the bridge does not lead itself, and "
-              f"{100 * mean(bad, 'available'):.1f} % are answered in time.")
+    answer = (f"With pre-vote and check-quorum there are {mean(good, 'elections'):.1f} elections, "
+              f"and {100 * mean(good, 'available'):.1f} % of the operations are answered within a "
+              f"second. Worst case: with neither, and a third node that never campaigns, "
+              f"{mean(bad, 'elections'):.1f} elections in 30 s and "
+              f"{100 * mean(bad, 'available'):.1f} % "
+              f"({100 * min(each.available for each in bad):.1f} % in the worst run).")
     runs = {mode: test_of(mode, "patient").simulate(seed=0) for mode in MODES}
     return Findings({"partial_partition": table}, answer, lambda figure: draw(figure, runs),
                     (8.0, 5.2), list(runs.values()))

@@ -134,10 +134,12 @@ def experiment(settings: Settings) -> Findings:
     scaling, moving = throughput(settings), moves(settings)
     best = max(scaling.records(), key=lambda row: row["ratio"])
     still, *_, busy = moving.records()
-    answer = (f"{best['nodes']} nodes with {best['groups']} groups write most: {best['ratio']:.1f} "
-              f"times what three do with one. Under constant moves the p99 of a write goes from "
-              f"{still['p99 ms']:.1f} to {busy['p99 ms']:.1f} ms, and {busy['unanswered']} writes "
-              "are not answered.")
+    least = min(scaling.records(), key=lambda row: row["ratio"])
+    answer = (f"{best['nodes']} nodes with {best['groups']} groups write {best['ratio']:.1f} times "
+              f"as much as three nodes with one. Constant moves raise the p99 of a write from "
+              f"{still['p99 ms']:.1f} to {busy['p99 ms']:.1f} ms, with {busy['unanswered']} writes "
+              f"unanswered. Worst case: {least['ratio']:.2f} times the throughput, and a write of "
+              f"{busy['slowest ms']:.1f} ms during moves.")
     return Findings({"shards": scaling, "shards_moves": moving}, answer,
                     lambda figure: draw(figure, scaling, moving), (9.0, 3.8))
 

@@ -231,11 +231,12 @@ def experiment(settings: Settings) -> Findings:
     best = {name: min((row for row in rows if row["replicas"] == name),
                       key=lambda row: row["write"]) for name in names}
     dearer = max(row["thrifty read"] - row["read"] for row in rows)
-    answer = (f"It costs the round trip to the nearest majority and a sync, which the formula says "
-              f"within {worst:.1f} % ({busiest:.1f} % of busy clients). Thrifty reads take at most "
-              f"{dearer:.1f} ms longer than those that ask everybody. Of five regions the best "
-              f"leader is "
-              f"{best['five regions']['leader']}, {best['five regions']['write']:.0f} ms.")
+    slowest = max(rows, key=lambda row: row["write"])
+    answer = (f"It costs the round trip to the nearest majority and a sync, within {worst:.1f} % "
+              f"({busiest:.1f} % under load). Thrifty reads add at most {dearer:.1f} ms. The best "
+              f"leader of five regions is {best['five regions']['leader']}, "
+              f"{best['five regions']['write']:.0f} ms. Worst case: {slowest['write']:.0f} ms, "
+              f"with {slowest['replicas']} led from {slowest['leader']}.")
     return Findings({"wide_area": table}, answer, lambda figure: draw(figure, rows),
                     (8.0, 1.6 + 0.26 * len(rows)))
 
