@@ -29,4 +29,10 @@ inline std::string in_lower_case(std::string_view text) {
   return lower;
 }
 
+inline std::string in_upper_case(std::string_view text) {
+  std::string upper(text);
+  for (char& c : upper) c = to_upper(c);
+  return upper;
+}
+
 }  // namespace synchrodb

@@ -35,6 +35,9 @@ inline bool suits(const Record* record, Type type) {
   return record == nullptr || record->value.type() == type;
 }
 
+// Looks a name up in the command table, which stands above the commands.
+using CommandLookup = const CommandSpec* (*)(std::string_view name);
+
 // Sees each command of a script before it runs: only then are the script's keys known.
 class ScriptGuard {
  public:
@@ -61,7 +64,8 @@ struct ReadContext {
   const ScriptCache* scripts = nullptr;          // of EVALSHA_RO
   const FunctionLibraries* functions = nullptr;  // of FCALL_RO
   ScriptGuard* guard = nullptr;
-  const ShardState* shards = nullptr;  // what a script may touch; null: everything
+  const ShardState* shards = nullptr;    // what a script may touch; null: everything
+  CommandLookup find_command = nullptr;  // for the commands that a script calls
 
   // Before each key that is visited.
   void step() const {
@@ -113,7 +117,8 @@ struct WriteContext {
   std::vector<PublishedRef>* published = nullptr;  // what the entry has published so far
   std::uint64_t* announced = nullptr;              // see announce()
   ScriptGuard* guard = nullptr;
-  const ShardState* shards = nullptr;  // as ReadContext's
+  const ShardState* shards = nullptr;    // as ReadContext's
+  CommandLookup find_command = nullptr;  // as ReadContext's
 
   // Others wait for what this entry does, at any node.
   void announce() const {
@@ -136,6 +141,7 @@ struct WriteContext {
     context.functions = functions;
     context.guard = guard;
     context.shards = shards;
+    context.find_command = find_command;
     return context;
   }
 

@@ -42,20 +42,6 @@ std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) 
   return slot;
 }
 
-// Where the command puts keys; empty: into the connection's database. Commands that differ in this
-// never share an entry. It would give keys of one name in two databases the same version, and WATCH
-// could not tell them apart after a SWAPDB.
-std::string_view destination_of(const std::vector<std::string>& argv) {
-  if (equals_ignoring_case(argv[0], "swapdb")) return "nowhere";
-  if (equals_ignoring_case(argv[0], "move")) return argv.back();
-  if (!equals_ignoring_case(argv[0], "copy")) return {};
-  std::string_view database;
-  for (std::size_t i = 3; i + 1 < argv.size(); ++i) {
-    if (equals_ignoring_case(argv[i], "db")) database = argv[++i];
-  }
-  return database;
-}
-
 // Nobody has answered in time. The rest of a batch that is run command by command then fails too,
 // as the whole batch would have: otherwise each of a thousand would wait for a timeout of its own.
 bool is_unserved(const Outcome& outcome) {

@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/base/ascii.h"
 #include "engine/commands/blocking.h"
-#include "engine/commands/scripts/function_subcommands.h"
 #include "engine/commands/streams/stream_read.h"
 #include "engine/requests/errors.h"
 
@@ -31,26 +29,10 @@ std::optional<Reply> mistake_in(const CommandSpec& command, const std::vector<st
   return reply.is_error() ? std::optional(std::move(reply)) : std::nullopt;
 }
 
-// What came after the first release enters the log as what it means, in words that every node
-// knows: a member that is not upgraded yet would answer it with an error, and its state would
-// differ.
-void say_in_older_words(const CommandSpec& command, std::vector<std::string>& argv) {
-  if (command.name == "scan" && argv[1].empty()) argv[1] = "0";
-}
-
-// What may write, but does not as it is asked here, needs no entry of the log.
-bool only_reads(const CommandSpec& command, const std::vector<std::string>& argv) {
-  if (command.has(kRead)) return true;
-  if (command.name == "function") return commands::functions::queries(argv[1]);
-  if (!command.has(kMayStore)) return false;
-  const std::vector<std::string_view> views(argv.begin(), argv.end());
-  return store_position(Args(views)) == 0;
-}
-
 // Of a command that reads streams and waits for entries. One with a mistake does not wait.
 std::optional<FollowStep> following(const CommandSpec& command,
                                     const std::vector<std::string>& argv) {
-  if (command.key_count_at != kKeysAfterStreams) return std::nullopt;
+  if (!command.has(kBlockOption)) return std::nullopt;
   const std::vector<std::string_view> views(argv.begin(), argv.end());
   StreamReading reading;
   const auto mistake = parse_reading(Args(views), command.has(kWrite), reading);
@@ -69,12 +51,11 @@ Step Session::handle(std::vector<std::string> argv) {
   const CommandSpec* command = find_command(argv[0]);
   if (command == nullptr) return refuse(errors::unknown_command(argv));
   if (!command->accepts(argv.size())) return refuse(*command);
-  if (command->name == "function") {
-    // As one that there is not: a transaction with it comes to nothing.
-    auto mistake = commands::functions::mistake_in(argv[1], argv.size());
-    if (mistake) return refuse(*std::move(mistake));
+  if (const auto check = command->hooks.check) {
+    const std::vector<std::string_view> views(argv.begin(), argv.end());
+    if (auto mistake = check(Args(views))) return refuse(*std::move(mistake));
   }
-  say_in_older_words(*command, argv);
+  if (const auto rewrite = command->hooks.say_in_older_words) rewrite(argv);
   // In a transaction everything waits for EXEC, but for what governs the transaction itself.
   const bool governs = command->has(kSession) && command->read == nullptr;
   if (in_transaction_ && !governs) return enqueue(std::move(argv));

@@ -26,8 +26,7 @@ std::size_t weight_of(const std::string& key) {
 
 bool reads_keys(const CommandSpec& spec, const std::vector<std::string>& command) {
   if (spec.group != CommandGroup::kScripting) return spec.has(kRead);
-  const bool has_text = spec.name == "eval" || spec.name == "eval_ro";
-  return !has_text || may_read(command[1]);
+  return !spec.has(kScriptText) || may_read(command[1]);
 }
 
 }  // namespace

@@ -37,9 +37,6 @@ inline constexpr Feature kFeatures[] = {
     {1, "several groups"},
 };
 
-// Commands, in capitals, and features that came after `level`; for people.
-std::vector<std::string> features_above(std::uint32_t level);
-
 constexpr std::uint32_t feature_level_of(RequestKind kind) {
   switch (kind) {
     case RequestKind::kOpenSession:

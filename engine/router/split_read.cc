@@ -4,14 +4,6 @@
 #include <utility>
 
 namespace synchrodb {
-namespace {
-
-bool answers_key_by_key(const CommandSpec& command) {
-  return command.name == "mget" || command.name == "exists" || command.name == "touch" ||
-         command.name == "synchrodb.versions";
-}
-
-}  // namespace
 
 std::optional<SplitRead> SplitRead::of(const Request& request, const Routes& routes) {
   const bool pipeline = !request.transaction && request.commands.size() != 1;
@@ -35,7 +27,7 @@ bool SplitRead::add(const Command& argv, const Routes& routes) {
     commands_[group].push_back(argv);
     return true;
   }
-  if (!answers_key_by_key(*command)) return false;
+  if (!command->has(kKeyByKey)) return false;
   add_by_keys(argv, routes.map);
   return true;
 }

@@ -26,7 +26,7 @@ std::uint64_t databases_of(const Request& request) {
   std::uint64_t databases = std::uint64_t{1} << request.database;
   for (const std::vector<std::string>& argv : request.commands) {
     if (argv.empty()) continue;
-    if (!equals_ignoring_case(argv[0], "move") && !equals_ignoring_case(argv[0], "copy")) continue;
+    if (!names_database(argv[0])) continue;
     // Only the command's own parser can tell which of these words names a database.
     for (std::size_t at = 2; at < argv.size(); ++at) {
       const std::int64_t number = parse_integer(argv[at]).value_or(-1);

@@ -9,7 +9,6 @@
 #include "consensus/defects.h"
 #include "consensus/hash.h"
 #include "engine/base/long_vectors.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/table/awaited.h"
 #include "engine/commands/table/named_values.h"
 #include "engine/commands/table/requeue.h"
@@ -250,6 +249,7 @@ WriteContext MachineState::writing(const RequestHead& head) {
   context.has_waited = head.waiting == Waiting::kAgain || head.waiting == Waiting::kLast;
   context.scripts = &scripts;
   context.functions = &functions;
+  context.find_command = &find_command;
   context.may_grow = head.may_grow;
   context.databases = &databases;
   context.published = &published;
@@ -319,7 +319,7 @@ Reply MachineState::execute(WriteContext& context, Args args) {
   ++context.entropy;  // two draws of one transaction differ
   if (command->write != nullptr) return command->write(context, args);
   // Memory is not the same on every node, and this reply would be part of the state.
-  const bool of_this_node = command->read == &commands::value;
+  const bool of_this_node = command->has(kNodeLocal);
   if (command->read != nullptr && !of_this_node) return command->read(context.reading(), args);
   return Reply::error("ERR Command not allowed inside a transaction");
 }
@@ -337,6 +337,7 @@ Reply MachineState::read(Args argv) {
   ReadContext context{first(), now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.scripts = &scripts;
   context.functions = &functions;
+  context.find_command = &find_command;
   return run_read(context, argv);
 }
 
@@ -349,6 +350,7 @@ ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;
+  context.find_command = &find_command;
   context.shards = &shards;
   return context;
 }

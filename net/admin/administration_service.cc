@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/commands/table/command_table.h"
 #include "engine/env/sync.h"
 #include "net/admin/shard_administration.h"
 #include "net/admin/standing.h"

@@ -9,8 +9,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply acl_whoami(Call& call) {
   return bulk(call.client.user);
 }
@@ -60,14 +58,14 @@ Reply acl_cat(Call& call) {
   };
   for (const CommandDescription& command : all_descriptions()) {
     if (command.subcommands.empty()) take(command);
-    for (const ServerCommand& sub : command.subcommands) take(describe(sub));
+    for (const CommandDescription& sub : command.subcommands) take(sub);
   }
   return Reply::array(std::move(names));
 }
 
 namespace acl_table {
 
-constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
+constexpr CommandFlags kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kAcl[] = {

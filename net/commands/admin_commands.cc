@@ -6,8 +6,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply lastsave(Call& call) {
   return Reply::integer(call.context.replica().last_snapshot_unix);
 }

@@ -10,8 +10,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply on_off(const std::string& word, bool& flag) {
   if (!is(word, "ON") && !is(word, "OFF")) return errors::syntax();
   flag = is(word, "ON");
@@ -164,8 +162,8 @@ Reply client_no_touch(Call& call) {
 
 namespace client_table {
 
-constexpr std::uint32_t kPlain = kNoScript | kLoading | kStale | kConnectionCategory;
-constexpr std::uint32_t kGoverns = kPlain | kAdmin;
+constexpr CommandFlags kPlain = kNoScript | kLoading | kStale | kConnectionCategory;
+constexpr CommandFlags kGoverns = kPlain | kAdmin;
 constexpr CommandGroup kGroup = CommandGroup::kConnection;
 
 constexpr ServerCommand kClient[] = {

@@ -16,8 +16,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 constexpr std::int64_t kLastSlot = kHashSlots - 1;
 
 std::vector<MasterRange> ranges_of(const ClusterFacts& cluster) {
@@ -364,7 +362,7 @@ Reply refuse_change(Call& call) {
 
 namespace cluster_table {
 
-constexpr std::uint32_t kGoverns = kAdmin | kStale | kNoAsyncLoading;
+constexpr CommandFlags kGoverns = kAdmin | kStale | kNoAsyncLoading;
 constexpr CommandGroup kGroup = CommandGroup::kCluster;
 
 constexpr ServerCommand kCluster[] = {

@@ -11,8 +11,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 template <class Words>
 Reply bulk_set(const Words& words) {
   std::vector<Reply> replies;
@@ -31,75 +29,44 @@ Reply status_set(const Words& words, std::string_view prefix = "") {
   return Reply::set(std::move(replies));
 }
 
-Reply key_specification(const std::vector<std::string_view>& flags, Reply begin,
-                        std::string_view type, Reply how) {
-  return MapReply()
-      .put("flags", status_set(flags))
-      .put("begin_search", std::move(begin))
-      .put("find_keys", MapReply().put("type", type).put("spec", std::move(how)).take())
-      .take();
+Reply typed(std::string_view type, MapReply& spec) {
+  return MapReply().put("type", type).put("spec", spec.take()).take();
 }
 
-Reply begin_at(int index) {
-  return MapReply().put("type", "index").put("spec", MapReply().put("index", index).take()).take();
+Reply begin_search_of(const KeySpec& keys) {
+  MapReply spec;
+  if (keys.find == KeySpec::Find::kUnknown) return typed("unknown", spec);
+  if (keys.keyword.empty()) return typed("index", spec.put("index", keys.index));
+  return typed("keyword", spec.put("keyword", keys.keyword).put("startfrom", keys.index));
 }
 
-Reply range_of_keys(const std::vector<std::string_view>& flags, int first, int last, int step) {
-  return key_specification(
-      flags, begin_at(first), "range",
-      MapReply().put("lastkey", last).put("keystep", step).put("limit", 0).take());
-}
-
-Reply counted_keys(const std::vector<std::string_view>& flags, int count_at) {
-  return key_specification(
-      flags, begin_at(count_at), "keynum",
-      MapReply().put("keynumidx", 0).put("firstkey", 1).put("keystep", 1).take());
-}
-
-Reply keys_after_streams(const std::vector<std::string_view>& flags) {
-  Reply word = MapReply().put("keyword", "STREAMS").put("startfrom", 1).take();
-  return key_specification(
-      flags, MapReply().put("type", "keyword").put("spec", std::move(word)).take(), "range",
-      MapReply().put("lastkey", -1).put("keystep", 1).put("limit", 2).take());
-}
-
-// One specification for each group of flags: where there are several, each has one key (RENAME).
-Reply key_specifications(const CommandDescription& command) {
-  const CommandSpec& spec = *command.spec;
-  std::vector<Reply> all;
-  const auto access = key_access_flags(command);
-  if (spec.key_count_at > 0) {
-    if (spec.first_key > 0) all.push_back(range_of_keys(access[0], spec.first_key, 0, 1));
-    all.push_back(counted_keys(access.back(), spec.key_count_at));
-    return Reply::set(std::move(all));
+Reply find_keys_of(const KeySpec& keys) {
+  MapReply spec;
+  if (keys.find == KeySpec::Find::kUnknown) return typed("unknown", spec);
+  if (keys.find == KeySpec::Find::kCounted) {
+    return typed("keynum", spec.put("keynumidx", 0).put("firstkey", 1).put("keystep", keys.step));
   }
-  if (spec.key_count_at == kKeysAfterStreams) return Reply::set({keys_after_streams(access[0])});
-  if (spec.first_key == 0) return Reply::set({});
-  if (access.size() > 1) {
-    int first = spec.first_key;
-    for (const auto& flags : access) {
-      all.push_back(range_of_keys(flags, first, 0, 1));
-      first += spec.key_step;
-    }
-  } else {
-    const int last = spec.last_key < 0 ? spec.last_key : spec.last_key - spec.first_key;
-    all.push_back(range_of_keys(access.empty() ? std::vector<std::string_view>() : access[0],
-                                spec.first_key, last, spec.key_step));
-  }
-  return Reply::set(std::move(all));
+  return typed("range",
+               spec.put("lastkey", keys.last).put("keystep", keys.step).put("limit", keys.limit));
 }
 
 Reply info_of(const CommandDescription& command) {
   const CommandSpec& spec = *command.spec;
-  std::vector<Reply> subcommands;
-  for (const ServerCommand& sub : command.subcommands) {
-    subcommands.push_back(info_of(describe(sub)));
+  std::vector<Reply> key_specs;
+  for (const KeySpec& keys : reported_key_specs(command)) {
+    key_specs.push_back(MapReply()
+                            .put("flags", status_set(split(keys.access, " ")))
+                            .put("begin_search", begin_search_of(keys))
+                            .put("find_keys", find_keys_of(keys))
+                            .take());
   }
+  const auto of_keys = [&](int number) { return Reply::integer(key_specs.empty() ? 0 : number); };
+  std::vector<Reply> subcommands;
+  for (const CommandDescription& sub : command.subcommands) subcommands.push_back(info_of(sub));
   return Reply::array({bulk(spec.name), Reply::integer(spec.arity), status_set(flag_names(command)),
-                       Reply::integer(spec.first_key), Reply::integer(spec.last_key),
-                       Reply::integer(spec.key_step), status_set(category_names(command), "@"),
-                       bulk_set(split(command.tips, " ")), key_specifications(command),
-                       Reply::set(std::move(subcommands))});
+                       of_keys(spec.first_key), of_keys(spec.last_key), of_keys(spec.key_step),
+                       status_set(category_names(command), "@"), bulk_set(split(spec.tips, " ")),
+                       Reply::set(key_specs), Reply::set(std::move(subcommands))});
 }
 
 Reply arguments_reply(const std::vector<SyntaxNode>& nodes) {
@@ -126,11 +93,11 @@ Reply docs_of(const CommandDescription& command) {
   if (!spec.since.empty()) map.put("since", spec.since);
   map.put("group", to_string(spec.group)).put("complexity", spec.complexity);
   const auto syntax = parse_syntax(spec.arguments);
-  if (!syntax.empty()) map.put("arguments", arguments_reply(syntax));
+  if (!syntax.empty() && command.subcommands.empty()) map.put("arguments", arguments_reply(syntax));
   if (!command.subcommands.empty()) {
     MapReply subcommands;
-    for (const ServerCommand& sub : command.subcommands) {
-      subcommands.put(sub.spec.name, docs_of(describe(sub)));
+    for (const CommandDescription& sub : command.subcommands) {
+      subcommands.put(sub.spec->name, docs_of(sub));
     }
     map.put("subcommands", subcommands.take());
   }
@@ -189,75 +156,51 @@ Reply command_list(Call& call) {
   };
   for (const CommandDescription& command : all_descriptions()) {
     take(command);
-    for (const ServerCommand& sub : command.subcommands) take(describe(sub));
+    for (const CommandDescription& sub : command.subcommands) take(sub);
   }
   return Reply::array(std::move(names));
 }
 
 // ---- Keys of a full command.
 
-struct FullCommand {
-  CommandDescription command;
-  std::vector<std::size_t> keys;  // positions in argv, from 2 on
-};
-
-// What COMMAND GETKEYS is asked about, or the error to answer with.
-std::optional<Reply> parse_full(const Call& call, FullCommand& full) {
+// The keys of the command behind COMMAND GETKEYS, or the error to answer with.
+std::optional<Reply> parse_full(const Call& call, std::vector<KeyUse>& keys) {
   // "client|id" is a name only where a name is asked for.
   auto command = call[2].find('|') == std::string::npos ? find_description(call[2]) : std::nullopt;
   if (command && !command->subcommands.empty()) {
     command = find_description(call[2] + "|" + call[3]);
   }
   if (!command) return Reply::error("ERR Invalid command specified");
-  if (command->spec->first_key == 0 && command->spec->key_count_at == 0) {
+  const auto is_channel = [](const KeySpec& spec) { return spec.access == kNotKey; };
+  if (std::ranges::all_of(command->spec->key_specs(), is_channel)) {
     return Reply::error("ERR The command has no key arguments");
   }
   if (!command->spec->accepts(call.size() - 2)) {
     return Reply::error("ERR Invalid number of arguments specified for command");
   }
-  full.command = *command;
-  for (const std::size_t at : key_positions(*command->spec, std::span(call.argv).subspan(2))) {
-    full.keys.push_back(at + 2);
+  const std::vector<std::string_view> argv(call.argv.begin() + 2, call.argv.end());
+  keys = reported_keys(*command->spec, Args(argv));
+  if (keys.empty() && !command->spec->has(kNoMandatoryKeys)) {
+    return Reply::error("ERR Invalid arguments specified for command");
   }
   return std::nullopt;
 }
 
+template <bool WithFlags>
 Reply command_getkeys(Call& call) {
-  FullCommand full;
-  if (auto error = parse_full(call, full)) return *error;
+  std::vector<KeyUse> uses;
+  if (auto error = parse_full(call, uses)) return *error;
   std::vector<Reply> keys;
-  for (const std::size_t at : full.keys) keys.push_back(bulk(call[at]));
-  return Reply::array(std::move(keys));
-}
-
-// SET reads only if it is asked to (the table says what it may do).
-std::vector<std::string_view> access_of(const Call& call, const FullCommand& full,
-                                        std::size_t key) {
-  const auto access = key_access_flags(full.command);
-  if (access.empty()) return {};
-  auto flags = access[std::min(key, access.size() - 1)];
-  const auto variable = std::find(flags.begin(), flags.end(), "variable_flags");
-  if (variable == flags.end()) return flags;
-  const bool reads = std::any_of(call.argv.begin() + 3, call.argv.end(), [](const auto& argument) {
-    return is(argument, "GET") || is(argument, "IFEQ");
-  });
-  if (reads) return {"RW", "access", "update"};
-  return {"OW", "update"};
-}
-
-Reply command_getkeysandflags(Call& call) {
-  FullCommand full;
-  if (auto error = parse_full(call, full)) return *error;
-  std::vector<Reply> keys;
-  for (std::size_t i = 0; i < full.keys.size(); ++i) {
-    keys.push_back(Reply::array({bulk(call[full.keys[i]]), status_set(access_of(call, full, i))}));
+  for (const KeyUse& use : uses) {
+    const Reply key = bulk(call[2 + use.position]);
+    keys.push_back(WithFlags ? Reply::array({key, status_set(split(use.access, " "))}) : key);
   }
   return Reply::array(std::move(keys));
 }
 
 namespace command_subcommands {
 
-constexpr std::uint32_t kPlain = kLoading | kStale | kConnectionCategory;
+constexpr CommandFlags kPlain = kLoading | kStale | kConnectionCategory;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kCommand[] = {
@@ -267,10 +210,10 @@ constexpr ServerCommand kCommand[] = {
                    "Get array of specific Redis command documentation.", "7.0.0",
                    "O(N) where N is the number of commands to look up",
                    "nondeterministic_output_order"),
-    server_command(kGroup, "command|getkeys", -4, kPlain, &command_getkeys, "",
+    server_command(kGroup, "command|getkeys", -4, kPlain, &command_getkeys<false>, "",
                    "Extract keys given a full Redis command.", "2.8.13",
                    "O(N) where N is the number of arguments to the command"),
-    server_command(kGroup, "command|getkeysandflags", -4, kPlain, &command_getkeysandflags, "",
+    server_command(kGroup, "command|getkeysandflags", -4, kPlain, &command_getkeys<true>, "",
                    "Extract keys and access flags given a full Redis command.", "7.0.0",
                    "O(N) where N is the number of arguments to the command"),
     server_command(kGroup, "command|help", 2, kPlain, &show_help, "",

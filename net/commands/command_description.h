@@ -1,8 +1,6 @@
-// A command of either table, as COMMAND, ACL CAT and the metrics see it.
+// The rows of both tables in Redis' words, as COMMAND and ACL CAT report them.
 #pragma once
 
-#include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -13,19 +11,11 @@
 
 namespace synchrodb::net {
 
+// A row with its subcommands, which the two tables keep in different places.
 struct CommandDescription {
   const CommandSpec* spec = nullptr;
-  std::uint32_t traits = 0;  // the engine's flags and the bits of namespace trait
-  std::string_view tips;
-  // For each key specification its flags, separated by "; ".
-  std::string_view key_access;
-  std::span<const ServerCommand> subcommands;
-
-  bool has(std::uint32_t bit) const { return (traits & bit) != 0; }
+  std::vector<CommandDescription> subcommands;
 };
-
-CommandDescription describe(const CommandSpec& spec);  // of the engine's table
-CommandDescription describe(const ServerCommand& command);
 
 // By full name ("get", "client|id"), ignoring case.
 std::optional<CommandDescription> find_description(std::string_view full_name);
@@ -40,8 +30,8 @@ std::vector<std::string_view> category_names(const CommandDescription& command);
 // All that there are.
 std::span<const std::string_view> all_categories();
 
-// The flags of the key specifications, each split into words.
-std::vector<std::vector<std::string_view>> key_access_flags(const CommandDescription& command);
+// None for a container: its subcommands have them.
+std::span<const KeySpec> reported_key_specs(const CommandDescription& command);
 
 std::vector<std::string_view> split(std::string_view text, std::string_view separator);
 

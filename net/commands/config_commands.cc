@@ -6,8 +6,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply config_get(Call& call) {
   MapReply reply;
   for (const auto& [name, value] :
@@ -40,7 +38,7 @@ Reply config_resetstat(Call& call) {
 
 namespace config_table {
 
-constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
+constexpr CommandFlags kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kConfig[] = {

@@ -10,8 +10,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 // There is one user. While no password is set, any will do for it.
 bool authenticate(Call& call, std::string_view user, std::string_view password) {
   const std::string secret = call.context.password();
@@ -193,11 +191,11 @@ constexpr ServerCommand kCommands[] = {
                    "Change the selected database for the current connection.", "1.0.0", "O(1)"),
     server_command(CommandGroup::kConnection, "quit", -1,
                    kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy |
-                       kConnectionCategory | kAtOnce,
+                       kConnectionCategory | kNeverQueued | kWhileSubscribed,
                    &quit, "", "Close the connection.", "1.0.0", "O(1)"),
     server_command(CommandGroup::kConnection, "reset", 1,
                    kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy |
-                       kConnectionCategory | kAtOnce,
+                       kConnectionCategory | kNeverQueued | kWhileSubscribed,
                    &reset, "", "Reset the connection.", "6.2.0", "O(1)"),
     server_command(CommandGroup::kCluster, "readonly", 1,
                    kLoading | kStale | kFast | kConnectionCategory, &readonly, "",

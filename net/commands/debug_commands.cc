@@ -13,8 +13,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 constexpr double kLongestSleepSeconds = 3600;
 
 // Only this connection sleeps. What is not a number is zero, as strtod has it.

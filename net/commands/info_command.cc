@@ -9,8 +9,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 bool wanted(const InfoSection& section, const Call& call) {
   if (call.size() == 1) return section.by_default;
   return std::any_of(call.argv.begin() + 1, call.argv.end(), [&](const std::string& argument) {

@@ -8,8 +8,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply latency_latest(Call& call) {
   std::vector<Reply> all;
   for (const auto& [event, series] : call.commands.latency_monitor().events()) {
@@ -138,7 +136,7 @@ Reply latency_histogram(Call& call) {
 
 namespace latency_table {
 
-constexpr std::uint32_t kGoverns = kAdmin | kNoScript | kLoading | kStale;
+constexpr CommandFlags kGoverns = kAdmin | kNoScript | kLoading | kStale;
 constexpr CommandGroup kGroup = CommandGroup::kServer;
 
 constexpr ServerCommand kLatency[] = {

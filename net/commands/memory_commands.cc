@@ -9,8 +9,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 // Of a key in its slot's table: the record, its place in the index, and what the allocator rounds
 // up.
 constexpr std::size_t kRecordBytes = 88;
@@ -121,7 +119,7 @@ constexpr ServerCommand kMemory[] = {
     server_command(kGroup, "memory|usage", -3, kRead | kMayPark, &memory_usage,
                    "key [SAMPLES count]", "Estimate the memory usage of a key.", "4.0.0",
                    "O(N) where N is the number of samples")
-        .with_keys(2, 2, 1, "RO"),
+        .with_keys(key_at(2, "RO")),
 };
 
 constexpr std::string_view kHelp =

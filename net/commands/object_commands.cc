@@ -7,8 +7,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 // Answers for a key that exists; nil if it does not.
 template <class Answer>
 Reply about(Call& call, Answer&& answer) {
@@ -47,21 +45,21 @@ constexpr ServerCommand kObject[] = {
     server_command(kGroup, "object|encoding", 3, kRead | kKeyspaceCategory | kMayPark,
                    &object_encoding, "key", "Inspect the internal encoding of a Redis object.",
                    "2.2.3", "O(1)", "nondeterministic_output")
-        .with_keys(2, 2, 1, "RO"),
+        .with_keys(key_at(2, "RO")),
     server_command(kGroup, "object|freq", 3, kRead | kKeyspaceCategory | kMayPark, &object_freq,
                    "key", "Get the logarithmic access frequency counter of a Redis object.",
                    "4.0.0", "O(1)", "nondeterministic_output")
-        .with_keys(2, 2, 1, "RO"),
+        .with_keys(key_at(2, "RO")),
     server_command(kGroup, "object|help", 2, kLoading | kStale | kKeyspaceCategory, &show_help, "",
                    "Show helpful text about the different subcommands.", "6.2.0", "O(1)"),
     server_command(kGroup, "object|idletime", 3, kRead | kKeyspaceCategory | kMayPark,
                    &object_idletime, "key", "Get the time since a Redis object was last accessed.",
                    "2.2.3", "O(1)", "nondeterministic_output")
-        .with_keys(2, 2, 1, "RO"),
+        .with_keys(key_at(2, "RO")),
     server_command(kGroup, "object|refcount", 3, kRead | kKeyspaceCategory | kMayPark,
                    &object_refcount, "key", "Get the number of references to the value of the key.",
                    "2.2.3", "O(1)", "nondeterministic_output")
-        .with_keys(2, 2, 1, "RO"),
+        .with_keys(key_at(2, "RO")),
 };
 
 constexpr std::string_view kHelp =

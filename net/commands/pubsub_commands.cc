@@ -6,8 +6,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 std::int64_t count_told(const Subscriber& subscriber, Topic topic) {
   if (topic == Topic::kShardChannel) {
     return static_cast<std::int64_t>(subscriber.names(topic).size());
@@ -116,8 +114,9 @@ Reply patterns(Call& call) {
 namespace pubsub_table {
 
 constexpr CommandGroup kGroup = CommandGroup::kPubSub;
-constexpr std::uint32_t kListens = kPubSub | kNoScript | kLoading | kStale | kNoMulti | kMayPark;
-constexpr std::uint32_t kAsks = kPubSub | kLoading | kStale;
+constexpr CommandFlags kListens =
+    kPubSub | kNoScript | kLoading | kStale | kNoMulti | kMayPark | kWhileSubscribed;
+constexpr CommandFlags kAsks = kPubSub | kLoading | kStale;
 
 constexpr ServerCommand kPubSubRows[] = {
     server_command(kGroup, "pubsub|channels", -2, kAsks, &active<Topic::kChannel>, "[pattern]",
@@ -167,7 +166,7 @@ constexpr ServerCommand kCommands[] = {
                    "shardchannel [shardchannel ...]",
                    "Listen for messages published to the given shard channels.", "7.0.0",
                    "O(N) where N is the number of shard channels to subscribe to.")
-        .with_keys(1, -1, 1, "not_key"),
+        .with_keys(keys_from(1, kNotKey)),
     server_command(kGroup, "subscribe", -2, kListens, &subscribe<Topic::kChannel>,
                    "channel [channel ...]", "Listen for messages published to the given channels.",
                    "2.0.0", "O(N) where N is the number of channels to subscribe to."),
@@ -175,7 +174,7 @@ constexpr ServerCommand kCommands[] = {
                    "[shardchannel [shardchannel ...]]",
                    "Stop listening for messages posted to the given shard channels.", "7.0.0",
                    "O(N) where N is the number of shard channels to leave.")
-        .with_keys(1, -1, 1, "not_key"),
+        .with_keys(keys_from(1, kNotKey)),
     server_command(kGroup, "unsubscribe", -1, kListens, &unsubscribe<Topic::kChannel>,
                    "[channel [channel ...]]",
                    "Stop listening for messages posted to the given channels.", "2.0.0",

@@ -6,8 +6,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply refuse_replicaof(Call& call) {
   return errors::failed(upper_case(call[0]) +
                         " is not supported: members replicate by consensus; use synchrodb-cli "

@@ -23,9 +23,9 @@ Named look_up(const std::vector<std::string>& argv) {
   return {nullptr, command};
 }
 
-// DEBUG dispatches by itself, so its traits depend on the argument.
+// DEBUG dispatches by itself, so its flags depend on the argument.
 bool parks(const ServerCommand& command, const std::vector<std::string>& argv) {
-  return command.has(trait::kMayPark) && command.spec.accepts(argv.size());
+  return command.has(kMayPark) && command.spec.accepts(argv.size());
 }
 
 bool selects_another(const Session& session, const std::string& database) {
@@ -96,9 +96,9 @@ std::optional<Reply> ServerCommands::execute(ClientState& client,
     return refuse(client, argv, std::move(error));
   };
   if (!command.spec.accepts(argv.size())) return reject(errors::wrong_arity(command.spec.name));
-  if (!command.has(trait::kNoAuth) && needs_password(client)) return reject(errors::no_auth());
-  if (client.session.in_transaction() && !command.has(trait::kAtOnce)) {
-    if (command.has(trait::kNoMulti)) {
+  if (!command.has(kNoAuth) && needs_password(client)) return reject(errors::no_auth());
+  if (client.session.in_transaction() && !command.has(kNeverQueued)) {
+    if (command.has(kNoMulti)) {
       return reject(Reply::error("ERR Command not allowed inside a transaction"));
     }
     if (command.spec.name == "select" && selects_another(client.session, argv[1])) {
@@ -120,7 +120,7 @@ void ServerCommands::show(const ClientState& client, const std::vector<std::stri
   if (needs_password(client)) return;
   if (find_command(argv[0]) == nullptr) {
     const ServerCommand* const command = look_up(argv).command;
-    if (command == nullptr || command->has(trait::kAdmin | trait::kNoAuth)) return;
+    if (command == nullptr || command->has(kAdmin | kNoAuth)) return;
   }
   monitors_.show(client, argv, context_.wall_us());
 }
@@ -150,7 +150,7 @@ Reply ServerCommands::run(ClientState& client, const ServerCommand& command,
       command.handler == nullptr ? errors::wrong_arity(command.spec.name) : command.handler(call);
   // What waits on purpose is not slow.
   const Duration elapsed = parks(command, argv) ? Duration{} : context_.now() - before;
-  account(client, command.spec, command.traits, argv, elapsed, reply);
+  account(client, command.spec, argv, elapsed, reply);
   return reply;
 }
 
@@ -177,7 +177,7 @@ void ServerCommands::completed(ClientState& client, const std::vector<std::strin
     return;
   }
   ++client.commands;
-  account(client, *spec, 0, argv, elapsed, reply);
+  account(client, *spec, argv, elapsed, reply);
   tell_misses(client, *spec, argv);
 }
 
@@ -203,7 +203,7 @@ void ServerCommands::count_receivers(const std::vector<std::string>& argv, Index
   reply = Reply::integer(static_cast<std::int64_t>(receivers));
 }
 
-void ServerCommands::account(ClientState& client, const CommandSpec& command, std::uint32_t traits,
+void ServerCommands::account(ClientState& client, const CommandSpec& command,
                              const std::vector<std::string>& argv, Duration elapsed,
                              const Reply& reply) {
   statistics_.called(command, elapsed, reply.is_error());
@@ -212,7 +212,7 @@ void ServerCommands::account(ClientState& client, const CommandSpec& command, st
     const bool noted = slow_log_.is_slow(elapsed) || latency_monitor_.is_spike(elapsed);
     return noted ? context_.wall_us() / 1'000'000 : 0;
   }();
-  if (slow_log_.is_slow(elapsed) && (traits & trait::kUncounted) == 0) {
+  if (slow_log_.is_slow(elapsed) && !command.has(kUncounted)) {
     slow_log_.add(argv, elapsed, wall_seconds, client.address, client.name);
   }
   latency_monitor_.add(command.has(kFast) ? "fast-command" : "command", elapsed, wall_seconds);

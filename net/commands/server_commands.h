@@ -83,7 +83,7 @@ class ServerCommands {
   void show(const ClientState& client, const std::vector<std::string>& argv);
   void tell_misses(const ClientState& client, const CommandSpec& command,
                    const std::vector<std::string>& argv);
-  void account(ClientState& client, const CommandSpec& command, std::uint32_t traits,
+  void account(ClientState& client, const CommandSpec& command,
                const std::vector<std::string>& argv, Duration elapsed, const Reply& reply);
 
   ServerContext& context_;

@@ -6,8 +6,6 @@
 namespace synchrodb::net {
 namespace {
 
-using namespace trait;
-
 Reply entry_reply(const SlowLog::Entry& entry) {
   std::vector<Reply> argv;
   for (const std::string& argument : entry.argv) argv.push_back(bulk(argument));

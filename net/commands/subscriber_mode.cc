@@ -1,19 +1,10 @@
 #include "net/commands/subscriber_mode.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "engine/commands/table/command_table.h"
 #include "net/commands/command_list.h"
 #include "net/commands/replies.h"
 
 namespace synchrodb::net {
-namespace {
-
-constexpr std::string_view kAllowed[] = {"subscribe",  "unsubscribe",  "psubscribe", "punsubscribe",
-                                         "ssubscribe", "sunsubscribe", "quit",       "reset"};
-
-}  // namespace
 
 std::optional<Reply> answer_to_subscriber(const std::vector<std::string>& argv) {
   const CommandSpec* spec = find_command(argv[0]);
@@ -25,9 +16,7 @@ std::optional<Reply> answer_to_subscriber(const std::vector<std::string>& argv) 
   if (spec->name == "ping" && argv.size() <= 2) {
     return Reply::array({bulk("pong"), bulk(argv.size() == 2 ? argv[1] : "")});
   }
-  const bool allowed = std::any_of(std::begin(kAllowed), std::end(kAllowed),
-                                   [&](std::string_view name) { return name == spec->name; });
-  if (allowed) return std::nullopt;
+  if (spec->has(kWhileSubscribed)) return std::nullopt;
   return Reply::error("ERR Can't execute '" + std::string(spec->name) +
                       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
                       "in this context");

@@ -343,6 +343,25 @@ TEST(CommandTable, KnowsWhereTheKeysAre) {
   EXPECT_EQ(keys("sintercard", 4), Positions({2, 3}));
 }
 
+// Groups check these words for ownership, so they are part of what an entry does. COMMAND GETKEYS
+// is exact instead.
+TEST(CommandTable, RoutesByWordsThatOnlyLookLikeKeys) {
+  using Words = std::vector<std::string_view>;
+  const auto routed = [](const Words& argv) {
+    return routing_scope_of(*find_command(argv[0]), Args(argv)).keys;
+  };
+  EXPECT_EQ(routed({"sort", "k", "by", "store", "alpha"}), Words({"k", "alpha", "alpha"}));
+  EXPECT_EQ(routed({"sort", "k", "store", "a", "store", "b"}), Words({"k", "b", "a", "b"}));
+  EXPECT_EQ(routed({"georadiusbymember", "k", "store", "1", "km"}), Words({"k"}));
+  EXPECT_EQ(routed({"georadius", "k", "store", "1", "1", "km"}), Words({"k", "1", "1"}));
+  EXPECT_EQ(routed({"zunion", "9", "a", "b"}), Words({"a", "b"}));
+  EXPECT_EQ(routed({"xgroup", "nosuch", "k"}), Words({"k"}));
+  EXPECT_EQ(routed({"xread", "group", "streams", "c", "streams", "k", "0"}), Words({"k"}));
+
+  const Words sort = {"sort", "k", "by", "store", "alpha"};
+  EXPECT_EQ(reported_keys(*find_command("sort"), Args(sort)).size(), 1U);
+}
+
 }  // namespace kv_parts_test
 }  // namespace
 }  // namespace synchrodb::testing

@@ -30,6 +30,7 @@ Reply eval(Machine& machine, const std::string& script, Argv keys = {},
 
 class NoCommands final : public ScriptCommands {
  public:
+  bool knows(std::string_view) const override { return true; }
   Reply call(Args, WorkBudget&) override { return Reply::ok(); }
 };
 

@@ -36,11 +36,6 @@ TEST_F(Dispatch, LeavesKeysToTheSession) {
   EXPECT_TRUE(commands.execute(client, {"client"}));
 }
 
-// The engine executes FUNCTION and SCRIPT; what COMMAND tells of their subcommands stands here.
-bool only_told(std::string_view name) {
-  return name == "function" || name == "script";
-}
-
 TEST_F(Dispatch, EveryRowIsSound) {
   std::set<std::string_view> names;
   const auto check = [&](const ServerCommand& command) {
@@ -49,12 +44,11 @@ TEST_F(Dispatch, EveryRowIsSound) {
     EXPECT_TRUE(std::none_of(spec.name.begin(), spec.name.end(), [](char c) {
       return c >= 'A' && c <= 'Z';
     })) << spec.name;
-    EXPECT_EQ(find_command(spec.name) != nullptr, only_told(spec.name)) << spec.name;
+    EXPECT_EQ(find_command(spec.name), nullptr) << spec.name;
     EXPECT_NE(spec.arity, 0);
     EXPECT_FALSE(spec.summary.empty()) << spec.name;
     EXPECT_EQ(spec.summary.back(), '.') << spec.name;
-    EXPECT_EQ(spec.first_key == 0, command.key_access.empty()) << spec.name;
-    EXPECT_EQ(spec.flags, command.traits & 0xff) << spec.name;
+    EXPECT_EQ(spec.first_key == 0, spec.key_specs().empty()) << spec.name;
   };
   for (const ServerCommand* command : server_commands()) {
     check(*command);
@@ -67,7 +61,7 @@ TEST_F(Dispatch, EveryRowIsSound) {
     for (const ServerCommand& sub : command->subcommands) {
       check(sub);
       EXPECT_TRUE(sub.spec.name.starts_with(std::string(command->spec.name) + "|"));
-      EXPECT_EQ(sub.handler == nullptr, only_told(command->spec.name)) << sub.spec.name;
+      EXPECT_NE(sub.handler, nullptr) << sub.spec.name;
     }
   }
   EXPECT_GT(names.size(), 100u);
@@ -76,7 +70,7 @@ TEST_F(Dispatch, EveryRowIsSound) {
 // Every container's help names every subcommand, and nothing that there is not.
 TEST_F(Dispatch, HelpIsAboutWhatThereIs) {
   for (const ServerCommand* container : server_commands()) {
-    if (container->subcommands.empty() || only_told(container->spec.name)) continue;
+    if (container->subcommands.empty()) continue;
     std::set<std::string> told;
     const Reply help = help_reply(*container);
     for (const Reply& line : help.elements()) {
@@ -88,7 +82,7 @@ TEST_F(Dispatch, HelpIsAboutWhatThereIs) {
       told.insert(std::string(container->spec.name) + "|" + name);
     }
     for (const ServerCommand& sub : container->subcommands) {
-      const bool refused = container->spec.name == "cluster" && sub.has(trait::kNoAsyncLoading);
+      const bool refused = container->spec.name == "cluster" && sub.has(kNoAsyncLoading);
       const bool alias = sub.spec.name == "cluster|slaves" || sub.spec.name == "cluster|reset" ||
                          sub.spec.name == "cluster|failover";
       if (refused || alias) continue;
@@ -345,8 +339,8 @@ TEST_F(Dispatch, TellsClientsOfBothTables) {
   EXPECT_FALSE(strings.contains("del"));
   EXPECT_EQ(names({"acl", "cat", "string"}), strings);
   EXPECT_EQ(names({"acl", "cat", "transaction"}),
-            std::set<std::string>(
-                {"discard", "exec", "multi", "synchrodb.versions", "unwatch", "watch"}));
+            std::set<std::string>({"discard", "exec", "multi", "synchrodb.require",
+                                   "synchrodb.versions", "unwatch", "watch"}));
   const std::string docs = ask({"command", "docs", "client|setname"});
   EXPECT_EQ(docs,
             "[\"client|setname\", [\"summary\", \"Set the current connection name.\", \"since\", "

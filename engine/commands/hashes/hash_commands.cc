@@ -9,7 +9,8 @@
 #include "engine/base/extended.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/hashes/rows.h"
+#include "engine/commands/named_bytes.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
 #include "engine/commands/scan_names.h"
@@ -54,8 +55,6 @@ Reply all_of(const ReadContext& context, Args args, bool fields, bool values,
   }
   return make(std::move(found));
 }
-
-}  // namespace
 
 Reply hset(WriteContext& context, Args args) {
   if (args.size() % 2 != 0) return errors::wrong_arity("hset");
@@ -237,6 +236,75 @@ Reply hscan(const ReadContext& context, Args args) {
                       [&](const auto& field) { visit(field.first.name, field.second); });
   }
   return scan_reply(rest, std::move(found));
+}
+
+std::size_t bytes_of_fields(const ReadContext& context, Args args) {
+  const Value* fields = live_value(context, args[1], Type::kHash);
+  if (fields == nullptr) return 0;
+  return sum_in_turns(context.budget, args.subspan(2), [&](std::string_view field) {
+    return hash::find(*fields, field).value_or("").size();
+  });
+}
+
+constexpr CommandSpec kHashRows[] = {
+    command_row(CommandGroup::kHash, "hdel", -3, kWrite | kFast, {key_at(1, "RW delete")}, &hdel, 1,
+                "key field [field ...]", "Deletes one or more hash fields.", "2.0.0",
+                "O(N) where N is the number of fields to be removed"),
+    command_row(CommandGroup::kHash, "hexists", 3, kRead | kFast, {key_at(1, "RO")}, &hexists, 1,
+                "key field", "Determines if a hash field exists.", "2.0.0", "O(1)"),
+    command_row(CommandGroup::kHash, "hget", 3, kRead | kFast, {key_at(1, "RO access")}, &hget, 1,
+                "key field", "Gets the value of a hash field.", "2.0.0", "O(1)"),
+    command_row(CommandGroup::kHash, "hgetall", 2, kRead, {key_at(1, "RO access")}, &hgetall, 1,
+                "key", "Gets all the fields and values in a hash.", "2.0.0",
+                "O(N) where N is the size of the hash", "nondeterministic_output_order"),
+    command_row(CommandGroup::kHash, "hincrby", 4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &hincrby, 1, "key field increment",
+                "Increments the integer value of a hash field by the given number.", "2.0.0",
+                "O(1)"),
+    command_row(CommandGroup::kHash, "hincrbyfloat", 4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &hincrbyfloat, 1, "key field increment",
+                "Increments the float value of a hash field by the given amount.", "2.6.0", "O(1)"),
+    command_row(CommandGroup::kHash, "hkeys", 2, kRead, {key_at(1, "RO access")}, &hkeys, 1, "key",
+                "Gets all the fields in a hash.", "2.0.0", "O(N) where N is the size of the hash",
+                "nondeterministic_output_order"),
+    command_row(CommandGroup::kHash, "hlen", 2, kRead | kFast, {key_at(1, "RO")}, &hlen, 1, "key",
+                "Gets the number of fields in a hash.", "2.0.0", "O(1)"),
+    command_row(CommandGroup::kHash, "hmget", -3, kRead | kFast, {key_at(1, "RO access")}, &hmget,
+                1, "key field [field ...]", "Gets the values of all the given hash fields.",
+                "2.0.0", "O(N) where N is the number of fields being requested")
+        .with_hooks({.named_bytes = &bytes_of_fields}),
+    command_row(CommandGroup::kHash, "hmset", -4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW update")}, &hmset, 1, "key field value [field value ...]",
+                "Sets multiple hash fields to multiple values.", "2.0.0",
+                "O(N) where N is the number of fields being set"),
+    command_row(CommandGroup::kHash, "hrandfield", -2, kRead, {key_at(1, "RO access")}, &hrandfield,
+                1, "key [count [WITHVALUES]]", "Gets one or multiple random fields from a hash.",
+                "6.2.0", "O(N) where N is the number of fields returned",
+                "nondeterministic_output"),
+    command_row(CommandGroup::kHash, "hscan", -3, kRead, {key_at(1, "RO access")}, &hscan, 1,
+                "key cursor [MATCH pattern] [COUNT count]",
+                "Iterates over hash fields and associated values.", "2.8.0",
+                "O(1) for every call, O(N) for a complete iteration", "nondeterministic_output"),
+    command_row(CommandGroup::kHash, "hset", -4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW update")}, &hset, 1, "key field value [field value ...]",
+                "Sets the string value of a hash field.", "2.0.0",
+                "O(1) for each field/value pair added, so O(N) to add N field/value pairs when the "
+                "command is called with multiple field/value pairs"),
+    command_row(CommandGroup::kHash, "hsetnx", 4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &hsetnx, 1, "key field value",
+                "Sets the value of a hash field, only if the field does not exist.", "2.0.0",
+                "O(1)"),
+    command_row(CommandGroup::kHash, "hstrlen", 3, kRead | kFast, {key_at(1, "RO")}, &hstrlen, 1,
+                "key field", "Gets the length of the value of a hash field.", "3.2.0", "O(1)"),
+    command_row(CommandGroup::kHash, "hvals", 2, kRead, {key_at(1, "RO access")}, &hvals, 1, "key",
+                "Gets all the values in a hash.", "2.0.0", "O(N) where N is the size of the hash",
+                "nondeterministic_output_order"),
+};
+
+}  // namespace
+
+CommandRows hash_rows() {
+  return kHashRows;
 }
 
 }  // namespace synchrodb::commands

@@ -5,7 +5,7 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 #include "engine/commands/streams/stream_errors.h"
 #include "engine/rdb/dump.h"
 #include "engine/requests/errors.h"
@@ -47,8 +47,6 @@ std::optional<Reply> parse(Args args, Restoration& restoration) {
   return std::nullopt;
 }
 
-}  // namespace
-
 Reply dump(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (record == nullptr) return Reply::nil();
@@ -87,6 +85,25 @@ Reply restore(WriteContext& context, Args args) {
   context.put_anew(key, *std::move(value), expiry);
   context.tell(EventClass::kGeneric, "restore", args[1]);
   return Reply::ok();
+}
+
+constexpr CommandSpec kDumpRows[] = {
+    command_row(CommandGroup::kGeneric, "dump", 2, kRead | kKeyspaceCategory,
+                {key_at(1, "RO access")}, &dump, 1, "key",
+                "Returns a serialized representation of the value stored at a key.", "2.6.0",
+                "O(N) in the size of the value", "nondeterministic_output"),
+    command_row(CommandGroup::kGeneric, "restore", -4,
+                kWrite | kDenyOom | kKeyspaceCategory | kDangerousCategory,
+                {key_at(1, "OW update")}, &restore, 1,
+                "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+                "Creates a key from the serialized representation of a value.", "2.6.0",
+                "O(N) in the size of the value"),
+};
+
+}  // namespace
+
+CommandRows dump_rows() {
+  return kDumpRows;
 }
 
 }  // namespace synchrodb::commands

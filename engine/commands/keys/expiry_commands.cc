@@ -4,7 +4,7 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -89,8 +89,6 @@ Reply ttl_generic(const ReadContext& context, Args args, bool in_seconds, bool a
   return Reply::integer(in_seconds ? left / 1000 + (left % 1000 >= 500 ? 1 : 0) : left);
 }
 
-}  // namespace
-
 Reply expire(WriteContext& context, Args args) {
   return expire_generic(context, args, context.now_ms, true, "expire");
 }
@@ -123,6 +121,46 @@ Reply persist(WriteContext& context, Args args) {
   context.keys.set_expiry(*record, kNoExpiry, context.version);
   context.tell(EventClass::kGeneric, "persist", args[1]);
   return Reply::integer(1);
+}
+
+constexpr CommandSpec kExpiryRows[] = {
+    command_row(CommandGroup::kGeneric, "expire", -3, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW update")}, &expire, 0, "key seconds [NX | XX | GT | LT]",
+                "Sets the expiration time of a key in seconds.", "1.0.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "expireat", -3, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW update")}, &expireat, 0, "key unix-time-seconds [NX | XX | GT | LT]",
+                "Sets the expiration time of a key to a Unix timestamp.", "1.2.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "expiretime", 2, kRead | kFast | kKeyspaceCategory,
+                {key_at(1, "RO access")}, &expiretime, 0, "key",
+                "Returns the expiration time of a key as a Unix timestamp.", "7.0.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "persist", 2, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW update")}, &persist, 0, "key",
+                "Removes the expiration time of a key.", "2.2.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "pexpire", -3, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW update")}, &pexpire, 0, "key milliseconds [NX | XX | GT | LT]",
+                "Sets the expiration time of a key in milliseconds.", "2.6.0", "O(1)"),
+    command_row(
+        CommandGroup::kGeneric, "pexpireat", -3, kWrite | kFast | kKeyspaceCategory,
+        {key_at(1, "RW update")}, &pexpireat, 0, "key unix-time-milliseconds [NX | XX | GT | LT]",
+        "Sets the expiration time of a key to a Unix milliseconds timestamp.", "2.6.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "pexpiretime", 2, kRead | kFast | kKeyspaceCategory,
+                {key_at(1, "RO access")}, &pexpiretime, 0, "key",
+                "Returns the expiration time of a key as a Unix milliseconds timestamp.", "7.0.0",
+                "O(1)"),
+    command_row(CommandGroup::kGeneric, "pttl", 2, kRead | kFast | kKeyspaceCategory,
+                {key_at(1, "RO access")}, &pttl, 0, "key",
+                "Returns the expiration time in milliseconds of a key.", "2.6.0", "O(1)",
+                "nondeterministic_output"),
+    command_row(CommandGroup::kGeneric, "ttl", 2, kRead | kFast | kKeyspaceCategory,
+                {key_at(1, "RO access")}, &ttl, 0, "key",
+                "Returns the expiration time in seconds of a key.", "1.0.0", "O(1)",
+                "nondeterministic_output"),
+};
+
+}  // namespace
+
+CommandRows expiry_rows() {
+  return kExpiryRows;
 }
 
 }  // namespace synchrodb::commands

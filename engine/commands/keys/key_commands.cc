@@ -6,7 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 #include "engine/keyspace/databases.h"
 #include "engine/keyspace/keys_ahead.h"
 #include "engine/requests/errors.h"
@@ -50,8 +50,6 @@ bool knows_how_to_flush(Args args) {
   return args.size() == 1 || (args.size() == 2 && (equals_ignoring_case(args[1], "async") ||
                                                    equals_ignoring_case(args[1], "sync")));
 }
-
-}  // namespace
 
 Reply exists(const ReadContext& context, Args args) {
   std::int64_t count = 0;
@@ -117,19 +115,6 @@ Reply require(const ReadContext& context, Args args) {
   if (!version) return errors::not_integer();
   const std::uint64_t found = record != nullptr ? record->version : 0;
   return Reply::integer(*version >= 0 && found == static_cast<std::uint64_t>(*version));
-}
-
-Reply del(WriteContext& context, Args args) {
-  std::int64_t count = 0;
-  KeysAhead ahead(context.keys, args, 1);
-  for (std::size_t i = 1; i < args.size(); ++i) {
-    const KeyRef& key = ahead.at(i);
-    if (context.find(key) == nullptr) continue;
-    context.keys.erase(key);
-    context.tell(EventClass::kGeneric, "del", args[i]);
-    ++count;
-  }
-  return Reply::integer(count);
 }
 
 Reply rename(WriteContext& context, Args args) {
@@ -213,6 +198,118 @@ Reply flushdb(WriteContext& context, Args args) {
   if (!knows_how_to_flush(args)) return errors::syntax();
   context.keys.clear();
   return Reply::ok();
+}
+
+std::string_view destination_of_move(Args args) {
+  return args.back();
+}
+
+std::string_view destination_of_copy(Args args) {
+  std::string_view database;
+  for (std::size_t i = 3; i + 1 < args.size(); ++i) {
+    if (equals_ignoring_case(args[i], "db")) database = args[++i];
+  }
+  return database;
+}
+
+std::string_view destination_of_swapdb(Args) {
+  return "nowhere";
+}
+
+constexpr CommandSpec kKeyRows[] = {
+    command_row(CommandGroup::kGeneric, "copy", -3, kWrite | kDenyOom | kKeyspaceCategory,
+                {key_at(1, "RO access"), key_at(2, "OW update")}, &copy, 0,
+                "source destination [DB destination-db] [REPLACE]",
+                "Copies the value of a key to a new key.", "6.2.0", "O(N) in the size of the value")
+        .with_hooks({.destination = &destination_of_copy}),
+    command_row(CommandGroup::kServer, "dbsize", 1, kRead | kFast | kKeyspaceCategory, {}, &dbsize,
+                0, "", "Returns the number of keys in the database.", "1.0.0", "O(1)",
+                "request_policy:all_shards response_policy:agg_sum")
+        .with_scope(RoutingScope::Kind::kScatterGather),
+    command_row(CommandGroup::kGeneric, "del", -2, kWrite | kKeyspaceCategory,
+                {keys_from(1, "RM delete")}, &del, 0, "key [key ...]", "Deletes one or more keys.",
+                "1.0.0", "O(N) in the number of keys",
+                "request_policy:multi_shard response_policy:agg_sum"),
+    command_row(CommandGroup::kGeneric, "exists", -2, kRead | kFast | kKeyspaceCategory | kKeyByKey,
+                {keys_from(1, "RO")}, &exists, 0, "key [key ...]",
+                "Determines whether one or more keys exist.", "1.0.0", "O(N) in the number of keys",
+                "request_policy:multi_shard response_policy:agg_sum"),
+    command_row(CommandGroup::kServer, "flushall", -1,
+                kWrite | kKeyspaceCategory | kDangerousCategory | kNoUndo, {}, &flushall, 0,
+                "[ASYNC | SYNC]", "Removes all keys of all databases.", "1.0.0",
+                "O(N) in the number of keys",
+                "request_policy:all_shards response_policy:all_succeeded")
+        .with_scope(RoutingScope::Kind::kEverywhere),
+    command_row(CommandGroup::kServer, "flushdb", -1,
+                kWrite | kKeyspaceCategory | kDangerousCategory | kNoUndo, {}, &flushdb, 0,
+                "[ASYNC | SYNC]", "Removes all keys of the current database.", "1.0.0",
+                "O(N) in the number of keys",
+                "request_policy:all_shards response_policy:all_succeeded")
+        .with_scope(RoutingScope::Kind::kEverywhere),
+    command_row(CommandGroup::kGeneric, "move", 3, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW access update")}, &move, 1, "key db",
+                "Moves a key to another database.", "1.0.0", "O(1)")
+        .with_hooks({.destination = &destination_of_move}),
+    command_row(CommandGroup::kGeneric, "rename", 3, kWrite | kKeyspaceCategory,
+                {key_at(1, "RW access delete"), key_at(2, "OW update")}, &rename, 0, "key newkey",
+                "Renames a key and overwrites the destination.", "1.0.0",
+                "O(N) in the size of the value"),
+    command_row(CommandGroup::kGeneric, "renamenx", 3, kWrite | kFast | kKeyspaceCategory,
+                {key_at(1, "RW access delete"), key_at(2, "OW insert")}, &renamenx, 0, "key newkey",
+                "Renames a key only when the target key name doesn't exist.", "1.0.0",
+                "O(N) in the size of the value"),
+    command_row(CommandGroup::kServer, "swapdb", 3,
+                kWrite | kFast | kKeyspaceCategory | kDangerousCategory, {}, &swapdb, 1,
+                "index1 index2", "Swaps two Redis databases.", "4.0.0", "O(1)")
+        .with_scope(RoutingScope::Kind::kEverywhere)
+        .with_hooks({.destination = &destination_of_swapdb}),
+    command_row(CommandGroup::kTransactions, "synchrodb.require", -3, kRead | kFast | kCondition,
+                {key_at(1, "RO access")}, &require, 0,
+                "key <ABSENT | PRESENT | VALUE value | VERSION version>",
+                "Returns 1 if the key is as described, else 0. In a transaction, where it is "
+                "evaluated before all commands, 0 makes EXEC do nothing and answer nil.",
+                "", "O(N) in the size of the value"),
+    command_row(
+        CommandGroup::kGeneric, "synchrodb.value", 2, kRead | kFast | kNodeLocal, {key_at(1, "RO")},
+        &value, 1, "key",
+        "Returns the type of what a key holds, Redis' name for its form (empty for strings), the "
+        "number of its elements and its size in bytes. OBJECT and MEMORY USAGE rest on it.",
+        "", "O(1)"),
+    command_row(CommandGroup::kTransactions, "synchrodb.versions", -2, kRead | kFast | kKeyByKey,
+                {keys_from(1, "RO")}, &versions, 0, "key [key ...]",
+                "Returns for each key the index of the log entry that wrote it last; 0 if it "
+                "doesn't exist. WATCH rests on it.",
+                "", "O(N) in the number of keys"),
+    command_row(CommandGroup::kGeneric, "touch", -2, kRead | kFast | kKeyspaceCategory | kKeyByKey,
+                {keys_from(1, "RO")}, &touch, 0, "key [key ...]",
+                "Returns the number of existing keys out of those specified.", "3.2.1",
+                "O(N) in the number of keys", "request_policy:multi_shard response_policy:agg_sum"),
+    command_row(CommandGroup::kGeneric, "type", 2, kRead | kFast | kKeyspaceCategory,
+                {key_at(1, "RO")}, &type, 0, "key", "Determines the type of value stored at a key.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kGeneric, "unlink", -2, kWrite | kFast | kKeyspaceCategory,
+                {keys_from(1, "RM delete")}, &del, 0, "key [key ...]", "Deletes one or more keys.",
+                "4.0.0", "O(N) in the number of keys",
+                "request_policy:multi_shard response_policy:agg_sum"),
+};
+
+}  // namespace
+
+Reply del(WriteContext& context, Args args) {
+  std::int64_t count = 0;
+  KeysAhead ahead(context.keys, args, 1);
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    const KeyRef& key = ahead.at(i);
+    if (context.find(key) == nullptr) continue;
+    context.keys.erase(key);
+    context.tell(EventClass::kGeneric, "del", args[i]);
+    ++count;
+  }
+  return Reply::integer(count);
+}
+
+CommandRows key_rows() {
+  return kKeyRows;
 }
 
 }  // namespace synchrodb::commands

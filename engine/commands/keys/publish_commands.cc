@@ -5,7 +5,7 @@
 // state: the count of receivers that clients are answered is put in by their node.
 #include <memory>
 
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 
 namespace synchrodb::commands {
 namespace {
@@ -18,14 +18,30 @@ Reply publish_as(WriteContext& context, Args args, bool sharded) {
   return Reply::integer(0);
 }
 
-}  // namespace
-
 Reply publish(WriteContext& context, Args args) {
   return publish_as(context, args, false);
 }
 
 Reply spublish(WriteContext& context, Args args) {
   return publish_as(context, args, true);
+}
+
+constexpr CommandSpec kPublishRows[] = {
+    command_row(CommandGroup::kPubSub, "publish", 3,
+                kWrite | kFast | kPubSub | kLoading | kStale | kMayReplicate, {}, &publish, 1,
+                "channel message", "Posts a message to a channel.", "2.0.0",
+                "O(N+M) where N is the number of clients subscribed to the receiving channel and M "
+                "is the total number of subscribed patterns (by any client)."),
+    command_row(CommandGroup::kPubSub, "spublish", 3,
+                kWrite | kFast | kPubSub | kLoading | kStale | kMayReplicate, {key_at(1, kNotKey)},
+                &spublish, 1, "shardchannel message", "Post a message to a shard channel", "7.0.0",
+                "O(N) where N is the number of clients subscribed to the receiving shard channel."),
+};
+
+}  // namespace
+
+CommandRows publish_rows() {
+  return kPublishRows;
 }
 
 }  // namespace synchrodb::commands

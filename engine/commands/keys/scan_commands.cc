@@ -2,7 +2,7 @@
 #include "consensus/hash.h"
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/scan_options.h"
 #include "engine/placement/shard_state.h"
@@ -51,8 +51,6 @@ auto range_of_cursor(const ReadContext& context, std::string_view cursor) {
     return last == kHashSlots - 1 || hash_slot(record.key()) <= last;
   };
 }
-
-}  // namespace
 
 Reply keys(const ReadContext& context, Args args) {
   std::vector<Reply> found;
@@ -154,6 +152,41 @@ Reply randomkey(const ReadContext& context, Args) {
     return live == nullptr;
   });
   return live != nullptr ? Reply::bulk(std::string(live->key())) : Reply::nil();
+}
+
+void spell_out_empty_cursor(std::vector<std::string>& argv) {
+  if (argv[1].empty()) argv[1] = "0";
+}
+
+constexpr CommandSpec kScanRows[] = {
+    command_row(CommandGroup::kGeneric, "keys", 2, kRead | kKeyspaceCategory | kDangerousCategory,
+                {}, &keys, 0, "pattern", "Returns all key names that match a pattern.", "1.0.0",
+                "O(N) in the number of keys",
+                "request_policy:all_shards nondeterministic_output_order")
+        .with_scope(RoutingScope::Kind::kScatterGather),
+    command_row(CommandGroup::kGeneric, "randomkey", 1, kRead | kKeyspaceCategory, {}, &randomkey,
+                0, "", "Returns a random key name from the database.", "1.0.0", "O(1)",
+                "request_policy:all_shards nondeterministic_output")
+        .with_scope(RoutingScope::Kind::kScatterGather),
+    command_row(CommandGroup::kGeneric, "scan", -2, kRead | kKeyspaceCategory, {}, &scan, 0,
+                "cursor [MATCH pattern] [COUNT count] [TYPE type]",
+                "Iterates over the key names in the database.", "2.8.0",
+                "O(1) for every call, O(N) for a complete iteration",
+                "nondeterministic_output request_policy:special")
+        .with_scope(RoutingScope::Kind::kScatterGather)
+        .with_hooks({.say_in_older_words = &spell_out_empty_cursor}),
+    command_row(CommandGroup::kGeneric, "synchrodb.scan", -5, kRead, {}, &scan_range, 0,
+                "cursor from to count [KEYSONLY]",
+                "Iterates over the keys of a range, the end excluded (empty: none), with value, "
+                "version and expiry.",
+                "", "O(1) for every call, O(N) for a complete iteration")
+        .with_scope(RoutingScope::Kind::kScatterGather),
+};
+
+}  // namespace
+
+CommandRows scan_rows() {
+  return kScanRows;
 }
 
 }  // namespace synchrodb::commands

@@ -10,7 +10,7 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
 #include "engine/requests/errors.h"
@@ -225,8 +225,6 @@ std::optional<Reply> run(const ReadContext& context, Args args, Sorting& sorting
   return std::nullopt;
 }
 
-}  // namespace
-
 Reply sort_ro(const ReadContext& context, Args args) {
   Sorting sorting;
   if (auto error = parse(args, false, sorting)) return std::move(*error);
@@ -248,6 +246,62 @@ Reply sort(WriteContext& context, Args args) {
   }
   truncate_in_turns(context.budget, found);
   return store_collection(context, *sorting.store, std::move(kept), EventClass::kList, "sortstore");
+}
+
+// Any word counts that looks like BY or GET. This decides routing, and so what an entry does.
+bool sorts_by_pattern(Args args) {
+  for (std::size_t at = 3; at < args.size(); ++at) {
+    const std::string_view option = args[at - 1];
+    const bool looks_up = equals_ignoring_case(option, "by") || equals_ignoring_case(option, "get");
+    if (looks_up && args[at].find('*') != std::string_view::npos) return true;
+  }
+  return false;
+}
+
+void add_sort_destination(Args args, std::vector<KeyUse>& found) {
+  std::size_t destination = 0;  // the last one counts
+  for (std::size_t at = 2; at + 1 < args.size(); ++at) {
+    if (equals_ignoring_case(args[at], "store")) {
+      destination = ++at;
+    } else if (equals_ignoring_case(args[at], "limit")) {
+      at += 2;
+    } else if (equals_ignoring_case(args[at], "by") || equals_ignoring_case(args[at], "get")) {
+      ++at;
+    }
+  }
+  if (destination != 0) found.push_back({destination, "OW update"});
+}
+
+constexpr CommandSpec kSortRows[] = {
+    command_row(
+        CommandGroup::kGeneric, "sort", -2,
+        kWrite | kDenyOom | kMayStore | kDangerousCategory | kSortableCategories,
+        {key_at(1, "RO access"), unknown_keys("RO access"), unknown_keys("OW update")},
+        {&sort_ro, &sort}, 1,
+        "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] "
+        "[ALPHA] [STORE destination]",
+        "Sorts the elements in a list, a set, or a sorted set, optionally storing the result.",
+        "1.0.0",
+        "O(N+M*log(M)) where N is the number of elements in the list or set to sort, and M the "
+        "number of returned elements.")
+        .with_first_option(2)
+        .with_hooks(
+            {.reads_unnamed_keys = &sorts_by_pattern, .refine_keys = &add_sort_destination}),
+    command_row(CommandGroup::kGeneric, "sort_ro", -2,
+                kRead | kDangerousCategory | kSortableCategories,
+                {key_at(1, "RO access"), unknown_keys("RO access")}, &sort_ro, 1,
+                "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | "
+                "DESC] [ALPHA]",
+                "Returns the sorted elements of a list, a set, or a sorted set.", "7.0.0",
+                "O(N+M*log(M)) where N is the number of elements in the list or set to sort, and M "
+                "the number of returned elements.")
+        .with_hooks({.reads_unnamed_keys = &sorts_by_pattern}),
+};
+
+}  // namespace
+
+CommandRows sort_rows() {
+  return kSortRows;
 }
 
 }  // namespace synchrodb::commands

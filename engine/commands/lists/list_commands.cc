@@ -6,8 +6,8 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/lists/list_pop.h"
+#include "engine/commands/lists/rows.h"
 #include "engine/commands/ranges.h"
 #include "engine/commands/replies.h"
 #include "engine/requests/errors.h"
@@ -103,18 +103,6 @@ std::optional<Reply> parse_search(Args args, Search& search) {
     }
   }
   return std::nullopt;
-}
-
-}  // namespace
-
-std::vector<Reply> pop_elements(WriteContext& context, CollectionEdit& edit, std::size_t count,
-                                bool at_head) {
-  count = std::min(count, edit.value()->size());
-  const bool at_once = count > 1 && edit.value()->packed() != nullptr;
-  std::vector<Reply> popped = at_once ? pop_packed(context, edit, count, at_head)
-                                      : pop_one_by_one(context, edit, count, at_head);
-  if (!popped.empty()) edit.tell(EventClass::kList, at_head ? "lpop" : "rpop");
-  return popped;
 }
 
 Reply lpush(WriteContext& context, Args args) {
@@ -277,6 +265,85 @@ Reply lpos(const ReadContext& context, Args args) {
   }
   if (search.count) return Reply::array(std::move(found));
   return found.empty() ? Reply::nil() : std::move(found[0]);
+}
+
+constexpr CommandSpec kListRows[] = {
+    command_row(CommandGroup::kList, "lindex", 3, kRead, {key_at(1, "RO access")}, &lindex, 1,
+                "key index", "Gets an element from a list by its index.", "1.0.0",
+                "O(N) where N is the number of elements to traverse to get to the element at "
+                "index. This makes asking for the first or the last element of the list O(1)"),
+    command_row(CommandGroup::kList, "linsert", 5, kWrite | kDenyOom, {key_at(1, "RW insert")},
+                &linsert, 1, "key <BEFORE | AFTER> pivot element",
+                "Inserts an element before or after another element in a list.", "2.2.0",
+                "O(N) where N is the number of elements to traverse before seeing the value pivot. "
+                "This means that inserting somewhere on the left end on the list (head) can be "
+                "considered O(1) and inserting somewhere on the right end (tail) is O(N)"),
+    command_row(CommandGroup::kList, "llen", 2, kRead | kFast, {key_at(1, "RO")}, &llen, 1, "key",
+                "Gets the length of a list.", "1.0.0", "O(1)"),
+    command_row(CommandGroup::kList, "lpop", -2, kWrite | kFast, {key_at(1, "RW access delete")},
+                &lpop, 1, "key [count]", "Removes and gets the first elements in a list.", "1.0.0",
+                "O(N) where N is the number of elements returned"),
+    command_row(CommandGroup::kList, "lpos", -3, kRead, {key_at(1, "RO access")}, &lpos, 1,
+                "key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
+                "Returns the index of matching elements on a list.", "6.0.6",
+                "O(N) where N is the number of elements in the list, for the average case. When "
+                "searching for elements near the head or the tail of the list, or when the MAXLEN "
+                "option is provided, the command may run in constant time"),
+    command_row(CommandGroup::kList, "lpush", -3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &lpush, 1, "key element [element ...]",
+                "Prepends one or multiple elements to a list.", "1.0.0",
+                "O(1) for each element added, so O(N) to add N elements when the command is called "
+                "with multiple arguments"),
+    command_row(CommandGroup::kList, "lpushx", -3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &lpushx, 1, "key element [element ...]",
+                "Prepends an element to a list, only if the list exists.", "2.2.0",
+                "O(1) for each element added, so O(N) to add N elements when the command is called "
+                "with multiple arguments"),
+    command_row(CommandGroup::kList, "lrange", 4, kRead, {key_at(1, "RO access")}, &lrange, 1,
+                "key start stop", "Gets a range of elements from a list.", "1.0.0",
+                "O(S+N) where S is the distance of start offset from HEAD for small lists, from "
+                "nearest end (HEAD or TAIL) for large lists; and N is the number of elements in "
+                "the specified range"),
+    command_row(CommandGroup::kList, "lrem", 4, kWrite, {key_at(1, "RW delete")}, &lrem, 1,
+                "key count element", "Removes elements from a list.", "1.0.0",
+                "O(N+M) where N is the length of the list and M is the number of elements removed"),
+    command_row(CommandGroup::kList, "lset", 4, kWrite | kDenyOom, {key_at(1, "RW update")}, &lset,
+                1, "key index element", "Sets the value of an element in a list by its index.",
+                "1.0.0",
+                "O(N) where N is the length of the list. Setting either the first or the last "
+                "element of the list is O(1)"),
+    command_row(CommandGroup::kList, "ltrim", 4, kWrite, {key_at(1, "RW delete")}, &ltrim, 1,
+                "key start stop", "Trims a list to the specified range.", "1.0.0",
+                "O(N) where N is the number of elements to be removed by the operation"),
+    command_row(CommandGroup::kList, "rpop", -2, kWrite | kFast, {key_at(1, "RW access delete")},
+                &rpop, 1, "key [count]", "Removes and gets the last elements in a list.", "1.0.0",
+                "O(N) where N is the number of elements returned"),
+    command_row(CommandGroup::kList, "rpush", -3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &rpush, 1, "key element [element ...]",
+                "Appends one or multiple elements to a list.", "1.0.0",
+                "O(1) for each element added, so O(N) to add N elements when the command is called "
+                "with multiple arguments"),
+    command_row(CommandGroup::kList, "rpushx", -3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &rpushx, 1, "key element [element ...]",
+                "Appends an element to a list, only if the list exists.", "2.2.0",
+                "O(1) for each element added, so O(N) to add N elements when the command is called "
+                "with multiple arguments"),
+};
+
+}  // namespace
+
+std::vector<Reply> pop_elements(WriteContext& context, CollectionEdit& edit, std::size_t count,
+                                bool at_head) {
+  count = std::min(count, edit.value()->size());
+  const bool at_once = count > 1 && edit.value()->packed() != nullptr;
+  std::vector<Reply> popped = at_once ? pop_packed(context, edit, count, at_head)
+                                      : pop_one_by_one(context, edit, count, at_head);
+  if (!popped.empty()) edit.tell(EventClass::kList, at_head ? "lpop" : "rpop");
+  return popped;
+}
+
+CommandRows list_rows() {
+  return kListRows;
 }
 
 }  // namespace synchrodb::commands

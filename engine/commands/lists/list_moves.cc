@@ -4,8 +4,8 @@
 #include "engine/base/numbers.h"
 #include "engine/commands/blocking.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/lists/list_pop.h"
+#include "engine/commands/lists/rows.h"
 #include "engine/commands/replies.h"
 #include "engine/requests/errors.h"
 #include "engine/types/list.h"
@@ -67,8 +67,6 @@ Reply pop_or_wait(WriteContext& context, Args args, bool at_head) {
       [&](CollectionEdit& edit) { return pop_elements(context, edit, 1, at_head); });
 }
 
-}  // namespace
-
 Reply lmove(WriteContext& context, Args args) {
   const auto from_head = parse_end(args[3]);
   const auto to_head = parse_end(args[4]);
@@ -106,6 +104,56 @@ Reply blpop(WriteContext& context, Args args) {
 }
 Reply brpop(WriteContext& context, Args args) {
   return pop_or_wait(context, args, false);
+}
+
+constexpr CommandSpec kListMovesRows[] = {
+    command_row(CommandGroup::kList, "blmove", 6, kWrite | kDenyOom | kBlocking | kNoScript,
+                {key_at(1, "RW access delete"), key_at(2, "RW insert")}, &blmove, 1,
+                "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
+                "Pops an element from a list, pushes it to another list and returns it; or waits "
+                "until there is one.",
+                "6.2.0", "O(1)"),
+    command_row(
+        CommandGroup::kList, "blmpop", -5, kWrite | kBlocking,
+        {keys_counted_at(2, "RW access delete")}, &blmpop, 1,
+        "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
+        "Pops elements from a list, or waits until there is one.", "7.0.0",
+        "O(N+M) where N is the number of provided keys and M is the number of elements returned"),
+    command_row(CommandGroup::kList, "blpop", -3, kWrite | kBlocking | kNoScript | kPopsHead,
+                {keys_from(1, "RW access delete", -2)}, &blpop, 1, "key [key ...] timeout",
+                "Removes and gets the first element in a list, or waits until there is one.",
+                "2.0.0", "O(N) where N is the number of provided keys"),
+    command_row(CommandGroup::kList, "brpop", -3, kWrite | kBlocking | kNoScript,
+                {keys_from(1, "RW access delete", -2)}, &brpop, 1, "key [key ...] timeout",
+                "Removes and gets the last element in a list, or waits until there is one.",
+                "2.0.0", "O(N) where N is the number of provided keys"),
+    command_row(CommandGroup::kList, "brpoplpush", 4, kWrite | kDenyOom | kBlocking | kNoScript,
+                {key_at(1, "RW access delete"), key_at(2, "RW insert")}, &brpoplpush, 1,
+                "source destination timeout",
+                "Removes the last element in a list, prepends it to another list and returns it; "
+                "or waits until there is one.",
+                "2.2.0", "O(1)"),
+    command_row(CommandGroup::kList, "lmove", 5, kWrite | kDenyOom,
+                {key_at(1, "RW access delete"), key_at(2, "RW insert")}, &lmove, 1,
+                "source destination <LEFT | RIGHT> <LEFT | RIGHT>",
+                "Pops an element from a list, pushes it to another list and returns it.", "6.2.0",
+                "O(1)"),
+    command_row(
+        CommandGroup::kList, "lmpop", -4, kWrite, {keys_counted_at(1, "RW access delete")}, &lmpop,
+        1, "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", "Pops elements from a list.",
+        "7.0.0",
+        "O(N+M) where N is the number of provided keys and M is the number of elements returned"),
+    command_row(CommandGroup::kList, "rpoplpush", 3, kWrite | kDenyOom,
+                {key_at(1, "RW access delete"), key_at(2, "RW insert")}, &rpoplpush, 1,
+                "source destination",
+                "Removes the last element in a list, prepends it to another list and returns it.",
+                "1.2.0", "O(1)"),
+};
+
+}  // namespace
+
+CommandRows list_moves_rows() {
+  return kListMovesRows;
 }
 
 }  // namespace synchrodb::commands

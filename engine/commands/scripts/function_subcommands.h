@@ -2,8 +2,6 @@
 // which the log needs no entry.
 #pragma once
 
-#include <cstddef>
-#include <optional>
 #include <string_view>
 
 #include "engine/commands/context.h"
@@ -25,12 +23,6 @@ Reply kill(const ReadContext& context, Args argv);
 Reply help(const ReadContext& context, Args argv);
 
 // function_commands.cc
-
-// What is wrong with a subcommand of so many arguments, the two names among them, whatever they
-// say.
-std::optional<Reply> mistake_in(std::string_view subcommand, std::size_t arguments);
-// Whether a subcommand changes nothing. That holds for an unknown one, which is an error.
-bool queries(std::string_view subcommand);
 // The answer where a subcommand has too many arguments, but takes different numbers of them.
 Reply wrong_use(std::string_view subcommand);
 

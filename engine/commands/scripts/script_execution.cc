@@ -6,12 +6,9 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/command_keys.h"
 #include "engine/commands/streams/stream_read.h"
-#include "engine/commands/table/command_table.h"
-#include "engine/commands/table/routing.h"
 #include "engine/keyspace/undo.h"
-#include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/script_flags.h"
 
@@ -25,7 +22,7 @@ Reply time_of(std::int64_t now_ms) {
 }
 
 bool reads_streams_with_block(const CommandSpec& command, Args argv) {
-  if (command.read != &commands::xread && command.write != &commands::xreadgroup) return false;
+  if (!command.has(kBlockOption)) return false;
   StreamReading reading;
   (void)parse_reading(argv, command.write != nullptr, reading);  // the command reports mistakes
   return reading.patience_ms.has_value();
@@ -40,13 +37,7 @@ std::optional<Reply> refusal(const CommandSpec* command, Args argv, std::uint32_
   if (!command->accepts(argv.size())) {
     return Reply::error("ERR Wrong number of args calling Redis command from script");
   }
-  // No undo.h knows what they remove.
-  const bool beyond_undo =
-      command->write == &commands::flushall || command->write == &commands::flushdb;
-  // Of those that wait, Redis lets a script use the ones that say how many keys they have.
-  const bool waits = command->has(kBlocking) && command->key_count_at == 0;
-  if (beyond_undo || waits || command->has(kSession) ||
-      command->group == CommandGroup::kScripting) {
+  if (command->has(kNoScript | kNoUndo)) {
     return Reply::error("ERR This Redis command is not allowed from script");
   }
   if (reads_streams_with_block(*command, argv)) {
@@ -67,9 +58,13 @@ class WritingCommands final : public ScriptCommands {
         may_write_((flags & kNoWrites) == 0),
         may_grow_(context.may_grow || (flags & kAllowOom) != 0) {}
 
+  bool knows(std::string_view name) const override {
+    return context_.find_command(name) != nullptr;
+  }
+
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
-    const CommandSpec* command = find_command(argv[0]);
+    const CommandSpec* command = context_.find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
@@ -95,12 +90,16 @@ class ReadingCommands final : public ScriptCommands {
  public:
   explicit ReadingCommands(const ReadContext& context) : context_(context) {}
 
+  bool knows(std::string_view name) const override {
+    return context_.find_command(name) != nullptr;
+  }
+
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) {
       // The log's time stands still while nobody writes.
       return time_of(std::max(context_.now_ms, context_.clock_ms));
     }
-    const CommandSpec* command = find_command(argv[0]);
+    const CommandSpec* command = context_.find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
     if (command->write != nullptr) return read_only();
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);

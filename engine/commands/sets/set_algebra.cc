@@ -9,8 +9,8 @@
 #include "engine/base/numbers.h"
 #include "engine/commands/difference.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/sets/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/set.h"
 
@@ -119,8 +119,6 @@ Reply store(WriteContext& context, Args args, SetOperation operation, std::strin
   return store_collection(context, args[1], result.finish(), EventClass::kSet, event);
 }
 
-}  // namespace
-
 Reply sinter(const ReadContext& context, Args args) {
   return answer(context, args.subspan(1), &intersect);
 }
@@ -162,6 +160,49 @@ Reply sintercard(const ReadContext& context, Args args) {
   std::int64_t count = 0;
   intersect(context, *sets, [&](std::string_view) { return ++count != limit; });
   return Reply::integer(count);
+}
+
+constexpr CommandSpec kSetAlgebraRows[] = {
+    command_row(CommandGroup::kSet, "sdiff", -2, kRead, {keys_from(1, "RO access")}, &sdiff, 1,
+                "key [key ...]", "Subtracts multiple sets.", "1.0.0",
+                "O(N) where N is the total number of elements in all given sets",
+                "nondeterministic_output_order"),
+    command_row(CommandGroup::kSet, "sdiffstore", -3, kWrite | kDenyOom,
+                {key_at(1, "OW update"), keys_from(2, "RO access")}, &sdiffstore, 1,
+                "destination key [key ...]",
+                "Subtracts multiple sets and stores the resulting set in a key.", "1.0.0",
+                "O(N) where N is the total number of elements in all given sets"),
+    command_row(CommandGroup::kSet, "sinter", -2, kRead, {keys_from(1, "RO access")}, &sinter, 1,
+                "key [key ...]", "Intersects multiple sets.", "1.0.0",
+                "O(N*M) worst case where N is the cardinality of the smallest set and M is the "
+                "number of sets",
+                "nondeterministic_output_order"),
+    command_row(CommandGroup::kSet, "sintercard", -3, kRead, {keys_counted_at(1, "RO access")},
+                &sintercard, 1, "numkeys key [key ...] [LIMIT limit]",
+                "Intersects multiple sets and returns the cardinality of the result.", "7.0.0",
+                "O(N*M) worst case where N is the cardinality of the smallest set and M is the "
+                "number of sets"),
+    command_row(CommandGroup::kSet, "sinterstore", -3, kWrite | kDenyOom,
+                {key_at(1, "RW update"), keys_from(2, "RO access")}, &sinterstore, 1,
+                "destination key [key ...]",
+                "Intersects multiple sets and stores the resulting set in a key.", "1.0.0",
+                "O(N*M) worst case where N is the cardinality of the smallest set and M is the "
+                "number of sets"),
+    command_row(CommandGroup::kSet, "sunion", -2, kRead, {keys_from(1, "RO access")}, &sunion, 1,
+                "key [key ...]", "Adds multiple sets.", "1.0.0",
+                "O(N) where N is the total number of elements in all given sets",
+                "nondeterministic_output_order"),
+    command_row(CommandGroup::kSet, "sunionstore", -3, kWrite | kDenyOom,
+                {key_at(1, "OW update"), keys_from(2, "RO access")}, &sunionstore, 1,
+                "destination key [key ...]",
+                "Adds multiple sets and stores the resulting set in a key.", "1.0.0",
+                "O(N) where N is the total number of elements in all given sets"),
+};
+
+}  // namespace
+
+CommandRows set_algebra_rows() {
+  return kSetAlgebraRows;
 }
 
 }  // namespace synchrodb::commands

@@ -5,11 +5,11 @@
 #include "consensus/defects.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
 #include "engine/commands/scan_names.h"
 #include "engine/commands/scan_options.h"
+#include "engine/commands/sets/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/set.h"
 
@@ -36,8 +36,6 @@ std::vector<Reply> members_at_ranks(const ReadContext& context, const Value& set
   });
   return drawn;
 }
-
-}  // namespace
 
 Reply sadd(WriteContext& context, Args args) {
   CollectionEdit edit(context, args[1], Type::kSet);
@@ -186,6 +184,52 @@ Reply sscan(const ReadContext& context, Args args) {
                       [&](const Name& member) { visit(member.name); });
   }
   return scan_reply(rest, std::move(found));
+}
+
+constexpr CommandSpec kSetRows[] = {
+    command_row(CommandGroup::kSet, "sadd", -3, kWrite | kFast | kDenyOom, {key_at(1, "RW insert")},
+                &sadd, 1, "key member [member ...]", "Adds one or more members to a set.", "1.0.0",
+                "O(1) for each element added, so O(N) to add N elements when the command is called "
+                "with multiple arguments"),
+    command_row(CommandGroup::kSet, "scard", 2, kRead | kFast, {key_at(1, "RO")}, &scard, 1, "key",
+                "Gets the number of members in a set.", "1.0.0", "O(1)"),
+    command_row(CommandGroup::kSet, "sismember", 3, kRead | kFast, {key_at(1, "RO")}, &sismember, 1,
+                "key member", "Determines if a given value is a member of a set.", "1.0.0", "O(1)"),
+    command_row(CommandGroup::kSet, "smembers", 2, kRead, {key_at(1, "RO access")}, &smembers, 1,
+                "key", "Gets all the members in a set.", "1.0.0",
+                "O(N) where N is the set cardinality", "nondeterministic_output_order"),
+    command_row(CommandGroup::kSet, "smismember", -3, kRead | kFast, {key_at(1, "RO access")},
+                &smismember, 1, "key member [member ...]",
+                "Returns the membership associated with the given elements for a set.", "6.2.0",
+                "O(N) where N is the number of elements being checked for membership"),
+    command_row(CommandGroup::kSet, "smove", 4, kWrite | kFast,
+                {key_at(1, "RW access delete"), key_at(2, "RW insert")}, &smove, 1,
+                "source destination member", "Moves a member from one set to another.", "1.0.0",
+                "O(1)"),
+    command_row(
+        CommandGroup::kSet, "spop", -2, kWrite | kFast, {key_at(1, "RW access delete")}, &spop, 1,
+        "key [count]", "Removes and returns one or multiple random members from a set.", "1.0.0",
+        "Without the count argument O(1), otherwise O(N) where N is the value of the passed count",
+        "nondeterministic_output"),
+    command_row(CommandGroup::kSet, "srandmember", -2, kRead, {key_at(1, "RO access")},
+                &srandmember, 1, "key [count]", "Gets one or multiple random members from a set.",
+                "1.0.0",
+                "Without the count argument O(1), otherwise O(N) where N is the absolute value of "
+                "the passed count",
+                "nondeterministic_output"),
+    command_row(CommandGroup::kSet, "srem", -3, kWrite | kFast, {key_at(1, "RW delete")}, &srem, 1,
+                "key member [member ...]", "Removes one or more members from a set.", "1.0.0",
+                "O(N) where N is the number of members to be removed"),
+    command_row(CommandGroup::kSet, "sscan", -3, kRead, {key_at(1, "RO access")}, &sscan, 1,
+                "key cursor [MATCH pattern] [COUNT count]", "Iterates over the members of a set.",
+                "2.8.0", "O(1) for every call, O(N) for a complete iteration",
+                "nondeterministic_output"),
+};
+
+}  // namespace
+
+CommandRows set_rows() {
+  return kSetRows;
 }
 
 }  // namespace synchrodb::commands

@@ -4,9 +4,9 @@
 
 #include "engine/base/ascii.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/sorted_sets/geo_search.h"
+#include "engine/commands/sorted_sets/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/sorted_set.h"
 
@@ -86,8 +86,6 @@ Reply write_places(WriteContext& context, Args args, GeoFamily family) {
   const bool searches = family == GeoFamily::kSearchStore;
   return store(context, search, std::move(found), searches ? "geosearchstore" : "georadiusstore");
 }
-
-}  // namespace
 
 // As ZADD, with the places' numbers for scores.
 Reply geoadd(WriteContext& context, Args args) {
@@ -175,6 +173,96 @@ Reply georadius(WriteContext& context, Args args) {
 }
 Reply georadiusbymember(WriteContext& context, Args args) {
   return write_places(context, args, GeoFamily::kRadiusByMember);
+}
+
+constexpr CommandSpec kGeoRows[] = {
+    command_row(
+        CommandGroup::kGeo, "geoadd", -5, kWrite | kDenyOom, {key_at(1, "RW update")}, &geoadd, 1,
+        "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
+        "Adds one or more members to a geospatial index. The key is created if it doesn't exist.",
+        "3.2.0",
+        "O(log(N)) for each item added, where N is the number of elements in the sorted set."),
+    command_row(CommandGroup::kGeo, "geodist", -4, kRead, {key_at(1, "RO access")}, &geodist, 1,
+                "key member1 member2 [M | KM | FT | MI]",
+                "Returns the distance between two members of a geospatial index.", "3.2.0",
+                "O(log(N))"),
+    command_row(CommandGroup::kGeo, "geohash", -2, kRead, {key_at(1, "RO access")}, &geohash, 1,
+                "key [member [member ...]]",
+                "Returns members from a geospatial index as geohash strings.", "3.2.0",
+                "O(log(N)) for each member requested, where N is the number of elements in the "
+                "sorted set."),
+    command_row(CommandGroup::kGeo, "geopos", -2, kRead, {key_at(1, "RO access")}, &geopos, 1,
+                "key [member [member ...]]",
+                "Returns the longitude and latitude of members from a geospatial index.", "3.2.0",
+                "O(N) where N is the number of members requested."),
+    command_row(
+        CommandGroup::kGeo, "georadius", -6, kWrite | kDenyOom | kMayStore,
+        {key_at(1, "RO access"), key_after("STORE", 6, "OW update"),
+         key_after("STOREDIST", 6, "OW update")},
+        {&georadius_ro, &georadius}, 1,
+        "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT "
+        "count [ANY]] [ASC | DESC] [STORE key | STOREDIST key]",
+        "Queries a geospatial index for members within a distance from a coordinate, optionally "
+        "stores the result.",
+        "3.2.0",
+        "O(N+log(M)) where N is the number of elements inside the bounding box of the circular "
+        "area delimited by center and radius and M is the number of items inside the index.")
+        .with_first_option(2),
+    command_row(
+        CommandGroup::kGeo, "georadius_ro", -6, kRead, {key_at(1, "RO access")}, &georadius_ro, 1,
+        "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT "
+        "count [ANY]] [ASC | DESC]",
+        "Returns members from a geospatial index that are within a distance from a coordinate.",
+        "3.2.10",
+        "O(N+log(M)) where N is the number of elements inside the bounding box of the circular "
+        "area delimited by center and radius and M is the number of items inside the index."),
+    command_row(
+        CommandGroup::kGeo, "georadiusbymember", -5, kWrite | kDenyOom | kMayStore,
+        {key_at(1, "RO access"), key_after("STORE", 5, "OW update"),
+         key_after("STOREDIST", 5, "OW update")},
+        {&georadiusbymember_ro, &georadiusbymember}, 1,
+        "key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count "
+        "[ANY]] [ASC | DESC] [STORE key | STOREDIST key]",
+        "Queries a geospatial index for members within a distance from a member, optionally stores "
+        "the result.",
+        "3.2.0",
+        "O(N+log(M)) where N is the number of elements inside the bounding box of the circular "
+        "area delimited by center and radius and M is the number of items inside the index.")
+        .with_first_option(5),
+    command_row(
+        CommandGroup::kGeo, "georadiusbymember_ro", -5, kRead, {key_at(1, "RO access")},
+        &georadiusbymember_ro, 1,
+        "key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count "
+        "[ANY]] [ASC | DESC]",
+        "Returns members from a geospatial index that are within a distance from a member.",
+        "3.2.10",
+        "O(N+log(M)) where N is the number of elements inside the bounding box of the circular "
+        "area delimited by center and radius and M is the number of items inside the index."),
+    command_row(
+        CommandGroup::kGeo, "geosearch", -7, kRead, {key_at(1, "RO access")}, &geosearch, 1,
+        "key <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | "
+        "MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [WITHCOORD] "
+        "[WITHDIST] [WITHHASH]",
+        "Queries a geospatial index for members inside an area of a box or a circle.", "6.2.0",
+        "O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area "
+        "around the shape provided as the filter and M is the number of items inside the shape"),
+    command_row(
+        CommandGroup::kGeo, "geosearchstore", -8, kWrite | kDenyOom,
+        {key_at(1, "OW update"), key_at(2, "RO access")}, &geosearchstore, 1,
+        "destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius "
+        "<M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count "
+        "[ANY]] [STOREDIST]",
+        "Queries a geospatial index for members inside an area of a box or a circle, optionally "
+        "stores the result.",
+        "6.2.0",
+        "O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area "
+        "around the shape provided as the filter and M is the number of items inside the shape"),
+};
+
+}  // namespace
+
+CommandRows geo_rows() {
+  return kGeoRows;
 }
 
 }  // namespace synchrodb::commands

@@ -9,8 +9,8 @@
 #include "engine/base/numbers.h"
 #include "engine/commands/difference.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/sorted_sets/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/set.h"
 #include "engine/types/sorted_set.h"
@@ -250,8 +250,6 @@ Reply store_algebra(WriteContext& context, std::string_view name, Args args,
                           EventClass::kSortedSet, name);
 }
 
-}  // namespace
-
 Reply zunion(const ReadContext& context, Args args) {
   return answer_algebra(context, "zunion", args, ScoreOperation::kUnion);
 }
@@ -281,6 +279,65 @@ Reply zintercard(const ReadContext& context, Args args) {
   intersect_scores(context, algebra,
                    [&](std::string_view, double) { return ++count != algebra.limit; });
   return Reply::integer(count);
+}
+
+constexpr CommandSpec kSortedSetAlgebraRows[] = {
+    command_row(CommandGroup::kSortedSet, "zdiff", -3, kRead, {keys_counted_at(1, "RO access")},
+                &zdiff, 1, "numkeys key [key ...] [WITHSCORES]", "Subtracts multiple sorted sets.",
+                "6.2.0",
+                "O(L + (N-K)log(N)) worst case where L is the total number of elements in all the "
+                "sets, N is the size of the first set, and K is the size of the result set"),
+    command_row(CommandGroup::kSortedSet, "zdiffstore", -4, kWrite | kDenyOom,
+                {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zdiffstore, 1,
+                "destination numkeys key [key ...]",
+                "Subtracts multiple sorted sets and stores the resulting sorted set in a new key.",
+                "6.2.0",
+                "O(L + (N-K)log(N)) worst case where L is the total number of elements in all the "
+                "sets, N is the size of the first set, and K is the size of the result set"),
+    command_row(CommandGroup::kSortedSet, "zinter", -3, kRead, {keys_counted_at(1, "RO access")},
+                &zinter, 1,
+                "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | MIN | MAX] "
+                "[WITHSCORES]",
+                "Intersects multiple sorted sets.", "6.2.0",
+                "O(N*K)+O(M*log(M)) worst case with N being the smallest input sorted set, K being "
+                "the number of input sorted sets and M being the number of elements in the "
+                "resulting sorted set"),
+    command_row(
+        CommandGroup::kSortedSet, "zintercard", -3, kRead, {keys_counted_at(1, "RO access")},
+        &zintercard, 1, "numkeys key [key ...] [LIMIT limit]",
+        "Intersects multiple sorted sets and returns the cardinality of the result.", "7.0.0",
+        "O(N*K) worst case with N being the smallest input sorted set, K being the number of input "
+        "sorted sets"),
+    command_row(CommandGroup::kSortedSet, "zinterstore", -4, kWrite | kDenyOom,
+                {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zinterstore, 1,
+                "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | "
+                "MIN | MAX]",
+                "Intersects multiple sorted sets and stores the resulting sorted set in a new key.",
+                "2.0.0",
+                "O(N*K)+O(M*log(M)) worst case with N being the smallest input sorted set, K being "
+                "the number of input sorted sets and M being the number of elements in the "
+                "resulting sorted set"),
+    command_row(CommandGroup::kSortedSet, "zunion", -3, kRead, {keys_counted_at(1, "RO access")},
+                &zunion, 1,
+                "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | MIN | MAX] "
+                "[WITHSCORES]",
+                "Adds multiple sorted sets.", "6.2.0",
+                "O(N)+O(M*log(M)) with N being the sum of the sizes of the input sorted sets, and "
+                "M being the number of elements in the resulting sorted set"),
+    command_row(CommandGroup::kSortedSet, "zunionstore", -4, kWrite | kDenyOom,
+                {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zunionstore, 1,
+                "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | "
+                "MIN | MAX]",
+                "Adds multiple sorted sets and stores the resulting sorted set in a new key.",
+                "2.0.0",
+                "O(N)+O(M log(M)) with N being the sum of the sizes of the input sorted sets, and "
+                "M being the number of elements in the resulting sorted set"),
+};
+
+}  // namespace
+
+CommandRows sorted_set_algebra_rows() {
+  return kSortedSetAlgebraRows;
 }
 
 }  // namespace synchrodb::commands

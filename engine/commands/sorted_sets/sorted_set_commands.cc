@@ -9,11 +9,11 @@
 #include "engine/base/numbers.h"
 #include "engine/commands/blocking.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
 #include "engine/commands/scan_names.h"
 #include "engine/commands/scan_options.h"
+#include "engine/commands/sorted_sets/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/sorted_set.h"
 
@@ -185,12 +185,6 @@ Reply parse_and_add(WriteContext& context, Args args, AddOptions options) {
   return add(context, args[1], pairs, options);
 }
 
-}  // namespace
-
-Reply zadd(WriteContext& context, Args args) {
-  return parse_and_add(context, args, {});
-}
-
 Reply zincrby(WriteContext& context, Args args) {
   AddOptions options;
   options.increment = true;
@@ -216,11 +210,6 @@ Reply zcard(const ReadContext& context, Args args) {
   return size_of(record != nullptr ? &record->value : nullptr);
 }
 
-Reply zscore(const ReadContext& context, Args args) {
-  const Reply scores = zmscore(context, args);
-  return scores.is_error() ? scores : scores.elements()[0];
-}
-
 Reply zmscore(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
@@ -231,6 +220,11 @@ Reply zmscore(const ReadContext& context, Args args) {
     add_element(context.budget, scores, score ? Reply::real(*score) : Reply::nil());
   }
   return Reply::array(std::move(scores));
+}
+
+Reply zscore(const ReadContext& context, Args args) {
+  const Reply scores = zmscore(context, args);
+  return scores.is_error() ? scores : scores.elements()[0];
 }
 
 Reply zrank(const ReadContext& context, Args args) {
@@ -313,6 +307,94 @@ Reply zscan(const ReadContext& context, Args args) {
                       [&](const auto& member) { visit(member.first.name, member.second); });
   }
   return scan_reply(rest, std::move(found));
+}
+
+constexpr CommandSpec kSortedSetRows[] = {
+    command_row(
+        CommandGroup::kSortedSet, "bzmpop", -5, kWrite | kBlocking,
+        {keys_counted_at(2, "RW access delete")}, &bzmpop, 1,
+        "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]",
+        "Removes and returns members with scores in a sorted set, or waits until there is one.",
+        "7.0.0",
+        "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of elements "
+        "in the sorted set, and M being the number of elements popped"),
+    command_row(CommandGroup::kSortedSet, "bzpopmax", -3, kWrite | kFast | kBlocking | kNoScript,
+                {keys_from(1, "RW access delete", -2)}, &bzpopmax, 1, "key [key ...] timeout",
+                "Removes and returns the member with the highest score from a sorted set, or waits "
+                "until there is one.",
+                "5.0.0", "O(log(N)) with N being the number of elements in the sorted set"),
+    command_row(CommandGroup::kSortedSet, "bzpopmin", -3, kWrite | kFast | kBlocking | kNoScript,
+                {keys_from(1, "RW access delete", -2)}, &bzpopmin, 1, "key [key ...] timeout",
+                "Removes and returns the member with the lowest score from a sorted set, or waits "
+                "until there is one.",
+                "5.0.0", "O(log(N)) with N being the number of elements in the sorted set"),
+    command_row(
+        CommandGroup::kSortedSet, "zadd", -4, kWrite | kFast | kDenyOom, {key_at(1, "RW update")},
+        &zadd, 1, "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
+        "Adds one or more members to a sorted set, or updates its score if it already exists.",
+        "1.2.0",
+        "O(log(N)) for each item added, where N is the number of elements in the sorted set"),
+    command_row(CommandGroup::kSortedSet, "zcard", 2, kRead | kFast, {key_at(1, "RO")}, &zcard, 1,
+                "key", "Gets the number of members in a sorted set.", "1.2.0", "O(1)"),
+    command_row(CommandGroup::kSortedSet, "zincrby", 4, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &zincrby, 1, "key increment member",
+                "Increments the score of a member in a sorted set.", "1.2.0",
+                "O(log(N)) where N is the number of elements in the sorted set"),
+    command_row(CommandGroup::kSortedSet, "zmpop", -4, kWrite,
+                {keys_counted_at(1, "RW access delete")}, &zmpop, 1,
+                "numkeys key [key ...] <MIN | MAX> [COUNT count]",
+                "Removes and returns members with scores in a sorted set.", "7.0.0",
+                "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of "
+                "elements in the sorted set, and M being the number of elements popped"),
+    command_row(CommandGroup::kSortedSet, "zmscore", -3, kRead | kFast, {key_at(1, "RO access")},
+                &zmscore, 1, "key member [member ...]",
+                "Gets the score associated with the given members in a sorted set.", "6.2.0",
+                "O(N) where N is the number of members being requested"),
+    command_row(CommandGroup::kSortedSet, "zpopmax", -2, kWrite | kFast,
+                {key_at(1, "RW access delete")}, &zpopmax, 1, "key [count]",
+                "Removes and returns members with the highest scores in a sorted set.", "5.0.0",
+                "O(log(N)*M) with N being the number of elements in the sorted set, and M being "
+                "the number of elements popped"),
+    command_row(CommandGroup::kSortedSet, "zpopmin", -2, kWrite | kFast,
+                {key_at(1, "RW access delete")}, &zpopmin, 1, "key [count]",
+                "Removes and returns members with the lowest scores in a sorted set.", "5.0.0",
+                "O(log(N)*M) with N being the number of elements in the sorted set, and M being "
+                "the number of elements popped"),
+    command_row(CommandGroup::kSortedSet, "zrandmember", -2, kRead, {key_at(1, "RO access")},
+                &zrandmember, 1, "key [count [WITHSCORES]]",
+                "Gets one or multiple random elements from a sorted set.", "6.2.0",
+                "O(N) where N is the number of elements returned", "nondeterministic_output"),
+    command_row(CommandGroup::kSortedSet, "zrank", 3, kRead | kFast, {key_at(1, "RO access")},
+                &zrank, 1, "key member", "Determines the index of a member in a sorted set.",
+                "2.0.0", "O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zrem", -3, kWrite | kFast, {key_at(1, "RW delete")},
+                &zrem, 1, "key member [member ...]",
+                "Removes one or more members from a sorted set.", "1.2.0",
+                "O(M*log(N)) with N being the number of elements in the sorted set and M the "
+                "number of elements to be removed"),
+    command_row(
+        CommandGroup::kSortedSet, "zrevrank", 3, kRead | kFast, {key_at(1, "RO access")}, &zrevrank,
+        1, "key member",
+        "Determines the index of a member in a sorted set, with scores ordered from high to low.",
+        "2.0.0", "O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zscan", -3, kRead, {key_at(1, "RO access")}, &zscan, 1,
+                "key cursor [MATCH pattern] [COUNT count]",
+                "Iterates over the members of a sorted set and their scores.", "2.8.0",
+                "O(1) for every call, O(N) for a complete iteration", "nondeterministic_output"),
+    command_row(CommandGroup::kSortedSet, "zscore", 3, kRead | kFast, {key_at(1, "RO access")},
+                &zscore, 1, "key member",
+                "Gets the score associated with the given member in a sorted set.", "1.2.0",
+                "O(1)"),
+};
+
+}  // namespace
+
+Reply zadd(WriteContext& context, Args args) {
+  return parse_and_add(context, args, {});
+}
+
+CommandRows sorted_set_rows() {
+  return kSortedSetRows;
 }
 
 }  // namespace synchrodb::commands

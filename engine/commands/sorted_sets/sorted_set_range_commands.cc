@@ -5,8 +5,8 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/sorted_sets/rows.h"
 #include "engine/commands/sorted_sets/sorted_set_ranges.h"
 #include "engine/requests/errors.h"
 
@@ -129,8 +129,6 @@ Reply remove_range(WriteContext& context, Args args, RangeKind kind, std::string
   return Reply::integer(static_cast<std::int64_t>(found.size()));
 }
 
-}  // namespace
-
 Reply zrange(const ReadContext& context, Args args) {
   return answer_range(context, args, {RangeKind::kRank, false, true, true});
 }
@@ -181,6 +179,86 @@ Reply zremrangebyscore(WriteContext& context, Args args) {
 }
 Reply zremrangebylex(WriteContext& context, Args args) {
   return remove_range(context, args, RangeKind::kMember, "zremrangebylex");
+}
+
+constexpr CommandSpec kSortedSetRangeRows[] = {
+    command_row(CommandGroup::kSortedSet, "zcount", 4, kRead | kFast, {key_at(1, "RO access")},
+                &zcount, 1, "key min max",
+                "Counts the members in a sorted set with scores within the given values.", "2.0.0",
+                "O(log(N)) with N being the number of elements in the sorted set"),
+    command_row(
+        CommandGroup::kSortedSet, "zlexcount", 4, kRead | kFast, {key_at(1, "RO access")},
+        &zlexcount, 1, "key min max",
+        "Counts the number of members in a sorted set between a given lexicographical range.",
+        "2.8.9", "O(log(N)) with N being the number of elements in the sorted set"),
+    command_row(CommandGroup::kSortedSet, "zrange", -4, kRead, {key_at(1, "RO access")}, &zrange, 1,
+                "key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]",
+                "Returns a range of members in a sorted set.", "1.2.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements returned"),
+    command_row(CommandGroup::kSortedSet, "zrangebylex", -4, kRead, {key_at(1, "RO access")},
+                &zrangebylex, 1, "key min max [LIMIT offset count]",
+                "Returns a range of members in a sorted set, by lexicographical range.", "2.8.9",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements being returned. If M is constant (e.g. always asking for the "
+                "first 10 elements with LIMIT), you can consider it O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zrangebyscore", -4, kRead, {key_at(1, "RO access")},
+                &zrangebyscore, 1, "key min max [WITHSCORES] [LIMIT offset count]",
+                "Returns a range of members in a sorted set, by score.", "1.0.5",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements being returned. If M is constant (e.g. always asking for the "
+                "first 10 elements with LIMIT), you can consider it O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zrangestore", -5, kWrite | kDenyOom,
+                {key_at(1, "OW update"), key_at(2, "RO access")}, &zrangestore, 1,
+                "dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
+                "Stores a range of members from sorted set into another key.", "6.2.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements stored into the destination key"),
+    command_row(CommandGroup::kSortedSet, "zremrangebylex", 4, kWrite, {key_at(1, "RW delete")},
+                &zremrangebylex, 1, "key min max",
+                "Removes all members in a sorted set between the given lexicographical range.",
+                "2.8.9",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements removed by the operation"),
+    command_row(CommandGroup::kSortedSet, "zremrangebyrank", 4, kWrite, {key_at(1, "RW delete")},
+                &zremrangebyrank, 1, "key start stop",
+                "Removes all members in a sorted set within the given indexes.", "2.0.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements removed by the operation"),
+    command_row(CommandGroup::kSortedSet, "zremrangebyscore", 4, kWrite, {key_at(1, "RW delete")},
+                &zremrangebyscore, 1, "key min max",
+                "Removes all members in a sorted set within the given scores.", "1.2.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements removed by the operation"),
+    command_row(CommandGroup::kSortedSet, "zrevrange", -4, kRead, {key_at(1, "RO access")},
+                &zrevrange, 1, "key start stop [WITHSCORES]",
+                "Returns a range of members in a sorted set, by index, with scores ordered from "
+                "high to low.",
+                "1.2.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements returned"),
+    command_row(CommandGroup::kSortedSet, "zrevrangebylex", -4, kRead, {key_at(1, "RO access")},
+                &zrevrangebylex, 1, "key max min [LIMIT offset count]",
+                "Returns a range of members in a sorted set, by lexicographical range, ordered "
+                "from higher to lower strings.",
+                "2.8.9",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements being returned. If M is constant (e.g. always asking for the "
+                "first 10 elements with LIMIT), you can consider it O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zrevrangebyscore", -4, kRead, {key_at(1, "RO access")},
+                &zrevrangebyscore, 1, "key max min [WITHSCORES] [LIMIT offset count]",
+                "Returns a range of members in a sorted set, by score, with scores ordered from "
+                "high to low.",
+                "2.2.0",
+                "O(log(N)+M) with N being the number of elements in the sorted set and M the "
+                "number of elements being returned. If M is constant (e.g. always asking for the "
+                "first 10 elements with LIMIT), you can consider it O(log(N))"),
+};
+
+}  // namespace
+
+CommandRows sorted_set_range_rows() {
+  return kSortedSetRangeRows;
 }
 
 }  // namespace synchrodb::commands

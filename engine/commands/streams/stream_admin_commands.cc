@@ -6,8 +6,8 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/streams/rows.h"
 #include "engine/commands/streams/see_consumer.h"
 #include "engine/commands/streams/stream_entries.h"
 #include "engine/commands/streams/stream_errors.h"
@@ -19,14 +19,41 @@ namespace {
 
 // ---- subcommands -------------------------------------------------------------------------------
 
-struct Subcommand {
-  std::string_view name;
-  int arity;  // as CommandSpec's, with the container's name
+// xgroup() and xinfo() execute them.
+constexpr CommandSpec kXgroupSubcommands[] = {
+    command_row(CommandGroup::kStream, "xgroup|create", -5, kWrite | kDenyOom,
+                {key_at(2, "RW insert")}, {}, 1,
+                "key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]",
+                "Creates a consumer group.", "5.0.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xgroup|createconsumer", 5, kWrite | kDenyOom,
+                {key_at(2, "RW insert")}, {}, 1, "key group consumer",
+                "Creates a consumer in a consumer group.", "6.2.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xgroup|delconsumer", 5, kWrite, {key_at(2, "RW delete")},
+                {}, 1, "key group consumer", "Deletes a consumer from a consumer group.", "5.0.0",
+                "O(N) in the number of its pending entries"),
+    command_row(CommandGroup::kStream, "xgroup|destroy", 4, kWrite, {key_at(2, "RW delete")}, {}, 1,
+                "key group", "Destroys a consumer group.", "5.0.0",
+                "O(N) in the number of its pending entries"),
+    command_row(CommandGroup::kStream, "xgroup|help", 2, kLoading | kStale, {}, {}, 1, "",
+                "Shows helpful text about the subcommands.", "5.0.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xgroup|setid", -5, kWrite, {key_at(2, "RW update")}, {}, 1,
+                "key group <id | $> [ENTRIESREAD entries-read]",
+                "Sets the last-delivered ID of a consumer group.", "5.0.0", "O(1)"),
 };
 
-constexpr Subcommand kOfGroup[] = {{"create", -5}, {"createconsumer", 5}, {"delconsumer", 5},
-                                   {"destroy", 4}, {"help", 2},           {"setid", -5}};
-constexpr Subcommand kOfInfo[] = {{"consumers", 4}, {"groups", 3}, {"help", 2}, {"stream", -3}};
+constexpr CommandSpec kXinfoSubcommands[] = {
+    command_row(CommandGroup::kStream, "xinfo|consumers", 4, kRead, {key_at(2, "RO access")}, {}, 1,
+                "key group", "Lists the consumers of a consumer group.", "5.0.0",
+                "O(N) in the number of consumers", "nondeterministic_output"),
+    command_row(CommandGroup::kStream, "xinfo|groups", 3, kRead, {key_at(2, "RO access")}, {}, 1,
+                "key", "Lists the consumer groups of a stream.", "5.0.0",
+                "O(N) in the number of groups"),
+    command_row(CommandGroup::kStream, "xinfo|help", 2, kLoading | kStale, {}, {}, 1, "",
+                "Shows helpful text about the subcommands.", "5.0.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xinfo|stream", -3, kRead, {key_at(2, "RO access")}, {}, 1,
+                "key [FULL [COUNT count]]", "Returns information about a stream.", "5.0.0",
+                "O(1), with FULL O(N) in the size of the reply"),
+};
 
 constexpr std::string_view kGroupHelp[] = {
     "XGROUP <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
@@ -57,21 +84,17 @@ constexpr std::string_view kInfoHelp[] = {
     "HELP",
     "    Prints this help."};
 
-// Of `name`, which is lower-case, the one that is asked for; else the error to answer with.
-template <std::size_t N>
-std::optional<Reply> look_up(const Subcommand (&all)[N], std::string_view name, Args args,
+// The name of the subcommand that is asked for, in lower case; else the error to answer with.
+std::optional<Reply> look_up(CommandRows all, std::string_view container, Args args,
                              std::string_view& found) {
-  for (const Subcommand& one : all) {
-    if (!equals_ignoring_case(one.name, args[1])) continue;
-    const auto size = static_cast<int>(args.size());
-    if (one.arity >= 0 ? size != one.arity : size < -one.arity) {
-      return errors::wrong_arity(std::string(name) + "|" + std::string(one.name));
-    }
-    found = one.name;
-    return std::nullopt;
+  const CommandSpec* one = find_subcommand(all, args[1]);
+  if (one == nullptr) {
+    return Reply::error("ERR unknown subcommand '" + errors::quoted(args[1].substr(0, 128)) +
+                        "'. Try " + std::string(container) + " HELP.");
   }
-  return Reply::error("ERR unknown subcommand '" + errors::quoted(args[1].substr(0, 128)) +
-                      "'. Try " + (name == "xgroup" ? "XGROUP" : "XINFO") + " HELP.");
+  if (!one->accepts(args.size())) return errors::wrong_arity(one->name);
+  found = one->name.substr(container.size() + 1);
+  return std::nullopt;
 }
 
 Reply bad_call(std::string_view container, std::string_view subcommand) {
@@ -355,11 +378,10 @@ Reply about_consumers(const ReadContext& context, const ConsumerGroup& group) {
   return Reply::array(std::move(consumers));
 }
 
-}  // namespace
-
 Reply xgroup(WriteContext& context, Args args) {
   std::string_view subcommand;
-  if (auto error = look_up(kOfGroup, "xgroup", args, subcommand)) return std::move(*error);
+  if (auto error = look_up(kXgroupSubcommands, "XGROUP", args, subcommand))
+    return std::move(*error);
   if (subcommand == "help") return lines(kGroupHelp);
   GroupOptions options;
   if (auto error = parse_group_options(args, subcommand, options)) return std::move(*error);
@@ -390,7 +412,7 @@ Reply xgroup(WriteContext& context, Args args) {
 
 Reply xinfo(const ReadContext& context, Args args) {
   std::string_view subcommand;
-  if (auto error = look_up(kOfInfo, "xinfo", args, subcommand)) return std::move(*error);
+  if (auto error = look_up(kXinfoSubcommands, "XINFO", args, subcommand)) return std::move(*error);
   if (subcommand == "help") return lines(kInfoHelp);
   const Record* record = context.find(args[2]);
   if (record == nullptr) return errors::no_such_key();
@@ -401,6 +423,23 @@ Reply xinfo(const ReadContext& context, Args args) {
   const ConsumerGroup* group = all.find_group(args[3]);
   if (group == nullptr) return errors::no_group_of_key(args[2], args[3]);
   return about_consumers(context, *group);
+}
+
+constexpr CommandSpec kStreamAdminRows[] = {
+    command_row(CommandGroup::kStream, "xgroup", -2, kWrite, {key_at(2, "RW update")}, &xgroup, 1,
+                "<CREATE | CREATECONSUMER | DELCONSUMER | DESTROY | SETID | HELP> [key group ...]",
+                "A container for consumer groups commands.", "5.0.0", "Depends on subcommand.")
+        .with_subcommands(kXgroupSubcommands),
+    command_row(CommandGroup::kStream, "xinfo", -2, kRead, {key_at(2, "RO access")}, &xinfo, 1,
+                "<CONSUMERS | GROUPS | STREAM | HELP> [key ...]",
+                "A container for stream introspection commands.", "5.0.0", "Depends on subcommand.")
+        .with_subcommands(kXinfoSubcommands),
+};
+
+}  // namespace
+
+CommandRows stream_admin_rows() {
+  return kStreamAdminRows;
 }
 
 }  // namespace synchrodb::commands

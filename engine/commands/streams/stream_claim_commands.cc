@@ -5,8 +5,8 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/streams/rows.h"
 #include "engine/commands/streams/see_consumer.h"
 #include "engine/commands/streams/stream_entries.h"
 #include "engine/commands/streams/stream_errors.h"
@@ -178,8 +178,6 @@ Reply claim_next(const WriteContext& context, const Stream& all, ConsumerGroup& 
                                  Reply::array(std::move(found)), Reply::array(std::move(gone))));
 }
 
-}  // namespace
-
 Reply xclaim(WriteContext& context, Args args) {
   CollectionEdit edit(context, args[1], Type::kStream);
   if (edit.value() != nullptr && edit.wrong_type()) return errors::wrong_type();
@@ -208,6 +206,28 @@ Reply xautoclaim(WriteContext& context, Args args) {
     const auto see = [&] { return see_consumer(edit, group, args[3], context.now_ms); };
     return claim_next(context, all, group, see, claim);
   });
+}
+
+constexpr CommandSpec kStreamClaimRows[] = {
+    command_row(CommandGroup::kStream, "xautoclaim", -6, kWrite | kFast, {key_at(1, "RW delete")},
+                &xautoclaim, 1, "key group consumer min-idle-time start [COUNT count] [JUSTID]",
+                "Changes, or acquires, ownership of messages in a consumer group, as if the "
+                "messages were delivered to as consumer group member.",
+                "6.2.0", "O(1) if COUNT is small.", "nondeterministic_output"),
+    command_row(
+        CommandGroup::kStream, "xclaim", -6, kWrite | kFast, {key_at(1, "RW update")}, &xclaim, 1,
+        "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "
+        "[RETRYCOUNT count] [FORCE] [JUSTID] [LASTID lastid]",
+        "Changes, or acquires, ownership of a message in a consumer group, as if the message was "
+        "delivered a consumer group member.",
+        "5.0.0", "O(log N) with N being the number of messages in the PEL of the consumer group.",
+        "nondeterministic_output"),
+};
+
+}  // namespace
+
+CommandRows stream_claim_rows() {
+  return kStreamClaimRows;
 }
 
 }  // namespace synchrodb::commands

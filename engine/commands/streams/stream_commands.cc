@@ -5,9 +5,9 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
+#include "engine/commands/streams/rows.h"
 #include "engine/commands/streams/stream_entries.h"
 #include "engine/commands/streams/stream_errors.h"
 #include "engine/commands/streams/stream_read.h"
@@ -163,8 +163,6 @@ Reply entries_after(const ReadContext& context, const StreamReading& wanted,
   return found.empty() ? Reply::nil_array() : Reply::pair_map(std::move(found));
 }
 
-}  // namespace
-
 Reply xadd(WriteContext& context, Args args) {
   StreamTrim trim;
   bool no_stream = false;
@@ -285,6 +283,51 @@ Reply xread(const ReadContext& context, Args args) {
   return reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
     return entries_after(pass, wanted, after, trial);
   });
+}
+
+constexpr CommandSpec kStreamRows[] = {
+    command_row(CommandGroup::kStream, "xadd", -5, kWrite | kFast | kDenyOom | kAddsEntry,
+                {key_at(1, "RW update")}, &xadd, 1,
+                "key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> "
+                "field value [field value ...]",
+                "Appends a new message to a stream. Creates the key if it doesn't exist.", "5.0.0",
+                "O(1) when adding a new entry, O(N) when trimming where N being the number of "
+                "entries evicted.",
+                "nondeterministic_output"),
+    command_row(
+        CommandGroup::kStream, "xdel", -3, kWrite | kFast, {key_at(1, "RW delete")}, &xdel, 1,
+        "key id [id ...]", "Returns the number of messages after removing them from a stream.",
+        "5.0.0",
+        "O(1) for each single item to delete in the stream, regardless of the stream size."),
+    command_row(CommandGroup::kStream, "xlen", 2, kRead | kFast, {key_at(1, "RO")}, &xlen, 1, "key",
+                "Return the number of messages in a stream.", "5.0.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xrange", -4, kRead, {key_at(1, "RO access")}, &xrange, 1,
+                "key start end [COUNT count]",
+                "Returns the messages from a stream within a range of IDs.", "5.0.0",
+                "O(N) with N being the number of elements being returned"),
+    command_row(CommandGroup::kStream, "xread", -4, kRead | kBlockOption,
+                {keys_after_streams(1, "RO access")}, &xread, 1,
+                "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
+                "Returns messages from multiple streams with IDs greater than the ones requested.",
+                "5.0.0", "O(N) with N being the number of elements returned"),
+    command_row(CommandGroup::kStream, "xrevrange", -4, kRead, {key_at(1, "RO access")}, &xrevrange,
+                1, "key end start [COUNT count]",
+                "Returns the messages from a stream within a range of IDs in reverse order.",
+                "5.0.0", "O(N) with N being the number of elements returned"),
+    command_row(CommandGroup::kStream, "xsetid", -3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW update")}, &xsetid, 1,
+                "key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
+                "An internal command for replicating stream values.", "5.0.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xtrim", -4, kWrite, {key_at(1, "RW delete")}, &xtrim, 1,
+                "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count]",
+                "Deletes messages from the beginning of a stream.", "5.0.0",
+                "O(N), with N being the number of evicted entries.", "nondeterministic_output"),
+};
+
+}  // namespace
+
+CommandRows stream_rows() {
+  return kStreamRows;
 }
 
 }  // namespace synchrodb::commands

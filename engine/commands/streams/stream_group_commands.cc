@@ -5,8 +5,8 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/edit.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/streams/rows.h"
 #include "engine/commands/streams/see_consumer.h"
 #include "engine/commands/streams/stream_entries.h"
 #include "engine/commands/streams/stream_errors.h"
@@ -194,8 +194,6 @@ Reply list_pending(const ReadContext& context, const ConsumerGroup& group,
   return Reply::array(std::move(found));
 }
 
-}  // namespace
-
 Reply xreadgroup(WriteContext& context, Args args) {
   StreamReading wanted;
   if (auto error = parse_reading(args, true, wanted)) return std::move(*error);
@@ -255,6 +253,31 @@ Reply xpending(const ReadContext& context, Args args) {
       record != nullptr ? stream::of(record->value).find_group(args[2]) : nullptr;
   if (group == nullptr) return errors::no_group(args[1], args[2]);
   return args.size() == 3 ? summary(context, *group) : list_pending(context, *group, range);
+}
+
+constexpr CommandSpec kStreamGroupRows[] = {
+    command_row(CommandGroup::kStream, "xack", -4, kWrite | kFast, {key_at(1, "RW update")}, &xack,
+                1, "key group id [id ...]",
+                "Returns the number of messages that were successfully acknowledged by the "
+                "consumer group member of a stream.",
+                "5.0.0", "O(1) for each message ID processed."),
+    command_row(
+        CommandGroup::kStream, "xpending", -3, kRead, {key_at(1, "RO access")}, &xpending, 1,
+        "key group [[IDLE min-idle-time] start end count [consumer]]",
+        "Returns the information and entries from a stream consumer group's pending entries list.",
+        "5.0.0", "O(N) with N being the number of elements returned", "nondeterministic_output"),
+    command_row(CommandGroup::kStream, "xreadgroup", -7, kWrite | kBlockOption,
+                {keys_after_streams(4, "RO access")}, &xreadgroup, 1,
+                "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key "
+                "...] id [id ...]",
+                "Returns new or historical messages from a stream for a consumer in a group.",
+                "5.0.0", "O(M) with M being the number of elements returned"),
+};
+
+}  // namespace
+
+CommandRows stream_group_rows() {
+  return kStreamGroupRows;
 }
 
 }  // namespace synchrodb::commands

@@ -8,8 +8,8 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/strings/bits.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -91,8 +91,6 @@ void fold(std::string_view operation, std::string_view other, std::size_t from, 
     for (std::size_t i = 0; i < bytes.size(); ++i) result[i] ^= bytes[i];
   }
 }
-
-}  // namespace
 
 Reply getbit(const ReadContext& context, Args args) {
   const auto offset = parse_bit_offset(args[2]);
@@ -211,6 +209,32 @@ Reply bitop(WriteContext& context, Args args) {
     context.tell(EventClass::kGeneric, "del", args[2]);
   }
   return Reply::integer(static_cast<std::int64_t>(longest));
+}
+
+constexpr CommandSpec kBitRows[] = {
+    command_row(CommandGroup::kBitmap, "bitcount", -2, kRead, {key_at(1, "RO access")}, &bitcount,
+                1, "key [start end [BYTE | BIT]]", "Counts set bits in a string.", "2.6.0", "O(N)"),
+    command_row(CommandGroup::kBitmap, "bitop", -4, kWrite | kDenyOom,
+                {key_at(2, "OW update"), keys_from(3, "RO access")}, &bitop, 1,
+                "operation destkey key [key ...]", "Performs bitwise operations between strings.",
+                "2.6.0", "O(N)"),
+    command_row(CommandGroup::kBitmap, "bitpos", -3, kRead, {key_at(1, "RO access")}, &bitpos, 1,
+                "key bit [start [end [BYTE | BIT]]]",
+                "Finds the first bit set or clear in a string.", "2.8.7", "O(N)"),
+    command_row(CommandGroup::kBitmap, "getbit", 3, kRead | kFast, {key_at(1, "RO access")},
+                &getbit, 1, "key offset",
+                "Returns the bit value at offset in the string value stored at key.", "2.2.0",
+                "O(1)"),
+    command_row(CommandGroup::kBitmap, "setbit", 4, kWrite | kDenyOom,
+                {key_at(1, "RW access update")}, &setbit, 1, "key offset value",
+                "Sets or clears the bit at offset in the string value stored at key.", "2.2.0",
+                "O(1)"),
+};
+
+}  // namespace
+
+CommandRows bit_rows() {
+  return kBitRows;
 }
 
 }  // namespace synchrodb::commands

@@ -6,8 +6,8 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/strings/bits.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -142,8 +142,6 @@ Reply run_field(const FieldOperation& operation, std::string& part, std::size_t 
   return Reply::integer(static_cast<std::int64_t>(sets ? old : *fresh));
 }
 
-}  // namespace
-
 Reply bitfield_ro(const ReadContext& context, Args args) {
   std::vector<FieldOperation> operations;
   if (auto error = parse_fields(args.subspan(2), operations)) return std::move(*error);
@@ -200,6 +198,39 @@ Reply bitfield(WriteContext& context, Args args) {
   }
   if (differs) context.tell(EventClass::kString, "setbit", args[1]);
   return Reply::array(std::move(replies));
+}
+
+// A malformed call counts as one that writes.
+void refine_bitfield_access(Args args, std::vector<KeyUse>& found) {
+  std::size_t at = 2;
+  while (at < args.size()) {
+    const bool gets = equals_ignoring_case(args[at], "get");
+    if (!gets && !equals_ignoring_case(args[at], "overflow")) break;
+    at += gets ? 3 : 2;
+  }
+  found[0].access = at == args.size() ? "RO access" : "RW access update";
+}
+
+constexpr CommandSpec kBitfieldRows[] = {
+    command_row(CommandGroup::kBitmap, "bitfield", -2, kWrite | kDenyOom,
+                {key_at(1, "RW access update variable_flags")}, &bitfield, 1,
+                "key [GET encoding offset | [OVERFLOW WRAP | SAT | FAIL] <SET encoding offset "
+                "value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW WRAP | "
+                "SAT | FAIL] <SET encoding offset value | INCRBY encoding offset increment> ...]]",
+                "Performs arbitrary bitfield integer operations on strings.", "3.2.0",
+                "O(1) for each subcommand specified")
+        .with_hooks({.refine_keys = &refine_bitfield_access}),
+    command_row(
+        CommandGroup::kBitmap, "bitfield_ro", -2, kRead | kFast, {key_at(1, "RO access")},
+        &bitfield_ro, 1, "key [GET encoding offset [GET encoding offset ...]]",
+        "Performs arbitrary bitfield integer operations on strings. Read-only variant of BITFIELD.",
+        "6.0.0", "O(1) for each subcommand specified"),
+};
+
+}  // namespace
+
+CommandRows bitfield_rows() {
+  return kBitfieldRows;
 }
 
 }  // namespace synchrodb::commands

@@ -1,7 +1,8 @@
 // DELEX DIGEST
 #include "consensus/hash.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/keys/rows.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -38,8 +39,6 @@ std::optional<Comparison> parse_comparison(std::string_view option, std::string_
   return std::nullopt;
 }
 
-}  // namespace
-
 Reply delex(WriteContext& context, Args args) {
   if (args.size() == 2) return del(context, args);
   if (args.size() != 4) return errors::wrong_arity("delex");
@@ -63,6 +62,22 @@ Reply digest(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kString)) return errors::wrong_type();
   return record != nullptr ? Reply::bulk(digest_of(record->value.text())) : Reply::nil();
+}
+
+constexpr CommandSpec kCompareRows[] = {
+    command_row(CommandGroup::kString, "delex", -2, kWrite | kFast, {key_at(1, "RW delete")},
+                &delex, 1, "key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest]",
+                "Deletes a key if its value, or the digest of it, is the given one, or another.",
+                "8.4.0", "O(1), O(N) in the size of the value for a digest"),
+    command_row(CommandGroup::kString, "digest", 2, kRead | kFast, {key_at(1, "RO access")},
+                &digest, 1, "key", "Returns a hash of the value of a key, for DELEX.", "8.4.0",
+                "O(N) in the size of the value"),
+};
+
+}  // namespace
+
+CommandRows compare_rows() {
+  return kCompareRows;
 }
 
 }  // namespace synchrodb::commands

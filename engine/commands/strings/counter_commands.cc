@@ -6,7 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/base/extended.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -40,8 +40,6 @@ Reply add(WriteContext& context, std::string_view name, std::int64_t increment) 
   context.tell(EventClass::kString, "incrby", name);
   return Reply::integer(*sum);
 }
-
-}  // namespace
 
 Reply incr(WriteContext& context, Args args) {
   return add(context, args[1], 1);
@@ -81,6 +79,40 @@ Reply incrbyfloat(WriteContext& context, Args args) {
   store(context, key, record, text);
   context.tell(EventClass::kString, "incrbyfloat", args[1]);
   return Reply::bulk(std::move(text));
+}
+
+constexpr CommandSpec kCounterRows[] = {
+    command_row(CommandGroup::kString, "decr", 2, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &decr, 0, "key",
+                "Decrements the integer value of a key by one. Uses 0 as initial value if the key "
+                "doesn't exist.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "decrby", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &decrby, 0, "key decrement",
+                "Decrements a number from the integer value of a key. Uses 0 as initial value if "
+                "the key doesn't exist.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "incr", 2, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &incr, 0, "key",
+                "Increments the integer value of a key by one. Uses 0 as initial value if the key "
+                "doesn't exist.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "incrby", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &incrby, 0, "key increment",
+                "Increments the integer value of a key by a number. Uses 0 as initial value if the "
+                "key doesn't exist.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "incrbyfloat", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &incrbyfloat, 0, "key increment",
+                "Increments the floating point value of a key by a number. Uses 0 as initial value "
+                "if the key doesn't exist.",
+                "2.6.0", "O(1)"),
+};
+
+}  // namespace
+
+CommandRows counter_rows() {
+  return kCounterRows;
 }
 
 }  // namespace synchrodb::commands

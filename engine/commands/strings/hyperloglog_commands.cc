@@ -2,7 +2,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/commands/handlers.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 #include "engine/types/hyperloglog.h"
 
@@ -41,8 +41,6 @@ bool add_in_place(WriteContext& context, Record& record, Args& elements) {
   }
   return changed;
 }
-
-}  // namespace
 
 Reply pfadd(WriteContext& context, Args args) {
   const KeyRef key(args[1]);
@@ -96,6 +94,32 @@ Reply pfmerge(WriteContext& context, Args args) {
   context.put(target, all.bytes(), record != nullptr ? record->expiry_ms : kNoExpiry);
   context.tell(EventClass::kString, "pfadd", args[1]);
   return Reply::ok();
+}
+
+constexpr CommandSpec kHyperloglogRows[] = {
+    command_row(CommandGroup::kHyperLogLog, "pfadd", -2, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &pfadd, 1, "key [element [element ...]]",
+                "Adds elements to a HyperLogLog key. Creates the key if it doesn't exist.", "2.8.9",
+                "O(1) to add every element."),
+    command_row(
+        CommandGroup::kHyperLogLog, "pfcount", -2, kRead, {keys_from(1, "RW access")}, &pfcount, 1,
+        "key [key ...]",
+        "Returns the approximated cardinality of the set(s) observed by the HyperLogLog key(s).",
+        "2.8.9",
+        "O(1) with a very small average constant time when called with a single key. O(N) with N "
+        "being the number of keys, and much bigger constant times, when called with multiple "
+        "keys."),
+    command_row(CommandGroup::kHyperLogLog, "pfmerge", -2, kWrite | kDenyOom,
+                {key_at(1, "RW access insert"), keys_from(2, "RO access")}, &pfmerge, 1,
+                "destkey [sourcekey [sourcekey ...]]",
+                "Merges one or more HyperLogLog values into a single key.", "2.8.9",
+                "O(N) to merge N HyperLogLogs, but with high constant times."),
+};
+
+}  // namespace
+
+CommandRows hyperloglog_rows() {
+  return kHyperloglogRows;
 }
 
 }  // namespace synchrodb::commands

@@ -5,7 +5,7 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -107,8 +107,6 @@ Reply places_of(const std::vector<Match>& matches, const Wanted& wanted, Reply l
                      std::move(length)});
 }
 
-}  // namespace
-
 Reply lcs(const ReadContext& context, Args args) {
   const Record* first = context.find(args[1]);
   const Record* second = context.find(args[2]);
@@ -134,6 +132,19 @@ Reply lcs(const ReadContext& context, Args args) {
     common += a.substr(match->in_a, match->length);
   }
   return Reply::bulk(std::move(common));
+}
+
+constexpr CommandSpec kLcsRows[] = {
+    command_row(CommandGroup::kString, "lcs", -3, kRead, {keys_from(1, "RO access", 1)}, &lcs, 1,
+                "key1 key2 [LEN] [IDX] [MINMATCHLEN min-match-len] [WITHMATCHLEN]",
+                "Finds the longest common substring.", "7.0.0",
+                "O(N*M) where N and M are the lengths of s1 and s2, respectively"),
+};
+
+}  // namespace
+
+CommandRows lcs_rows() {
+  return kLcsRows;
 }
 
 }  // namespace synchrodb::commands

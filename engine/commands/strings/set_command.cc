@@ -1,11 +1,12 @@
 // SET and GETEX with their options, SETEX and PSETEX.
+#include <algorithm>
 #include <limits>
 #include <optional>
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/replies.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -113,8 +114,6 @@ Reply set_with_expiry(WriteContext& context, Args args, Unit unit, std::string_v
   return Reply::ok();
 }
 
-}  // namespace
-
 Reply set(WriteContext& context, Args args) {
   const KeyRef key(args[1]);
   if (args.size() == 3) {
@@ -182,6 +181,46 @@ Reply getex(WriteContext& context, Args args) {
     context.tell(EventClass::kGeneric, options->persist ? "persist" : "expire", args[1]);
   }
   return value;
+}
+
+// SET reads only if it is asked to.
+void refine_set_access(Args args, std::vector<KeyUse>& found) {
+  const bool reads = std::any_of(args.begin() + 3, args.end(), [](std::string_view word) {
+    return equals_ignoring_case(word, "get") || equals_ignoring_case(word, "ifeq");
+  });
+  found[0].access = reads ? "RW access update" : "OW update";
+}
+
+constexpr CommandSpec kStringSetRows[] = {
+    command_row(CommandGroup::kString, "getex", -2, kWrite | kFast, {key_at(1, "RW access update")},
+                &getex, 0,
+                "key [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
+                "unix-time-milliseconds | PERSIST]",
+                "Returns the string value of a key after setting its expiration time.", "6.2.0",
+                "O(1)"),
+    command_row(CommandGroup::kString, "psetex", 4, kWrite | kDenyOom, {key_at(1, "OW update")},
+                &psetex, 0, "key milliseconds value",
+                "Sets both string value and expiration time in milliseconds of a key.", "2.6.0",
+                "O(1)"),
+    command_row(CommandGroup::kString, "set", -3, kWrite | kDenyOom,
+                {key_at(1, "RW access update variable_flags")}, &set, 0,
+                "key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | "
+                "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
+                "Sets the string value of a key, ignoring its type. The key is created if it "
+                "doesn't exist.",
+                "1.0.0", "O(1)")
+        .with_hooks({.refine_keys = &refine_set_access}),
+    command_row(
+        CommandGroup::kString, "setex", 4, kWrite | kDenyOom, {key_at(1, "OW update")}, &setex, 0,
+        "key seconds value",
+        "Sets the string value and expiration time of a key. Creates the key if it doesn't exist.",
+        "2.0.0", "O(1)"),
+};
+
+}  // namespace
+
+CommandRows string_set_rows() {
+  return kStringSetRows;
 }
 
 }  // namespace synchrodb::commands

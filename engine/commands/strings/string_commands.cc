@@ -4,9 +4,10 @@
 
 #include "consensus/defects.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/handlers.h"
+#include "engine/commands/named_bytes.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/reply_trial.h"
+#include "engine/commands/strings/rows.h"
 #include "engine/keyspace/keys_ahead.h"
 #include "engine/requests/errors.h"
 
@@ -29,8 +30,6 @@ void put_all(WriteContext& context, Args args) {
 bool too_long(std::size_t size, std::size_t more) {
   return size > kMaxStringBytes || more > kMaxStringBytes - size;
 }
-
-}  // namespace
 
 Reply get(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
@@ -159,6 +158,68 @@ Reply setrange(WriteContext& context, Args args) {
   context.keys.overwrite(*record, at, bytes, context.version);
   context.tell(EventClass::kString, "setrange", args[1]);
   return Reply::integer(static_cast<std::int64_t>(record->value.text().size()));
+}
+
+std::size_t bytes_of_strings(const ReadContext& context, Args args) {
+  return sum_in_turns(context.budget, args.subspan(1), [&](std::string_view key) {
+    const Value* held = live_value(context, key, Type::kString);
+    return held != nullptr ? held->text().size() : 0;
+  });
+}
+
+constexpr CommandSpec kStringRows[] = {
+    command_row(CommandGroup::kString, "append", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW insert")}, &append, 0, "key value",
+                "Appends a string to the value of a key. Creates the key if it doesn't exist.",
+                "2.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "get", 2, kRead | kFast, {key_at(1, "RO access")}, &get, 0,
+                "key", "Returns the string value of a key.", "1.0.0", "O(1)")
+        .with_hooks({.named_bytes = &bytes_of_strings}),
+    command_row(CommandGroup::kString, "getdel", 2, kWrite | kFast, {key_at(1, "RW access delete")},
+                &getdel, 0, "key", "Returns the string value of a key after deleting the key.",
+                "6.2.0", "O(1)"),
+    command_row(CommandGroup::kString, "getrange", 4, kRead, {key_at(1, "RO access")}, &getrange, 0,
+                "key start end", "Returns a substring of the string stored at a key.", "2.4.0",
+                "O(N) in the length of the returned string"),
+    command_row(CommandGroup::kString, "getset", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "RW access update")}, &getset, 0, "key value",
+                "Returns the previous string value of a key after setting it to a new value.",
+                "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "mget", -2, kRead | kFast | kKeyByKey,
+                {keys_from(1, "RO access")}, &mget, 0, "key [key ...]",
+                "Atomically returns the string values of one or more keys.", "1.0.0",
+                "O(N) in the number of keys", "request_policy:multi_shard")
+        .with_hooks({.named_bytes = &bytes_of_strings}),
+    command_row(CommandGroup::kString, "mset", -3, kWrite | kDenyOom,
+                {keys_from(1, "OW update", -1, 2)}, &mset, 0, "key value [key value ...]",
+                "Atomically creates or modifies the string values of one or more keys.", "1.0.1",
+                "O(N) in the number of keys",
+                "request_policy:multi_shard response_policy:all_succeeded"),
+    command_row(
+        CommandGroup::kString, "msetnx", -3, kWrite | kDenyOom, {keys_from(1, "OW insert", -1, 2)},
+        &msetnx, 0, "key value [key value ...]",
+        "Atomically modifies the string values of one or more keys only when all keys don't exist.",
+        "1.0.1", "O(N) in the number of keys",
+        "request_policy:multi_shard response_policy:agg_min"),
+    command_row(CommandGroup::kString, "setnx", 3, kWrite | kFast | kDenyOom,
+                {key_at(1, "OW insert")}, &setnx, 0, "key value",
+                "Set the string value of a key only when the key doesn't exist.", "1.0.0", "O(1)"),
+    command_row(CommandGroup::kString, "setrange", 4, kWrite | kDenyOom, {key_at(1, "RW update")},
+                &setrange, 0, "key offset value",
+                "Overwrites a part of a string value with another by an offset. Creates the key if "
+                "it doesn't exist.",
+                "2.2.0", "O(N) in the length of the new part"),
+    command_row(CommandGroup::kString, "strlen", 2, kRead | kFast, {key_at(1, "RO")}, &strlen, 0,
+                "key", "Returns the length of a string value.", "2.2.0", "O(1)"),
+    command_row(CommandGroup::kString, "substr", 4, kRead, {key_at(1, "RO access")}, &getrange, 1,
+                "key start end", "The former name of GETRANGE.", "1.0.0",
+                "O(N) in the length of the returned string"),
+};
+
+}  // namespace
+
+CommandRows string_rows() {
+  return kStringRows;
 }
 
 }  // namespace synchrodb::commands

@@ -19,7 +19,7 @@ std::optional<Offer> offer_of(Args args) {
   if (command == nullptr || !command->accepts(args.size()) || !command->has(kDenyOom)) {
     return std::nullopt;
   }
-  if (command->name == "xadd") return Offer{args[1], Type::kStream, 1};
+  if (command->has(kAddsEntry)) return Offer{args[1], Type::kStream, 1};
   const bool list = command->group == CommandGroup::kList;
   if ((!list && command->group != CommandGroup::kSortedSet) || command->first_key != 1) {
     return std::nullopt;
@@ -35,7 +35,7 @@ std::optional<Offer> offer_of(Args args) {
 }  // namespace
 
 bool may_wait_to_take(const CommandSpec& command) {
-  return command.has(kBlocking) || command.name == "xreadgroup";
+  return command.has(kBlocking) || (command.has(kBlockOption) && command.has(kWrite));
 }
 
 std::optional<Sought> sought_by(std::string_view payload) {

@@ -1,21 +1,9 @@
 #include "engine/commands/table/footprint.h"
 
-#include "engine/base/ascii.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/table/command_table.h"
 
 namespace synchrodb {
 namespace {
-
-bool sorts_by_pattern(const CommandSpec& command, Args args) {
-  if (command.read != &commands::sort_ro) return false;
-  for (std::size_t at = 3; at < args.size(); ++at) {
-    const std::string_view option = args[at - 1];
-    const bool looks_up = equals_ignoring_case(option, "by") || equals_ignoring_case(option, "get");
-    if (looks_up && args[at].find('*') != std::string_view::npos) return true;
-  }
-  return false;
-}
 
 void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprint) {
   const bool writes = command.write != nullptr;
@@ -34,7 +22,8 @@ void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprin
     if (keys.empty() && command.last_key < 0) keys.reserve(args.size());
     for (const std::size_t position : key_positions(command, args)) keys.push_back(args[position]);
   }
-  footprint.needs_more |= sorts_by_pattern(command, args);
+  if (const auto reads_more = command.hooks.reads_unnamed_keys)
+    footprint.needs_more |= reads_more(args);
 }
 
 }  // namespace

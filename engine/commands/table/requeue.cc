@@ -1,6 +1,5 @@
 #include "engine/commands/table/requeue.h"
 
-#include "engine/base/ascii.h"
 #include "engine/base/long_vectors.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/blocking.h"
@@ -15,11 +14,11 @@ void add_word(WorkBudget* budget, std::vector<std::string>& words, std::string w
 }
 
 // Of BLMPOP and BRPOP alike, in the order in which they were taken.
-std::vector<std::string> requeue_elements(Args args, const std::vector<Reply>& taken,
-                                          WorkBudget* budget) {
+std::vector<std::string> requeue_elements(const CommandSpec& command, Args args,
+                                          const std::vector<Reply>& taken, WorkBudget* budget) {
   const bool many = taken[1].kind() == Reply::Kind::kArray;
   commands::ManyPops pops;
-  pops.first_end = equals_ignoring_case(args[0], "blpop");
+  pops.first_end = command.has(kPopsHead);
   if (many && commands::parse_pops(args.subspan(2), "left", "right", pops)) return {};
   std::vector<std::string> back{pops.first_end ? "LPUSH" : "RPUSH", taken[0].text()};
   if (!many) back.push_back(taken[1].text());
@@ -54,7 +53,7 @@ std::vector<std::string> giving_back(Args args, const Reply& reply, WorkBudget* 
     return {};
   }
   const std::vector<Reply>& taken = reply.elements();
-  return command->group == CommandGroup::kList ? requeue_elements(args, taken, budget)
+  return command->group == CommandGroup::kList ? requeue_elements(*command, args, taken, budget)
                                                : requeue_members(taken, budget);
 }
 

@@ -1,58 +1,6 @@
 #include "engine/commands/table/routing.h"
 
-#include "engine/base/ascii.h"
-#include "engine/commands/scripts/function_subcommands.h"
-#include "engine/commands/table/footprint.h"
-#include "engine/placement/shard_state.h"
-
 namespace synchrodb {
-namespace {
-
-RoutingScope::Kind scope_of(const CommandSpec& command, Args args) {
-  using Scope = RoutingScope::Kind;
-  if (command.name == "script") return Scope::kScriptCaches;
-  if (command.name == "function") {
-    return commands::functions::queries(args[1]) ? Scope::kKeys : Scope::kEverywhere;
-  }
-  if (command.has(kMayStore) || command.name == "sort_ro") {
-    return footprint_of(command, args).needs_more ? Scope::kUnknown : Scope::kKeys;
-  }
-  if (command.name == "synchrodb.scan") return Scope::kScatterGather;
-  const bool keyless = command.key_step == 0 && command.key_count_at == 0;
-  if (!keyless || command.has(kStateless) || command.has(kSession)) return Scope::kKeys;
-  if (command.since.empty()) return Scope::kUnknown;
-  return command.has(kWrite) ? Scope::kEverywhere : Scope::kScatterGather;
-}
-
-void add_to_scope(const CommandSpec& command, Args args, RoutingScope& scope) {
-  if (command.group == CommandGroup::kPubSub) {
-    scope.publishes = true;
-    return;  // every node hears every group
-  }
-  if (const RoutingScope::Kind kind = scope_of(command, args); kind != RoutingScope::Kind::kKeys) {
-    scope.kind = kind;
-  }
-  scope.runs_script |= command.group == CommandGroup::kScripting;
-  for (const std::size_t position : key_positions(command, args)) {
-    scope.keys.push_back(args[position]);
-  }
-  if (!command.has(kMayStore)) return;
-  // Only the command's own parser can tell which of these words is the option.
-  for (std::size_t at = first_option_position(args) + 1; at < args.size(); ++at) {
-    const std::string_view word = args[at - 1];
-    if (equals_ignoring_case(word, "store") || equals_ignoring_case(word, "storedist")) {
-      scope.keys.push_back(args[at]);
-    }
-  }
-}
-
-}  // namespace
-
-RoutingScope routing_scope_of(const CommandSpec& command, Args args) {
-  RoutingScope scope;
-  add_to_scope(command, args, scope);
-  return scope;
-}
 
 RoutingScope routing_scope_of(const RequestViews& request, bool transaction) {
   RoutingScope scope;
@@ -84,10 +32,17 @@ RoutingScope routing_scope_of(const Request& request) {
   return routing_scope_of(views, request.transaction);
 }
 
-std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
-                                      Args args) {
-  if (shards == nullptr || !shards->in_use()) return std::nullopt;
-  return refuse_in_script(*shards, routing_scope_of(command, args));
+std::string_view destination_of(const std::vector<std::string>& argv) {
+  const CommandSpec* command = find_command(argv[0]);
+  if (command == nullptr || command->hooks.destination == nullptr) return {};
+  const std::vector<std::string_view> views(argv.begin(), argv.end());
+  return command->hooks.destination(Args(views));
+}
+
+bool names_database(std::string_view name) {
+  const CommandSpec* command = find_command(name);
+  return command != nullptr && command->hooks.destination != nullptr &&
+         command->scope == RoutingScope::Kind::kKeys;
 }
 
 }  // namespace synchrodb

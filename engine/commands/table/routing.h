@@ -1,8 +1,8 @@
 // Finds the routing scope of a request.
 #pragma once
 
-#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "engine/commands/table/command_table.h"
@@ -15,10 +15,13 @@ namespace synchrodb {
 RoutingScope routing_scope_of(const RequestViews& request, bool transaction);
 RoutingScope routing_scope_of(const Request& request);
 RoutingScope routing_scope_of(const std::vector<std::string>& argv);
-RoutingScope routing_scope_of(const CommandSpec& command, Args args);
 
-// The error for a script's command that needs what is not served here; `shards` may be null.
-std::optional<Reply> refuse_in_script(const ShardState* shards, const CommandSpec& command,
-                                      Args args);
+// The database into which a command puts keys; empty: the connection's. Commands that differ in
+// this never share an entry. It would give keys of one name in two databases the same version, and
+// WATCH could not tell them apart after a SWAPDB.
+std::string_view destination_of(const std::vector<std::string>& argv);
+
+// Whether the command may touch its keys in a second database, which an argument names.
+bool names_database(std::string_view name);
 
 }  // namespace synchrodb

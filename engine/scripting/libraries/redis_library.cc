@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "engine/base/numbers.h"
-#include "engine/commands/table/command_table.h"
 #include "engine/env/fibers.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/sha.h"
@@ -321,7 +320,7 @@ int acl_check_cmd(lua_State* lua) {
                  "ERR Please specify at least one argument for this redis.acl_check_cmd() call");
   }
   const char* name = lua_tostring(lua, 1);
-  if (name == nullptr || find_command(name) == nullptr) {
+  if (name == nullptr || !ScriptRun::current()->commands().knows(name)) {
     return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
   }
   lua_pushboolean(lua, 1);

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <lua.hpp>
+#include <string_view>
 #include <vector>
 
 #include "engine/base/work_budget.h"
@@ -23,6 +24,8 @@ struct LibraryFunction;
 class ScriptCommands {
  public:
   virtual ~ScriptCommands() = default;
+  // Whether there is a command of this name.
+  virtual bool knows(std::string_view name) const = 0;
   // `budget`: the script's, for the command's own pauses.
   virtual Reply call(Args argv, WorkBudget& budget) = 0;
 };

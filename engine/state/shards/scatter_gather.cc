@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "consensus/hash.h"
-#include "engine/commands/handlers.h"
 #include "engine/commands/table/routing.h"
 #include "engine/requests/scan_cursor.h"
 #include "engine/state/shards/steps.h"
@@ -91,7 +90,7 @@ Reply scan_served(const ShardState& shards, const ReadContext& context, const Co
 Reply survey(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
              Args args) {
   if (command.name == "keys") {
-    return keep_keys(commands::keys(context, args), 1, context,
+    return keep_keys(command.read(context, args), 1, context,
                      [&](std::uint16_t slot) { return shards.serves(slot); });
   }
   const std::size_t count = count_served(shards, context.keys);

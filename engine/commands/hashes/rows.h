@@ -1,0 +1,10 @@
+// The commands of hashes: the rows of each source.
+#pragma once
+
+#include "engine/commands/command_spec.h"
+
+namespace synchrodb::commands {
+
+CommandRows hash_rows();
+
+}  // namespace synchrodb::commands
