@@ -1,7 +1,8 @@
-// Letters without a locale.
+// Letters and hexadecimal digits, without a locale.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,18 @@ inline std::string in_upper_case(std::string_view text) {
   std::string upper(text);
   for (char& c : upper) c = to_upper(c);
   return upper;
+}
+
+// Of the lowest four bits, in lower case.
+constexpr char to_hex_digit(std::uint64_t bits) {
+  return "0123456789abcdef"[bits & 15];
+}
+
+// The lowest `digits` digits of a number, with leading zeros.
+inline std::string hex_digits(std::uint64_t number, std::size_t digits) {
+  std::string text(digits, '0');
+  for (; digits > 0; number >>= 4) text[--digits] = to_hex_digit(number);
+  return text;
 }
 
 }  // namespace synchrodb

@@ -335,7 +335,7 @@ Reply cluster_setslot(Call& call) {
   if (slot.error || slot.value < 0 || slot.value > kLastSlot) {
     return errors::failed("Invalid or out of range slot");
   }
-  const std::string action = upper_case(call[3]);
+  const std::string action = in_upper_case(call[3]);
   const bool names_node = action == "IMPORTING" || action == "MIGRATING" || action == "NODE";
   if (call.size() != (names_node ? 5U : 4U) || (!names_node && action != "STABLE")) {
     return errors::failed(
@@ -355,7 +355,7 @@ Reply cluster_setslot(Call& call) {
 }
 
 Reply refuse_change(Call& call) {
-  return errors::failed("CLUSTER " + upper_case(call[1]) +
+  return errors::failed("CLUSTER " + in_upper_case(call[1]) +
                         " is not supported: membership and leadership are changed by "
                         "synchrodb-cli cluster add, remove and transfer-leader");
 }

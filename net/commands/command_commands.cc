@@ -138,7 +138,7 @@ Reply command_list(Call& call) {
   std::string kind, value;
   if (call.size() != 2) {
     if (call.size() != 5 || !is(call[2], "FILTERBY")) return errors::syntax();
-    kind = upper_case(call[3]);
+    kind = in_upper_case(call[3]);
     value = call[4];
     if (kind != "MODULE" && kind != "ACLCAT" && kind != "PATTERN") return errors::syntax();
   }

@@ -56,7 +56,7 @@ const ServerCommand* find_subcommand(const ServerCommand& container, std::string
 }
 
 Reply help_reply(const ServerCommand& container) {
-  const std::string title = upper_case(container.spec.name);
+  const std::string title = in_upper_case(container.spec.name);
   std::vector<Reply> lines;
   lines.push_back(
       Reply::status(title + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));

@@ -109,7 +109,7 @@ class Parser {
     SyntaxNode node;
     if (arguments.empty()) {
       node.type = "pure-token";
-      for (const char c : token) node.name.push_back(to_lower(c));
+      node.name = in_lower_case(token);
     } else {
       node = join(std::move(arguments));
     }

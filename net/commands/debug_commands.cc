@@ -69,7 +69,7 @@ Reply debug(Call& call) {
   if (call.size() == 3 && is(what, "QUICKLIST-PACKED-THRESHOLD")) return Reply::ok();
   if (is(what, "RESTART") || is(what, "SEGFAULT") || is(what, "PANIC") || is(what, "OOM") ||
       is(what, "POPULATE")) {
-    return errors::failed("DEBUG " + upper_case(what) + " is not supported by SynchroDB");
+    return errors::failed("DEBUG " + in_upper_case(what) + " is not supported by SynchroDB");
   }
   return errors::unknown_subcommand_or_arity(call);
 }

@@ -7,7 +7,7 @@ namespace synchrodb::net {
 namespace {
 
 Reply refuse_replicaof(Call& call) {
-  return errors::failed(upper_case(call[0]) +
+  return errors::failed(in_upper_case(call[0]) +
                         " is not supported: members replicate by consensus; use synchrodb-cli "
                         "cluster add, remove or transfer-leader");
 }

@@ -10,12 +10,12 @@ namespace errors {
 
 Reply unknown_subcommand(const net::ServerCommand& container, std::string_view name) {
   return failed("unknown subcommand '" + std::string(name.substr(0, 128)) + "'. Try " +
-                net::upper_case(container.spec.name) + " HELP.");
+                in_upper_case(container.spec.name) + " HELP.");
 }
 
 Reply unknown_subcommand_or_arity(const net::Call& call) {
   return failed("unknown subcommand or wrong number of arguments for '" + call[1].substr(0, 128) +
-                "'. Try " + net::upper_case(call[0]) + " HELP.");
+                "'. Try " + in_upper_case(call[0]) + " HELP.");
 }
 
 Reply failed(std::string_view message) {
@@ -29,14 +29,6 @@ Reply failed(std::string_view message) {
 }  // namespace errors
 
 namespace net {
-
-std::string upper_case(std::string_view text) {
-  std::string upper(text);
-  for (char& c : upper) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-  }
-  return upper;
-}
 
 Number parse_number(std::string_view text) {
   if (const auto value = parse_integer(text)) return {*value, {}};

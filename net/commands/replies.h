@@ -41,9 +41,6 @@ inline bool is(std::string_view argument, std::string_view word) {
   return equals_ignoring_case(argument, word);
 }
 
-// "CLIENT" for "client".
-std::string upper_case(std::string_view text);
-
 inline Reply bulk(std::string_view text) {
   return Reply::bulk(std::string(text));
 }

@@ -174,8 +174,7 @@ Reply bitpos(const ReadContext& context, Args args) {
 }
 
 Reply bitop(WriteContext& context, Args args) {
-  std::string operation(args[1]);
-  std::transform(operation.begin(), operation.end(), operation.begin(), to_lower);
+  const std::string operation = in_lower_case(args[1]);
   const bool negate = operation == "not";
   if (!negate && operation != "and" && operation != "or" && operation != "xor") {
     return errors::syntax();

@@ -12,11 +12,7 @@ constexpr std::size_t kDigestDigits = 16;
 
 // XXH3 in 64 bits, as Redis' DIGEST: lower-case, with leading zeros.
 std::string digest_of(std::string_view value) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text(kDigestDigits, '0');
-  std::uint64_t left = stable_hash(value);
-  for (std::size_t i = text.size(); left != 0; left >>= 4) text[--i] = kDigits[left & 15];
-  return text;
+  return hex_digits(stable_hash(value), kDigestDigits);
 }
 
 struct Comparison {

@@ -7,6 +7,8 @@
 
 #include <array>
 
+#include "engine/base/ascii.h"
+
 namespace synchrodb {
 
 std::string sha_of(std::string_view text) {
@@ -15,12 +17,8 @@ std::string sha_of(std::string_view text) {
   SHA1_Init(&context);
   SHA1_Update(&context, text.data(), text.size());
   SHA1_Final(digest.data(), &context);
-  static constexpr char kDigits[] = "0123456789abcdef";
   std::string digits;
-  for (const unsigned char byte : digest) {
-    digits.push_back(kDigits[byte >> 4]);
-    digits.push_back(kDigits[byte & 15]);
-  }
+  for (const unsigned char byte : digest) digits += hex_digits(byte, 2);
   return digits;
 }
 

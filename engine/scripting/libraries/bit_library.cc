@@ -2,6 +2,7 @@
 #include <bit>
 #include <cstdint>
 
+#include "engine/base/ascii.h"
 #include "engine/scripting/libraries/libraries.h"
 
 namespace synchrodb::scripts {
@@ -77,11 +78,13 @@ int ror(lua_State* lua) {
 int tohex(lua_State* lua) {
   std::uint32_t bits = bits_of(lua, 1);
   auto wanted = lua_isnone(lua, 2) ? 8 : static_cast<std::int32_t>(bits_of(lua, 2));
-  const char* const digits = wanted < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
+  const bool capitals = wanted < 0;
   if (wanted < 0) wanted = wanted < -8 ? 8 : -wanted;
   if (wanted > 8) wanted = 8;
   char text[8];
-  for (int i = wanted; i-- > 0; bits >>= 4) text[i] = digits[bits & 15];
+  for (int i = wanted; i-- > 0; bits >>= 4) {
+    text[i] = capitals ? to_upper(to_hex_digit(bits)) : to_hex_digit(bits);
+  }
   lua_pushlstring(lua, text, static_cast<std::size_t>(wanted));
   return 1;
 }

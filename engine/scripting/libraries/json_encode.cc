@@ -4,6 +4,7 @@
 #include <climits>
 #include <cmath>
 
+#include "engine/base/ascii.h"
 #include "engine/scripting/libraries/json_options.h"
 #include "engine/scripting/runtime/output.h"
 
@@ -12,7 +13,6 @@ namespace {
 
 // How a character is written that may not stand for itself; empty: it may.
 std::string_view escaped(unsigned char c, std::array<char, 6>& room) {
-  static constexpr char kDigits[] = "0123456789abcdef";
   switch (c) {
     case '"':
       return "\\\"";
@@ -32,7 +32,7 @@ std::string_view escaped(unsigned char c, std::array<char, 6>& room) {
       return "\\r";
     default:
       if (c >= 0x20 && c != 0x7f) return {};
-      room = {'\\', 'u', '0', '0', kDigits[c >> 4], kDigits[c & 15]};
+      room = {'\\', 'u', '0', '0', to_hex_digit(c >> 4U), to_hex_digit(c)};
       return {room.data(), room.size()};
   }
 }
