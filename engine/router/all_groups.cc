@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/base/ascii.h"
-#include "engine/requests/scan_cursor.h"
+#include "engine/commands/keys/scan_cursor.h"
 #include "engine/router/client.h"
 #include "engine/router/retry.h"
 

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "engine/base/hash_slot.h"
-#include "engine/requests/scan_cursor.h"
+#include "engine/commands/keys/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "net/commands/families.h"
 #include "net/commands/replies.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "engine/base/hash_slot.h"
-#include "engine/requests/scan_cursor.h"
+#include "engine/commands/keys/scan_cursor.h"
 #include "net/commands/cluster_names.h"
 #include "tests/net/support/commands_support.h"
 

@@ -3,11 +3,11 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/keys/rows.h"
+#include "engine/commands/keys/scan_cursor.h"
 #include "engine/commands/replies.h"
 #include "engine/commands/scan_options.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
-#include "engine/requests/scan_cursor.h"
 
 namespace synchrodb::commands {
 namespace {

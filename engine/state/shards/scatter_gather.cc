@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "consensus/hash.h"
+#include "engine/commands/keys/scan_cursor.h"
 #include "engine/commands/table/routing.h"
-#include "engine/requests/scan_cursor.h"
 #include "engine/state/shards/steps.h"
 
 namespace synchrodb::shard_steps {
