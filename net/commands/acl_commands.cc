@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "net/commands/command_description.h"
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/introspection/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {
@@ -56,7 +56,7 @@ Reply acl_cat(Call& call) {
       names.push_back(bulk(command.spec->name));
     }
   };
-  for (const CommandDescription& command : all_descriptions()) {
+  for (const CommandDescription& command : all_descriptions(call.table)) {
     if (command.subcommands.empty()) take(command);
     for (const CommandDescription& sub : command.subcommands) take(sub);
   }

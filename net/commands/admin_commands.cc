@@ -1,7 +1,7 @@
 // The node as a whole: snapshots, shutdown, its role, and waiting for the other members.
-#include "net/commands/families.h"
+#include "net/commands/admin/families.h"
+#include "net/commands/command_state.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -3,9 +3,9 @@
 
 #include "net/commands/client_filter.h"
 #include "net/commands/client_tracking.h"
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/connection/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

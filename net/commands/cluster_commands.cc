@@ -8,10 +8,10 @@
 
 #include "engine/base/hash_slot.h"
 #include "engine/commands/keys/scan_cursor.h"
+#include "net/commands/cluster/families.h"
 #include "net/commands/cluster_names.h"
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

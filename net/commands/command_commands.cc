@@ -3,10 +3,10 @@
 
 #include "engine/base/glob.h"
 #include "net/commands/command_description.h"
+#include "net/commands/command_state.h"
 #include "net/commands/command_syntax.h"
-#include "net/commands/families.h"
+#include "net/commands/introspection/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {
@@ -107,10 +107,11 @@ Reply docs_of(const CommandDescription& command) {
 Reply command_info(Call& call) {
   std::vector<Reply> all;
   if (call.size() <= 2) {
-    for (const CommandDescription& command : all_descriptions()) all.push_back(info_of(command));
+    for (const CommandDescription& command : all_descriptions(call.table))
+      all.push_back(info_of(command));
   }
   for (std::size_t i = 2; i < call.size(); ++i) {
-    const auto command = find_description(call[i]);
+    const auto command = find_description(call.table, call[i]);
     all.push_back(command ? info_of(*command) : Reply::nil());
   }
   return Reply::array(std::move(all));
@@ -119,19 +120,19 @@ Reply command_info(Call& call) {
 Reply command_docs(Call& call) {
   MapReply all;
   if (call.size() <= 2) {
-    for (const CommandDescription& command : all_descriptions()) {
+    for (const CommandDescription& command : all_descriptions(call.table)) {
       all.put(command.spec->name, docs_of(command));
     }
   }
   for (std::size_t i = 2; i < call.size(); ++i) {
-    const auto command = find_description(call[i]);
+    const auto command = find_description(call.table, call[i]);
     if (command) all.put(command->spec->name, docs_of(*command));
   }
   return all.take();
 }
 
-Reply command_count(Call&) {
-  return Reply::integer(static_cast<std::int64_t>(all_descriptions().size()));
+Reply command_count(Call& call) {
+  return Reply::integer(static_cast<std::int64_t>(all_descriptions(call.table).size()));
 }
 
 Reply command_list(Call& call) {
@@ -154,7 +155,7 @@ Reply command_list(Call& call) {
   const auto take = [&](const CommandDescription& command) {
     if (wanted(command)) names.push_back(bulk(command.spec->name));
   };
-  for (const CommandDescription& command : all_descriptions()) {
+  for (const CommandDescription& command : all_descriptions(call.table)) {
     take(command);
     for (const CommandDescription& sub : command.subcommands) take(sub);
   }
@@ -166,9 +167,10 @@ Reply command_list(Call& call) {
 // The keys of the command behind COMMAND GETKEYS, or the error to answer with.
 std::optional<Reply> parse_full(const Call& call, std::vector<KeyUse>& keys) {
   // "client|id" is a name only where a name is asked for.
-  auto command = call[2].find('|') == std::string::npos ? find_description(call[2]) : std::nullopt;
+  auto command =
+      call[2].find('|') == std::string::npos ? find_description(call.table, call[2]) : std::nullopt;
   if (command && !command->subcommands.empty()) {
-    command = find_description(call[2] + "|" + call[3]);
+    command = find_description(call.table, call[2] + "|" + call[3]);
   }
   if (!command) return Reply::error("ERR Invalid command specified");
   const auto is_channel = [](const KeySpec& spec) { return spec.access == kNotKey; };

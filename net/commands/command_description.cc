@@ -93,12 +93,13 @@ CommandDescription describe(const ServerCommand& command) {
 
 }  // namespace
 
-std::optional<CommandDescription> find_description(std::string_view full_name) {
+std::optional<CommandDescription> find_description(ServerCommandTable table,
+                                                   std::string_view full_name) {
   const std::string_view name = full_name.substr(0, full_name.find('|'));
   CommandDescription found;
   if (const CommandSpec* spec = find_command(name)) {
     found = describe(*spec);
-  } else if (const ServerCommand* command = find_server_command(name)) {
+  } else if (const ServerCommand* command = find_server_command(table, name)) {
     found = describe(*command);
   } else {
     return std::nullopt;
@@ -110,10 +111,10 @@ std::optional<CommandDescription> find_description(std::string_view full_name) {
   return std::nullopt;
 }
 
-std::vector<CommandDescription> all_descriptions() {
+std::vector<CommandDescription> all_descriptions(ServerCommandTable table) {
   std::vector<CommandDescription> all;
   for (const CommandSpec& spec : command_table()) all.push_back(describe(spec));
-  for (const ServerCommand* command : server_commands()) all.push_back(describe(*command));
+  for (const ServerCommand* command : table) all.push_back(describe(*command));
   std::sort(all.begin(), all.end(), [](const CommandDescription& a, const CommandDescription& b) {
     return a.spec->name < b.spec->name;
   });

@@ -17,11 +17,14 @@ struct CommandDescription {
   std::vector<CommandDescription> subcommands;
 };
 
+// `table` is the server's; the engine's is looked at too.
+
 // By full name ("get", "client|id"), ignoring case.
-std::optional<CommandDescription> find_description(std::string_view full_name);
+std::optional<CommandDescription> find_description(ServerCommandTable table,
+                                                   std::string_view full_name);
 
 // Every top-level command of both tables, by name.
-std::vector<CommandDescription> all_descriptions();
+std::vector<CommandDescription> all_descriptions(ServerCommandTable table);
 
 // Redis' words, in its order: "write", "denyoom" ...
 std::vector<std::string_view> flag_names(const CommandDescription& command);

@@ -4,26 +4,9 @@
 #include <string>
 
 #include "engine/base/ascii.h"
-#include "net/commands/families.h"
-#include "net/commands/replies.h"
 
 namespace synchrodb::net {
 namespace {
-
-std::vector<const ServerCommand*> gather() {
-  std::vector<const ServerCommand*> all;
-  for (const auto family :
-       {acl_family(), admin_family(), client_family(), cluster_family(), command_family(),
-        config_family(), connection_family(), debug_family(), info_family(), latency_family(),
-        memory_family(), object_family(), pubsub_family(), refused_family(), scripting_family(),
-        slow_log_family()}) {
-    for (const ServerCommand& command : family) all.push_back(&command);
-  }
-  std::sort(all.begin(), all.end(), [](const ServerCommand* a, const ServerCommand* b) {
-    return a->spec.name < b->spec.name;
-  });
-  return all;
-}
 
 bool less_ignoring_case(std::string_view a, std::string_view b) {
   return std::lexicographical_compare(a.begin(), a.end(), b.begin(), b.end(),
@@ -32,18 +15,12 @@ bool less_ignoring_case(std::string_view a, std::string_view b) {
 
 }  // namespace
 
-std::span<const ServerCommand* const> server_commands() {
-  static const std::vector<const ServerCommand*> kAll = gather();
-  return kAll;
-}
-
-const ServerCommand* find_server_command(std::string_view name) {
-  const auto all = server_commands();
-  const auto at = std::lower_bound(all.begin(), all.end(), name,
+const ServerCommand* find_server_command(ServerCommandTable table, std::string_view name) {
+  const auto at = std::lower_bound(table.begin(), table.end(), name,
                                    [](const ServerCommand* command, std::string_view wanted) {
                                      return less_ignoring_case(command->spec.name, wanted);
                                    });
-  if (at == all.end() || !equals_ignoring_case((*at)->spec.name, name)) return nullptr;
+  if (at == table.end() || !equals_ignoring_case((*at)->spec.name, name)) return nullptr;
   return *at;
 }
 
@@ -71,7 +48,7 @@ Reply help_reply(const ServerCommand& container) {
 }
 
 Reply show_help(Call& call) {
-  return help_reply(*find_server_command(call[0]));
+  return help_reply(*find_server_command(call.table, call[0]));
 }
 
 }  // namespace synchrodb::net

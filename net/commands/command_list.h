@@ -1,32 +1,35 @@
-// The commands about connections and the server: one table for dispatch, arity, COMMAND and help.
-// The commands about keys have theirs in engine/commands/table/command_table.h; COMMAND sees both.
+// A row of the commands about connections and the server: a CommandSpec, as the engine's commands
+// have, with a handler that needs a connection.
 #pragma once
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/commands/command_spec.h"
 #include "engine/requests/reply.h"
 
 namespace synchrodb::net {
 
 inline constexpr std::string_view kDefaultUser = "default";
 
-class ServerCommands;
+class CommandState;
 class ServerContext;
 struct ClientState;
 struct ServerCommand;
 
+// Sorted by name; subcommands only within their containers.
+using ServerCommandTable = std::span<const ServerCommand* const>;
+
 // One call of one command. argv[0] is the name, as the client wrote it.
 struct Call {
-  ServerCommands& commands;
+  CommandState& commands;
   ServerContext& context;
   ClientState& client;
   const std::vector<std::string>& argv;
   bool in_transaction;  // executed by EXEC: must not wait for others
+  ServerCommandTable table;
 
   std::size_t size() const { return argv.size(); }
   const std::string& operator[](std::size_t i) const { return argv[i]; }
@@ -70,11 +73,8 @@ constexpr ServerCommand container(CommandGroup group, std::string_view name,
   return command;
 }
 
-// Every command of this library, by name; subcommands only within their containers.
-std::span<const ServerCommand* const> server_commands();
-
 // Case-insensitive; null if there is no such command.
-const ServerCommand* find_server_command(std::string_view name);
+const ServerCommand* find_server_command(ServerCommandTable table, std::string_view name);
 // `name` without its container's: "id".
 const ServerCommand* find_subcommand(const ServerCommand& container, std::string_view name);
 

@@ -1,7 +1,7 @@
 // CONFIG: the options of the running server; what they are is not known here.
-#include "net/commands/families.h"
+#include "net/commands/admin/families.h"
+#include "net/commands/command_state.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -2,10 +2,10 @@
 // (PING and ECHO are the engine's.)
 #include "engine/keyspace/databases.h"
 #include "net/commands/client_filter.h"
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/connection/families.h"
 #include "net/commands/replies.h"
 #include "net/commands/secrets.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "engine/base/numbers.h"
 #include "engine/scripting/catalog/sha.h"
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/keys/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 #include "net/commands/value_encoding.h"
 
 namespace synchrodb::net {

@@ -1,10 +1,10 @@
 // INFO [section ...]
 #include <algorithm>
 
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/info/families.h"
 #include "net/commands/info_sections.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "net/commands/cluster_names.h"
+#include "net/commands/command_state.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -1,6 +1,6 @@
 // The sections of INFO that count.
+#include "net/commands/command_state.h"
 #include "net/commands/info_sections.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 

@@ -1,9 +1,9 @@
 // LATENCY: see latency_monitor.h; HISTOGRAM is about all calls, see command_statistics.h.
 #include <algorithm>
 
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/info/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

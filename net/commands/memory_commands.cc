@@ -1,9 +1,9 @@
 // MEMORY: what keys and the process take.
 #include <algorithm>
 
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/keys/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 #include "net/commands/value_encoding.h"
 
 namespace synchrodb::net {

@@ -1,7 +1,7 @@
 // OBJECT: what Redis would say about the value of a key.
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/keys/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 #include "net/commands/value_encoding.h"
 
 namespace synchrodb::net {

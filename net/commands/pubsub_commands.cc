@@ -1,7 +1,7 @@
 // SUBSCRIBE PSUBSCRIBE SSUBSCRIBE, the ends of each, and PUBSUB. (PUBLISH is the engine's.)
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/connection/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

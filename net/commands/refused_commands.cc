@@ -1,7 +1,7 @@
 // Commands of Redis that cannot mean anything here: refused with a text that says what to do.
-#include "net/commands/families.h"
+#include "net/commands/admin/families.h"
+#include "net/commands/command_state.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

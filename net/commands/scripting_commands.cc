@@ -1,7 +1,7 @@
 // MODULE: there are none.
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/introspection/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

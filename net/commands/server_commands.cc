@@ -36,36 +36,6 @@ bool selects_another(const Session& session, const std::string& database) {
 
 }  // namespace
 
-ServerCommands::ServerCommands(ServerContext& context) : context_(context) {
-  reload_options();
-}
-
-void ServerCommands::reload_options() {
-  const auto options = context_.config_get({"slowlog-log-slower-than", "slowlog-max-len",
-                                            "latency-monitor-threshold", "latency-tracking"});
-  for (const auto& [name, value] : options) {
-    if (name == "latency-tracking") {
-      statistics_.track_latency(value == "yes");
-      continue;
-    }
-    const auto number = parse_integer(value);
-    if (!number) continue;
-    if (name == "slowlog-log-slower-than") slow_log_.set_threshold_us(*number);
-    if (name == "slowlog-max-len") slow_log_.set_capacity(static_cast<std::size_t>(*number));
-    if (name == "latency-monitor-threshold") latency_monitor_.set_threshold_ms(*number);
-  }
-}
-
-void ServerCommands::greet(ClientState& client) {
-  client.authenticated = context_.password().empty();
-}
-
-void ServerCommands::take_leave(ClientState& client) {
-  if (client.subscriber != nullptr) context_.subscriptions().leave(*client.subscriber);
-  if (client.tracking != nullptr) client.tracking->stop();
-  monitors_.remove(client);
-}
-
 bool ServerCommands::needs_password(const ClientState& client) {
   return !client.authenticated && !context_.password().empty();
 }
@@ -144,7 +114,7 @@ Reply ServerCommands::refuse(ClientState& client, const std::vector<std::string>
 Reply ServerCommands::run(ClientState& client, const ServerCommand& command,
                           const std::vector<std::string>& argv, bool in_transaction) {
   ++client.commands;
-  Call call{*this, context_, client, argv, in_transaction};
+  Call call{*this, context_, client, argv, in_transaction, server_commands()};
   const Instant before = context_.now();
   Reply reply =
       command.handler == nullptr ? errors::wrong_arity(command.spec.name) : command.handler(call);

@@ -24,27 +24,17 @@
 #include <string>
 #include <vector>
 
+#include "engine/commands/table/command_table.h"
 #include "engine/requests/reply.h"
-#include "net/commands/client_pause.h"
-#include "net/commands/client_state.h"
-#include "net/commands/command_list.h"
-#include "net/commands/command_statistics.h"
-#include "net/commands/latency_monitor.h"
-#include "net/commands/monitors.h"
-#include "net/commands/server_context.h"
-#include "net/commands/slow_log.h"
+#include "net/commands/command_state.h"
+#include "net/commands/server_table.h"
 
 namespace synchrodb::net {
 
-class ServerCommands {
+class ServerCommands : public CommandState {
  public:
   // `context` must outlive this.
-  explicit ServerCommands(ServerContext& context);
-
-  // For a new connection: whether it has to give a password is decided now, as in Redis.
-  void greet(ClientState& client);
-  // The connection ends.
-  void take_leave(ClientState& client);
+  explicit ServerCommands(ServerContext& context) : CommandState(context) {}
 
   // The reply, or nothing if the command is the session's. `client` must have no password to give,
   // have given it, or be asking to; everybody else is told NOAUTH here, whatever the command.
@@ -65,16 +55,6 @@ class ServerCommands {
   // Whether executing it may take its time: WAIT, DEBUG SLEEP, OBJECT, SAVE ...
   static bool may_park(const std::vector<std::string>& argv);
 
-  Tracking& tracking() { return context_.tracking(); }
-  ClientPause& pause() { return pause_; }
-  Monitors& monitors() { return monitors_; }
-  SlowLog& slow_log() { return slow_log_; }
-  LatencyMonitor& latency_monitor() { return latency_monitor_; }
-  CommandStatistics& statistics() { return statistics_; }
-  // Takes over the options that matter here: slowlog-log-slower-than, slowlog-max-len,
-  // latency-monitor-threshold, latency-tracking. Called at the start and after CONFIG SET.
-  void reload_options();
-
  private:
   Reply refuse(ClientState& client, const std::vector<std::string>& argv, Reply error);
   Reply run(ClientState& client, const ServerCommand& command, const std::vector<std::string>& argv,
@@ -85,13 +65,6 @@ class ServerCommands {
                    const std::vector<std::string>& argv);
   void account(ClientState& client, const CommandSpec& command,
                const std::vector<std::string>& argv, Duration elapsed, const Reply& reply);
-
-  ServerContext& context_;
-  ClientPause pause_;
-  Monitors monitors_;
-  SlowLog slow_log_;
-  LatencyMonitor latency_monitor_;
-  CommandStatistics statistics_;
 };
 
 }  // namespace synchrodb::net

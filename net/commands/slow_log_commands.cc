@@ -1,7 +1,7 @@
 // SLOWLOG: see slow_log.h.
-#include "net/commands/families.h"
+#include "net/commands/command_state.h"
+#include "net/commands/info/families.h"
 #include "net/commands/replies.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net {
 namespace {

@@ -10,6 +10,7 @@
 #include "net/commands/latency_monitor.h"
 #include "net/commands/queued_commands.h"
 #include "net/commands/secrets.h"
+#include "net/commands/server_table.h"
 #include "net/commands/slow_log.h"
 #include "tests/net/support/commands_support.h"
 
@@ -224,7 +225,7 @@ TEST(CommandSyntax, BecomesATree) {
 }
 
 TEST(CommandSyntax, SurvivesEveryPrefixOfEveryHint) {
-  for (const CommandDescription& command : all_descriptions()) {
+  for (const CommandDescription& command : all_descriptions(server_commands())) {
     const std::string_view hint = command.spec->arguments;
     for (std::size_t i = 0; i <= hint.size(); ++i) parse_syntax(hint.substr(0, i));
   }
