@@ -3,7 +3,7 @@
 #include "consensus/assert.h"
 #include "engine/base/numbers.h"
 #include "engine/keyspace/databases.h"
-#include "net/commands/replies.h"
+#include "net/commands/call/replies.h"
 #include "net/commands/subscriber_mode.h"
 
 namespace synchrodb::net {

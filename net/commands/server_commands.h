@@ -26,7 +26,7 @@
 
 #include "engine/commands/table/command_table.h"
 #include "engine/requests/reply.h"
-#include "net/commands/command_state.h"
+#include "net/commands/call/command_state.h"
 #include "net/commands/server_table.h"
 
 namespace synchrodb::net {

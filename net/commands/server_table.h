@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "net/commands/command_list.h"
+#include "net/commands/call/command_list.h"
 
 namespace synchrodb::net {
 

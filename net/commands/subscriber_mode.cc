@@ -1,7 +1,7 @@
 #include "net/commands/subscriber_mode.h"
 
 #include "engine/commands/table/command_table.h"
-#include "net/commands/replies.h"
+#include "net/commands/call/replies.h"
 #include "net/commands/server_table.h"
 
 namespace synchrodb::net {

@@ -1,7 +1,7 @@
 // A command that waits for something else than its own request: WAIT, DEBUG SLEEP, CLIENT PAUSE.
 #pragma once
 
-#include "net/commands/client_state.h"
+#include "net/commands/clients/client_state.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {

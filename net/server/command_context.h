@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/commands/server_context.h"
+#include "net/commands/call/server_context.h"
 #include "net/node/server_parts.h"
 
 namespace synchrodb::net {

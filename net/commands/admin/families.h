@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "net/commands/command_list.h"
+#include "net/commands/call/command_list.h"
 
 namespace synchrodb::net {
 
