@@ -9,6 +9,6 @@ namespace synchrodb::net {
 
 std::span<const ServerCommand> acl_family();
 std::span<const ServerCommand> command_family();
-std::span<const ServerCommand> scripting_family();
+std::span<const ServerCommand> module_family();
 
 }  // namespace synchrodb::net

@@ -22,20 +22,16 @@ constexpr ServerCommand kRows[] = {
 constexpr std::string_view kHelp =
     "LIST\n"
     "    Return a list of loaded modules.";
-}  // namespace module_table
-
-namespace scripting_table {
 
 constexpr ServerCommand kCommands[] = {
-    container(module_table::kGroup, "module", "A container for module commands.", "4.0.0",
-              module_table::kRows, module_table::kHelp),
+    container(kGroup, "module", "A container for module commands.", "4.0.0", kRows, kHelp),
 };
 
-}  // namespace scripting_table
+}  // namespace module_table
 }  // namespace
 
-std::span<const ServerCommand> scripting_family() {
-  return scripting_table::kCommands;
+std::span<const ServerCommand> module_family() {
+  return module_table::kCommands;
 }
 
 }  // namespace synchrodb::net
