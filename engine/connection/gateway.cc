@@ -5,7 +5,7 @@
 
 #include "engine/commands/table/routing.h"
 #include "engine/env/sync.h"
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/feature_level.h"
 

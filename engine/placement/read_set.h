@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "engine/placement/slot_map.h"
-#include "engine/placement/step.h"
 
 namespace synchrodb {
 
+// The highest that another group may ask for: replies carry versions as signed numbers.
+inline constexpr std::uint64_t kHighestVersion = (std::uint64_t{1} << 62) - 1;
 // Of the keys that one transaction borrows, and of those that it hands back.
 inline constexpr std::size_t kMaxReadSetBytes = std::size_t{8} << 20;
 inline constexpr std::string_view kReadSetTooLarge =

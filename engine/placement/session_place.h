@@ -4,10 +4,8 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <vector>
 
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 
 namespace synchrodb {
 
@@ -23,9 +21,6 @@ struct SessionPlace {
   bool is_reserved_for(std::uint64_t sequence) const { return for_commit && sequence == first; }
   bool operator==(const SessionPlace&) const = default;
 
-  // The step that makes this the forwarding address of the request's session.
-  std::vector<std::string> command() const;
-  static std::optional<SessionPlace> asked_by(const ShardStep& step);
   // What a session with this forwarding address answers.
   Reply refusal() const;
   static std::optional<SessionPlace> in(const Reply& reply);

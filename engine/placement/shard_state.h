@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "engine/placement/directory.h"
+#include "engine/placement/refusal.h"
 #include "engine/placement/routing_scope.h"
 #include "engine/placement/transaction_table.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/placement/step.h"
+#include "engine/placement/transaction_id.h"
 
 namespace synchrodb {
 

@@ -54,6 +54,8 @@ constexpr std::uint32_t feature_level_of(RequestKind kind) {
 inline constexpr std::uint32_t kWaitingLevel = 1;
 // Of requests for another database than the first.
 inline constexpr std::uint32_t kDatabasesLevel = 1;
+// Of shard operations.
+inline constexpr std::uint32_t kShardsLevel = 1;
 
 // The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
 inline std::string encode_feature_level(std::uint32_t level) {

@@ -12,8 +12,8 @@
 namespace synchrodb {
 namespace {
 
-Request behind_step(const ShardStep& step, const Request& request) {
-  Request both = one_command(step.command(), request.database);
+Request behind(const ShardOperation& operation, const Request& request) {
+  Request both = one_command(shard_command(operation), request.database);
   both.commands.push_back(request.commands.front());
   both.may_grow = request.may_grow;
   return both;
@@ -115,12 +115,12 @@ Outcome Client::position(ReadConsistency consistency) {
 
 // It waits for the transactions that hold locks at its first try, and not for later ones.
 Outcome Client::gather_group(GroupId id, const Request& request, ReadConsistency consistency) {
-  ShardStep step{ShardStep::Kind::kScatterGather};
+  shard_ops::ScatterGather gather;
   for (Retry retry(*this);;) {
-    Outcome outcome = group(id).read_request(encode(behind_step(step, request)), consistency);
+    Outcome outcome = group(id).read_request(encode(behind(gather, request)), consistency);
     if (!outcomes::busy(outcome)) return outcome;
     if (!retry.pause()) return outcomes::refused_too_long();
-    if (step.number == 0) step.number = outcome.index.value;
+    if (!gather.locks_up_to) gather.locks_up_to = outcome.index;
   }
 }
 
@@ -164,16 +164,16 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
 
 // No lock is needed: whoever misses a script is told NOSCRIPT, and sends it again.
 Outcome Client::run_in_script_caches(const Request& request) {
-  Outcome told =
-      group(kMetaGroup)
-          .read_request(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
+  Outcome told = group(kMetaGroup)
+                     .read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
+                                   ReadConsistency::kLinearizable);
   const std::optional<Layout> layout = Layout::decode(told.reply);
   if (!layout) {
     told.kind = Outcome::Kind::kFailed;
     return told;
   }
   const bool looks = equals_ignoring_case(request.commands.front()[1], "exists");
-  Request local = behind_step({ShardStep::Kind::kLocal}, request);
+  Request local = behind(shard_ops::RunLocal{}, request);
   Outcome all;
   for (GroupId id = kMetaGroup; id.value <= layout->groups; id = id.next()) {
     Outcome one = group(id).execute(local);

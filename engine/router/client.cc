@@ -116,8 +116,8 @@ Outcome Client::read_index(GroupId id) {
   return group(id).read_request(encode_command({"DBSIZE"}), ReadConsistency::kLinearizable);
 }
 
-Outcome Client::run_step(GroupId id, std::vector<std::string> step) {
-  Request request = one_command(std::move(step));
+Outcome Client::run_operation(GroupId id, std::vector<std::string> command) {
+  Request request = one_command(std::move(command));
   for (Retry retry(*this);;) {
     Outcome outcome = group(id).execute(request);
     if (!outcomes::busy(outcome)) return outcome;
@@ -157,7 +157,7 @@ Outcome Client::route(Request& request, ReadConsistency consistency, const Send&
 // they wait for, so they ask by reads.
 bool Client::await_activation(const Request& request, Retry& retry) {
   const RoutingScope scope = routing_scope_of(request);
-  const std::string ask = encode_command(ShardStep{}.command());
+  const std::string ask = encode_command(shard_command(shard_ops::ReadLayout{}));
   for (const GroupId id = routes().group_for(scope); id && id == routes().group_for(scope);) {
     const Outcome told = group(id).read_request(ask, ReadConsistency::kLinearizable);
     const std::optional<Layout> layout = Layout::decode(told.reply);
@@ -208,9 +208,9 @@ Outcome Client::run_over_groups(const Request& request, KeysByGroup keys,
 }
 
 Outcome Client::refuse_spread() {
-  const Outcome told =
-      group(kMetaGroup)
-          .read_request(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
+  const Outcome told = group(kMetaGroup)
+                           .read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
+                                         ReadConsistency::kLinearizable);
   if (learn(told.reply)) return outcomes::of(Refusal{}.reply());
   return outcomes::failed(
       "CROSSSLOT Keys in request don't hash to the same slot: those of a script or a blocking "
@@ -242,7 +242,7 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
     const std::optional<Refusal> refusal = refusal_in(outcome);
     if (!refusal) return outcome;
     routes().sharded = true;
-    if (refusal->why == Refusal::Why::kGiveBack) return requeue(request, refusal->detail);
+    if (refusal->why == Refusal::Why::kRequeue) return requeue(request, refusal->detail);
     if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
     // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
     const bool awaited_element = sent < until && clock_.now() - sent > options_.backoff_max;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/router/group_client.h"
 #include "engine/router/routes.h"
 
@@ -52,8 +52,9 @@ class Client {
   // kOk: an array with such an index of each group, from the first on. No group is past the
   // activation of slots unless all their earlier owners are past their seals.
   Outcome position(ReadConsistency consistency);
-  // A shard step (engine/placement/step.h) in one group's log. Sent again while the group is busy.
-  Outcome run_step(GroupId id, std::vector<std::string> step);
+  // A shard operation (engine/placement/shard_operation.h) in one group's log. Sent again while the
+  // group is busy.
+  Outcome run_operation(GroupId id, std::vector<std::string> command);
   // What a participant's kFinish must carry: empty if no commit is on record, which means an abort
   // once the decision can run no more. Nothing: the coordinator has not answered.
   std::optional<std::string> read_decision(const TransactionId& id, GroupId participant);

@@ -6,7 +6,7 @@
 #include "consensus/defects.h"
 #include "engine/commands/table/awaited.h"
 #include "engine/env/sync.h"
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 #include "engine/requests/encoded_reply.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"

@@ -124,7 +124,7 @@ class Client::NamedWrite {
   }
 
   Outcome leave_address(const SessionPlace& at, const SessionPlace& address) {
-    Request step = one_command(address.command());
+    Request step = one_command(shard_command(shard_ops::MoveSession{address}));
     step.session = at.session;
     step.sequence = request_.sequence;
     return client_.group(at.group).execute_for(step);

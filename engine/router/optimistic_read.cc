@@ -28,8 +28,6 @@ class Client::OptimisticRead {
   }
 
  private:
-  using Kind = ShardStep::Kind;
-
   // Of replies that are fetched before the size of the whole is known.
   static constexpr std::uint64_t kMaxUnmeasuredMib = 16;
 
@@ -38,7 +36,7 @@ class Client::OptimisticRead {
     std::size_t bytes = 0;
     complete_ = true;
     for (const auto& [id, commands] : read_.commands()) {
-      if (!ask(id, {.kind = Kind::kReadPart, .number = most_mib}, 2)) return false;
+      if (!ask(id, shard_ops::ReadPart{most_mib}, 2)) return false;
       std::vector<Reply> answer = std::move(last_.reply).elements();
       const bool measured = answer.size() > 2 && answer[2].kind() == Reply::Kind::kInteger;
       bytes += measured ? static_cast<std::size_t>(answer[2].number()) : bytes_of(answer[1]);
@@ -68,13 +66,14 @@ class Client::OptimisticRead {
     if (defect(Defect::kReadOverGroupsNotValidated)) return true;
     fingerprints_.erase(std::prev(fingerprints_.end()));
     return std::ranges::all_of(fingerprints_, [this](const auto& seen) {
-      return ask(seen.first, {Kind::kFingerprint}, 1) && last_.reply.elements()[0] == seen.second;
+      return ask(seen.first, shard_ops::Fingerprint{}, 1) &&
+             last_.reply.elements()[0] == seen.second;
     });
   }
 
   // True: `last_` has at least so many elements.
-  bool ask(GroupId id, const ShardStep& step, std::size_t elements) {
-    Request request = one_command(step.command(), database_);
+  bool ask(GroupId id, const ShardOperation& operation, std::size_t elements) {
+    Request request = one_command(shard_command(operation), database_);
     std::ranges::copy(read_.commands().at(id), std::back_inserter(request.commands));
     last_ = client_.group(id).read_request(encode(request), consistency_);
     if (outcomes::busy(last_)) return false;

@@ -62,7 +62,7 @@ inline bool answered(const Outcome& outcome) {
          !Refusal::is(outcome.reply);
 }
 
-// To ShardStep::Kind::kDecide or kDecideAll. Sessions are not secret: a stranger's request may have
+// To Decide or DecideAll. Sessions are not secret: a stranger's request may have
 // taken the decision's name.
 inline bool decided(const Outcome& outcome) {
   if (!answered(outcome) || outcome.reply.kind() != Reply::Kind::kArray) return false;

@@ -40,8 +40,6 @@ std::uint64_t databases_of(const Request& request) {
 
 class Client::Commit {
  public:
-  using Kind = ShardStep::Kind;
-
   // `decision`: the request as it is asked for, in front of which a step is put.
   Commit(Client& client, GroupId id, GroupClient& coordinator, Request decision,
          Naming naming = Naming::kHere)
@@ -61,10 +59,9 @@ class Client::Commit {
 
   // To be called in the ascending order of groups: then nobody waits in a circle. Unless it is
   // answered with a bulk, the transaction is over, and the outcome is its own.
-  Outcome prepare(GroupId group, Kind kind, const std::vector<std::string_view>& keys) {
-    ShardStep locking = step(kind);
-    if (kind == Kind::kPrepare) locking.number = databases_of(decision_);
-    Request request = one_command(locking.command());
+  Outcome prepare(GroupId group, const ShardOperation& locking,
+                  const std::vector<std::string_view>& keys) {
+    Request request = one_command(shard_command(locking));
     request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
     GroupClient& participant = client_.group(group);
     participants_.emplace_back(group, &participant);
@@ -87,7 +84,7 @@ class Client::Commit {
     if (std::optional<Outcome> failed = begin()) return failed;
     std::uint64_t groups = 1;
     for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
-      Outcome prepared = prepare(id, Kind::kPrepareAll, {});
+      Outcome prepared = prepare(id, shard_ops::PrepareAll{id_}, {});
       if (!outcomes::answered(prepared)) return prepared;
       groups = std::max(groups, Layout::decode(prepared.reply).value_or(Layout{}).groups);
     }
@@ -95,8 +92,8 @@ class Client::Commit {
   }
 
   // The last of what the coordinator hands back is for all further participants as well.
-  Outcome decide(Kind kind, const std::vector<std::string>& loans) {
-    std::vector<std::string> first = step(kind).command();
+  Outcome decide(const ShardOperation& deciding, const std::vector<std::string>& loans) {
+    std::vector<std::string> first = shard_command(deciding);
     first.insert(first.end(), loans.begin(), loans.end());
     decision_.commands.insert(decision_.commands.begin(), std::move(first));
     Outcome outcome = naming_ == Naming::kHere ? coordinator_.execute_named(decision_)
@@ -131,8 +128,6 @@ class Client::Commit {
   std::size_t participants() const { return participants_.size(); }
 
  private:
-  ShardStep step(Kind kind) const { return {.kind = kind, .transaction = id_}; }
-
   // Not a write that its caller has named: its session must keep the reply.
   bool may_turn_stale() const { return naming_ == Naming::kHere && !decision_.watched.empty(); }
 
@@ -155,7 +150,7 @@ class Client::Commit {
 
   // Nobody waits for it: until it arrives, the lock keeps everybody from seeing the old values.
   void finish(GroupClient& participant, std::string carried) const {
-    participant.post(one_command(step(Kind::kFinish).command(std::move(carried))));
+    participant.post(one_command(shard_command(shard_ops::Finish{id_}, std::move(carried))));
   }
 
   // Once the decision can run no more. Otherwise the locks would stay until their groups ask.
@@ -177,11 +172,10 @@ class Client::Commit {
 };
 
 std::optional<std::string> Client::read_decision(const TransactionId& id, GroupId participant) {
-  const ShardStep ask{
-      .kind = ShardStep::Kind::kOutcome, .transaction = id, .number = participant.value};
+  const shard_ops::ReadDecision ask{id, participant};
   const Outcome told =
       group(id.coordinator)
-          .read_request(encode_command(ask.command()), ReadConsistency::kLinearizable);
+          .read_request(encode_command(shard_command(ask)), ReadConsistency::kLinearizable);
   if (!outcomes::answered(told)) return std::nullopt;
   return told.reply.is_nil() ? "" : told.reply.text();
 }
@@ -205,13 +199,14 @@ Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Nam
   for (auto& [id, names] : keys) {
     std::ranges::sort(names);
     names.erase(std::unique(names.begin(), names.end()), names.end());
-    Outcome prepared = commit.prepare(id, Commit::Kind::kPrepare, names);
+    Outcome prepared =
+        commit.prepare(id, shard_ops::Prepare{commit.id(), databases_of(request)}, names);
     if (!outcomes::answered(prepared) || prepared.reply == Reply::nil_array()) return prepared;
     bytes += prepared.reply.text().size();
     if (bytes > kMaxReadSetBytes) return commit.abort(outcomes::failed(kReadSetTooLarge));
     loans.push_back(ReadSet{id, std::move(names), prepared.reply.text()}.encode());
   }
-  return commit.decide(Commit::Kind::kDecide, loans);
+  return commit.decide(shard_ops::Decide{commit.id()}, loans);
 }
 
 // The first group coordinates: it knows how many there are, and founds none while it is locked.
@@ -224,7 +219,7 @@ GroupClient& Client::coordinator_of_all() {
 Outcome Client::commit_everywhere(const Request& request) {
   Commit commit(*this, kMetaGroup, coordinator_of_all(), request);
   if (std::optional<Outcome> failed = commit.prepare_all()) return *std::move(failed);
-  return commit.decide(Commit::Kind::kDecideAll, {});
+  return commit.decide(shard_ops::DecideAll{commit.id()}, {});
 }
 
 void Client::with_all_locked(

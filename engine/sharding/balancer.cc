@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/handover.h"
 
@@ -120,10 +121,9 @@ void Balancer::follow_first_group(const Replica& replica) {
   std::vector<NodeId> nodes = own.members();
   std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
-  const Outcome told =
-      client_.group(kMetaGroup)
-          .read_request(encode_command(ShardStep{ShardStep::Kind::kMembers}.command()),
-                        ReadConsistency::kLinearizable);
+  const Outcome told = client_.group(kMetaGroup)
+                           .read_request(encode_command(shard_command(shard_ops::ReadMembers{})),
+                                         ReadConsistency::kLinearizable);
   if (told.reply.kind() != Reply::Kind::kBulk) return;
   const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
   const Configuration& now = replica.protocol().configuration();

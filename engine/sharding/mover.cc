@@ -87,17 +87,21 @@ bool Mover::attempt() {
   bool served = false;
   {
     const Tapping tapping(*tap, keys);
-    const Answer begun = claim() ? send(Kind::kBegin) : Answer::kFailed;
-    served = begun != Answer::kFailed && transfer(keys, begun == Answer::kAlreadyDone);
+    const std::optional<MoveStatus> begun =
+        claim() ? send(move_.source, shard_command(shard_ops::Begin{step()})) : std::nullopt;
+    const bool sealed = begun == MoveStatus::kAlready;
+    served = (begun == MoveStatus::kOk || sealed) && transfer(keys, sealed);
   }
   YieldingBudget budget(env_.clock, env_.fibers);
   keys.collections().release(budget);
-  return served && send(Kind::kRelease, {}, kKeysPurgedAtOnce) == Answer::kOk &&
-         send(Kind::kDone) == Answer::kOk;
+  return served &&
+         send(move_.source, shard_command(shard_ops::Release{step(), kKeysPurgedAtOnce})) ==
+             MoveStatus::kOk &&
+         send(kMetaGroup, shard_command(shard_ops::Done{step()})) == MoveStatus::kOk;
 }
 
 bool Mover::claim() {
-  const Outcome claimed = client_.run_step(kMetaGroup, ShardStep{Kind::kClaim, move_}.command());
+  const Outcome claimed = client_.run_operation(kMetaGroup, shard_command(shard_ops::Claim{move_}));
   if (claimed.kind != Outcome::Kind::kOk || claimed.reply.kind() != Reply::Kind::kInteger) {
     return false;
   }
@@ -108,25 +112,36 @@ bool Mover::claim() {
 // True: the target serves the slots.
 bool Mover::transfer(SlotExport& keys, bool sealed) {
   if (!source_is_readable()) return false;
-  const Answer opened = send(Kind::kOpen, functions(), sealed ? 1 : 0);
-  if (opened != Answer::kOk) return opened == Answer::kAlreadyDone;
+  const std::optional<MoveStatus> opened =
+      send(move_.target, shard_command(shard_ops::Open{step(), sealed}, functions()));
+  if (opened != MoveStatus::kOk) return opened == MoveStatus::kAlready;
   // Once the slots are sealed, no script is worth another attempt.
   ScriptExport scripts;
   if (sealed) {
     env_.observer.on_mark("a sealed move was taken over");
     copy_scripts(scripts, kScriptsAfterSeal);
-    return copy_round(keys, Kind::kActivate);
+    return copy_round(keys, SendAs::kActivation);
   }
   const bool copied = copy_scripts(scripts, ScriptExport::kRecent) && copy_until_few_change(keys) &&
                       copy_scripts(scripts, ScriptExport::kRecent);
-  if (!copied || send(Kind::kSeal) != Answer::kOk || !source_is_readable()) return false;
+  if (!copied || !seal() || !source_is_readable()) return false;
   copy_scripts(scripts, kScriptsAfterSeal);
   if (!defect(Defect::kLastChangesNotSent)) keys.begin_round();
-  return copy_round(keys, Kind::kActivate) || defect(Defect::kPurgedBeforeActivation);
+  return copy_round(keys, SendAs::kActivation) || defect(Defect::kPurgedBeforeActivation);
+}
+
+bool Mover::seal() {
+  const std::vector<std::string> command = shard_command(shard_ops::Seal{step()});
+  if (defect(Defect::kActivatedBeforeSealCommits)) {
+    delay_if_buggified();
+    client_.group(move_.source).post(one_command(command));
+    return true;
+  }
+  return send(move_.source, command) == MoveStatus::kOk;
 }
 
 bool Mover::copy_until_few_change(SlotExport& keys) {
-  for (int round = 1; copy_round(keys, Kind::kImport); ++round) {
+  for (int round = 1; copy_round(keys, SendAs::kImport); ++round) {
     if (!source_is_readable()) return false;
     const bool few = keys.changed() <= kKeysLeftAtSeal &&
                      !keys.collections_lag(source_->state_machine().keys(), batch_bytes_);
@@ -137,7 +152,7 @@ bool Mover::copy_until_few_change(SlotExport& keys) {
 }
 
 // A key that changes meanwhile once the slots are sealed has expired.
-bool Mover::copy_round(SlotExport& keys, Kind last) {
+bool Mover::copy_round(SlotExport& keys, SendAs last) {
   bool sent = false;
   do {
     // A key batch of small elements that are not in the cache takes a whole time slice.
@@ -149,36 +164,36 @@ bool Mover::copy_round(SlotExport& keys, Kind last) {
 
 // The key batches of one round have different keys, so their order matters only to a value in
 // pieces and to the activation.
-bool Mover::copy_batch(SlotExport& keys, Kind last) {
+bool Mover::copy_batch(SlotExport& keys, SendAs last) {
   const bool continues = keys.amid_value();
   std::string key_batch = keys.next_batch(source_->state_machine().keys(), batch_bytes_);
-  const Kind kind = keys.round_over() && keys.collections().due() == 0 ? last : Kind::kImport;
-  if (kind != Kind::kImport || continues || must_be_cut(key_batch, batch_bytes_)) {
+  const SendAs kind = keys.round_over() && keys.collections().due() == 0 ? last : SendAs::kImport;
+  if (kind != SendAs::kImport || continues || must_be_cut(key_batch, batch_bytes_)) {
     return deliver(std::move(key_batch), kind);
   }
   if (key_batch.empty()) return true;
-  dawdle();
+  delay_if_buggified();
   session_idle_ = true;
-  const ShardStep step = step_of(kind, source_->state_machine().version());
-  return pipeline_.send(move_.target, step.command(std::move(key_batch)));
+  const shard_ops::Import operation{step(), source_->state_machine().version()};
+  return pipeline_.send(move_.target, shard_command(operation, std::move(key_batch)));
 }
 
-bool Mover::copy_collections(SlotExport& keys, Kind last) {
+bool Mover::copy_collections(SlotExport& keys, SendAs last) {
   if (keys.collections().due() == 0) return true;
-  const auto deliver_as = [&](std::string key_batch, Kind kind) {
+  const auto deliver_as = [&](std::string key_batch, SendAs kind) {
     return source_is_readable() && !keys.lost_track() && deliver(std::move(key_batch), kind);
   };
   YieldingBudget budget(env_.clock, env_.fibers);
   std::optional<std::string> rest = keys.collections().send(
-      batch_bytes_, last == Kind::kActivate, budget,
-      [&](std::string key_batch) { return deliver_as(std::move(key_batch), Kind::kImport); });
-  if (rest && last == Kind::kActivate && keys.collections().caught_up()) {
+      batch_bytes_, last == SendAs::kActivation, budget,
+      [&](std::string key_batch) { return deliver_as(std::move(key_batch), SendAs::kImport); });
+  if (rest && last == SendAs::kActivation && keys.collections().caught_up()) {
     env_.observer.on_mark("a move ended with a few edits of a collection");
   }
   return rest && deliver_as(*std::move(rest), last);
 }
 
-bool Mover::deliver(std::string whole, Kind kind) {
+bool Mover::deliver(std::string whole, SendAs kind) {
   const StateMachine& state = source_->state_machine();
   std::vector<std::string> key_batches;
   if (must_be_cut(whole, batch_bytes_)) {
@@ -188,14 +203,13 @@ bool Mover::deliver(std::string whole, Kind kind) {
   }
   if (!pipeline_.finish()) return false;
   // Pieces and edits must not be sent twice, so an empty key batch renews the session first.
-  const bool imports = kind == Kind::kImport || key_batches.size() > 1;
-  if (imports && std::exchange(session_idle_, false) &&
-      send(Kind::kImport, "", state.version()) != Answer::kOk) {
+  const bool imports = kind == SendAs::kImport || key_batches.size() > 1;
+  if (imports && std::exchange(session_idle_, false) && !send_batch("", SendAs::kImport)) {
     return false;
   }
   for (std::string& key_batch : key_batches) {
-    const Kind its = &key_batch == &key_batches.back() ? kind : Kind::kImport;
-    if (send(its, std::move(key_batch), state.version()) != Answer::kOk) return false;
+    const SendAs its = &key_batch == &key_batches.back() ? kind : SendAs::kImport;
+    if (!send_batch(std::move(key_batch), its)) return false;
   }
   return true;
 }
@@ -220,43 +234,41 @@ bool Mover::source_is_readable() {
   return await_applied(env_, *source_, source_index_, seconds(30));
 }
 
-ShardStep Mover::step_of(Kind kind, std::uint64_t number) const {
-  ShardStep step{kind, move_, attempt_, {}, number, source_->state_machine().stamp()};
-  if (kind == Kind::kActivate) step.sealed = source_index_;
-  return step;
+shard_ops::MoveStep Mover::step() const {
+  return {move_, attempt_, source_->state_machine().stamp()};
 }
 
-void Mover::dawdle() {
+void Mover::delay_if_buggified() {
   if (env_.buggify.buggify("mover.slow")) {
     sleep_until(env_.fibers, env_.clock.now() + env_.random.between({}, milliseconds(300)));
   }
 }
 
-Mover::Answer Mover::send(Kind kind, std::optional<std::string> argument, std::uint64_t number) {
-  const bool to_target = kind == Kind::kOpen || kind == Kind::kImport || kind == Kind::kActivate;
-  const GroupId group = kind == Kind::kDone ? kMetaGroup : to_target ? move_.target : move_.source;
+bool Mover::send_batch(std::string key_batch, SendAs kind) {
+  const std::uint64_t version = source_->state_machine().version();
   // A second activation changes nothing.
-  const bool may_repeat = kind == Kind::kActivate || (kind == Kind::kImport && argument == "");
-  const ShardStep step = step_of(kind, number);
-  const std::vector<std::string> command =
-      argument ? step.command(*std::move(argument)) : step.command();
-  dawdle();
-  if (defect(Defect::kActivatedBeforeSealCommits) && kind == Kind::kSeal) {
-    client_.group(group).post(one_command(command));
-    return Answer::kOk;
-  }
-  Outcome outcome;
-  do {
-    outcome = client_.run_step(group, command);
-    // The session has been idle while the senders worked.
-    if (may_repeat && outcome.reply.has_error_code("SESSIONEXPIRED")) {
-      outcome = client_.run_step(group, command);
+  const bool idempotent = kind == SendAs::kActivation || key_batch.empty();
+  ShardOperation operation = shard_ops::Import{step(), version};
+  if (kind == SendAs::kActivation) operation = shard_ops::Activate{step(), version, source_index_};
+  return send(move_.target, shard_command(operation, std::move(key_batch)), idempotent) ==
+         MoveStatus::kOk;
+}
+
+std::optional<MoveStatus> Mover::send(GroupId group, const std::vector<std::string>& command,
+                                      bool idempotent) {
+  delay_if_buggified();
+  while (true) {
+    Outcome outcome = client_.run_operation(group, command);
+    // The session has been idle while the import pipeline worked.
+    if (idempotent && outcome.reply.has_error_code("SESSIONEXPIRED")) {
+      outcome = client_.run_operation(group, command);
     }
-    if (outcome.kind != Outcome::Kind::kOk) return Answer::kFailed;
-  } while (outcome.reply == Reply::status(std::string(kMoreToPurge)));
-  if (group == move_.source) source_index_ = outcome.index;
-  if (outcome.reply == Reply::status(std::string(kAlready))) return Answer::kAlreadyDone;
-  return outcome.reply == Reply::ok() ? Answer::kOk : Answer::kFailed;
+    if (outcome.kind != Outcome::Kind::kOk) return std::nullopt;
+    const std::optional<MoveStatus> status = move_status_in(outcome.reply);
+    if (status == MoveStatus::kMoreToPurge) continue;
+    if (group == move_.source) source_index_ = outcome.index;
+    return status;
+  }
 }
 
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/placement/shard_operation.h"
 #include "engine/sharding/import_pipeline.h"
 #include "engine/sharding/script_export.h"
 #include "engine/sharding/shard_host.h"
@@ -26,24 +27,28 @@ class Mover {
   bool move_if_due();
 
  private:
-  using Kind = ShardStep::Kind;
-  enum class Answer : std::uint8_t { kFailed, kOk, kAlreadyDone };
+  // What a key batch is sent as. The last batch of the last round activates the slots.
+  enum class SendAs : std::uint8_t { kImport, kActivation };
 
   bool attempt();
   bool claim();
   bool transfer(SlotExport& keys, bool sealed);
+  bool seal();
   bool copy_until_few_change(SlotExport& keys);
-  bool copy_round(SlotExport& keys, Kind last);
-  bool copy_batch(SlotExport& keys, Kind last);
-  bool copy_collections(SlotExport& keys, Kind last);
+  bool copy_round(SlotExport& keys, SendAs last);
+  bool copy_batch(SlotExport& keys, SendAs last);
+  bool copy_collections(SlotExport& keys, SendAs last);
   // Behind all key batches before it, cut if it has to be. Waits for the answer.
-  bool deliver(std::string whole, Kind kind);
+  bool deliver(std::string whole, SendAs kind);
   bool copy_scripts(ScriptExport& scripts, std::size_t most);
   std::string functions() const;
-  ShardStep step_of(Kind kind, std::uint64_t number) const;
-  void dawdle();
-  // To the group that takes this kind of step; again while it has more to purge.
-  Answer send(Kind kind, std::optional<std::string> argument = {}, std::uint64_t number = 0);
+  shard_ops::MoveStep step() const;
+  void delay_if_buggified();
+  bool send_batch(std::string key_batch, SendAs kind);
+  // Sends again while the group has more to purge, and once more in a new session if the command is
+  // `idempotent`. Nothing: there is no answer, or it is an error.
+  std::optional<MoveStatus> send(GroupId group, const std::vector<std::string>& command,
+                                 bool idempotent = false);
   bool source_is_readable();
 
   Env& env_;

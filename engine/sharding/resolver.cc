@@ -8,20 +8,13 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/finished.h"
 #include "engine/sharding/handover.h"
 
 namespace synchrodb {
 namespace {
-
-std::vector<std::string> step_of(ShardStep::Kind kind, const TransactionId& id) {
-  return ShardStep{.kind = kind, .transaction = id}.command();
-}
-
-std::vector<std::string> finish_of(const TransactionId& id, std::string carried) {
-  return ShardStep{.kind = ShardStep::Kind::kFinish, .transaction = id}.command(std::move(carried));
-}
 
 // As far as this node knows; 0: none.
 NodeId leader_of(ShardHost& host, GroupId group) {
@@ -64,10 +57,10 @@ Finishes next_finishes(ShardHost& host, const TransactionTable& table,
     if (std::ranges::any_of(groups, is_silent)) continue;
     for (const GroupId group : groups) {
       const std::string& carried = decision->second.at(group);
-      batch.by_group[group].commands.push_back(finish_of(id, carried));
+      batch.by_group[group].commands.push_back(shard_command(shard_ops::Finish{id}, carried));
       bytes += kBytesOfAStep + carried.size();
     }
-    batch.forget.commands.push_back(step_of(ShardStep::Kind::kForget, id));
+    batch.forget.commands.push_back(shard_command(shard_ops::Forget{id}));
     bytes += kBytesOfAStep;
   }
   return batch;
@@ -113,7 +106,7 @@ void Resolver::resolve_old_locks(const Replica& replica) {
 
 // The abort takes the decision's name, so the coordinator's session lets only one of them run.
 bool Resolver::resolve(GroupId participant, const TransactionId& id) {
-  Request abort = one_command(step_of(ShardStep::Kind::kAbort, id));
+  Request abort = one_command(shard_command(shard_ops::Abort{id}));
   abort.session = id.name.session;
   abort.sequence = id.name.sequence;
   if (!defect(Defect::kAbortWithoutFence) && abort.session &&
@@ -124,7 +117,7 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
   if (!carried) return false;
   env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
                                          : "a participant asked for a commit that it had missed");
-  succeeds(participant, one_command(finish_of(id, *std::move(carried))));
+  succeeds(participant, one_command(shard_command(shard_ops::Finish{id}, *std::move(carried))));
   return true;
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 
 namespace synchrodb {
 
@@ -23,7 +23,7 @@ bool ScriptExport::send(GroupClient& target, const ScriptCache::Kept& scripts) {
   // In the order of their use, by which the target evicts them.
   for (auto next = scripts.rbegin(); next != scripts.rend(); ++next) {
     const auto& script = *next;
-    Request load = one_command(ShardStep{ShardStep::Kind::kLocal}.command());
+    Request load = one_command(shard_command(shard_ops::RunLocal{}));
     load.commands.push_back({"SCRIPT", "LOAD", script->text});
     Outcome outcome = target.execute(load);
     // The session has been idle while the keys were copied.

@@ -173,7 +173,7 @@ Reply MachineState::apply_request(std::string_view payload) {
     case RequestKind::kOpenSession:
       return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
     case RequestKind::kCloseSession:
-      return shard_steps::close_session(sessions, head.session, head.sequence);
+      return shard_ops::close_session(sessions, head.session, head.sequence);
     case RequestKind::kStamp:
       return Reply::nil();
     case RequestKind::kExecute:
@@ -194,7 +194,7 @@ Reply MachineState::apply_in_session(const RequestHead& head) {
   if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
     return Reply::error(std::string(errors::kStaleSequence));
   if (shards.in_use()) {
-    std::optional<Reply> moved = shard_steps::forward_session(*this, head, *session);
+    std::optional<Reply> moved = shard_ops::forward_session(*this, head, *session);
     if (moved) return *std::move(moved);
   }
   if (head.sequence == session->sequence && head.waiting == Waiting::kOver) {
@@ -224,7 +224,7 @@ Reply MachineState::end_wait(const RequestHead& head, ClientSessions::Session& s
   std::vector<std::string> back = giving_back(Args(views.arguments), taken, budget);
   if (back.empty()) return taken;
   if (refusal_of(views, false)) {
-    Reply elsewhere = Refusal{Refusal::Why::kGiveBack, std::move(taken)}.reply();
+    Reply elsewhere = Refusal{Refusal::Why::kRequeue, std::move(taken)}.reply();
     sessions.record(session, head.sequence, EncodedReply(elsewhere, budget));
     return elsewhere;
   }
@@ -266,8 +266,8 @@ std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
 }
 
 Reply MachineState::dispatch(const RequestHead& head) {
-  if (shard_steps::begins_with_step(views) && feature_level >= kShardsLevel) {
-    return shard_steps::apply(*this, head);
+  if (shard_ops::begins_with_operation(views) && feature_level >= kShardsLevel) {
+    return shard_ops::apply(*this, head);
   }
   const std::optional<Refusal> refusal = refusal_of(views, head.transaction);
   return refusal ? refusal->reply() : run(head);

@@ -15,6 +15,7 @@
 #include "engine/commands/table/command_table.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"
+#include "engine/requests/feature_level.h"
 #include "engine/requests/request_parts.h"
 #include "engine/requests/request_reader.h"
 #include "engine/scripting/catalog/function_libraries.h"

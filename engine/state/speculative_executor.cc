@@ -56,7 +56,7 @@ SpeculativeExecutor::SpeculativeExecutor(const StateMachine& base)
   copies_.state_->budget = this;
   copies_.state_->guard = this;
   if (!base_.executing) return;
-  ended_ = shard_steps::begins_with_step(base_.views);
+  ended_ = shard_ops::begins_with_operation(base_.views);
   note_sequence(*base_.executing);
   make_uncertain(footprint_of(base_.views));
 }
@@ -128,7 +128,7 @@ std::optional<Reply> SpeculativeExecutor::take_request(const RequestHead& head) 
   }
   if (head.kind != RequestKind::kExecute) return std::nullopt;
   StateMachine::State& state = *copies_.state_;
-  ended_ = shard_steps::begins_with_step(state.views);
+  ended_ = shard_ops::begins_with_operation(state.views);
   if (ended_) return std::nullopt;
   const Footprint footprint = footprint_of(state.views);
   std::optional<Reply> reply;
@@ -187,7 +187,7 @@ std::optional<Reply> SpeculativeExecutor::open_session() {
 
 bool SpeculativeExecutor::runs_in_session(const RequestHead& head) const {
   if (!head.session) return true;
-  if (base_.shards.in_use() && shard_steps::has_moved(base_.sessions, head.session)) return false;
+  if (base_.shards.in_use() && shard_ops::has_moved(base_.sessions, head.session)) return false;
   const std::uint64_t* noted = sequences_.find(head.session.value);
   const std::optional<std::uint64_t> latest =
       noted != nullptr ? *noted : base_.sessions.latest(head.session);
@@ -208,7 +208,7 @@ std::optional<Reply> SpeculativeExecutor::read(std::string_view request, WallTim
   RequestViews views;
   worked(kUnitsOfARequest + request.size() / kBytesPerUnit);
   if (ended() || !read_request(request, head, views)) return std::nullopt;
-  if (shard_steps::begins_with_step(views) || base_.refusal_of(views, head.transaction)) {
+  if (shard_ops::begins_with_operation(views) || base_.refusal_of(views, head.transaction)) {
     return std::nullopt;
   }
   const Footprint footprint = footprint_of(views);

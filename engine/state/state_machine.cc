@@ -97,8 +97,8 @@ Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& d
   const absl::Cleanup clear = [&views] { views.clear(); };
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
   const Keyspace& keys = std::as_const(state_->databases).at(head.database);
-  if (shard_steps::begins_with_step(views)) {
-    return shard_steps::read(*state_, state_->reading(keys, now, due, budget), views);
+  if (shard_ops::begins_with_operation(views)) {
+    return shard_ops::read(*state_, state_->reading(keys, now, due, budget), views);
   }
   const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
   if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
@@ -139,7 +139,7 @@ std::string_view StateMachine::feature_gated(std::string_view payload) const {
   RequestViews views;
   if (!read_request(payload, head, views)) return {};
   if (feature_level_of(head.kind) > state_->feature_level) return "request";
-  if (shard_steps::begins_with_step(views)) return "groups";
+  if (shard_ops::begins_with_operation(views)) return "groups";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
   const CommandSpec* command = find_in(
       views, [this](const CommandSpec& one) { return one.feature_level > state_->feature_level; });

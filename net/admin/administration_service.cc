@@ -9,6 +9,7 @@
 
 #include "engine/commands/table/command_table.h"
 #include "engine/env/sync.h"
+#include "engine/placement/shard_operation.h"
 #include "net/admin/shard_administration.h"
 #include "net/admin/standing.h"
 #include "net/config/host_port.h"
@@ -455,14 +456,14 @@ kj::Promise<void> AdministrationService::planShards(PlanShardsContext context) {
     const ShardPlan plan = plan_for(parts_, wish);
     fill_moves(parts_, plan, context.getResults());
     if (dry_run || plan.groups == 1) return;
-    change_directory(ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+    change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
   });
 }
 
 kj::Promise<void> AdministrationService::cancelMoves(CancelMovesContext) {
   return in_fiber([this] {
     settle();
-    if (parts_.sharded()) change_directory(ShardStep{ShardStep::Kind::kCancel}.command());
+    if (parts_.sharded()) change_directory(shard_command(shard_ops::Cancel{}));
   });
 }
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "engine/env/sync.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/driver/successor.h"
+#include "engine/requests/feature_level.h"
 #include "net/admin/move_memory.h"
 #include "net/admin/shard_administration.h"
 #include "net/log/log.h"
@@ -19,7 +21,7 @@ constexpr int kUnevenSeconds = 5;
 constexpr Duration kAfterUnfitRebalance = seconds(60);
 
 Result<> ask_for_plan(const ServerParts& parts, const ShardPlan& plan) {
-  return ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+  return ask_directory(parts, shard_command(shard_ops::Plan{}, plan.encode()));
 }
 
 // Every member has been heard from, and runs a version with groups.

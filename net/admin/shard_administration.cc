@@ -6,6 +6,7 @@
 
 #include "engine/env/sync.h"
 #include "engine/keyspace/databases.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
 #include "net/admin/move_memory.h"
@@ -79,8 +80,8 @@ void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder ou
 // Until this node has caught up with the first group, and no slot is moving.
 bool await_rest(const ServerParts& parts) {
   const Instant deadline = monotonic_now() + seconds(60);
-  const Outcome fresh =
-      parts.gateway.read(encode_command(ShardStep{}.command()), ReadConsistency::kLinearizable);
+  const Outcome fresh = parts.gateway.read(encode_command(shard_command(shard_ops::ReadLayout{})),
+                                           ReadConsistency::kLinearizable);
   if (fresh.kind != Outcome::Kind::kOk || parts.meta_replica() == nullptr) return false;
   while (parts.meta_replica()->completed() < fresh.index || first_group(parts).directory.move) {
     if (monotonic_now() >= deadline) return false;
@@ -153,7 +154,7 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
   options.patience_growth = 2;  // or a slow network fails every attempt
   Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
                 {parts.identity.node});
-  const Outcome outcome = client.run_step(kMetaGroup, std::move(step));
+  const Outcome outcome = client.run_operation(kMetaGroup, std::move(step));
   if (outcome.kind == Outcome::Kind::kUnknown) {
     return Error{ErrorCode::kTimeout,
                  "whether it has taken effect, or will, is unknown: look at `cluster groups`"};
@@ -227,8 +228,7 @@ Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node)
   if (!target) return Error{ErrorCode::kInvalid, "Target node is not a master"};
   const ShardPlan plan{0, {}, {{{slot, slot}, target}}};
   if (const auto steps = fit_to_memory(parts, plan.assignments); !steps) return steps.error();
-  if (Result<> asked =
-          ask_directory(parts, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+  if (Result<> asked = ask_directory(parts, shard_command(shard_ops::Plan{}, plan.encode()));
       !asked) {
     return asked;
   }

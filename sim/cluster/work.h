@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "consensus/message.h"
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 #include "sim/kernel/kernel.h"
 
 namespace synchrodb::sim {
@@ -65,11 +65,8 @@ class Work {
  private:
   // Such steps of two-phase commit run no command, and a transaction takes several for each group.
   static bool keeps_books(const Entry& entry) {
-    using Kind = ShardStep::Kind;
-    const std::optional<ShardStep> step = step_in(entry.payload());
-    if (!step) return false;
-    const bool locks = step->kind == Kind::kPrepare || step->kind == Kind::kPrepareAll;
-    return locks || (step->kind >= Kind::kAbort && step->kind <= Kind::kForget);
+    return is_one_of<shard_ops::Prepare, shard_ops::PrepareAll, shard_ops::Abort, shard_ops::Finish,
+                     shard_ops::Forget>(shard_operation_in(entry.payload()));
   }
 
   void charge(Duration each, std::size_t count) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/keyspace/databases.h"
+#include "engine/placement/shard_operation.h"
 #include "sim/base/marks.h"
 #include "sim/plan/options.h"
 
@@ -85,7 +86,7 @@ void ShardOperator::carry_out_orders(Client& client) {
 bool ShardOperator::ask(Client& client, const ShardPlan& wanted) {
   client.set_nodes(cluster_.ids());
   const Outcome outcome =
-      client.run_step(kMetaGroup, ShardStep{ShardStep::Kind::kPlan}.command(wanted.encode()));
+      client.run_operation(kMetaGroup, shard_command(shard_ops::Plan{}, wanted.encode()));
   return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error();
 }
 

@@ -25,8 +25,7 @@ void CommandPlaces::on_applied(const Entry& entry, const StateMachine& state) {
   if (place.index) return;
   place = {entry.term(), entry.index(), state.feature_level(), *reply,
            head->waiting == Waiting::kOver};
-  if (const std::optional<ShardStep> step = step_in(requests_.payload(entry)))
-    place.step = step->kind;
+  place.step = shard_operation_in(requests_.payload(entry));
 }
 
 std::optional<CommandPlaces::Place> CommandPlaces::find(SessionId session,

@@ -8,7 +8,7 @@
 
 #include "consensus/entry.h"
 #include "consensus/types.h"
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/requests/encoded_reply.h"
 #include "engine/state/state_machine.h"
 #include "sim/oracle/committed_requests.h"
@@ -22,10 +22,10 @@ class CommandPlaces {
   struct Place {
     Term term;
     Index index;
-    std::uint32_t feature_level = 0;           // in force there
-    EncodedReply reply = {};                   // what its session keeps for the client
-    bool called_off = false;                   // it is the end of a wait (Waiting::kOver)
-    std::optional<ShardStep::Kind> step = {};  // with which the request begins
+    std::uint32_t feature_level = 0;          // in force there
+    EncodedReply reply = {};                  // what its session keeps for the client
+    bool called_off = false;                  // it is the end of a wait (Waiting::kOver)
+    std::optional<ShardOperation> step = {};  // with which the request begins
   };
 
   // A node applied `entry`, its last one, and has this state now. Entries that were seen before are

@@ -5,6 +5,7 @@
 
 #include "consensus/assert.h"
 #include "engine/placement/session_place.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/feature_level.h"
 
@@ -80,9 +81,11 @@ void SessionLedger::follow_address(Session& session, const Entry& entry, std::ui
                                    const StateMachine& applied) {
   const std::uint64_t latest = latest_of(session).sequence;
   if (sequence < latest) return;
-  const std::optional<ShardStep> step =
-      applied.shards().in_use() ? step_in(requests_.payload(entry)) : std::nullopt;
-  const std::optional<SessionPlace> asked = step ? SessionPlace::asked_by(*step) : std::nullopt;
+  const std::optional<ShardOperation> operation =
+      applied.shards().in_use() ? shard_operation_in(requests_.payload(entry)) : std::nullopt;
+  const auto* moving = operation_as<shard_ops::MoveSession>(operation);
+  const std::optional<SessionPlace> asked =
+      moving != nullptr ? std::optional(moving->to) : std::nullopt;
   if (!asked) {
     // There is none to a request that goes on waiting.
     const EncodedReply* reply = applied.reply_to(session.id, sequence);

@@ -1,7 +1,7 @@
 #include "sim/rules/request_rules.h"
 
 #include "consensus/hash.h"
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -41,12 +41,12 @@ std::unique_ptr<Responder> RequestRules::watch(const ClientRequest& request,
   const std::optional<RequestName> name = synchrodb::name_of(request.payload);
   if (!name) return responder;
   Write& write = write_of(*name);
-  const std::optional<ShardStep> step = step_in(request.payload);
+  const std::optional<ShardOperation> operation = shard_operation_in(request.payload);
   write.waits = write.waits || request.kind == ClientRequest::Kind::kWait ||
-                (step && step->kind == ShardStep::Kind::kAbort);
+                is_one_of<shard_ops::Abort>(operation);
   if (write.waits) return responder;
   // A session moves under the name of the write that it moves for.
-  if (!step || step->kind != ShardStep::Kind::kMoveSession) {
+  if (!is_one_of<shard_ops::MoveSession>(operation)) {
     const std::uint64_t hash = stable_hash(request.payload);
     if (write.hash != 0 && write.hash != hash)
       broken("was sent another command as " + request_text(*name));

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 #include "engine/requests/errors.h"
 #include "tests/engine/support/scripted_nodes.h"
 

@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "engine/connection/connection.h"
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 #include "tests/engine/support/scripted_nodes.h"
 
 namespace synchrodb {

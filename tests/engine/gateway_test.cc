@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "engine/placement/step.h"
+#include "engine/placement/refusal.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/feature_level.h"
 #include "engine/router/retry.h"

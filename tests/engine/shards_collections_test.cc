@@ -181,7 +181,7 @@ TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
   const std::optional<std::string> key_batch = keys_.collections().send(
       kKeyBatchBytes, false, budget, [](const std::string&) { return false; });
   EXPECT_GE(budget.take(), 4U);
-  ASSERT_EQ(second_.run(step(Kind::kImport).command(key_batch.value_or(""))), Reply::ok());
+  ASSERT_EQ(second_.run(step<shard_ops::Import>(key_batch.value_or(""))), Reply::ok());
   expect_arrived();
 }
 

@@ -24,14 +24,14 @@ class ReadsOverGroups : public TwoGroups, private Transport {
   Reply read(const Argv& argv) { return client_.read(argv, ReadConsistency::kLinearizable).reply; }
   Reply fingerprint(const char* key) { return fingerprint_at(first_.state(), key); }
   static Reply fingerprint_at(const StateMachine& state, const char* key) {
-    Request request = one_command(ShardStep{Kind::kFingerprint}.command());
+    Request request = one_command(shard_command(shard_ops::Fingerprint{}));
     request.commands.push_back({"GET", key});
     bool due = false;
     return state.read_encoded(encode(request), {}, due).elements().at(0);
   }
   void run_for_all(const Argv& argv) {
-    first_.run(step(Kind::kPrepareAll).command());
-    first_.run(step(Kind::kFinish).command(encode(one_command(argv))));
+    first_.run(step<shard_ops::PrepareAll>());
+    first_.run(step<shard_ops::Finish>(encode(one_command(argv))));
   }
 
   int reads_ = 0;
@@ -100,7 +100,7 @@ TEST_F(ReadsOverGroups, BeginAgainIfAKeyChangesMeanwhile) {
 }
 
 TEST_F(ReadsOverGroups, EndATransactionThatWaitsForALockOnceAWatchedKeyChanges) {
-  first_.run(step(Kind::kPrepare).command("b"));
+  first_.run(step<shard_ops::Prepare>("b"));
   before_read_ = [this] {
     if (reads_ == 3) second_.run({"SET", "a", "changed"});
   };
@@ -143,7 +143,7 @@ TEST_F(ReadsOverGroups, TakeLocksForWatchedKeysConditionsAndCommandsThatCombineK
 TEST_F(ReadsOverGroups, DoNotPassALock) {
   const std::string carried = decide({"MSET", "b", "new", "a", "new"}, Reply::ok());
   before_read_ = [&] {
-    if (reads_ == 2) first_.run(step(Kind::kFinish).command(carried));
+    if (reads_ == 2) first_.run(step<shard_ops::Finish>(carried));
   };
   EXPECT_EQ(read({"MGET", "b", "a"}), bulks({"new", "new"}));
 }
@@ -178,10 +178,10 @@ TEST_F(ReadsOverGroups, AFingerprintShowsASlotThatHasBeenAway) {
   const auto move = [this](Machine& from, Machine& to, Move next) {
     move_ = next;
     attempt_ = next.id + 1;
-    from.run(step(Kind::kBegin).command());
-    to.run(step(Kind::kOpen).command(from.read({"FUNCTION", "DUMP"}).text()));
-    from.run(step(Kind::kSeal).command());
-    ASSERT_EQ(to.run(step(Kind::kActivate).command("")), Reply::ok());
+    from.run(step<shard_ops::Begin>());
+    to.run(step<shard_ops::Open>(from.read({"FUNCTION", "DUMP"}).text()));
+    from.run(step<shard_ops::Seal>());
+    ASSERT_EQ(to.run(step<shard_ops::Activate>("")), Reply::ok());
   };
   move(second_, first_, {3, kUpperHalf, kSecond, kMetaGroup});
   move(first_, second_, {5, kUpperHalf, kMetaGroup, kSecond});

@@ -33,24 +33,24 @@ TEST_F(SlotUses, AreTheServedSlotsOfKeysAndWatchedKeys) {
 }
 
 TEST_F(SlotUses, FollowTheStepsOfATransaction) {
-  const SlotUse prepare = use_of(encode_command(step(Kind::kPrepare).command("b")));
+  const SlotUse prepare = use_of(encode_command(step<shard_ops::Prepare>("b")));
   EXPECT_EQ(prepare.kind, SlotUse::Kind::kLock);
   EXPECT_EQ(prepare.slots, Slots{hash_slot("b")});
   EXPECT_EQ(prepare.transaction, transaction_);
 
-  Request decision = one_command(step(Kind::kDecide).command("c"));
+  Request decision = one_command(step<shard_ops::Decide>("c"));
   decision.commands.push_back({"RENAME", "a", "b"});
   EXPECT_EQ(use_of(encode(decision)).kind, SlotUse::Kind::kAccess);
   EXPECT_EQ(use_of(encode(decision)).slots, Slots{hash_slot("b")});
 
-  const SlotUse finish = use_of(encode_command(step(Kind::kFinish).command("b")));
+  const SlotUse finish = use_of(encode_command(step<shard_ops::Finish>("b")));
   EXPECT_EQ(finish.kind, SlotUse::Kind::kUnlock);
   EXPECT_EQ(finish.slots, Slots{});
   EXPECT_EQ(finish.transaction, transaction_);
 }
 
 TEST_F(SlotUses, AreNoneOfWhatIsCutShortOrLarge) {
-  const std::string whole = encode_command(step(Kind::kPrepare).command("b"));
+  const std::string whole = encode_command(step<shard_ops::Prepare>("b"));
   for (std::size_t size = 0; size < whole.size(); ++size) {
     EXPECT_EQ(use_of(whole.substr(0, size)).slots, Slots{}) << size;
   }

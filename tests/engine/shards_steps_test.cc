@@ -14,8 +14,6 @@ namespace synchrodb::testing {
 namespace {
 namespace shards_steps_test {
 
-using Kind = ShardStep::Kind;
-
 TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
   const auto pieces_of_a_round = [this] {
     SlotExport keys(kUpperHalf);
@@ -46,8 +44,8 @@ TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
 
 TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
   const std::string none = first_.read({"FUNCTION", "DUMP"}).text();
-  first_.run(step(Kind::kPrepareAll).command());
-  Request load = one_command(step(Kind::kDecideAll).command());
+  first_.run(step<shard_ops::PrepareAll>());
+  Request load = one_command(step<shard_ops::DecideAll>());
   load.commands.push_back(
       {"FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('f', function() end)"});
   first_.apply(load);
@@ -60,14 +58,14 @@ TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
 
   move_ = {3, kUpperHalf, kSecond, kMetaGroup};
   attempt_ = 4;
-  ASSERT_EQ(first_.run(step(Kind::kOpen).command(none)), Reply::ok());  // a copy from before
+  ASSERT_EQ(first_.run(step<shard_ops::Open>(none)), Reply::ok());  // a copy from before
   EXPECT_EQ(first_.read({"FUNCTION", "DUMP"}), loaded);
 }
 
 TEST_F(TwoGroups, NoFunctionIsLoadedAboveMaxmemory) {
   const Reply none = first_.read({"FUNCTION", "DUMP"});
-  first_.run(step(Kind::kPrepareAll).command());
-  Request load = one_command(step(Kind::kDecideAll).command());
+  first_.run(step<shard_ops::PrepareAll>());
+  Request load = one_command(step<shard_ops::DecideAll>());
   load.commands.push_back(
       {"FUNCTION", "LOAD", "#!lua name=one\nredis.register_function('f', function() end)"});
   load.may_grow = false;
@@ -109,7 +107,7 @@ TEST_F(TwoGroups, AMovedKeyKeepsValueExpiryAndVersion) {
   EXPECT_TRUE(Refusal::is(ask(first_, {"GET", "d"})));
   second_.run({"SET", "d", "new"});
   EXPECT_GT(second_.state().version_of("d"), first_.state().version_of("a"));
-  EXPECT_EQ(first_.run(step(Kind::kRelease).command()), Reply::ok());
+  EXPECT_EQ(first_.run(step<shard_ops::Release>()), Reply::ok());
   EXPECT_EQ(first_.state().key_count(), 0U);
 }
 
@@ -134,12 +132,11 @@ TEST_F(TwoGroups, AReleasePurgesAsManyKeysAsItNames) {
   for (int i = 0; i < 10; ++i) first_.run({"SET", "{a}" + std::to_string(i), "v"});
   open();
   switch_over();
-  ShardStep release = step(Kind::kRelease);
-  release.number = 4;
-  EXPECT_EQ(first_.run(release.command()), status(kMoreToPurge));
+  shard_ops::Release release{{move_, attempt_}, 4};
+  EXPECT_EQ(first_.run(shard_command(release)), reply_of(MoveStatus::kMoreToPurge));
   EXPECT_EQ(first_.state().keys().at(0).size(), 6U);
-  release.number = 0;
-  EXPECT_EQ(first_.run(release.command()), Reply::ok());
+  release.max_purged = 0;
+  EXPECT_EQ(first_.run(shard_command(release)), Reply::ok());
   EXPECT_EQ(first_.state().keys().at(0).size(), 0U);
 }
 
@@ -160,9 +157,9 @@ TEST_F(TwoGroups, ALaterAttemptFencesTheEarlierOneAndPurgesItsKeys) {
   open();
   EXPECT_EQ(second_.state().key_count(), 0U);
   --attempt_;
-  EXPECT_EQ(send_batch(), status(kSuperseded));
-  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), status(kSuperseded));
-  EXPECT_EQ(second_.run(step(Kind::kActivate).command("")), status(kSuperseded));
+  EXPECT_EQ(send_batch(), reply_of(MoveStatus::kSuperseded));
+  EXPECT_EQ(first_.run(step<shard_ops::Seal>()), reply_of(MoveStatus::kSuperseded));
+  EXPECT_EQ(second_.run(step<shard_ops::Activate>("")), reply_of(MoveStatus::kSuperseded));
 }
 
 TEST_F(TwoGroups, AnElementForAClientThatHasLeftIsHandedBackIfItsSlotIsGone) {
@@ -175,7 +172,7 @@ TEST_F(TwoGroups, AnElementForAClientThatHasLeftIsHandedBackIfItsSlotIsGone) {
   open();
   switch_over();
   wait.waiting = Waiting::kOver;
-  EXPECT_EQ(first_.apply(wait), (Refusal{Refusal::Why::kGiveBack, taken}.reply()));
+  EXPECT_EQ(first_.apply(wait), (Refusal{Refusal::Why::kRequeue, taken}.reply()));
   EXPECT_EQ(first_.state().key_count(), 0U);
 }
 
@@ -190,9 +187,9 @@ TEST_F(TwoGroups, ALockHidesAKeyUntilItsTransactionIsFinished) {
   EXPECT_EQ(ask(first_, {"GET", "c"}), Reply::nil());
   expect_restorable(first_);
   expect_restorable(second_);
-  EXPECT_EQ(first_.run(step(Kind::kFinish).command(carried)), Reply::ok());
+  EXPECT_EQ(first_.run(step<shard_ops::Finish>(carried)), Reply::ok());
   first_.run({"SET", "b", "later"});
-  first_.run(step(Kind::kFinish).command(carried));  // told again
+  first_.run(step<shard_ops::Finish>(carried));  // told again
   EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::bulk("later"));
 }
 
@@ -203,7 +200,7 @@ TEST_F(TwoGroups, ADecisionCountsAsMemoryUntilItIsForgotten) {
   const std::size_t held = second_.state().memory_bytes();
   EXPECT_EQ(copy_of(second_).shards().transactions.memory_bytes(),
             second_.state().shards().transactions.memory_bytes());
-  second_.run(step(Kind::kForget).command());
+  second_.run(step<shard_ops::Forget>());
   EXPECT_GT(held, second_.state().memory_bytes() + 100'000);
   EXPECT_EQ(second_.state().shards().transactions.memory_bytes(), 0U);
 }
@@ -218,7 +215,7 @@ TEST_F(TwoGroups, AReplicaShowsThatATransactionIsFinishedOnlyOnceItIs) {
     EXPECT_FALSE(has_finished(first_.state(), transaction_, carried));
     first_.run({"SET", "c", "raises the version"});
   }
-  first_.run(step(Kind::kFinish).command(carried));
+  first_.run(step<shard_ops::Finish>(carried));
   EXPECT_TRUE(has_finished(first_.state(), transaction_, carried));
   EXPECT_FALSE(has_finished(first_.state(), {kMetaGroup, transaction_.name}, carried));
 }
@@ -240,7 +237,7 @@ TEST_F(TwoGroups, RandomkeyFindsTheLastServedKeyAmongManyExpiredOnes) {
   for (int i = 0; i < 100'000; ++i) first_.run({"SET", "{b}" + std::to_string(i), "v", "PX", "10"});
   first_.tick(1000);
   const auto draw = [&] {
-    Request request = one_command(ShardStep{Kind::kScatterGather}.command());
+    Request request = one_command(shard_command(shard_ops::ScatterGather{}));
     request.commands.push_back({"RANDOMKEY"});
     bool due = false;
     const Reply survey = first_.state().read_encoded(encode(request), {}, due);
@@ -259,7 +256,7 @@ TEST_F(TwoGroups, AScanDoesNotWalkOnThroughAnotherGroupsSlots) {
   for (int i = 0; i < 20'000; ++i) first_.run({"SET", "{a}" + std::to_string(i), "not purged yet"});
   open();
   switch_over();
-  Request request = one_command(ShardStep{Kind::kScatterGather}.command());
+  Request request = one_command(shard_command(shard_ops::ScatterGather{}));
   request.commands.push_back({"SCAN", "0", "COUNT", "1000000"});
   bool due = false;
   PauseCount budget;
@@ -283,7 +280,7 @@ TEST_F(TwoGroups, ATransactionOverGroupsReportsEachEventOfItsCommandsOnce) {
   first_.state().listen(&ear);
   second_.state().listen(&ear);
   const auto events_of = [&](const Argv& command) {
-    first_.run(step(Kind::kFinish).command(decide(command, Reply::ok())));
+    first_.run(step<shard_ops::Finish>(decide(command, Reply::ok())));
     return std::exchange(ear.heard, {});
   };
   EXPECT_EQ(events_of({"MSET", "a", "1", "b", "1"}), (Argv{"new a", "set a", "new b", "set b"}));
@@ -295,7 +292,7 @@ TEST_F(TwoGroups, AKeyThatTheCoordinatorSawExpiredIsGoneAtItsOwnGroupToo) {
   switch_over();
   first_.run({"SET", "b", "value", "PX", "100"});
   second_.tick(500);
-  first_.run(step(Kind::kFinish).command(decide({"EXISTS", "b", "a"}, Reply::integer(0))));
+  first_.run(step<shard_ops::Finish>(decide({"EXISTS", "b", "a"}, Reply::integer(0))));
   EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::nil());
 }
 
@@ -307,7 +304,7 @@ TEST_F(TwoGroups, ATransactionGivesItsKeysOneVersionAboveThatOfEachGroup) {
   ASSERT_GT(before, second_.state().version() + 1);
   const std::string carried = decide({"MSET", "a", "new", "b", "new"}, Reply::ok());
   for (int i = 0; i < 5; ++i) first_.run({"SET", "c", "meanwhile"});
-  ASSERT_EQ(first_.run(step(Kind::kFinish).command(carried)), Reply::ok());
+  ASSERT_EQ(first_.run(step<shard_ops::Finish>(carried)), Reply::ok());
   EXPECT_GT(first_.state().version_of("b"), before);
   EXPECT_EQ(first_.state().version_of("b"), second_.state().version_of("a"));
   expect_restorable(first_);
@@ -318,7 +315,8 @@ TEST_F(TwoGroups, ASessionDoesNotMoveForAWriteThatItHasExecuted) {
   const SessionId session = first_.open_session();
   const SessionPlace there{kSecond, SessionId{9}, 1, 1};
   ASSERT_EQ(first_.run({"INCR", "b"}, session, 1), Reply::integer(1));
-  EXPECT_EQ(first_.run(there.command(), session, 1), Reply::integer(1));
+  EXPECT_EQ(first_.run(shard_command(shard_ops::MoveSession{there}), session, 1),
+            Reply::integer(1));
   EXPECT_EQ(first_.run({"INCR", "b"}, session, 2), Reply::integer(2));
 }
 
@@ -327,8 +325,9 @@ TEST_F(TwoGroups, ASessionThatHasMovedOnlyTellsItsLatestAddress) {
   const SessionPlace there{kSecond, SessionId{9}, 1, 2};
   const SessionPlace rival{kSecond, SessionId{10}, 1, 2};
   const SessionPlace later{kMetaGroup, SessionId{11}, 2, 4, true};
-  EXPECT_EQ(SessionPlace::in(first_.run(there.command(), session, 2)), there);
-  EXPECT_EQ(first_.run(rival.command(), session, 2), there.refusal());
+  EXPECT_EQ(SessionPlace::in(first_.run(shard_command(shard_ops::MoveSession{there}), session, 2)),
+            there);
+  EXPECT_EQ(first_.run(shard_command(shard_ops::MoveSession{rival}), session, 2), there.refusal());
   EXPECT_TRUE(first_.run({"INCR", "b"}, session, 1).is_error());
 
   SpeculativeExecutor ahead(first_.state());
@@ -339,7 +338,8 @@ TEST_F(TwoGroups, ASessionThatHasMovedOnlyTellsItsLatestAddress) {
   EXPECT_EQ(first_.run({"INCR", "b"}, session, 3), there.refusal());
   EXPECT_EQ(first_.state().version_of("b"), 0U);
 
-  EXPECT_EQ(SessionPlace::in(first_.run(later.command(), session, 4)), later);
+  EXPECT_EQ(SessionPlace::in(first_.run(shard_command(shard_ops::MoveSession{later}), session, 4)),
+            later);
   expect_restorable(first_);
   Request close;
   close.kind = RequestKind::kCloseSession;
@@ -357,7 +357,7 @@ TEST_F(TwoGroups, AWatchSeesNoCopiesAndFollowsAKeyInOrder) {
   for (int i = 0; i < 5000; ++i) first_.run({"SET", "a", "old"});  // more than one batch
   open();
   switch_over();
-  ASSERT_EQ(first_.run(step(Kind::kRelease).command()), Reply::ok());
+  ASSERT_EQ(first_.run(step<shard_ops::Release>()), Reply::ok());
   second_.run({"SET", "a", "new"});
   Argv expected(5000, "a=old");
   expected.emplace_back("a=new");
@@ -407,12 +407,12 @@ TEST(GroupHistories, AnEntryLargerThanItsGroupsShareOutlastsOlderOnes) {
 
 TEST_F(TwoGroups, ASealWaitsForLocksAndLetsNoNewOneIn) {
   open();
-  first_.run(step(Kind::kPrepare).command("a"));
-  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), Refusal{}.reply());
-  first_.run(step(Kind::kFinish).command(""));
-  EXPECT_EQ(first_.run(step(Kind::kPrepare).command("d")), Refusal{}.reply());
+  first_.run(step<shard_ops::Prepare>("a"));
+  EXPECT_EQ(first_.run(step<shard_ops::Seal>()), Refusal{}.reply());
+  first_.run(step<shard_ops::Finish>(""));
+  EXPECT_EQ(first_.run(step<shard_ops::Prepare>("d")), Refusal{}.reply());
   EXPECT_EQ(first_.run({"SET", "d", "still served"}), Reply::ok());
-  EXPECT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
+  EXPECT_EQ(first_.run(step<shard_ops::Seal>()), Reply::ok());
 }
 
 TEST_F(TwoGroups, AMergeTakesEachSlotFromTheGroupThatServedItLast) {
@@ -446,7 +446,7 @@ TEST_F(TwoGroups, AMergeNamesSlotsThatTheSourceHasReleasedAndTheTargetNotActivat
   send_batch();
   StateMachine target_importing = copy_of(second_);
   switch_over();
-  first_.run(step(Kind::kRelease).command());
+  first_.run(step<shard_ops::Release>());
   const MergedGroups all = merge(copy_of(first_), std::move(target_importing));
   EXPECT_EQ(all.incomplete, std::vector{kUpperHalf});
   EXPECT_EQ(value_in(all, "a"), "arrived");
@@ -493,14 +493,14 @@ TEST_F(TwoGroups, DamagedStepsLeaveAStateThatRestores) {
   open();
   switch_over();
   first_.run(
-      step(Kind::kFinish).command(decide({"SUNIONSTORE", "b", "b", "{a}none"}, Reply::integer(2))));
+      step<shard_ops::Finish>(decide({"SUNIONSTORE", "b", "b", "{a}none"}, Reply::integer(2))));
   std::mt19937 random(16);  // NOLINT: the same cases each time
   for (int turn = 0; turn < 600; ++turn) {
     Machine& original = turn % 2 == 0 ? first_ : second_;
     Machine damaged(original.state().options());
     for (const EntryRef& entry : original.log()) {
       std::string payload(entry->payload());
-      if (step_in(payload) && random() % 4 == 0) {
+      if (shard_operation_in(payload) && random() % 4 == 0) {
         const std::size_t near_the_front = std::min<std::size_t>(payload.size(), 60);
         payload[random() % (random() % 2 == 0 ? near_the_front : payload.size())] =
             static_cast<char>(random() % 24);

@@ -82,8 +82,9 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
   }
   void carry_out(
       const ShardPlan& plan, const std::function<void()>& meanwhile = [] {}) {
-    const ShardStep step{ShardStep::Kind::kPlan};
-    EXPECT_EQ(client_.run_step(kMetaGroup, step.command(plan.encode())).reply, Reply::ok());
+    const shard_ops::Plan step;
+    EXPECT_EQ(client_.run_operation(kMetaGroup, shard_command(step, plan.encode())).reply,
+              Reply::ok());
     while (shards(kMetaGroup).directory.slots_left() > 0) {
       meanwhile();
       wait(microseconds(100));
@@ -195,8 +196,8 @@ TEST_F(NodeWithTwoGroups, ASilentCoordinatorDelaysOtherLocksByOneTimeout) {
   run_client([this] {
     const auto abandon = [this](GroupId at, GroupId coordinator, const std::string& key) {
       const TransactionId id{coordinator, {SessionId{1'000U + hash_slot(key)}, 1}};
-      const ShardStep step{.kind = ShardStep::Kind::kPrepare, .transaction = id};
-      EXPECT_FALSE(client_.run_step(at, step.command(key)).reply.is_error());
+      const shard_ops::Prepare step{id};
+      EXPECT_FALSE(client_.run_operation(at, shard_command(step, key)).reply.is_error());
     };
     for (const char* key : {"b", "c", "f", "g", "j"}) abandon(kMetaGroup, GroupId{9}, key);
     wait(seconds(3));

@@ -98,7 +98,7 @@ class ThreeNodes : public ::testing::Test, protected Machine {
       wait(seconds(5));
       Client client{clock, fibers, members_.front(), random, {}, founders().voters};
       const ShardPlan plan{2, founders().voters, spread_evenly({}, 2)};
-      client.run_step(kMetaGroup, ShardStep{ShardStep::Kind::kPlan}.command(plan.encode()));
+      client.run_operation(kMetaGroup, shard_command(shard_ops::Plan{}, plan.encode()));
       wait(seconds(20));
       body();
       ended = true;

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "engine/placement/session_place.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/requests/command.h"
 #include "engine/requests/feature_level.h"
 #include "sim/oracle/oracle.h"
@@ -231,7 +232,7 @@ class SessionPlacesTest : public OracleStatesTest {
     execute(0, make_entry(Term{1}, Index{1}, EntryKind::kFeatureLevel, {},
                           encode_feature_level(kFeatureLevel)));
     const ShardPlan two{2, {NodeId{1}, NodeId{2}, NodeId{3}}, {}};
-    execute(0, command(2, 0, 0, ShardStep{ShardStep::Kind::kPlan}.command(two.encode())));
+    execute(0, command(2, 0, 0, shard_command(shard_ops::Plan{}, two.encode())));
     execute(0, open(kPlace));
   }
 
@@ -240,7 +241,7 @@ class SessionPlacesTest : public OracleStatesTest {
   }
   static EntryRef forward(std::uint64_t index, std::uint64_t sequence, std::uint64_t moves) {
     const SessionPlace next{GroupId{2}, SessionId{7}, moves, sequence, false};
-    return command(index, kPlace, sequence, next.command());
+    return command(index, kPlace, sequence, shard_command(shard_ops::MoveSession{next}));
   }
   // `gone`: the moves of the place that was closed before.
   static EntryRef close_place(std::uint64_t index, std::uint64_t gone) {
@@ -285,7 +286,7 @@ TEST_F(SessionPlacesTest, NoAddressIsLeftUnderTheNameOfAnExecutedOrEarlierWrite)
 }
 
 TEST_F(SessionPlacesTest, AnAddressIsLeftUnderTheNameOfARefusedWrite) {
-  execute(0, command(4, kPlace, 1, ShardStep{ShardStep::Kind::kAbort}.command()));
+  execute(0, command(4, kPlace, 1, shard_command(shard_ops::Abort{})));
   execute(0, forward(5, 1, 1));
   execute(0, close_place(6, 0));
   EXPECT_TRUE(stays());
@@ -317,7 +318,7 @@ TEST_F(SessionPlacesTest, WhoeverKeepsAPlaceForAnAddressThatCameTooLateIsConvict
 TEST_F(OracleStatesTest, AnOnlyGroupKeepsNoAddress) {
   execute(0, open(1));
   const SessionPlace next{GroupId{2}, SessionId{7}, 1, 1, false};
-  execute(0, command(2, 1, 1, next.command()));
+  execute(0, command(2, 1, 1, shard_command(shard_ops::MoveSession{next})));
   execute(0, close(3, 1));
   EXPECT_EQ(machines[0].session_count(), 0U);
   EXPECT_EQ(property(), "") << detail();

@@ -47,12 +47,12 @@ TEST_F(SlotEpochs, TwoOwnersInOneEpochAreConvicted) {
   oracle_.on_executed(first_.state());
   testing::Machine other;
   other.upgrade();
-  ASSERT_EQ(other.run(ShardStep{Kind::kPlan}.command(ShardPlan{3, {NodeId{1}}, {}}.encode())),
+  ASSERT_EQ(other.run(shard_command(shard_ops::Plan{}, ShardPlan{3, {NodeId{1}}, {}}.encode())),
             Reply::ok());
   while (other.state().applied() <= first_.state().applied()) other.run({"SET", "b", "1"});
   move_.target = GroupId{3};
-  ASSERT_EQ(other.run(step(Kind::kBegin).command()), Reply::ok());
-  ASSERT_EQ(other.run(step(Kind::kSeal).command()), Reply::ok());
+  ASSERT_EQ(other.run(step<shard_ops::Begin>()), Reply::ok());
+  ASSERT_EQ(other.run(step<shard_ops::Seal>()), Reply::ok());
   oracle_.on_executed(other.state());
   EXPECT_THAT(found_, Contains(HasSubstr("kept the epoch and changed the owner of slot 11000")));
 }
@@ -62,8 +62,8 @@ TEST_F(SlotEpochs, APointerThatLeadsNowhereIsConvicted) {
   switch_over();
   move_ = {5, testing::kUpperHalf, testing::kSecond, GroupId{3}};
   attempt_ = 6;
-  ASSERT_EQ(second_.run(step(Kind::kBegin).command()), Reply::ok());
-  ASSERT_EQ(second_.run(step(Kind::kSeal).command()), Reply::ok());
+  ASSERT_EQ(second_.run(step<shard_ops::Begin>()), Reply::ok());
+  ASSERT_EQ(second_.run(step<shard_ops::Seal>()), Reply::ok());
   oracle_.on_executed(second_.state());  // which the oracle has never seen serve them
   EXPECT_THAT(found_, Contains(HasSubstr("slot-epochs: group 2 points to group 3")));
 }

@@ -90,21 +90,20 @@ TEST(Work, ACommandOfTwoSecondsCostsTheLeadership) {
 }
 
 TEST(Work, TheLocksOfATransactionAreNeverLongCommands) {
-  const auto some_are_long = [](ShardStep::Kind kind) {
+  const auto some_are_long = [](const ShardOperation& operation) {
     Kernel kernel;
     const WorkCosts costs{{}, {}, seconds(1)};
     Work work(kernel, kernel.add_owner("node"), costs);
     for (std::uint64_t i = 1; i < 20 * Work::kLongOneIn; ++i) {
-      const ShardStep step{.kind = kind, .number = i};
-      work.charge_applied(
-          Entry(Term{1}, Index{i}, EntryKind::kCommand, {}, encode_command(step.command())));
+      work.charge_applied(Entry(Term{1}, Index{i}, EntryKind::kCommand, {},
+                                encode_command(shard_command(operation, std::to_string(i)))));
     }
     return work.amid_long_command();
   };
-  EXPECT_FALSE(some_are_long(ShardStep::Kind::kPrepare));
-  EXPECT_FALSE(some_are_long(ShardStep::Kind::kFinish));
-  EXPECT_TRUE(some_are_long(ShardStep::Kind::kDecide));
-  EXPECT_TRUE(some_are_long(ShardStep::Kind::kImport));
+  EXPECT_FALSE(some_are_long(shard_ops::Prepare{}));
+  EXPECT_FALSE(some_are_long(shard_ops::Finish{}));
+  EXPECT_TRUE(some_are_long(shard_ops::Decide{}));
+  EXPECT_TRUE(some_are_long(shard_ops::Import{}));
 }
 
 }  // namespace work_test

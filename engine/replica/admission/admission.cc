@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/admission/control_requests.h"
 #include "engine/replica/clients/client_replies.h"
@@ -21,14 +22,14 @@ constexpr Duration kQueueTimeout = milliseconds(400);
 constexpr Duration kUnlockLinger = milliseconds(1);
 
 RequestClass class_of(std::string_view payload) {
-  using Kind = ShardStep::Kind;
-  const std::optional<ShardStep> step = step_in(payload);
-  if (!step) return RequestClass::kOrdinary;
-  if (step->kind == Kind::kPlan) return RequestClass::kPlan;
-  if (step->kind == Kind::kFinish) return RequestClass::kUnlock;
-  const bool of_a_move = step->kind >= Kind::kClaim && step->kind <= Kind::kRelease;
-  const bool ends_a_transaction = step->kind >= Kind::kDecide && step->kind <= Kind::kFinish;
-  const bool frees = of_a_move || ends_a_transaction || step->kind == Kind::kOutcome;
+  const std::optional<ShardOperation> operation = shard_operation_in(payload);
+  if (!operation) return RequestClass::kOrdinary;
+  if (is_one_of<shard_ops::Plan>(operation)) return RequestClass::kPlan;
+  if (is_one_of<shard_ops::Finish>(operation)) return RequestClass::kUnlock;
+  const bool frees =
+      is_part_of_move(operation) ||
+      is_one_of<shard_ops::Decide, shard_ops::DecideAll, shard_ops::Abort, shard_ops::ReadDecision>(
+          operation);
   return frees ? RequestClass::kFreesSlots : RequestClass::kShardOperation;
 }
 

@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/clients/client_replies.h"
 #include "engine/requests/errors.h"
@@ -56,7 +57,7 @@ ClientReply Preconditions::refuse_feature_gated(std::string_view command) const 
 // Removed nodes never hear of a group, so one with them as its initial voters would never start.
 // Only the leader can tell: its configuration is the one in force at the entry's index.
 bool Preconditions::has_stale_voters(const std::string& plan_payload) const {
-  const std::optional<ShardPlan> plan = plan_in(plan_payload);
+  const std::optional<ShardPlan> plan = shard_plan_in(plan_payload);
   if (!plan || plan->groups <= state_.shards().directory.groups()) return false;
   const Configuration& members = protocol_.configuration();
   return leads() && (members.joint() || plan->founders != members.voters);

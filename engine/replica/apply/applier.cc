@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/apply/prefetch_keys.h"
 #include "engine/replica/clients/client_replies.h"
@@ -17,9 +18,8 @@ namespace {
 std::size_t weight_towards_snapshot(const StateMachine& state, const Entry& entry) {
   constexpr std::size_t kImportDiscount = 4;
   if (state.shards().phase != ShardState::Phase::kImporting) return entry.size();
-  const std::optional<ShardStep> step =
-      entry.kind() == EntryKind::kCommand ? step_in(entry.payload()) : std::nullopt;
-  const bool imports = step && step->kind == ShardStep::Kind::kImport;
+  const bool imports = entry.kind() == EntryKind::kCommand &&
+                       is_one_of<shard_ops::Import>(shard_operation_in(entry.payload()));
   return imports ? entry.size() / kImportDiscount : entry.size();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/apply/prefetch_keys.h"
 #include "engine/replica/clients/client_replies.h"
@@ -15,8 +16,7 @@ constexpr Duration kLongestRunOfReads = seconds(1);
 
 // The one read that consensus answers, and not the state machine.
 bool asks_for_members(const StateMachine& state, std::string_view request) {
-  const std::optional<ShardStep> step = state.shards().in_use() ? step_in(request) : std::nullopt;
-  return step && step->kind == ShardStep::Kind::kMembers;
+  return state.shards().in_use() && is_one_of<shard_ops::ReadMembers>(shard_operation_in(request));
 }
 
 Reply members_at(const Protocol& protocol, Index index) {

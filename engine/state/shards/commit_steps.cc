@@ -7,10 +7,10 @@
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
-// `databases`: as kPrepare's number. Nothing: they are too large.
+// `databases`: as in Prepare. Nothing: they are too large.
 std::optional<std::string> lend(const MachineState& state, Args names, std::uint64_t databases) {
   std::string key_batch;
   bool fits = true;
@@ -70,9 +70,9 @@ bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::str
 
 }  // namespace
 
-Reply prepare(const Call& call) {
+Reply execute(const Call& call, const Prepare& op) {
   ShardState& shards = call.state.shards;
-  if (call.arguments.empty() || shards.transactions.find_lock(call.step.transaction) != nullptr) {
+  if (call.arguments.empty() || shards.transactions.find_lock(op.transaction) != nullptr) {
     return malformed();
   }
   RoutingScope scope;
@@ -86,34 +86,34 @@ Reply prepare(const Call& call) {
   if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
     return Refusal{}.reply();
   }
-  std::optional<std::string> key_batch = lend(call.state, call.arguments, call.step.number);
+  std::optional<std::string> key_batch = lend(call.state, call.arguments, op.databases);
   if (!key_batch) return Reply::error(std::string(kReadSetTooLarge));
-  shards.transactions.lock(call.step.transaction, {call.state.applied, std::move(slots)});
+  shards.transactions.lock(op.transaction, {call.state.applied, std::move(slots)});
   return Reply::bulk(VersionedBatch{call.state.version(), *key_batch}.encode());
 }
 
 // The lock is taken at once, so that no new transaction begins while the others end.
-Reply prepare_all(const Call& call) {
+Reply execute(const Call& call, const PrepareAll& op) {
   ShardState& shards = call.state.shards;
   TransactionTable& table = shards.transactions;
-  if (table.find_lock(call.step.transaction) == nullptr) {
+  if (table.find_lock(op.transaction) == nullptr) {
     if (table.locks_all()) return Refusal{}.reply();
-    table.lock(call.step.transaction, {call.state.applied, {}});
+    table.lock(op.transaction, {call.state.applied, {}});
   }
   const bool between_owners =
       shards.phase == ShardState::Phase::kSealed && !defect(Defect::kFlushMissesMovingSlots);
   return table.locks().size() > 1 || between_owners ? Refusal{}.reply() : shards.layout();
 }
 
-Reply decide_all(const Call& call) {
+Reply execute(const Call& call, const DecideAll& op) {
   MachineState& state = call.state;
   TransactionTable& table = state.shards.transactions;
-  const TransactionTable::Lock* lock = table.find_lock(call.step.transaction);
+  const TransactionTable::Lock* lock = table.find_lock(op.transaction);
   if (lock == nullptr || !lock->whole()) return Refusal{}.reply();
   const RequestViews next = commands_behind(state.views);
   if (routing_scope_of(next, false).kind != RoutingScope::Kind::kEverywhere) return malformed();
   Reply reply = run_for_all(state, call.head, next.arguments);
-  table.unlock(call.step.transaction);
+  table.unlock(op.transaction);
   std::string carried;
   if (!reply.is_error()) {
     carried =
@@ -122,22 +122,22 @@ Reply decide_all(const Call& call) {
     for (std::uint64_t group = 2; group <= state.shards.directory.groups(); ++group) {
       decision[GroupId{group}] = carried;
     }
-    table.decide(call.step.transaction, std::move(decision));
+    table.decide(op.transaction, std::move(decision));
   }
   return Reply::array(replies_of(std::move(reply), Reply::bulk(std::move(carried))));
 }
 
-Reply finish(const Call& call) {
+Reply execute(const Call& call, const Finish& op) {
   MachineState& state = call.state;
-  const TransactionTable::Lock* lock = state.shards.transactions.find_lock(call.step.transaction);
+  const TransactionTable::Lock* lock = state.shards.transactions.find_lock(op.transaction);
   if (lock == nullptr) return Reply::ok();  // it has heard before
   if (call.arguments.size() != 1) return malformed();
   const std::string_view carried = call.arguments[0];
   const bool sound = carried.empty() || (lock->whole() ? commit_for_all(state, carried)
                                                        : take_back(state, *lock, carried));
-  state.shards.transactions.unlock(call.step.transaction);
+  state.shards.transactions.unlock(op.transaction);
   if (!carried.empty()) ++state.announced;  // it may have added to a stream
   return sound ? Reply::ok() : malformed();
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

@@ -14,7 +14,7 @@
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 class Scratch {
@@ -133,7 +133,7 @@ void leave_out_lent(const std::vector<ReadSet>& loans, std::vector<std::string_v
 
 }  // namespace
 
-Reply decide(const Call& call) {
+Reply execute(const Call& call, const Decide& op) {
   MachineState& state = call.state;
   std::vector<ReadSet> loans;
   std::vector<VersionedBatch> lent;
@@ -172,9 +172,9 @@ Reply decide(const Call& call) {
     answer.push_back(Reply::bulk(carried != decision->end() ? carried->second : ""));
   }
   if (!decision->empty() && !defect(Defect::kCoordinatorForgetsDecision)) {
-    state.shards.transactions.decide(call.step.transaction, *std::move(decision));
+    state.shards.transactions.decide(op.transaction, *std::move(decision));
   }
   return Reply::array(std::move(answer));
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

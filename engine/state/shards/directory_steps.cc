@@ -4,7 +4,7 @@
 #include "consensus/defects.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shards) {
@@ -27,7 +27,7 @@ std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shard
 
 }  // namespace
 
-Reply plan(const Call& call) {
+Reply execute(const Call& call, const Plan&) {
   ShardState& shards = call.state.shards;
   if (shards.self != kMetaGroup || call.arguments.size() != 1) return malformed();
   const std::optional<ShardPlan> wanted = ShardPlan::decode(call.arguments[0]);
@@ -41,20 +41,20 @@ Reply plan(const Call& call) {
   return Reply::ok();
 }
 
-Reply cancel(const Call& call) {
+Reply execute(const Call& call, const Cancel&) {
   call.state.shards.directory.queue.clear();
   return Reply::ok();
 }
 
-Reply claim(const Call& call) {
+Reply execute(const Call& call, const Claim& op) {
   Directory& directory = call.state.shards.directory;
-  if (directory.move != call.step.move) return Reply::status(std::string(kSuperseded));
+  if (directory.move != op.move) return reply_of(MoveStatus::kSuperseded);
   return Reply::integer(static_cast<std::int64_t>(++directory.counter));
 }
 
-Reply done(const Call& call) {
+Reply execute(const Call& call, const Done& op) {
   ShardState& shards = call.state.shards;
-  const Move& move = call.step.move;
+  const Move& move = op.move;
   if (shards.directory.move != move && !defect(Defect::kOldStepEndsNextMove)) return Reply::ok();
   shards.map.learn({move.slots, move.target, move.id});
   shards.directory.advance(shards.map);
@@ -62,4 +62,4 @@ Reply done(const Call& call) {
   return Reply::ok();
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

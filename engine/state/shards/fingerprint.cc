@@ -13,7 +13,7 @@
 #include "engine/requests/reply_limit.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 // Not a hash: equal fingerprints prove that nothing has changed.
@@ -77,17 +77,16 @@ void add_part(MachineState& state, const ReadContext& context, const RequestView
 
 }  // namespace
 
-Reply read_part(MachineState& state, const ReadContext& context, const ShardStep& step,
-                const RequestViews& commands) {
+Reply read_part(MachineState& state, const ReadContext& context, const RequestViews& commands,
+                const ReadPart* part) {
   const RoutingScope scope = routing_scope_of(commands, true);
   if (commands.counts.empty() || scope.runs_script) return malformed();
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(scope)) {
     return refusal->reply();
   }
   std::vector<Reply> answer = replies_of(Reply::bulk(fingerprint_of(state, context, scope.keys)));
-  if (step.kind == ShardStep::Kind::kReadPart)
-    add_part(state, context, commands, step.number, answer);
+  if (part != nullptr) add_part(state, context, commands, part->max_mib, answer);
   return Reply::array(std::move(answer));
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

@@ -24,8 +24,7 @@ void finish_decided(MachineState& participant, const GroupStates& groups) {
       continue;
     const std::string_view carried[] = {decision->second.at(participant.shards.self)};
     participant.applied = participant.applied.next();
-    shard_steps::finish(
-        {participant, {}, {.kind = ShardStep::Kind::kFinish, .transaction = id}, carried});
+    shard_ops::execute({participant, {}, carried}, shard_ops::Finish{id});
   }
 }
 

@@ -6,10 +6,11 @@
 
 #include "consensus/defects.h"
 #include "engine/base/prefetch.h"
+#include "engine/placement/read_set.h"
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 using Phase = ShardState::Phase;
@@ -17,27 +18,20 @@ using Phase = ShardState::Phase;
 constexpr std::size_t kMaxPurged = 2048;  // by one entry
 constexpr std::size_t kMaxPrefetched = 1024;
 
-Reply say(std::string_view status) {
-  return Reply::status(std::string(status));
-}
-
 // False: a later attempt has begun.
-bool admit_attempt(const Call& call) {
-  ShardState& shards = call.state.shards;
-  if (call.step.attempt < shards.attempt) return false;
-  shards.attempt = call.step.attempt;
+bool admit_attempt(ShardState& shards, const MoveStep& step) {
+  if (step.attempt < shards.attempt) return false;
+  shards.attempt = step.attempt;
   return true;
 }
 
-bool continues(const Call& call, Phase phase) {
-  const ShardState& shards = call.state.shards;
-  const bool same = shards.attempt == call.step.attempt || defect(Defect::kOldMoverNotFenced);
-  return same && shards.phase == phase && shards.moving == call.step.move.slots;
+bool continues(const ShardState& shards, const MoveStep& step, Phase phase) {
+  const bool same = shards.attempt == step.attempt || defect(Defect::kOldMoverNotFenced);
+  return same && shards.phase == phase && shards.moving == step.move.slots;
 }
 
-bool has_switched(const Call& call) {
-  const Move& move = call.step.move;
-  return call.state.shards.map.at(move.slots.first).epoch >= move.id;
+bool has_switched(const ShardState& shards, const Move& move) {
+  return shards.map.at(move.slots.first).epoch >= move.id;
 }
 
 bool serves_any(const ShardState& shards, SlotRange slots) {
@@ -87,56 +81,12 @@ void adopt_functions(const Call& call) {
   call.state.execute(context, restore);
 }
 
-}  // namespace
-
-Reply begin(const Call& call) {
-  ShardState& shards = call.state.shards;
-  const SlotRange slots = call.step.move.slots;
-  if (!admit_attempt(call)) return say(kSuperseded);
-  if (defect(Defect::kSourceServesAfterTimeout) && shards.phase == Phase::kSealed) {
-    shards.map.learn({slots, shards.self, call.step.attempt});
-  }
-  if (has_switched(call)) return say(kAlready);
-  if (!shards.serves(slots.first) || shards.map.owned_from(slots.first).last < slots.last) {
-    return malformed();
-  }
-  shards.phase = Phase::kIdle;
-  if (shards.transactions.locks_all()) return Refusal{}.reply();
-  shards.phase = Phase::kLeaving;
-  shards.moving = slots;
-  return Reply::ok();
-}
-
-Reply open(const Call& call) {
-  ShardState& shards = call.state.shards;
-  const SlotRange slots = call.step.move.slots;
-  if (!admit_attempt(call)) return say(kSuperseded);
-  if (has_switched(call)) return say(kAlready);
-  if (call.arguments.size() != 1 || serves_any(shards, slots)) return malformed();
-  if (defect(Defect::kGiverRefusesToTake) && has_given_away(shards, slots)) {
-    return Refusal{}.reply();
-  }
-  shards.phase = Phase::kIdle;
-  // A FLUSHALL that the source is done with may still be due here. Not so once the source is
-  // sealed: whoever holds the lock then waits for this very move.
-  const bool sealed = call.step.number != 0;
-  if (shards.transactions.locks_all() && !sealed) return Refusal{}.reply();
-  if (!defect(Defect::kOldStagingKept) && !purge(call.state, slots)) return say(kMoreToPurge);
-  adopt_functions(call);
-  shards.phase = Phase::kImporting;
-  shards.moving = slots;
-  return Reply::ok();
-}
-
-Reply import_keys(const Call& call) {
+Reply import_keys(const Call& call, const MoveStep& op, std::uint64_t source_version) {
   MachineState& state = call.state;
-  if (!continues(call, Phase::kImporting)) return say(kSuperseded);
-  const std::uint64_t theirs = call.step.number;
-  if (call.arguments.size() != 1 || theirs > kHighestVersion) return malformed();
-  state.raise_version_to(theirs + 1);
-  const auto expects = [slots = call.step.move.slots](std::uint16_t slot) {
-    return slots.contains(slot);
-  };
+  if (!continues(state.shards, op, Phase::kImporting)) return reply_of(MoveStatus::kSuperseded);
+  if (call.arguments.size() != 1 || source_version > kHighestVersion) return malformed();
+  state.raise_version_to(source_version + 1);
+  const auto expects = [slots = op.move.slots](std::uint16_t slot) { return slots.contains(slot); };
   const bool keeps_versions = !defect(Defect::kMovedKeyGetsNewVersion);
   const Unpacking into{state.databases, state.version(), keeps_versions, expects, state.budget};
   const std::size_t events = state.databases.events().size();
@@ -147,11 +97,56 @@ Reply import_keys(const Call& call) {
   return malformed();
 }
 
-Reply seal(const Call& call) {
+}  // namespace
+
+Reply execute(const Call& call, const Begin& op) {
   ShardState& shards = call.state.shards;
-  const Move& move = call.step.move;
-  if (!continues(call, Phase::kLeaving) && !continues(call, Phase::kClosing)) {
-    return say(kSuperseded);
+  const SlotRange slots = op.move.slots;
+  if (!admit_attempt(shards, op)) return reply_of(MoveStatus::kSuperseded);
+  if (defect(Defect::kSourceServesAfterTimeout) && shards.phase == Phase::kSealed) {
+    shards.map.learn({slots, shards.self, op.attempt});
+  }
+  if (has_switched(shards, op.move)) return reply_of(MoveStatus::kAlready);
+  if (!shards.serves(slots.first) || shards.map.owned_from(slots.first).last < slots.last) {
+    return malformed();
+  }
+  shards.phase = Phase::kIdle;
+  if (shards.transactions.locks_all()) return Refusal{}.reply();
+  shards.phase = Phase::kLeaving;
+  shards.moving = slots;
+  return Reply::ok();
+}
+
+Reply execute(const Call& call, const Open& op) {
+  ShardState& shards = call.state.shards;
+  const SlotRange slots = op.move.slots;
+  if (!admit_attempt(shards, op)) return reply_of(MoveStatus::kSuperseded);
+  if (has_switched(shards, op.move)) return reply_of(MoveStatus::kAlready);
+  if (call.arguments.size() != 1 || serves_any(shards, slots)) return malformed();
+  if (defect(Defect::kGiverRefusesToTake) && has_given_away(shards, slots)) {
+    return Refusal{}.reply();
+  }
+  shards.phase = Phase::kIdle;
+  // A FLUSHALL that the source is done with may still be due here. Not so once the source is
+  // sealed: whoever holds the lock then waits for this very move.
+  if (shards.transactions.locks_all() && !op.sealed) return Refusal{}.reply();
+  if (!defect(Defect::kOldStagingKept) && !purge(call.state, slots))
+    return reply_of(MoveStatus::kMoreToPurge);
+  adopt_functions(call);
+  shards.phase = Phase::kImporting;
+  shards.moving = slots;
+  return Reply::ok();
+}
+
+Reply execute(const Call& call, const Import& op) {
+  return import_keys(call, op, op.source_version);
+}
+
+Reply execute(const Call& call, const Seal& op) {
+  ShardState& shards = call.state.shards;
+  const Move& move = op.move;
+  if (!continues(shards, op, Phase::kLeaving) && !continues(shards, op, Phase::kClosing)) {
+    return reply_of(MoveStatus::kSuperseded);
   }
   shards.phase = Phase::kClosing;
   const bool locked = shards.transactions.locks_all() || shards.transactions.locks_any(move.slots);
@@ -163,26 +158,26 @@ Reply seal(const Call& call) {
   return Reply::ok();
 }
 
-Reply activate(const Call& call) {
-  Reply imported = import_keys(call);
+Reply execute(const Call& call, const Activate& op) {
+  Reply imported = import_keys(call, op, op.source_version);
   if (imported != Reply::ok()) return imported;
   MachineState& state = call.state;
   // Otherwise a key that has expired at the source could be seen again.
-  if (!defect(Defect::kTargetStampNotRaised)) state.stamp = std::max(state.stamp, call.step.stamp);
+  if (!defect(Defect::kTargetStampNotRaised)) state.stamp = std::max(state.stamp, op.source_time);
   state.shards.phase = Phase::kIdle;
-  state.shards.map.learn({call.step.move.slots, state.shards.self, call.step.move.id});
-  state.switched = {call.step.move.slots, LogPlace{call.step.move.source, call.step.sealed}};
+  state.shards.map.learn({op.move.slots, state.shards.self, op.move.id});
+  state.switched = {op.move.slots, LogPlace{op.move.source, op.sealed_at}};
   ++state.announced;
   return imported;
 }
 
-Reply release(const Call& call) {
+Reply execute(const Call& call, const Release& op) {
   ShardState& shards = call.state.shards;
-  const SlotRange slots = call.step.move.slots;
-  if (call.step.attempt != shards.attempt) return say(kSuperseded);
+  const SlotRange slots = op.move.slots;
+  if (op.attempt != shards.attempt) return reply_of(MoveStatus::kSuperseded);
   if (serves_any(shards, slots)) return malformed();
   shards.phase = Phase::kIdle;
-  return purge(call.state, slots, call.step.number) ? Reply::ok() : say(kMoreToPurge);
+  return purge(call.state, slots, op.max_purged) ? Reply::ok() : reply_of(MoveStatus::kMoreToPurge);
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

@@ -7,7 +7,7 @@
 #include "engine/commands/table/routing.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 std::size_t count_served(const ShardState& shards, const Keyspace& keys) {
@@ -87,8 +87,8 @@ Reply scan_served(const ShardState& shards, const ReadContext& context, const Co
 }
 
 // RANDOMKEY answers with the number of keys, too: by it the client weighs the groups.
-Reply survey(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
-             Args args) {
+Reply read_served(const ShardState& shards, const ReadContext& context, const CommandSpec& command,
+                  Args args) {
   if (command.name == "keys") {
     return keep_keys(command.read(context, args), 1, context,
                      [&](std::uint16_t slot) { return shards.serves(slot); });
@@ -99,39 +99,40 @@ Reply survey(const ShardState& shards, const ReadContext& context, const Command
   return Reply::array(replies_of(std::move(size), draw_served(shards, context, count)));
 }
 
-Reply outcome_of(const ShardState& shards, const ShardStep& step) {
-  const auto decision = shards.transactions.decisions().find(step.transaction);
+Reply read_decision(const ShardState& shards, const ReadDecision& op) {
+  const auto decision = shards.transactions.decisions().find(op.transaction);
   if (decision == shards.transactions.decisions().end()) return Reply::nil();
-  const auto carried = decision->second.find(GroupId{step.number});
+  const auto carried = decision->second.find(op.participant);
   return carried != decision->second.end() ? Reply::bulk(carried->second) : Reply::nil();
 }
 
-}  // namespace
-
-Reply read(MachineState& state, const ReadContext& context, const RequestViews& request) {
-  const ShardState& shards = state.shards;
-  const std::optional<ShardStep> step = ShardStep::decode(request.arguments[1]);
-  if (!step) return malformed();
-  if (step->kind == ShardStep::Kind::kLayout) return shards.layout();
-  if (step->kind == ShardStep::Kind::kOutcome) return outcome_of(shards, *step);
-  const RequestViews next = commands_behind(request);
-  if (step->kind == ShardStep::Kind::kReadPart || step->kind == ShardStep::Kind::kFingerprint) {
-    return read_part(state, context, *step, next);
-  }
-  if (step->kind != ShardStep::Kind::kScatterGather ||
-      routing_scope_of(next, false).kind != RoutingScope::Kind::kScatterGather) {
-    return malformed();
-  }
-  // Its client may have had the answer of a transaction that is not finished here.
+Reply read_own_slots(const ShardState& shards, const ReadContext& context, const RequestViews& next,
+                     const ScatterGather& op) {
+  if (routing_scope_of(next, false).kind != RoutingScope::Kind::kScatterGather) return malformed();
+  // The client may have had the answer of a transaction that is not finished here.
   for (const auto& [id, lock] : shards.transactions.locks()) {
-    if (step->number == 0 || lock.since.value <= step->number) return Refusal{}.reply();
+    if (!op.locks_up_to || lock.since <= op.locks_up_to) return Refusal{}.reply();
   }
   const CommandSpec& command = *find_command(next.arguments[0]);
   const bool scans = command.name.ends_with("scan");
-  Reply found = (scans ? scan_served : survey)(shards, context, command, next.arguments);
+  Reply found = (scans ? scan_served : read_served)(shards, context, command, next.arguments);
   if (Refusal::is(found)) return found;
   // A scan needs no map, and would get one for each of the map's ranges.
   return Reply::array(replies_of(scans ? Reply::nil() : shards.layout(), std::move(found)));
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace
+
+Reply read(MachineState& state, const ReadContext& context, const RequestViews& request) {
+  const std::optional<ShardOperation> operation = decode_shard_operation(request.arguments[1]);
+  if (is_one_of<ReadLayout>(operation)) return state.shards.layout();
+  if (const auto* op = operation_as<ReadDecision>(operation))
+    return read_decision(state.shards, *op);
+  if (const auto* op = operation_as<ScatterGather>(operation)) {
+    return read_own_slots(state.shards, context, commands_behind(request), *op);
+  }
+  if (!is_one_of<ReadPart, Fingerprint>(operation)) return malformed();
+  return read_part(state, context, commands_behind(request), operation_as<ReadPart>(operation));
+}
+
+}  // namespace synchrodb::shard_ops

@@ -3,7 +3,7 @@
 #include "engine/placement/session_place.h"
 #include "engine/state/shards/steps.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 namespace {
 
 std::optional<SessionPlace> address_in(const EncodedReply& reply) {
@@ -16,9 +16,10 @@ std::optional<SessionPlace> address_of(const ClientSessions& sessions, SessionId
 }
 
 std::optional<SessionPlace> address_asked_by(const RequestViews& request) {
-  if (!begins_with_step(request)) return std::nullopt;
-  const std::optional<ShardStep> step = ShardStep::decode(request.arguments[1]);
-  return step ? SessionPlace::asked_by(*step) : std::nullopt;
+  if (!begins_with_operation(request)) return std::nullopt;
+  const std::optional<ShardOperation> operation = decode_shard_operation(request.arguments[1]);
+  const auto* asked = operation_as<MoveSession>(operation);
+  return asked != nullptr ? std::optional(asked->to) : std::nullopt;
 }
 
 }  // namespace
@@ -49,4 +50,4 @@ Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves)
   return Reply::ok();
 }
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

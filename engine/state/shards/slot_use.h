@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/placement/step.h"
+#include "engine/placement/transaction_id.h"
 
 namespace synchrodb {
 

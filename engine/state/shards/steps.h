@@ -1,22 +1,21 @@
-// How a state machine executes shard steps (step.h); for its own sources.
+// How a state machine executes shard operations; for its own sources.
 #pragma once
 
-#include "engine/placement/step.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/state/machine_state.h"
 
-namespace synchrodb::shard_steps {
+namespace synchrodb::shard_ops {
 
 struct Call {
   MachineState& state;
   const RequestHead& head;
-  ShardStep step;
-  Args arguments;  // the further ones
+  Args arguments;  // those behind the operation
 };
 
-inline bool begins_with_step(const RequestViews& request) {
+inline bool begins_with_operation(const RequestViews& request) {
   return !request.counts.empty() && request.counts[0] > 1 && request.arguments[0] == kShardCommand;
 }
-// What follows the step.
+// The commands that follow the operation.
 RequestViews commands_behind(const RequestViews& request);
 inline Reply malformed() {
   return Reply::error("ERR malformed shard step");
@@ -25,11 +24,11 @@ inline Reply malformed() {
 // steps.cc: the request in `state.views`.
 Reply apply(MachineState& state, const RequestHead& head);
 
-// scatter_gather.cc: steps that only read. `context` is of the request's database.
+// scatter_gather.cc: the operations that only read. `context` is of the request's database.
 Reply read(MachineState& state, const ReadContext& context, const RequestViews& request);
-// fingerprint.cc: kReadPart and kFingerprint.
-Reply read_part(MachineState& state, const ReadContext& context, const ShardStep& step,
-                const RequestViews& commands);
+// fingerprint.cc. Without `part` it answers a Fingerprint.
+Reply read_part(MachineState& state, const ReadContext& context, const RequestViews& commands,
+                const ReadPart* part);
 
 // session_steps.cc. The refusal of a session that has moved, or moves by this request; nothing: the
 // request goes its usual way.
@@ -41,24 +40,24 @@ bool has_moved(const ClientSessions& sessions, SessionId id);
 Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves);
 
 // directory_steps.cc
-Reply plan(const Call& call);
-Reply cancel(const Call& call);
-Reply claim(const Call& call);
-Reply done(const Call& call);
+Reply execute(const Call& call, const Plan&);
+Reply execute(const Call& call, const Cancel&);
+Reply execute(const Call& call, const Claim& op);
+Reply execute(const Call& call, const Done& op);
 
 // move_steps.cc
-Reply begin(const Call& call);
-Reply open(const Call& call);
-Reply import_keys(const Call& call);
-Reply seal(const Call& call);
-Reply activate(const Call& call);
-Reply release(const Call& call);
+Reply execute(const Call& call, const Begin& op);
+Reply execute(const Call& call, const Open& op);
+Reply execute(const Call& call, const Import& op);
+Reply execute(const Call& call, const Seal& op);
+Reply execute(const Call& call, const Activate& op);
+Reply execute(const Call& call, const Release& op);
 
 // commit_steps.cc, decision.cc
-Reply prepare(const Call& call);
-Reply prepare_all(const Call& call);
-Reply decide(const Call& call);
-Reply decide_all(const Call& call);
-Reply finish(const Call& call);
+Reply execute(const Call& call, const Prepare& op);
+Reply execute(const Call& call, const PrepareAll& op);
+Reply execute(const Call& call, const Decide& op);
+Reply execute(const Call& call, const DecideAll& op);
+Reply execute(const Call& call, const Finish& op);
 
-}  // namespace synchrodb::shard_steps
+}  // namespace synchrodb::shard_ops

@@ -102,7 +102,7 @@ std::optional<std::string> Collections::place(Write& write, const Oracles& oracl
   const bool answered = write.outcome == Outcome::Kind::kOk;
   auto at = oracles.places(write.group).find_executed(request.session, request.sequence);
   // A transaction over groups that fails early has the name of another of its steps.
-  if (at && at->step && at->step != ShardStep::Kind::kDecide) at.reset();
+  if (at && at->step && !is_one_of<shard_ops::Decide>(at->step)) at.reset();
   if (!at) {
     if (!answered) return std::nullopt;
     if (request.waiting == Waiting::kNot || write.reply != flatten(Reply::nil())) {

@@ -6,6 +6,7 @@
 #include "engine/connection/watch_cursor.h"
 #include "engine/node/offline.h"
 #include "engine/placement/read_set.h"
+#include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/cut.h"
 #include "engine/sharding/slot_export.h"
@@ -19,39 +20,38 @@ inline constexpr GroupId kSecond{2};
 // Has the slots of "a" and of "d"; "b" and "c" are in the lower half.
 inline constexpr SlotRange kUpperHalf{11'000, kHashSlots - 1};
 
-inline Reply status(std::string_view word) {
-  return Reply::status(std::string(word));
-}
-
 class TwoGroups : public ::testing::Test {
  protected:
-  using Kind = ShardStep::Kind;
-
   TwoGroups() {
     first_.upgrade();
     const ShardPlan plan{2, {NodeId{1}}, {}};
-    EXPECT_EQ(first_.run(ShardStep{Kind::kPlan}.command(plan.encode())), Reply::ok());
+    EXPECT_EQ(first_.run(shard_command(shard_ops::Plan{}, plan.encode())), Reply::ok());
     first_.state().listen(&tap_);
     second_.state().listen(&histories_.of(kSecond));
     tap_.active = &keys_;
   }
 
-  ShardStep step(Kind kind) {
-    return {kind,
-            move_,
-            attempt_,
-            transaction_,
-            kind == Kind::kOpen || kind == Kind::kPrepare ? 0 : first_.state().version(),
-            first_.state().stamp(),
-            first_.state().applied()};
+  // The command for an operation of the fixture's move or transaction.
+  template <class Op, class... Argument>
+  Argv step(Argument... argument) {
+    Op op;
+    if constexpr (std::is_base_of_v<shard_ops::MoveStep, Op>) {
+      op.move = move_;
+      op.attempt = attempt_;
+      op.source_time = first_.state().stamp();
+    }
+    if constexpr (requires { op.transaction; }) op.transaction = transaction_;
+    if constexpr (requires { op.source_version; }) op.source_version = first_.state().version();
+    if constexpr (requires { op.sealed_at; }) op.sealed_at = first_.state().applied();
+    return shard_command(op, std::move(argument)...);
   }
   void open() {
-    ASSERT_EQ(first_.run(step(Kind::kBegin).command()), Reply::ok());
+    ASSERT_EQ(first_.run(step<shard_ops::Begin>()), Reply::ok());
     const std::string functions = first_.read({"FUNCTION", "DUMP"}).text();
-    ASSERT_EQ(second_.run(step(Kind::kOpen).command(functions)), Reply::ok());
+    ASSERT_EQ(second_.run(step<shard_ops::Open>(functions)), Reply::ok());
   }
   Reply send_batch(std::size_t bytes = 100) {
-    return second_.run(step(Kind::kImport).command(keys_.next_batch(first_.state().keys(), bytes)));
+    return second_.run(step<shard_ops::Import>(keys_.next_batch(first_.state().keys(), bytes)));
   }
   // The rest of it. Returns how many bytes of collections have travelled.
   std::size_t send_round(bool last, std::size_t bytes = 100) {
@@ -59,7 +59,7 @@ class TwoGroups : public ::testing::Test {
     std::size_t sent = 0;
     const auto deliver = [&](std::string key_batch) {
       sent += key_batch.size();
-      return second_.run(step(Kind::kImport).command(std::move(key_batch))) == Reply::ok();
+      return second_.run(step<shard_ops::Import>(std::move(key_batch))) == Reply::ok();
     };
     PauseCount budget;
     std::optional<std::string> rest = keys_.collections().send(bytes, last, budget, deliver);
@@ -67,11 +67,11 @@ class TwoGroups : public ::testing::Test {
     return sent;
   }
   void switch_over() {
-    ASSERT_EQ(first_.run(step(Kind::kSeal).command()), Reply::ok());
+    ASSERT_EQ(first_.run(step<shard_ops::Seal>()), Reply::ok());
     send_round(false);
     keys_.begin_round();
     send_round(true);
-    ASSERT_EQ(second_.run(step(Kind::kActivate).command("")), Reply::ok());
+    ASSERT_EQ(second_.run(step<shard_ops::Activate>("")), Reply::ok());
   }
   static Reply ask(Machine& machine, const Argv& argv) {
     bool due = false;
@@ -79,9 +79,9 @@ class TwoGroups : public ::testing::Test {
   }
   // Prepares "b" at the first group and decides at the second. What the first is to be told.
   std::string decide(const Argv& command, const Reply& expected) {
-    const Reply lent = first_.run(step(Kind::kPrepare).command("b"));
+    const Reply lent = first_.run(step<shard_ops::Prepare>("b"));
     Request request =
-        one_command(step(Kind::kDecide).command(ReadSet{kMetaGroup, {"b"}, lent.text()}.encode()));
+        one_command(step<shard_ops::Decide>(ReadSet{kMetaGroup, {"b"}, lent.text()}.encode()));
     request.commands.push_back(command);
     const Reply decided = second_.apply(request);
     EXPECT_EQ(decided.elements().at(0), expected);

@@ -109,7 +109,7 @@ Result<> FakeContext::outcome(std::string what) {
 
 namespace {
 
-Reply run_step(FakeContext& context, ClientState& client, Step step) {
+Reply run_operation(FakeContext& context, ClientState& client, Step step) {
   if (auto* reply = std::get_if<Reply>(&step)) return std::move(*reply);
   if (auto* read = std::get_if<ReadStep>(&step)) return context.read(read->argv, read->database);
   if (auto* write = std::get_if<WriteStep>(&step)) {
@@ -125,7 +125,7 @@ Reply run_step(FakeContext& context, ClientState& client, Step step) {
 
 Reply serve(ServerCommands& commands, FakeContext& context, ClientState& client, const Argv& argv) {
   if (auto reply = commands.execute(client, argv)) return *std::move(reply);
-  Reply reply = run_step(context, client, client.session.handle(argv));
+  Reply reply = run_operation(context, client, client.session.handle(argv));
   commands.completed(client, argv, Duration{}, reply);
   const QueuedCommands queued = ServerCommands::take_queued(client);
   return commands.finish(client, queued, std::move(reply));
