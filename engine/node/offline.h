@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "consensus/protocol.h"
-#include "engine/state/shards/merge.h"
+#include "engine/state/merge.h"
 #include "engine/storage/storage.h"
 
 namespace synchrodb {

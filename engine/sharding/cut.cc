@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/placement/shard_state.h"
-#include "engine/state/shards/merge.h"
+#include "engine/state/merge.h"
 
 namespace synchrodb {
 namespace {

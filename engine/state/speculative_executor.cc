@@ -8,8 +8,8 @@
 #include "engine/commands/table/routing.h"
 #include "engine/env/fibers.h"
 #include "engine/requests/errors.h"
-#include "engine/state/machine_state.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/data/machine_state.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
-#include "engine/state/machine_state.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/data/machine_state.h"
+#include "engine/state/shards/operations.h"
 #include "engine/types/stream.h"
 
 namespace synchrodb {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "engine/keyspace/keys_ahead.h"
-#include "engine/state/machine_state.h"
+#include "engine/state/data/machine_state.h"
 #include "engine/state/state_machine.h"
 
 namespace synchrodb {

@@ -8,7 +8,7 @@
 #include "consensus/defects.h"
 #include "engine/base/codec.h"
 #include "engine/keyspace/snapshot_format.h"
-#include "engine/state/machine_state.h"
+#include "engine/state/data/machine_state.h"
 
 namespace synchrodb {
 namespace {

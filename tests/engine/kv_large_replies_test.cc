@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/base/long_vectors.h"
-#include "engine/state/client_sessions.h"
+#include "engine/state/data/client_sessions.h"
 #include "tests/engine/support/pause_count.h"
 
 namespace synchrodb {

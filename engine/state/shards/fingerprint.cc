@@ -11,7 +11,7 @@
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

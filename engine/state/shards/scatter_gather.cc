@@ -5,7 +5,7 @@
 #include "consensus/hash.h"
 #include "engine/commands/keys/scan_cursor.h"
 #include "engine/commands/table/routing.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "engine/commands/table/routing.h"
 #include "engine/placement/shard_state.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb {
 namespace {

@@ -10,7 +10,7 @@
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/cut.h"
 #include "engine/sharding/slot_export.h"
-#include "engine/state/shards/merge.h"
+#include "engine/state/merge.h"
 #include "tests/engine/kv_support.h"
 #include "tests/engine/support/pause_count.h"
 

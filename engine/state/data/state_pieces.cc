@@ -1,4 +1,4 @@
-#include "engine/state/state_pieces.h"
+#include "engine/state/data/state_pieces.h"
 
 #include <algorithm>
 #include <utility>

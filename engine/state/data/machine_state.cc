@@ -1,4 +1,4 @@
-#include "engine/state/machine_state.h"
+#include "engine/state/data/machine_state.h"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +16,7 @@
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb {
 namespace {

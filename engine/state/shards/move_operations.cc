@@ -8,7 +8,7 @@
 #include "engine/base/prefetch.h"
 #include "engine/placement/read_set.h"
 #include "engine/state/shards/key_batch.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "engine/placement/shard_operation.h"
-#include "engine/state/machine_state.h"
+#include "engine/state/data/machine_state.h"
 
 namespace synchrodb::shard_ops {
 
@@ -21,7 +21,7 @@ inline Reply malformed() {
   return Reply::error("ERR malformed shard step");
 }
 
-// steps.cc: the request in `state.views`.
+// operations.cc: the request in `state.views`.
 Reply apply(MachineState& state, const RequestHead& head);
 
 // scatter_gather.cc: the operations that only read. `context` is of the request's database.
@@ -30,8 +30,8 @@ Reply read(MachineState& state, const ReadContext& context, const RequestViews& 
 Reply read_part(MachineState& state, const ReadContext& context, const RequestViews& commands,
                 const ReadPart* part);
 
-// session_steps.cc. The refusal of a session that has moved, or moves by this request; nothing: the
-// request goes its usual way.
+// session_operations.cc. The refusal of a session that has moved, or moves by this request;
+// nothing: the request goes its usual way.
 std::optional<Reply> forward_session(MachineState& state, const RequestHead& head,
                                      ClientSessions::Session& session);
 bool has_moved(const ClientSessions& sessions, SessionId id);
@@ -39,13 +39,13 @@ bool has_moved(const ClientSessions& sessions, SessionId id);
 // sequence). The session then stays: its next place is to be closed first.
 Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves);
 
-// directory_steps.cc
+// directory_operations.cc
 Reply execute(const Call& call, const Plan&);
 Reply execute(const Call& call, const Cancel&);
 Reply execute(const Call& call, const Claim& op);
 Reply execute(const Call& call, const Done& op);
 
-// move_steps.cc
+// move_operations.cc
 Reply execute(const Call& call, const Begin& op);
 Reply execute(const Call& call, const Open& op);
 Reply execute(const Call& call, const Import& op);
@@ -53,7 +53,7 @@ Reply execute(const Call& call, const Seal& op);
 Reply execute(const Call& call, const Activate& op);
 Reply execute(const Call& call, const Release& op);
 
-// commit_steps.cc, decision.cc
+// commit_operations.cc, decision.cc
 Reply execute(const Call& call, const Prepare& op);
 Reply execute(const Call& call, const PrepareAll& op);
 Reply execute(const Call& call, const Decide& op);

@@ -15,7 +15,7 @@
 #include "engine/requests/request_parts.h"
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/script_cache.h"
-#include "engine/state/client_sessions.h"
+#include "engine/state/data/client_sessions.h"
 
 namespace synchrodb {
 

@@ -20,9 +20,9 @@
 #include "engine/requests/request_reader.h"
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/script_cache.h"
-#include "engine/state/client_sessions.h"
+#include "engine/state/data/client_sessions.h"
+#include "engine/state/data/state_pieces.h"
 #include "engine/state/state_machine.h"
-#include "engine/state/state_pieces.h"
 
 namespace synchrodb {
 

@@ -1,7 +1,7 @@
 // The forwarding address of a session that has moved. It is kept as the session's last reply.
 #include "consensus/defects.h"
 #include "engine/placement/session_place.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

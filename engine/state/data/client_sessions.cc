@@ -1,4 +1,4 @@
-#include "engine/state/client_sessions.h"
+#include "engine/state/data/client_sessions.h"
 
 #include <algorithm>
 #include <utility>

@@ -5,7 +5,7 @@
 #include "engine/commands/table/routing.h"
 #include "engine/placement/read_set.h"
 #include "engine/state/shards/key_batch.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

@@ -1,4 +1,4 @@
-#include "engine/state/shards/merge.h"
+#include "engine/state/merge.h"
 
 #include <algorithm>
 #include <optional>
@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/state/machine_state.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/data/machine_state.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb {
 namespace {

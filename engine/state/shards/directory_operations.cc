@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {
 namespace {

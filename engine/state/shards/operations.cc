@@ -1,4 +1,4 @@
-#include "engine/state/shards/steps.h"
+#include "engine/state/shards/operations.h"
 
 #include "engine/commands/table/routing.h"
 
