@@ -9,6 +9,7 @@
 #include "consensus/assert.h"
 #include "consensus/defects.h"
 #include "engine/state/data/machine_state.h"
+#include "engine/state/dispatch.h"
 #include "engine/state/shards/operations.h"
 #include "engine/types/stream.h"
 
@@ -62,7 +63,7 @@ Reply StateMachine::apply(const Entry& entry, WorkBudget* budget) {
   state.remove_expired();
   Reply reply;
   if (entry.kind() == EntryKind::kCommand) {
-    reply = state.apply_command(entry.payload());
+    reply = apply_command(state, entry.payload());
     state.views.clear();
     state.executing.reset();
   } else if (entry.kind() == EntryKind::kFeatureLevel) {

@@ -35,17 +35,11 @@
 #include "engine/requests/command.h"
 #include "engine/requests/encoded_reply.h"
 #include "engine/requests/reply.h"
+#include "engine/state/data/log_time.h"
+#include "engine/state/data/options.h"
 #include "engine/types/type.h"
 
 namespace synchrodb {
-
-// Must be equal on all nodes of a group, and for its whole life: they decide what commands do.
-struct StateMachineOptions {
-  std::size_t max_sessions = 65'536;
-  GroupId group{1};
-};
-
-inline constexpr Duration kMaxStampJump = seconds(3600);
 
 struct MachineState;
 struct MergedGroups;
@@ -71,7 +65,7 @@ class StateMachine {
   // other kinds move the stamp and answer nil. Session errors, by code:
   //   SESSIONEXPIRED   the session is unknown (evicted, closed or never opened); nothing applied
   //   ERR session: stale sequence   an older request than the session's latest; nothing applied
-  // A request for keys that the group does not serve answers with a Refusal (shards/step.h).
+  // A request for keys that the group does not serve answers with a Refusal (placement/refusal.h).
   // With `budget`, a long command pauses now and then; until it is done nobody else may use the
   // keys, except through a SpeculativeExecutor.
   Reply apply(const Entry& entry, WorkBudget* budget = nullptr);
@@ -79,7 +73,7 @@ class StateMachine {
   // would wait for it one by one. To be called just before the entries of these payloads, at most
   // kPrefetchedAtOnce of them, are applied. Changes nothing.
   void prefetch(std::span<const std::string_view> payloads) const;
-  static constexpr std::size_t kPrefetchedAtOnce = 32;
+  static constexpr std::size_t kPrefetchedAtOnce = kMaxPrefetchedKeys;
 
   // A read-only command, evaluated at the last applied stamp. Writes are refused with an error.
   Reply read(std::span<const std::string_view> argv) const;
@@ -112,7 +106,7 @@ class StateMachine {
   // equal index, whether they replayed the log or restored a snapshot.
   std::uint64_t digest() const;
 
-  // Which slots the group serves, and what it has locked (shards/shard_state.h).
+  // Which slots the group serves, and what it has locked (placement/shard_state.h).
   const ShardState& shards() const;
   // All keys, also of slots that are not served.
   const Databases& keys() const;
@@ -213,8 +207,5 @@ class StateMachine {
   std::unique_ptr<State> state_;
   ChangeListener* listener_ = nullptr;
 };
-
-// The single civil time that stands for a clock reading: the middle of the interval.
-WallTime stamp_reading(const WallInterval& wall);
 
 }  // namespace synchrodb

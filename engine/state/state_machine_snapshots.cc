@@ -9,6 +9,7 @@
 #include "engine/base/codec.h"
 #include "engine/keyspace/snapshot_format.h"
 #include "engine/state/data/machine_state.h"
+#include "engine/state/state_machine.h"
 
 namespace synchrodb {
 namespace {

@@ -8,15 +8,12 @@
 #include "consensus/assert.h"
 #include "consensus/defects.h"
 #include "consensus/hash.h"
-#include "engine/base/long_vectors.h"
 #include "engine/commands/table/awaited.h"
 #include "engine/commands/table/named_values.h"
-#include "engine/commands/table/requeue.h"
 #include "engine/commands/table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
-#include "engine/state/shards/operations.h"
 
 namespace synchrodb {
 namespace {
@@ -24,8 +21,6 @@ namespace {
 // Removals of expired keys by one entry, so that a mass expiry does not hold up the node; whoever
 // looks a key up sees that it has expired all the same.
 constexpr std::size_t kMaxRemovalsPerEntry = 1000;
-
-constexpr std::size_t kPrefetchedAtOnce = StateMachine::kPrefetchedAtOnce;
 
 // The key that a command begins with, if it does.
 std::optional<std::string_view> first_key(Args args) {
@@ -52,9 +47,9 @@ std::optional<std::string_view> first_key_in(std::string_view payload) {
 // The first keys of the next commands, whose lookups would otherwise wait for the memory one by
 // one. `counts`: of each command from here on; `arguments` likewise.
 void prefetch_keys(const Keyspace& keyspace, std::span<const std::size_t> counts, Args arguments) {
-  std::array<KeyRef, kPrefetchedAtOnce> keys;
+  std::array<KeyRef, kMaxPrefetchedKeys> keys;
   std::size_t found = 0;
-  for (const std::size_t count : counts.first(std::min(counts.size(), kPrefetchedAtOnce))) {
+  for (const std::size_t count : counts.first(std::min(counts.size(), kMaxPrefetchedKeys))) {
     const Args args = arguments.first(count);
     arguments = arguments.subspan(count);
     if (const auto key = first_key(args)) keys[found++] = KeyRef(*key);
@@ -69,7 +64,7 @@ Reply run_all(const Keyspace& keyspace, const RequestViews& views, Run&& run) {
   replies.reserve(views.counts.size());
   Args rest(views.arguments);
   for (std::size_t i = 0; i < views.counts.size(); ++i) {
-    if (i % kPrefetchedAtOnce == 0) {
+    if (i % kMaxPrefetchedKeys == 0) {
       prefetch_keys(keyspace, std::span(views.counts).subspan(i), rest);
     }
     replies.push_back(run(rest.first(views.counts[i])));
@@ -107,12 +102,6 @@ std::size_t most_bytes_of(const RequestViews& read) {
 
 }  // namespace
 
-WallTime stamp_reading(const WallInterval& wall) {
-  // Halves first: neither the sum nor the difference of two readings need fit.
-  const std::int64_t odd = (wall.earliest.ns & 1) & (wall.latest.ns & 1);
-  return WallTime{(wall.earliest.ns >> 1) + (wall.latest.ns >> 1) + odd};
-}
-
 std::uint64_t MachineState::digest() const {
   std::uint64_t h = hash_mix(databases.digest(), sessions.digest());
   h = hash_mix(h, static_cast<std::uint64_t>(stamp.ns));
@@ -145,17 +134,6 @@ void MachineState::raise_feature_level(std::string_view payload) {
   feature_level = std::max(feature_level, *level);
 }
 
-Reply MachineState::apply_command(std::string_view payload) {
-  const std::optional<RequestPart> part = read_part(payload);
-  if (!part || feature_level_of(RequestKind::kPart) > feature_level) return apply_request(payload);
-  if (budget != nullptr) budget->worked(part->bytes.size() / WorkBudget::kBytesPerUnit);
-  const std::optional<std::string> whole = parts.add(*part);
-  if (!whole) return Reply::nil();
-  Reply reply = apply_request(*whole);
-  views.clear();  // of what is about to go
-  return reply;
-}
-
 std::optional<RequestHead> MachineState::parse(std::string_view payload) {
   RequestHead head;
   const bool sound = read_request(payload, head, views) &&
@@ -165,77 +143,11 @@ std::optional<RequestHead> MachineState::parse(std::string_view payload) {
   return sound ? std::optional(head) : std::nullopt;
 }
 
-Reply MachineState::apply_request(std::string_view payload) {
-  executing = parse(payload);
-  if (!executing) return Reply::error("ERR malformed log entry");
-  const RequestHead& head = *executing;
-  switch (head.kind) {
-    case RequestKind::kOpenSession:
-      return Reply::integer(static_cast<std::int64_t>(sessions.open(applied).value));
-    case RequestKind::kCloseSession:
-      return shard_ops::close_session(sessions, head.session, head.sequence);
-    case RequestKind::kStamp:
-      return Reply::nil();
-    case RequestKind::kExecute:
-      return head.session ? apply_in_session(head) : dispatch(head);
-    case RequestKind::kPart:
-      break;  // which read_request() does not take for a request
-  }
-  return Reply::nil();
-}
-
-Reply MachineState::apply_in_session(const RequestHead& head) {
-  if (head.sequence == 0) return Reply::error("ERR session: invalid sequence");
-  ClientSessions::Session* session = sessions.use(head.session, applied);
-  if (session == nullptr) {
-    if (defect(Defect::kEvictedSessionServed)) return dispatch(head);
-    return Reply::error("SESSIONEXPIRED the session is unknown or was evicted");
-  }
-  if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
-    return Reply::error(std::string(errors::kStaleSequence));
-  if (shards.in_use()) {
-    std::optional<Reply> moved = shard_ops::forward_session(*this, head, *session);
-    if (moved) return *std::move(moved);
-  }
-  if (head.sequence == session->sequence && head.waiting == Waiting::kOver) {
-    return end_wait(head, *session);
-  }
-  if (head.sequence == session->sequence && !defect(Defect::kDuplicateCommandApplied)) {
-    const bool compares = views.arguments.size() == 5 && views.arguments[3] == "IFEQ";
-    if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(budget);
-  }
-  Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : dispatch(head);
-  if (goes_on_waiting(head, reply)) return Reply::error(std::string(errors::kNothingYet));
-  if (defect(Defect::kRefusalNotRemembered) && Refusal::is(reply)) return reply;
-  sessions.record(*session, head.sequence, EncodedReply(reply, budget));
-  return reply;
-}
-
 // It has changed nothing then: of a command that takes something, nothing is no other answer.
 bool MachineState::goes_on_waiting(const RequestHead& head, const Reply& reply) const {
   if (head.waiting != Waiting::kFirst && head.waiting != Waiting::kAgain) return false;
   const CommandSpec* command = known_command(views.arguments[0]);
   return command != nullptr && may_wait_to_take(*command) && reply.is_nil();
-}
-
-// Nobody has had the answer.
-Reply MachineState::end_wait(const RequestHead& head, ClientSessions::Session& session) {
-  Reply taken = session.reply.decode(budget);
-  std::vector<std::string> back = giving_back(Args(views.arguments), taken, budget);
-  if (back.empty()) return taken;
-  if (refusal_of(views, false)) {
-    Reply elsewhere = Refusal{Refusal::Why::kRequeue, std::move(taken)}.reply();
-    sessions.record(session, head.sequence, EncodedReply(elsewhere, budget));
-    return elsewhere;
-  }
-  discard(taken, budget);
-  std::vector<std::string_view> words;
-  for (const std::string_view word : back) append_in_turns(budget, words, word);
-  WriteContext context = writing(head);
-  execute(context, Args(words));
-  truncate_in_turns(budget, back);
-  sessions.record(session, head.sequence, EncodedReply(Reply::nil_array(), nullptr));
-  return Reply::nil_array();
 }
 
 WriteContext MachineState::writing(const RequestHead& head) {
@@ -263,14 +175,6 @@ std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
                                                 bool transaction) const {
   if (!shards.in_use()) return std::nullopt;
   return shards.refusal_of(routing_scope_of(request, transaction));
-}
-
-Reply MachineState::dispatch(const RequestHead& head) {
-  if (shard_ops::begins_with_operation(views) && feature_level >= kShardsLevel) {
-    return shard_ops::apply(*this, head);
-  }
-  const std::optional<Refusal> refusal = refusal_of(views, head.transaction);
-  return refusal ? refusal->reply() : run(head);
 }
 
 Reply MachineState::run(const RequestHead& head) {
@@ -325,7 +229,7 @@ Reply MachineState::execute(WriteContext& context, Args args) {
 }
 
 void MachineState::prefetch(std::span<const std::string_view> payloads) const {
-  std::array<KeyRef, kPrefetchedAtOnce> keys;
+  std::array<KeyRef, kMaxPrefetchedKeys> keys;
   std::size_t found = 0;
   for (const std::string_view payload : payloads.first(std::min(payloads.size(), keys.size()))) {
     if (const auto key = first_key_in(payload)) keys[found++] = KeyRef(*key);

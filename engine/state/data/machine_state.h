@@ -1,4 +1,4 @@
-// What a StateMachine holds, and how it executes requests; for its own sources.
+// What a StateMachine holds, and how commands run on it. For the sources of engine/state alone.
 #pragma once
 
 #include <algorithm>
@@ -13,6 +13,7 @@
 #include "consensus/hash.h"
 #include "engine/commands/context.h"
 #include "engine/commands/table/command_table.h"
+#include "engine/keyspace/changes.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/feature_level.h"
@@ -21,8 +22,9 @@
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/script_cache.h"
 #include "engine/state/data/client_sessions.h"
+#include "engine/state/data/log_time.h"
+#include "engine/state/data/options.h"
 #include "engine/state/data/state_pieces.h"
-#include "engine/state/state_machine.h"
 
 namespace synchrodb {
 
@@ -56,18 +58,12 @@ struct MachineState {
   std::uint64_t digest() const;
   void advance_stamp(const WallInterval& written);
   void remove_expired();
-  Reply apply_command(std::string_view payload);
   // Into `views`. Nothing if it is malformed, or above the feature level.
   std::optional<RequestHead> parse(std::string_view payload);
-  Reply apply_request(std::string_view payload);
-  Reply apply_in_session(const RequestHead& head);
   WriteContext writing(const RequestHead& head);
-  // Unless it is a shard step, or is refused.
-  Reply dispatch(const RequestHead& head);
   std::optional<Refusal> refusal_of(const RequestViews& request, bool transaction) const;
   Reply run(const RequestHead& head);
   bool goes_on_waiting(const RequestHead& head, const Reply& reply) const;
-  Reply end_wait(const RequestHead& head, ClientSessions::Session& session);
   bool conditions_hold(const ReadContext& context) const;
   Reply execute(WriteContext& context, Args args);
   void prefetch(std::span<const std::string_view> payloads) const;
