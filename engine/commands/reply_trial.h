@@ -71,7 +71,7 @@ Reply reply_within(ReplyLimit limit, const ReadContext& context, Make make) {
   Reply reply = make(context, trial);
   if (trial.kept_all() && !trial.exceeded()) return reply;
   discard(reply, context.budget);
-  if (trial.exceeded()) return Reply::error(std::string(errors::kReplyOverLimit));
+  if (trial.exceeded()) return error_reply(InternalError::kReplyOverLimit);
   const UncountedPass again(context);
   trial = ReplyTrial::keeping_all();
   return make(again.context(), trial);

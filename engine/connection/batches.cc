@@ -142,9 +142,10 @@ void Connection::execute_in_groups(Request batch) {
 void Connection::conclude(Request& batch, bool writes, Reply&& reply, Places places,
                           Instant begin) {
   // Of a batch, no error is a command's own.
-  const bool refused = batch.commands.size() > 1 && reply.is_error();
-  const bool apart = refused && reply.text() == errors::kAskApart;
-  if (!writes && (apart || (refused && reply.text() == errors::kReplyTooLarge))) {
+  const InternalError error =
+      batch.commands.size() > 1 ? internal_error_in(reply) : InternalError::kNone;
+  const bool apart = error == InternalError::kAskApart;
+  if (!writes && (apart || error == InternalError::kReplyTooLarge)) {
     // Reads that are too much together may be asked for apart.
     std::vector<Reply> each;
     std::optional<Outcome> outage;
@@ -156,7 +157,7 @@ void Connection::conclude(Request& batch, bool writes, Reply&& reply, Places pla
     }
     reply = Reply::array(std::move(each));
   }
-  if (refused && reply.is_error() && (apart || errors::refused_before_the_log(reply.text()))) {
+  if ((writes && apart) || is_refused_before_the_log(error)) {
     execute_singly(batch, places);
   } else if (!lost_) {
     answer_batch(batch, std::move(reply), places, clock_.now() - begin);

@@ -64,7 +64,7 @@ void Connection::transaction(Request request) {
   const std::size_t place = replies_.size() - 1;
   Reply reply = write(request, place);
   if (lost_) return;
-  if (reply.is_error() && errors::refused_before_the_log(reply.text())) {
+  if (is_refused_before_the_log(internal_error_in(reply))) {
     reply = Reply::error("EXECABORT Transaction discarded because of: " + reply.text());
   }
   put_reply(place, std::move(reply));

@@ -123,7 +123,7 @@ std::optional<Outcome> Gateway::feature_gated(const std::string& payload) {
     if (seen.kind == Outcome::Kind::kOk) {
       const std::string_view command = feature_gated_at(seen.index, payload);
       if (command.empty()) return std::nullopt;
-      seen.reply = Reply::error(errors::feature_gated(command));
+      seen.set_reply(Reply::error(errors::feature_gated(command)));
     }
     if (seen.kind != Outcome::Kind::kOk || clock_.now() - first_feature_gated_ >= kFirstMoments) {
       seen.kind = Outcome::Kind::kFailed;
@@ -175,12 +175,11 @@ Outcome Gateway::read(const Request& request, GroupId group, Instant begin,
     return read_by_client(encode(request), consistency, led_here, latest);
   }
   ClientReply& served = answer.value();
-  if (Refusal::is(served.reply)) return read(encode(request), consistency, led_here);
-  return {.kind = Outcome::Kind::kOk,
-          .reply = std::move(served.reply),
-          .term = served.term,
-          .index = served.index,
-          .group = group};
+  Outcome outcome{Outcome::Kind::kOk, {}, served.term, served.index};
+  outcome.group = group;
+  outcome.set_reply(std::move(served.reply));
+  if (outcome.refusal) return read(encode(request), consistency, led_here);
+  return outcome;
 }
 
 Outcome Gateway::read_by_client(const std::string& request, ReadConsistency consistency,

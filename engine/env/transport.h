@@ -53,7 +53,8 @@ struct ClientRequest {
     kTransfer,   // leadership transfer to `target`; 0: to whom the leader chooses
     kStatus,     // of this node, or relayed from `target`
     kWait,  // a kWrite that is Waiting (engine/requests/command.h): the leader tries it once there
-            // is something to take, and answers kOk with errors::kNothingYet after `patience`
+            // is something to take, and answers kOk with InternalError::kNothingYet after
+            // `patience`
     kReplyPiece,  // more of a reply that comes in pieces
   } kind = Kind::kRead;
   GroupId group;
@@ -73,7 +74,7 @@ struct ClientReply {
   enum class Status : std::uint8_t {
     kOk,
     kNotLeader,   // try `leader`; certainly not executed
-    kRefused,     // certainly not executed: a change in progress, errors::kOutOfMemory …
+    kRefused,     // certainly not executed: a change in progress, InternalError::kOutOfMemory …
     kUnknown,     // may or may not be executed, now or later
     kOverloaded,  // certainly not executed: too much is waiting already
   } status = Status::kUnknown;

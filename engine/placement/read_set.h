@@ -16,9 +16,6 @@ namespace synchrodb {
 inline constexpr std::uint64_t kHighestVersion = (std::uint64_t{1} << 62) - 1;
 // Of the keys that one transaction borrows, and of those that it hands back.
 inline constexpr std::size_t kMaxReadSetBytes = std::size_t{8} << 20;
-inline constexpr std::string_view kReadSetTooLarge =
-    "CROSSSLOT the keys are in several groups, and more than 8 MiB would travel between them: give "
-    "them one hash tag; nothing was executed";
 
 // Lent: the keys that exist, and the participant's version when it locked them. Handed back: the
 // keys that have changed, and the version that the transaction gives them in every group.

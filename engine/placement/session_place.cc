@@ -13,8 +13,12 @@ Reply SessionPlace::refusal() const {
 
 std::optional<SessionPlace> SessionPlace::in(const Reply& reply) {
   const std::optional<Refusal> refusal = Refusal::in(reply);
-  if (!refusal || refusal->why != Refusal::Why::kSessionMoved) return std::nullopt;
-  const Reply& detail = refusal->detail;
+  return refusal ? in(*refusal) : std::nullopt;
+}
+
+std::optional<SessionPlace> SessionPlace::in(const Refusal& refusal) {
+  if (refusal.why != Refusal::Why::kSessionMoved) return std::nullopt;
+  const Reply& detail = refusal.detail;
   const bool sound = detail.kind() == Reply::Kind::kArray && detail.elements().size() == 1 &&
                      detail.elements()[0].kind() == Reply::Kind::kBulk;
   const auto operation = sound ? decode_shard_operation(detail.elements()[0].text()) : std::nullopt;

@@ -23,6 +23,7 @@ struct SessionPlace {
 
   // What a session with this forwarding address answers.
   Reply refusal() const;
+  static std::optional<SessionPlace> in(const Refusal& refusal);
   static std::optional<SessionPlace> in(const Reply& reply);
 };
 

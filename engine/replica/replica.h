@@ -28,8 +28,9 @@ struct ReplicaOptions {
   StateMachineOptions state;
   AdmissionOptions admission;
   // Above this, by StateMachine::memory_bytes(), a leader refuses requests with a command that may
-  // need more: kRefused, with errors::kOutOfMemory as the reason. 0: no limit. What is in the log
-  // by then is executed, so that the limit may be exceeded by as much as may be uncommitted.
+  // need more: kRefused, with InternalError::kOutOfMemory as the reason. 0: no limit. What is in
+  // the log by then is executed, so that the limit may be exceeded by as much as may be
+  // uncommitted.
   std::size_t max_memory_bytes = 0;
   // What this node knows (engine/requests/feature_level.h): less than the build does where it
   // stands for an earlier release, in simulations.

@@ -31,9 +31,9 @@ enum class RequestKind : std::uint8_t {
 // same name, until it finds something or whoever waits has had enough. The first try in the log
 // that ends the wait counts, and gives the answer to all others.
 enum class Waiting : std::uint8_t {
-  kNot = 0,  // it does not wait: nothing is an answer, too
-  kFirst =
-      1,  // nothing is errors::kNothingYet, and the session goes on as if it had not been tried
+  kNot = 0,    // it does not wait: nothing is an answer, too
+  kFirst = 1,  // nothing is InternalError::kNothingYet, and the session goes on as if it had not
+               // been tried
   kAgain = 2,  // the same for one that has waited: for whom keys of another type are empty
   kLast = 3,   // the same, but nothing is the answer
   kOver = 4,   // nobody waits any more: what it has taken is given back (requeue.h)

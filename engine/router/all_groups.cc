@@ -97,7 +97,7 @@ Outcome Client::position(ReadConsistency consistency) {
     for (std::uint64_t id = groups; id > 0; --id) {
       Outcome told = group(GroupId{id}).read_request(encode_command({"DBSIZE"}), consistency);
       if (told.kind != Outcome::Kind::kOk || told.reply.is_error()) return told;
-      const Reply detail = Refusal::in(told.reply).value_or(Refusal{}).detail;
+      const Reply detail = told.refusal.value_or(Refusal{}).detail;
       Layout layout = Layout::decode(detail).value_or(Layout{});
       indexes[id - 1] = Reply::integer(static_cast<std::int64_t>(told.index.value));
       moved |= newest.learn(layout.map);
@@ -158,7 +158,7 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
   Outcome outcome = gather_group(id, request, consistency);
   if (!outcomes::answered(outcome)) return outcome;
   std::vector<Reply> answer = std::move(outcome.reply).elements();
-  outcome.reply = std::move(answer[1]);
+  outcome.set_reply(std::move(answer[1]));
   return outcome;
 }
 
@@ -180,7 +180,7 @@ Outcome Client::run_in_script_caches(const Request& request) {
     // The groups before this one have executed it.
     if (one.kind == Outcome::Kind::kFailed && id != kMetaGroup) one.kind = Outcome::Kind::kUnknown;
     if (!outcomes::answered(one)) return one;
-    if (looks && id != kMetaGroup) one.reply = known_to_both(all.reply, one.reply);
+    if (looks && id != kMetaGroup) one.set_reply(known_to_both(all.reply, one.reply));
     all = std::move(one);
   }
   return all;

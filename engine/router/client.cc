@@ -23,10 +23,6 @@ bool asks_for_versions(const Request& request) {
          equals_ignoring_case(request.commands[0][0], "synchrodb.versions");
 }
 
-std::optional<Refusal> refusal_in(const Outcome& outcome) {
-  return outcome.kind == Outcome::Kind::kOk ? Refusal::in(outcome.reply) : std::nullopt;
-}
-
 }  // namespace
 
 Client::Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
@@ -135,7 +131,7 @@ bool Client::learn(const Reply& layout) {
 std::optional<Outcome> Client::ask_only_group(const Send& send) {
   if (routes().sharded) return std::nullopt;
   Outcome outcome = send(group(options_.group));
-  const std::optional<Refusal> refusal = refusal_in(outcome);
+  const std::optional<Refusal>& refusal = outcome.refusal;
   if (!refusal) return outcome;
   routes().sharded = true;
   learn(refusal->detail);
@@ -145,7 +141,7 @@ std::optional<Outcome> Client::ask_only_group(const Send& send) {
 Outcome Client::route(Request& request, ReadConsistency consistency, const Send& send) {
   for (Retry retry(*this);;) {
     Outcome outcome = attempt(request, consistency, send);
-    const std::optional<Refusal> refusal = refusal_in(outcome);
+    const std::optional<Refusal>& refusal = outcome.refusal;
     if (!refusal) return outcome;
     const bool goes_on =
         outcome.session ? retry.goes_on(*refusal, request) : retry.goes_on(*refusal);
@@ -177,7 +173,7 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
   // Messages keep their order only in one log, so none follows a pipeline's keys out of the first.
   const bool strays = scope.publishes && is_pipeline(request) && id != kMetaGroup;
   if (id && !strays) return send(group(id));
-  if (is_pipeline(request)) return outcomes::failed(errors::kAskApart);
+  if (is_pipeline(request)) return outcomes::failed(InternalError::kAskApart);
   switch (scope.kind) {
     case RoutingScope::Kind::kKeys:
       if (scope.runs_script) return refuse_spread();
@@ -239,7 +235,7 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
     const GroupId id =
         routes().sharded ? routes().group_for(routing_scope_of(request)) : options_.group;
     Outcome outcome = id ? group(id).wait(request, patience) : refuse_spread();
-    const std::optional<Refusal> refusal = refusal_in(outcome);
+    const std::optional<Refusal>& refusal = outcome.refusal;
     if (!refusal) return outcome;
     routes().sharded = true;
     if (refusal->why == Refusal::Why::kRequeue) return requeue(request, refusal->detail);

@@ -34,7 +34,8 @@ class Client {
   Outcome transaction(std::vector<std::vector<std::string>> commands,
                       std::vector<WatchedKey> watched);
   // A request of any kind; its session and sequence are filled in here. Several commands that are
-  // no transaction fail with errors::kAskApart, here and as reads, unless one group runs them all.
+  // no transaction fail with InternalError::kAskApart, here and as reads, unless one group runs
+  // them all.
   Outcome execute(Request& request);
   // As GroupClient::wait. The keys must be of one group.
   Outcome wait(Request& request, Patience patience);

@@ -100,7 +100,7 @@ Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration 
 // expired session refuses nothing: it has forgotten what it executed.
 void GroupClient::conclude(Outcome& outcome, bool in_doubt) {
   const bool expired =
-      outcome.kind == Outcome::Kind::kOk && outcome.reply.has_error_code("SESSIONEXPIRED");
+      outcome.kind == Outcome::Kind::kOk && outcome.error == InternalError::kSessionExpired;
   if (expired && !defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
   if (expired || (in_doubt && outcome.kind == Outcome::Kind::kFailed)) {
     outcome.kind = Outcome::Kind::kUnknown;
@@ -190,17 +190,17 @@ std::optional<Outcome> GroupClient::judge_wait(Request& request, Outcome outcome
     Outcome before = end_wait(request);
     return before.kind == Outcome::Kind::kOk && before.reply.is_nil() ? outcome : before;
   }
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
+  if (outcome.error == InternalError::kSessionExpired) {
     conclude(outcome, wait.uncertain);
     // If its only copy has met the expired session, it begins anew in another.
     return wait.uncertain ? std::optional(std::move(outcome)) : std::nullopt;
   }
-  if (outcome.reply.is_error() && outcome.reply.text() == errors::kNothingYet) {
+  if (outcome.error == InternalError::kNothingYet) {
     wait.accepted = true;
     request.waiting = Waiting::kAgain;
     return std::nullopt;
   }
-  if (outcome.reply.is_error() || Refusal::is(outcome.reply) || somebody_waits()) return outcome;
+  if (outcome.reply.is_error() || outcome.refusal || somebody_waits()) return outcome;
   wait.uncertain = true;  // it has taken something, for nobody
   return std::nullopt;
 }
@@ -222,7 +222,7 @@ Outcome GroupClient::end_wait(Request& request) {
     outcome.kind = Outcome::Kind::kFailed;
   }
   if (outcome.kind == Outcome::Kind::kOk && outcome.reply.is_nil()) {
-    outcome.reply = Reply::nil_array();
+    outcome.set_reply(Reply::nil_array());
   }
   return outcome;
 }
@@ -230,7 +230,7 @@ Outcome GroupClient::end_wait(Request& request) {
 Outcome GroupClient::nothing() {
   Outcome outcome;
   outcome.kind = Outcome::Kind::kOk;
-  outcome.reply = Reply::nil_array();
+  outcome.set_reply(Reply::nil_array());
   return outcome;
 }
 
@@ -274,9 +274,8 @@ std::optional<Outcome> GroupClient::too_large(const std::string& payload, std::s
   if (payload.size() <= most) return std::nullopt;
   Outcome failed;
   failed.kind = Outcome::Kind::kFailed;
-  failed.reply =
-      Reply::error("ERR the request is too large: " + std::to_string(payload.size()) +
-                   " bytes of at most " + std::to_string(most) + "; nothing was executed");
+  failed.set_reply(Reply::error("ERR the request is too large: " + std::to_string(payload.size()) +
+                   " bytes of at most " + std::to_string(most) + "); nothing was executed");
   return failed;
 }
 
@@ -357,16 +356,17 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
       leader_ = node;
       ClientReply& reply = answer.value();
       outcome.kind = Outcome::Kind::kOk;
-      outcome.reply = std::move(reply.reply);
+      outcome.set_reply(std::move(reply.reply));
       outcome.term = reply.term;
       outcome.index = reply.index;
       outcome.repeated = maybe_executed;
       return outcome;
-    } else if (!maybe_executed && errors::refused_before_the_log(answer.value().why)) {
+    } else if (!maybe_executed &&
+               is_refused_before_the_log(internal_error_in(answer.value().why))) {
       // Trying again makes no room, and upgrades nobody.
       leader_ = node;
       outcome.kind = Outcome::Kind::kFailed;
-      outcome.reply = Reply::error(std::move(answer.value().why));
+      outcome.set_reply(Reply::error(std::move(answer.value().why)));
       return outcome;
     } else {
       maybe_executed |= answer.value().status == ClientReply::Status::kUnknown;

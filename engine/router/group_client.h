@@ -14,6 +14,7 @@
 #include "engine/env/sync.h"
 #include "engine/env/transport.h"
 #include "engine/requests/command.h"
+#include "engine/router/outcome.h"
 
 namespace synchrodb {
 
@@ -60,32 +61,6 @@ struct Patience {
   Duration look = {};
   std::shared_ptr<Event> news = {};
 };
-
-// How a call ended.
-struct Outcome {
-  enum class Kind : std::uint8_t {
-    kOk,       // executed exactly once; `reply` may still be an error reply of the command
-    kFailed,   // certainly not executed, and never will be; `reply` is an error if to ask again
-               // would not help (errors::refused_before_the_log)
-    kUnknown,  // executed once, or not at all, now or later
-  } kind = Kind::kUnknown;
-  Reply reply;
-  Term term;  // kOk: the witness, see ClientReply
-  Index index;
-  // Of a write that was sent: its name in the log, under which it takes effect at most once.
-  SessionId session = {};
-  std::uint64_t sequence = 0;
-  std::string why = {};  // kFailed: what the last node that refused said; may be empty
-  // Not kOk: the last answer was that a node is overloaded; kFailed: that is why.
-  bool overloaded = false;
-  // Of a write: it was sent more than once, and an earlier one may still be in a log.
-  bool repeated = false;
-  // Of a transaction over groups: its session keeps, with the reply, so many bytes of keys.
-  std::uint32_t write_set_bytes = 0;
-  GroupId group{1};  // of `term`, `index` and `session`
-};
-
-enum class ReadConsistency : std::uint8_t { kLinearizable, kLease, kStale };
 
 // All calls park the calling fiber; one call at a time.
 class GroupClient {

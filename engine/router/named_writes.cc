@@ -22,12 +22,8 @@ Request closing(SessionId session, std::uint64_t moves) {
   return request;
 }
 
-Reply stale() {
-  return Reply::error(std::string(errors::kStaleSequence));
-}
-
 std::optional<SessionPlace> address_in(const Outcome& outcome) {
-  return outcome.kind == Outcome::Kind::kOk ? SessionPlace::in(outcome.reply) : std::nullopt;
+  return outcome.refusal ? SessionPlace::in(*outcome.refusal) : std::nullopt;
 }
 
 }  // namespace
@@ -54,7 +50,8 @@ class Client::NamedWrite {
 
  private:
   Outcome attempt() {
-    if (request_.sequence < place_.first) return outcomes::of(stale());
+    if (request_.sequence < place_.first)
+      return outcomes::of(error_reply(InternalError::kStaleSequence));
     KeysByGroup keys = client_.keys_by_group(scope_);
     const GroupId group = keys.empty() ? place_.group : keys.rbegin()->first;
     const bool commits = keys.size() > 1;
@@ -73,7 +70,7 @@ class Client::NamedWrite {
   std::optional<Outcome> judge(Outcome outcome) {
     if (outcome.kind != Outcome::Kind::kOk) return outcome;
     bool goes_on = false;
-    if (outcome.reply.has_error_code("SESSIONEXPIRED")) {
+    if (outcome.error == InternalError::kSessionExpired) {
       // A place is closed once the session's first one knows of a later one.
       if (place_ == home_ || place_ == lost_) return outcome;
       lost_ = place_;
@@ -82,9 +79,9 @@ class Client::NamedWrite {
     } else if (const std::optional<SessionPlace> address = address_in(outcome)) {
       go_to(*address);
       goes_on = address->is_reserved_for(request_.sequence) ? retry_.give_way() : retry_.in_time();
-    } else if (const std::optional<Refusal> refusal = Refusal::in(outcome.reply)) {
+    } else if (outcome.refusal) {
       refused_ = true;
-      goes_on = retry_.goes_on(*refusal, request_);
+      goes_on = retry_.goes_on(*outcome.refusal, request_);
     } else {
       return outcome;
     }
@@ -104,10 +101,10 @@ class Client::NamedWrite {
     if (told.kind == Outcome::Kind::kUnknown) return outcomes::not_executed(std::move(told));
     if (address_in(told) != next) {
       // An earlier attempt may have left this address, and later writes may have followed it.
-      const bool maybe_in_use = told.repeated && told.reply == stale();
+      const bool maybe_in_use = told.repeated && told.error == InternalError::kStaleSequence;
       if (!maybe_in_use) close(next);
       if (place_.is_reserved_for(request_.sequence) && outcomes::decided(told)) {
-        told.reply = Reply(told.reply.elements().front());
+        told.set_reply(Reply(told.reply.elements().front()));
       }
       return told;
     }

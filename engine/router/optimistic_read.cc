@@ -23,7 +23,7 @@ class Client::OptimisticRead {
   std::optional<Outcome> run() && {
     if (!read_all(kMaxUnmeasuredMib) || (!complete_ && !read_all(0)) || !validate())
       return std::move(failure_);
-    last_.reply = read_.join(std::move(replies_));
+    last_.set_reply(read_.join(std::move(replies_)));
     return std::move(last_);
   }
 
@@ -40,7 +40,7 @@ class Client::OptimisticRead {
       std::vector<Reply> answer = std::move(last_.reply).elements();
       const bool measured = answer.size() > 2 && answer[2].kind() == Reply::Kind::kInteger;
       bytes += measured ? static_cast<std::size_t>(answer[2].number()) : bytes_of(answer[1]);
-      if (bytes > kMaxReplyBytes) return fail(outcomes::failed(errors::kReplyOverLimit));
+      if (bytes > kMaxReplyBytes) return fail(outcomes::failed(InternalError::kReplyOverLimit));
       if (measured || (most_mib > 0 && bytes > most_mib << 20)) complete_ = false;
       if (!complete_) continue;
       fingerprints_[id] = std::move(answer[0]);
@@ -50,13 +50,13 @@ class Client::OptimisticRead {
   }
 
   bool keep(GroupId id, std::size_t commands, Reply part) {
-    const bool too_large = part.is_error() && part.text() == errors::kReplyTooLarge;
+    const bool too_large = internal_error_in(part) == InternalError::kReplyTooLarge;
     if (commands == 1 && !too_large) {
       replies_[id] = replies_of(std::move(part));
     } else if (part.has_elements() && part.elements().size() == commands) {
       replies_[id] = std::move(part).elements();
     } else {
-      return fail(outcomes::failed(errors::kReplyOverLimit));  // a batch has no other error
+      return fail(outcomes::failed(InternalError::kReplyOverLimit));  // a batch has no other error
     }
     return true;
   }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <utility>
 
 #include "engine/router/client.h"
 
@@ -55,52 +54,4 @@ class Client::Retry {
   Duration least_way_ = client_.options_.backoff_max;
 };
 
-namespace outcomes {
-
-inline bool answered(const Outcome& outcome) {
-  return outcome.kind == Outcome::Kind::kOk && !outcome.reply.is_error() &&
-         !Refusal::is(outcome.reply);
-}
-
-// To Decide or DecideAll. Sessions are not secret: a stranger's request may have
-// taken the decision's name.
-inline bool decided(const Outcome& outcome) {
-  if (!answered(outcome) || outcome.reply.kind() != Reply::Kind::kArray) return false;
-  const std::vector<Reply>& parts = outcome.reply.elements();
-  const auto is_bulk = [](const Reply& part) { return part.kind() == Reply::Kind::kBulk; };
-  return parts.size() > 1 && std::all_of(parts.begin() + 1, parts.end(), is_bulk);
-}
-
-inline bool busy(const Outcome& outcome) {
-  return outcome.kind == Outcome::Kind::kOk && outcome.reply == Refusal{}.reply();
-}
-
-inline Outcome of(Reply reply) {
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kOk;
-  outcome.reply = std::move(reply);
-  return outcome;
-}
-
-inline Outcome failed(std::string_view error) {
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kFailed;
-  outcome.reply = Reply::error(std::string(error));
-  return outcome;
-}
-
-// Of a step that comes before a request, and has failed: whatever became of that, this has not run.
-inline Outcome not_executed(Outcome outcome) {
-  if (outcome.kind == Outcome::Kind::kUnknown) outcome.kind = Outcome::Kind::kFailed;
-  return outcome;
-}
-
-inline Outcome refused_too_long() {
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kFailed;
-  outcome.why = "the keys are locked by a transaction, or their slots are between two groups";
-  return outcome;
-}
-
-}  // namespace outcomes
 }  // namespace synchrodb

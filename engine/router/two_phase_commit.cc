@@ -74,7 +74,7 @@ class Client::Commit {
     }
     if (outcomes::answered(outcome)) return outcome;
     // Nothing is decided, and the next attempt has a new session.
-    if (outcome.reply.has_error_code("SESSIONEXPIRED"))
+    if (outcome.error == InternalError::kSessionExpired)
       return abort(outcomes::of(Refusal{}.reply()));
     return abort(outcomes::not_executed(std::move(outcome)));
   }
@@ -98,12 +98,12 @@ class Client::Commit {
     decision_.commands.insert(decision_.commands.begin(), std::move(first));
     Outcome outcome = naming_ == Naming::kHere ? coordinator_.execute_named(decision_)
                                                : coordinator_.execute_for(decision_);
-    if (outcome.reply == Reply::error(std::string(errors::kWriteReplyTooLarge))) {
+    if (outcome.error == InternalError::kWriteReplyTooLarge) {
       outcome.kind = Outcome::Kind::kUnknown;  // it has committed, and what it hands back is lost
     }
     // A session that has gone on, or is gone, may have committed an earlier copy.
-    const bool forgotten = outcome.reply.has_error_code("SESSIONEXPIRED") ||
-                           outcome.reply == Reply::error(std::string(errors::kStaleSequence));
+    const bool forgotten = outcome.error == InternalError::kSessionExpired ||
+                           outcome.error == InternalError::kStaleSequence;
     if (forgotten) finish_as_recorded();
     if (outcome.kind == Outcome::Kind::kUnknown || forgotten) return outcome;
     if (!outcomes::answered(outcome)) return abort(std::move(outcome));
@@ -115,7 +115,7 @@ class Client::Commit {
     for (const Reply& keys : std::span(answer).subspan(1)) {
       outcome.write_set_bytes += static_cast<std::uint32_t>(keys.text().size());
     }
-    outcome.reply = std::move(answer[0]);
+    outcome.set_reply(std::move(answer[0]));
     return outcome;
   }
 
@@ -144,7 +144,7 @@ class Client::Commit {
     const Reply unchanged =
         Reply::array({Reply::integer(static_cast<std::int64_t>(watched.version))});
     if (!outcomes::answered(seen) || seen.reply == unchanged) return std::nullopt;
-    seen.reply = Reply::nil_array();
+    seen.set_reply(Reply::nil_array());
     return seen;
   }
 
@@ -203,7 +203,8 @@ Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Nam
         commit.prepare(id, shard_ops::Prepare{commit.id(), databases_of(request)}, names);
     if (!outcomes::answered(prepared) || prepared.reply == Reply::nil_array()) return prepared;
     bytes += prepared.reply.text().size();
-    if (bytes > kMaxReadSetBytes) return commit.abort(outcomes::failed(kReadSetTooLarge));
+    if (bytes > kMaxReadSetBytes)
+      return commit.abort(outcomes::failed(InternalError::kReadSetTooLarge));
     loans.push_back(ReadSet{id, std::move(names), prepared.reply.text()}.encode());
   }
   return commit.decide(shard_ops::Decide{commit.id()}, loans);

@@ -62,7 +62,7 @@ bool ImportPipeline::deliver(Sender& sender) {
   GroupClient& group = sender.client.group(sender.group);
   Outcome outcome = group.execute(*sender.request);
   // Sessions are evicted between two moves. No copy runs after that answer.
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) outcome = group.execute(*sender.request);
+  if (outcome.error == InternalError::kSessionExpired) outcome = group.execute(*sender.request);
   return outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok();
 }
 

@@ -260,7 +260,7 @@ std::optional<MoveStatus> Mover::send(GroupId group, const std::vector<std::stri
   while (true) {
     Outcome outcome = client_.run_operation(group, command);
     // The session has been idle while the import pipeline worked.
-    if (idempotent && outcome.reply.has_error_code("SESSIONEXPIRED")) {
+    if (idempotent && outcome.error == InternalError::kSessionExpired) {
       outcome = client_.run_operation(group, command);
     }
     if (outcome.kind != Outcome::Kind::kOk) return std::nullopt;

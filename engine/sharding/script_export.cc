@@ -27,7 +27,7 @@ bool ScriptExport::send(GroupClient& target, const ScriptCache::Kept& scripts) {
     load.commands.push_back({"SCRIPT", "LOAD", script->text});
     Outcome outcome = target.execute(load);
     // The session has been idle while the keys were copied.
-    if (outcome.reply.has_error_code("SESSIONEXPIRED")) outcome = target.execute(load);
+    if (outcome.error == InternalError::kSessionExpired) outcome = target.execute(load);
     if (outcome.kind != Outcome::Kind::kOk) return false;
     if (outcome.reply.kind() == Reply::Kind::kBulk) sent_.insert(script->sha);
   }

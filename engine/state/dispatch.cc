@@ -48,10 +48,10 @@ Reply apply_in_session(MachineState& state, const RequestHead& head) {
   ClientSessions::Session* session = state.sessions.use(head.session, state.applied);
   if (session == nullptr) {
     if (defect(Defect::kEvictedSessionServed)) return dispatch(state, head);
-    return Reply::error("SESSIONEXPIRED the session is unknown or was evicted");
+    return error_reply(InternalError::kSessionExpired);
   }
   if (head.sequence < session->sequence && !defect(Defect::kOlderRequestExecuted))
-    return Reply::error(std::string(errors::kStaleSequence));
+    return error_reply(InternalError::kStaleSequence);
   if (state.shards.in_use()) {
     std::optional<Reply> moved = shard_ops::forward_session(state, head, *session);
     if (moved) return *std::move(moved);
@@ -64,7 +64,7 @@ Reply apply_in_session(MachineState& state, const RequestHead& head) {
     if (!compares || !defect(Defect::kCasRetryExecuted)) return session->reply.decode(state.budget);
   }
   Reply reply = head.waiting == Waiting::kOver ? Reply::nil_array() : dispatch(state, head);
-  if (state.goes_on_waiting(head, reply)) return Reply::error(std::string(errors::kNothingYet));
+  if (state.goes_on_waiting(head, reply)) return error_reply(InternalError::kNothingYet);
   if (defect(Defect::kRefusalNotRemembered) && Refusal::is(reply)) return reply;
   state.sessions.record(*session, head.sequence, EncodedReply(reply, state.budget));
   return reply;
@@ -72,7 +72,7 @@ Reply apply_in_session(MachineState& state, const RequestHead& head) {
 
 Reply apply_request(MachineState& state, std::string_view payload) {
   state.executing = state.parse(payload);
-  if (!state.executing) return Reply::error("ERR malformed log entry");
+  if (!state.executing) return error_reply(InternalError::kMalformedEntry);
   const RequestHead& head = *state.executing;
   switch (head.kind) {
     case RequestKind::kOpenSession:

@@ -139,7 +139,7 @@ std::optional<Reply> SpeculativeExecutor::take_request(const RequestHead& head) 
     reply = run_on_copies(head, footprint);
   }
   if (reply && head.session && state.goes_on_waiting(head, *reply)) {
-    return Reply::error(std::string(errors::kNothingYet));
+    return error_reply(InternalError::kNothingYet);
   }
   note_sequence(head);
   if (!reply) make_uncertain(footprint);

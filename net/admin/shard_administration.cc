@@ -169,7 +169,7 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
   if (outcome.reply == Reply::ok()) return {};
   std::string why = outcome.reply.is_error() ? outcome.reply.text() : outcome.why;
   // A leader that runs a version without groups takes the step for a client's command.
-  if (why.starts_with("ERR unknown command")) why = errors::feature_gated("groups");
+  if (outcome.error == InternalError::kUnknownCommand) why = errors::feature_gated("groups");
   if (why.starts_with("ERR ")) why.erase(0, why.find(' ') + 1);
   return Error{ErrorCode::kUnavailable,
                (why.empty() ? "no leader was found" : why) + ": nothing was changed"};

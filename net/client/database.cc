@@ -274,16 +274,19 @@ kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempt
   several_groups |= attempted.attempt.route.group != 0;
   idle.learn(call->slot, attempted.attempt.route);
   if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
+  const InternalError error = attempted.attempt.error;
+  const bool cross_slot =
+      error == InternalError::kCrossSlot || error == InternalError::kReadSetTooLarge;
   // This refusal depends on the data, and the session does not record it: an earlier attempt that
   // is still on its way may succeed.
-  if (call->maybe_executed && answer.why.starts_with("CROSSSLOT")) return give_up(*call);
+  if (call->maybe_executed && cross_slot) return give_up(*call);
   if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
   call->why = answer.why;
   call->reason = answer.reason;
   call->maybe_executed |= call->writes && answer.kind == Answer::Kind::kUnknown;
   if (answer.reason == Reason::kUpgrading) return give_up(*call);  // an upgrade outlasts a call
   // So does a full cluster. Only a write of unknown fate is worth asking about again.
-  if (answer.why.starts_with("OOM ") && !call->maybe_executed) return give_up(*call);
+  if (error == InternalError::kOutOfMemory && !call->maybe_executed) return give_up(*call);
   // It may be cut off, or removed: another node may know a leader.
   if (nodes.size() > 1) link.give_up(connection);
   return again<A>(kj::mv(call));

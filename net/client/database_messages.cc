@@ -119,6 +119,7 @@ Attempt read_outcome(wire::Outcome::Reader outcome) {
       const auto refusal = outcome.getNotExecuted();
       attempt.answer.kind = Answer::Kind::kNotExecuted;
       attempt.answer.why = refusal.getWhy();
+      attempt.error = internal_error_in(attempt.answer.why);
       attempt.answer.reason = reason_of(refusal.getReason());
       attempt.session_expired = refusal.getReason() == Why::SESSION_EXPIRED;
       attempt.answer.final = refusal.getReason() != Why::NO_LEADER &&

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/requests/internal_error.h"
 #include "engine/wire/database.capnp.h"
 #include "net/client/database.h"
 #include "net/client/idle_sessions.h"
@@ -40,6 +41,7 @@ struct Attempt {
   bool session_expired = false;
   std::string leader = {};  // if the node has forwarded the call
   Route route = {};
+  InternalError error = InternalError::kNone;  // what `answer.why` means
 };
 Answer::Reason reason_of(wire::Refusal::Reason reason);
 Attempt read_outcome(wire::Outcome::Reader outcome);

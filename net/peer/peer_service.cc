@@ -29,7 +29,7 @@ class RemoteResponder final : public Responder {
       const bool wrote =
           kind_ == ClientRequest::Kind::kWrite || kind_ == ClientRequest::Kind::kWait;
       reply.reply =
-          Reply::error(std::string(wrote ? errors::kWriteReplyTooLarge : errors::kReplyTooLarge));
+          error_reply(wrote ? InternalError::kWriteReplyTooLarge : InternalError::kReplyTooLarge);
     }
     (*fulfiller_)->fulfill(kj::heap<std::string>(encode_frame(reply)));
   }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/commands/table/routing.h"
-#include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
 #include "net/loop/in_fiber.h"
 #include "net/rpc/database_requests.h"
@@ -73,15 +72,14 @@ LogPosition completed_position(const DatabaseParts& parts) {
   return position;
 }
 
-bool is_too_large(const Reply& reply) {
-  return reply.is_error() &&
-         (reply.text() == errors::kReplyTooLarge || reply.text() == errors::kReplyOverLimit);
+bool is_too_large(InternalError error) {
+  return error == InternalError::kReplyTooLarge || error == InternalError::kReplyOverLimit;
 }
 
 // Whether a transaction that was executed lacks some of its replies.
 bool is_cut_short(const Reply& reply) {
   return reply.has_elements() && std::ranges::any_of(reply.elements(), [](const Reply& one) {
-           return one.is_error() && one.text() == errors::kReplyLeftOut;
+           return internal_error_in(one) == InternalError::kReplyLeftOut;
          });
 }
 
@@ -146,13 +144,21 @@ void DatabaseService::refuse(wire::Outcome::Builder out, Reason reason,
 }
 
 void DatabaseService::judge_error(const Reply& error, wire::Outcome::Builder out) const {
-  if (error.text() == errors::kWriteReplyTooLarge) return out.setUnknown(error.text());
-  Reason reason = Reason::INVALID;
-  if (error.has_error_code("SESSIONEXPIRED")) reason = Reason::SESSION_EXPIRED;
-  if (error.text() == errors::kStaleSequence) reason = Reason::STALE_SEQUENCE;
-  if (errors::refused_before_the_log(error.text())) reason = Reason::OVERLOADED;
-  if (error.text().starts_with(errors::kFeatureGated)) reason = Reason::UPGRADING;
-  refuse(out, reason, error.text());
+  switch (internal_error_in(error)) {
+    case InternalError::kWriteReplyTooLarge:
+      return out.setUnknown(error.text());
+    case InternalError::kSessionExpired:
+      return refuse(out, Reason::SESSION_EXPIRED, error.text());
+    case InternalError::kStaleSequence:
+      return refuse(out, Reason::STALE_SEQUENCE, error.text());
+    case InternalError::kOutOfMemory:
+    case InternalError::kStaleInitialVoters:
+      return refuse(out, Reason::OVERLOADED, error.text());
+    case InternalError::kFeatureGated:
+      return refuse(out, Reason::UPGRADING, error.text());
+    default:
+      return refuse(out, Reason::INVALID, error.text());
+  }
 }
 
 bool DatabaseService::judge(const Outcome& outcome, wire::Outcome::Builder out) const {
@@ -190,11 +196,11 @@ Outcome DatabaseService::execute_reads(const Request& request, ReadConsistency c
     return outcome;
   }
   Outcome outcome = parts().gateway.read(encode(request), consistency);
-  if (!outcome.reply.has_error_code(errors::kAskApart)) return outcome;
+  if (outcome.error != InternalError::kAskApart) return outcome;
   Request together = request;
   together.transaction = true;
   outcome = parts().gateway.write(together);
-  if (outcome.reply != Reply::error(std::string(kReadSetTooLarge))) return outcome;
+  if (outcome.error != InternalError::kReadSetTooLarge) return outcome;
   // Another attempt may find the keys at rest, and then needs no two-phase commit.
   outcome = {};
   outcome.kind = Outcome::Kind::kFailed;
@@ -263,8 +269,8 @@ kj::Promise<void> DatabaseService::read_call(Context context, Result<Request> re
     LogPosition position;
     Outcome outcome =
         begins_scan ? begin_scan(request, level, position) : execute_reads(request, level);
-    if (std::is_same_v<Context, ReadContext> && is_too_large(outcome.reply)) {
-      outcome.reply = Reply::error(kAnswerTooLarge);
+    if (std::is_same_v<Context, ReadContext> && is_too_large(outcome.error)) {
+      outcome.set_reply(Reply::error(kAnswerTooLarge));
     }
     auto results = context.getResults();
     if (!judge(outcome, results.initOutcome())) return;

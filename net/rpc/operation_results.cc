@@ -16,7 +16,9 @@ void refuse_operation(const Reply& error, ResultBuilder out) {
   if (out.hasRefusal()) return;  // it is told of the first command's error
   auto reason = wire::Refusal::Reason::NOT_A_NUMBER;
   if (error.has_error_code("WRONGTYPE")) reason = wire::Refusal::Reason::WRONG_TYPE;
-  if (error.text().starts_with(errors::kFeatureGated)) reason = wire::Refusal::Reason::UPGRADING;
+  if (internal_error_in(error) == InternalError::kFeatureGated) {
+    reason = wire::Refusal::Reason::UPGRADING;
+  }
   auto refusal = out.initRefusal();
   refusal.setReason(reason);
   refusal.setWhy(error.text());

@@ -17,7 +17,8 @@ bool unserved(const Reply& reply) {
 
 // EXEC and scripts pass the refusal on within errors of their own.
 bool refused(const Reply& reply) {
-  return reply.is_error() && reply.text().find(errors::kOutOfMemory) != std::string::npos;
+  return reply.is_error() &&
+         reply.text().find(error_text(InternalError::kOutOfMemory)) != std::string::npos;
 }
 
 }  // namespace

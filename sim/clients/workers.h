@@ -16,8 +16,8 @@ namespace synchrodb::sim {
 // Whether a command was refused since some node does not know it yet: by the group, or by a leader
 // of the older release. That, too, is an answer.
 inline bool comes_too_early(const Reply& reply) {
-  return reply.has_error_code(errors::kFeatureGated) ||
-         (reply.is_error() && reply.text().starts_with("ERR unknown command"));
+  const InternalError error = internal_error_in(reply);
+  return error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand;
 }
 
 class Workers {

@@ -22,7 +22,7 @@ void SessionDrill::write(Client& client) {
   if (is_new) draw_next();
   const Outcome outcome = send(client, request_);
   SOMETIMES(too_late, "a write began after its session was closed");
-  if (outcome.reply.has_error_code("SESSIONEXPIRED")) request_ = {};
+  if (outcome.error == InternalError::kSessionExpired) request_ = {};
   if (!compare(request_, outcome)) return;
   if (too_late && !evicts_) {
     wrong_(text_of(request_) + " was executed after the session was closed");
@@ -77,7 +77,7 @@ void SessionDrill::draw_next() {
 
 Outcome SessionDrill::send(Client& client, const Request& request) {
   Outcome outcome = client.execute_for(request);
-  if (outcome.reply.has_error_code("SESSIONEXPIRED") && !evicts_ &&
+  if (outcome.error == InternalError::kSessionExpired && !evicts_ &&
       !asked_to_close_.contains(request.session)) {
     wrong_(text_of(request) + " found its session expired, which was neither closed nor evicted");
   }

@@ -467,7 +467,7 @@ Workload::End Workload::write(Client& client, std::int32_t process, const Key&,
     return counted(End::kUnknown);
   }
   if (outcome.kind == Outcome::Kind::kFailed || outcome.reply.is_error()) {
-    SOMETIMES(outcome.reply.has_error_code(errors::kFeatureGated),
+    SOMETIMES(outcome.error == InternalError::kFeatureGated,
               "a command was held back until every node was upgraded");
     SOMETIMES(outcome.kind == Outcome::Kind::kFailed, "a write was certainly not executed");
     history_.complete(id, check::Outcome::kRefused, {}, now_());

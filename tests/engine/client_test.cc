@@ -44,7 +44,7 @@ TEST_F(ClientTest, APipelinesMessageDoesNotFollowItsKeysOutOfTheFirstGroup) {
     Request request;
     request.transaction = transaction;
     request.commands = {{"SET", key, "v"}, {"PUBLISH", "channel", "news"}};
-    return client.execute(request).reply == Reply::error(std::string(errors::kAskApart));
+    return client.execute(request).reply == error_reply(InternalError::kAskApart);
   };
   EXPECT_TRUE(asks_apart("moved", false));
   EXPECT_FALSE(asks_apart("moved", true));
@@ -94,7 +94,7 @@ TEST_F(ClientTest, OverloadEndsPatienceOnlyWhileNothingWasExecutedForSure) {
 }
 
 TEST_F(ClientTest, WithoutMemoryThereIsNothingToWaitFor) {
-  nodes_.then(Status::kRefused, 2, std::string(errors::kOutOfMemory));
+  nodes_.then(Status::kRefused, 2, std::string(error_text(InternalError::kOutOfMemory)));
   const Outcome refused = read();
   EXPECT_EQ(refused.kind, Outcome::Kind::kFailed);
   EXPECT_EQ(refused.reply.kind(), Reply::Kind::kError);
@@ -129,9 +129,7 @@ class WaitingClient : public ClientTest {
     request_.commands.push_back({"BLPOP", "q", "1"});
   }
 
-  void then_nothing_yet() {
-    nodes_.then_reply(Reply::error(std::string(errors::kNothingYet)), Index{5});
-  }
+  void then_nothing_yet() { nodes_.then_reply(error_reply(InternalError::kNothingYet), Index{5}); }
   // Of the requests since the session, in their order.
   std::vector<Waiting> tries() const {
     std::vector<Waiting> found;

@@ -147,7 +147,7 @@ TEST_F(GatewayTest, WhatNotEveryNodeKnowsIsNotSentToALeaderWhoMightNotKnowIt) {
   later.commands = {{"DELEX", "k"}};
   const Outcome refused = gateway.write(later);
   EXPECT_EQ(refused.kind, Outcome::Kind::kFailed);
-  EXPECT_TRUE(refused.reply.has_error_code(errors::kFeatureGated));
+  EXPECT_TRUE(refused.reply.has_error_code(error_text(InternalError::kFeatureGated)));
   EXPECT_EQ(gateway.read(encode_command({"HGET", "h", "f"}), ReadConsistency::kLinearizable).reply,
             Reply::error(errors::feature_gated("hget")));
   const auto sent = [&](std::string_view command) {

@@ -34,7 +34,8 @@ TEST(FeatureLevel, BelowItACommandIsUnknownInTheLogAndChangesNothing) {
   EXPECT_EQ(machine.read({"GET", "k"}), Reply::bulk("v"));
   EXPECT_EQ(machine.state().feature_gated(encode_command(later)), "delex");
   EXPECT_EQ(machine.state().feature_gated(encode_command({"DEL", "k"})), "");
-  EXPECT_TRUE(machine.read({"DIGEST", "k"}).has_error_code(errors::kFeatureGated));
+  EXPECT_TRUE(
+      machine.read({"DIGEST", "k"}).has_error_code(error_text(InternalError::kFeatureGated)));
 }
 
 TEST(FeatureLevel, IsRaisedByAnEntryAndNeverFalls) {

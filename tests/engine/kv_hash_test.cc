@@ -65,7 +65,7 @@ TEST(Hash, RefusesToRepeatAValueWithoutEnd) {
   argv[1] = "h";
   EXPECT_EQ(machine.read(argv).kind(), Reply::Kind::kArray);
   argv.resize(argv.size() + 2, "f");
-  EXPECT_EQ(machine.read(argv), Reply::error(std::string(errors::kReplyOverLimit)));
+  EXPECT_EQ(machine.read(argv), error_reply(InternalError::kReplyOverLimit));
 }
 
 RC_GTEST_PROP(Hash, IsAMapOfAnySize, ()) {

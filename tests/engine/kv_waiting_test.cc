@@ -13,7 +13,7 @@ namespace kv_waiting_test {
 using testing::Argv;
 using testing::line_of;
 
-const std::string kNothing = "-\"" + std::string(errors::kNothingYet) + "\"";
+const std::string kNothing = "-\"" + std::string(error_text(InternalError::kNothingYet)) + "\"";
 
 class WaitingRequest : public ::testing::Test {
  protected:

@@ -202,7 +202,7 @@ TEST_F(WaitsTest, PatienceEndsWithoutAnEntry) {
   EXPECT_EQ(blocked_.deadline(), now_.mono + seconds(2));
   now_.mono = now_.mono + seconds(2);
   turn();
-  EXPECT_EQ(answers_[0], "-\"" + std::string(errors::kNothingYet) + "\"");
+  EXPECT_EQ(answers_[0], "-\"" + std::string(error_text(InternalError::kNothingYet)) + "\"");
   EXPECT_TRUE(protocol_.log.empty());
   EXPECT_TRUE(blocked_.none());
 }

@@ -151,7 +151,7 @@ TEST_F(LookaheadTest, ABlockingPopFindsNothingUntilItTakesOnce) {
   pop.sequence = 1;
   pop.waiting = Waiting::kAgain;
   during_long_push([&] {
-    EXPECT_EQ(take_payload(encode(pop)), Reply::error(std::string(errors::kNothingYet)));
+    EXPECT_EQ(take_payload(encode(pop)), error_reply(InternalError::kNothingYet));
     take({"RPUSH", "q", "a", "b"});
     EXPECT_EQ(take_payload(encode(pop)), Reply::array({Reply::bulk("q"), Reply::bulk("a")}));
     EXPECT_FALSE(take_payload(encode(pop)));

@@ -61,7 +61,7 @@ TEST_F(NodeMemoryTest, AboveTheLimitOnlyCommandsThatMayGrowAreRefusedAndAtOnce) 
     const Instant before = clock.now();
     outcome = client.write({"SET", "another", "value"});
     EXPECT_EQ(outcome.kind, Kind::kFailed);
-    EXPECT_EQ(outcome.reply, Reply::error(std::string(errors::kOutOfMemory)));
+    EXPECT_EQ(outcome.reply, error_reply(InternalError::kOutOfMemory));
     EXPECT_LT(clock.now() - before, milliseconds(100)) << "tried again in vain";
     EXPECT_EQ(client.transaction({{"DEL", "key0"}, {"APPEND", "key1", "x"}}, {}).kind,
               Kind::kFailed);

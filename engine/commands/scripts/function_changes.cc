@@ -37,7 +37,7 @@ Result<FunctionLibraries::Library> load_library(std::string_view code,
 }  // namespace
 
 Reply load(WriteContext& context, Args argv) {
-  if (!context.may_grow) return Reply::error(std::string(errors::kOutOfMemory));
+  if (!context.may_grow) return error_reply(InternalError::kOutOfMemory);
   bool replace = false;
   for (const std::string_view option : argv.subspan(2, argv.size() - 3)) {
     if (!equals_ignoring_case(option, "replace")) {
@@ -67,7 +67,7 @@ Reply flush(WriteContext& context, Args argv) {
 
 // All or nothing.
 Reply restore(WriteContext& context, Args argv) {
-  if (!context.may_grow) return Reply::error(std::string(errors::kOutOfMemory));
+  if (!context.may_grow) return error_reply(InternalError::kOutOfMemory);
   if (argv.size() > 4) return wrong_use(argv[1]);
   const std::string_view policy = argv.size() == 4 ? argv[3] : "append";
   const bool replaces = equals_ignoring_case(policy, "replace");

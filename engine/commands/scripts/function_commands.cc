@@ -109,7 +109,7 @@ Reply fcall(WriteContext& context, Args argv) {
   if (function.library == nullptr) return no_function();
   const std::uint8_t flags = function.facts->flags;
   if (!context.may_grow && (flags & (kNoWrites | kAllowOom)) == 0) {
-    return Reply::error(std::string(errors::kOutOfMemory));
+    return error_reply(InternalError::kOutOfMemory);
   }
   ScriptCall call;
   call.seed = context.entropy;

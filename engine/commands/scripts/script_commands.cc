@@ -29,7 +29,7 @@ Reply run(WriteContext& context, Args argv, const ScriptCache::Script& script) {
   const std::uint8_t flags = header.value().flags;
   if (!context.may_grow && script.text.starts_with("#!") &&
       (flags & (kNoWrites | kAllowOom)) == 0) {
-    return Reply::error(std::string(errors::kOutOfMemory));
+    return error_reply(InternalError::kOutOfMemory);
   }
   return run_script(context, call, flags);
 }

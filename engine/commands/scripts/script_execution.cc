@@ -74,8 +74,7 @@ class WritingCommands final : public ScriptCommands {
     context.entropy = ++context_.entropy;
     if (command->write == nullptr) return command->read(context.reading(), argv);
     if (!may_write_) return read_only();
-    if (command->has(kDenyOom) && !may_grow_)
-      return Reply::error(std::string(errors::kOutOfMemory));
+    if (command->has(kDenyOom) && !may_grow_) return error_reply(InternalError::kOutOfMemory);
     may_grow_ = true;  // as in Redis: a script that has written is not stopped half way
     return command->write(context, argv);
   }

@@ -14,14 +14,15 @@ std::optional<ClientReply> Preconditions::check_write(AcceptedRequest& write) co
   std::string& payload = write.request.payload;
   if (payload.size() > kMaxRequestBytes) return refused("the request is too large", false);
   if (memory_is_full()) {
-    if (state_.may_need_memory(payload)) return refused(std::string(errors::kOutOfMemory), false);
+    if (state_.may_need_memory(payload))
+      return refused(std::string(error_text(InternalError::kOutOfMemory)), false);
     if (state_.runs_scripts(payload)) forbid_growth(payload);
   }
   if (const std::string_view command = feature_gated(payload); !command.empty()) {
     return refuse_feature_gated(command);
   }
   if (write.of == RequestClass::kPlan && has_stale_voters(payload)) {
-    return refused(std::string(errors::kStaleFounders), false);
+    return refused(std::string(error_text(InternalError::kStaleInitialVoters)), false);
   }
   return std::nullopt;
 }
@@ -31,7 +32,7 @@ std::optional<ClientReply> Preconditions::check_blocking(const std::string& payl
     return refuse_feature_gated(command);
   }
   if (memory_is_full() && state_.may_need_memory(payload)) {
-    return refused(std::string(errors::kOutOfMemory), false);
+    return refused(std::string(error_text(InternalError::kOutOfMemory)), false);
   }
   return std::nullopt;
 }

@@ -118,7 +118,7 @@ void BlockedClients::answer(Waiter wait, ClientReply reply) {
 }
 
 ClientReply BlockedClients::nothing_yet() const {
-  return executed(Reply::error(std::string(errors::kNothingYet)), protocol_.status().term,
+  return executed(error_reply(InternalError::kNothingYet), protocol_.status().term,
                   state_.applied());
 }
 
@@ -411,8 +411,8 @@ void BlockedClients::on_attempt(const RequestName& name, ClientReply reply) {
     --queues_[key][wait.want].proposed;
     changed_.insert(key);  // there may be more, for others
   }
-  const bool waits_on = reply.status == ClientReply::Status::kOk && reply.reply.is_error() &&
-                        reply.reply.text() == errors::kNothingYet;
+  const bool waits_on = reply.status == ClientReply::Status::kOk &&
+                        internal_error_in(reply.reply) == InternalError::kNothingYet;
   if (!waits_on) return answer(waiter, std::move(reply));
   set_waiting(wait.payload, Waiting::kAgain);
 }

@@ -197,7 +197,7 @@ Reply MachineState::run(const RequestHead& head) {
     entropy = each.entropy;
     if (limit.add(bytes_of(reply, budget))) return reply;
     discard(reply, budget);
-    return Reply::error(std::string(errors::kReplyLeftOut));
+    return error_reply(InternalError::kReplyLeftOut);
   });
 }
 
@@ -291,7 +291,7 @@ Reply MachineState::read(const ReadContext& context, const RequestViews& request
   if (*context.due || bytes > most_bytes) statistics = before;  // it will be asked again
   if (bytes <= most_bytes) return reply;
   discard(reply, context.budget);
-  return Reply::error(std::string(errors::kReplyTooLarge));
+  return error_reply(InternalError::kReplyTooLarge);
 }
 
 }  // namespace synchrodb

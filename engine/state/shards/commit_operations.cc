@@ -4,6 +4,7 @@
 #include "consensus/defects.h"
 #include "engine/commands/table/routing.h"
 #include "engine/placement/read_set.h"
+#include "engine/requests/errors.h"
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/operations.h"
 
@@ -87,7 +88,7 @@ Reply execute(const Call& call, const Prepare& op) {
     return Refusal{}.reply();
   }
   std::optional<std::string> key_batch = lend(call.state, call.arguments, op.databases);
-  if (!key_batch) return Reply::error(std::string(kReadSetTooLarge));
+  if (!key_batch) return error_reply(InternalError::kReadSetTooLarge);
   shards.transactions.lock(op.transaction, {call.state.applied, std::move(slots)});
   return Reply::bulk(VersionedBatch{call.state.version(), *key_batch}.encode());
 }

@@ -11,6 +11,7 @@
 #include "consensus/defects.h"
 #include "engine/commands/table/routing.h"
 #include "engine/placement/read_set.h"
+#include "engine/requests/errors.h"
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/operations.h"
 
@@ -159,7 +160,7 @@ Reply execute(const Call& call, const Decide& op) {
   for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
   Reply reply = scratch.run(std::move(commands), call.head);
   std::optional<TransactionTable::Decision> decision = hand_back(scratch, loans);
-  if (!decision) return Reply::error(std::string(kReadSetTooLarge));
+  if (!decision) return error_reply(InternalError::kReadSetTooLarge);
 
   state.raise_version_to(version);
   const std::size_t events = state.databases.events().size();

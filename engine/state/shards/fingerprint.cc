@@ -68,7 +68,7 @@ void add_part(MachineState& state, const ReadContext& context, const RequestView
   const auto named = [&](Args args) { return bytes_of_named_values(context, args).value_or(0); };
   if (sum_over(commands, named) <= most) {
     Reply reply = state.read(context, commands, most);
-    const bool fits = !reply.is_error() || reply.text() != errors::kReplyTooLarge;
+    const bool fits = internal_error_in(reply) != InternalError::kReplyTooLarge;
     if (fits) return answer.push_back(std::move(reply));
   }
   answer.emplace_back();

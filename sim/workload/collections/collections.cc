@@ -57,7 +57,7 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
   }
   // A leader of the first release lets the end of a wait into the log, where nobody can read it
   // yet.
-  const bool unreadable = blocks && outcome.reply == Reply::error("ERR malformed log entry");
+  const bool unreadable = blocks && outcome.error == InternalError::kMalformedEntry;
   if (comes_too_early(outcome.reply) || unreadable) {
     if (request.waiting != Waiting::kOver) write.outcome = Outcome::Kind::kFailed;
     return End::kOk;

@@ -58,7 +58,8 @@ class ScriptedNodes final : public Transport {
     if (answers_.size() > 1) answers_.pop_front();
     if (!answer && answer.error().message == kSilence) return;
     if (!answer) time_.park(deadline);
-    const bool waits = answer && answer.value().reply.has_error_code(errors::kNothingYet);
+    const bool waits =
+        answer && answer.value().reply.has_error_code(error_text(InternalError::kNothingYet));
     if (waits) time_.park(time_.now() + request.patience);
     if (latency > Duration{}) time_.park(time_.now() + latency);
     done(std::move(answer));
