@@ -28,16 +28,9 @@ class Gateway::Lease {
   explicit Lease(Gateway& gateway, bool local = false)
       : gateway_(gateway), generation_(gateway.generation_) {
     if (gateway_.idle_.empty()) {
-      ClientOptions options;
-      options.group = gateway_.options_.group;
-      options.routes =
+      Routes* routes =
           gateway.options_.routes != nullptr ? gateway.options_.routes : &gateway.routes_;
-      options.attempt_timeout = gateway_.options_.attempt_timeout;
-      options.read_attempt_timeout = gateway_.options_.read_attempt_timeout;
-      options.call_timeout = gateway_.options_.command_timeout;
-      options.patience_growth = 2;
-      options.overload_patience = gateway_.options_.overload_patience;
-      options.wait_renewal = gateway_.options_.wait_renewal;
+      const ClientOptions options{gateway.options_.retry, routes};
       client_ =
           std::make_unique<Client>(gateway_.clock_, gateway_.fibers_, gateway_.transport_,
                                    gateway_.random_, options, std::vector<NodeId>{gateway_.self_});
@@ -76,12 +69,12 @@ Gateway::Gateway(Clock& clock, Fibers& fibers, Transport& transport, RandomStrea
       options_(std::move(options)),
       all_in_force_(!options_.state) {}
 
-void Gateway::set_timeouts(Duration command_timeout, Duration read_attempt_timeout) {
-  if (command_timeout == options_.command_timeout &&
-      read_attempt_timeout == options_.read_attempt_timeout)
+void Gateway::set_timeouts(Duration call_timeout, Duration read_attempt_timeout) {
+  if (call_timeout == options_.retry.call_timeout &&
+      read_attempt_timeout == options_.retry.read_attempt_timeout)
     return;
-  options_.command_timeout = command_timeout;
-  options_.read_attempt_timeout = read_attempt_timeout;
+  options_.retry.call_timeout = call_timeout;
+  options_.retry.read_attempt_timeout = read_attempt_timeout;
   ++generation_;
   idle_.clear();
 }
@@ -93,12 +86,12 @@ NodeId Gateway::leader_or_self(GroupId group) const {
 }
 
 NodeId Gateway::leader_of(GroupId group) const {
-  if (group == options_.group) return leader_();
+  if (group == kMetaGroup) return leader_();
   return options_.leader_of ? options_.leader_of(group) : NodeId{};
 }
 
 GroupId Gateway::group_for(const std::vector<std::string>& argv) const {
-  return sharded() ? routes().group_for(routing_scope_of(argv)) : options_.group;
+  return sharded() ? routes().group_for(routing_scope_of(argv)) : kMetaGroup;
 }
 
 Outcome Gateway::counted(Outcome outcome) {
@@ -107,7 +100,7 @@ Outcome Gateway::counted(Outcome outcome) {
 }
 
 std::string_view Gateway::feature_gated_at(Index index, const std::string& payload) {
-  const StateMachine* state = state_at(index, options_.command_timeout);
+  const StateMachine* state = state_at(index, options_.retry.call_timeout);
   if (state == nullptr) return {};
   all_in_force_ = state->feature_level() >= kFeatureLevel;
   return state->feature_gated(payload);
@@ -119,7 +112,7 @@ std::optional<Outcome> Gateway::feature_gated(const std::string& payload) {
   // moments.
   if (first_feature_gated_ == kNever) first_feature_gated_ = clock_.now();
   while (true) {
-    Outcome seen = Lease(*this)->read_index(options_.group);
+    Outcome seen = Lease(*this)->read_index(kMetaGroup);
     if (seen.kind == Outcome::Kind::kOk) {
       const std::string_view command = feature_gated_at(seen.index, payload);
       if (command.empty()) return std::nullopt;
@@ -166,8 +159,8 @@ Outcome Gateway::read(const Request& request, GroupId group, Instant begin,
       !all_in_force_ || leader_of(group) != self_) {
     return read(asked.payload, consistency, led_here);
   }
-  const Instant latest = begin + options_.command_timeout;
-  const Duration patience = std::max(options_.attempt_timeout, options_.read_attempt_timeout);
+  const Instant latest = begin + options_.retry.call_timeout;
+  const Duration patience = options_.retry.first_timeout(true);
   Result<ClientReply> answer = transport_.call_and_wait(fibers_, self_, std::move(asked),
                                                         std::min(latest, begin + patience));
   if (!answer || answer.value().status != ClientReply::Status::kOk) {

@@ -19,15 +19,10 @@
 namespace synchrodb {
 
 struct GatewayOptions {
-  GroupId group{1};
-  // Until a command is answered, or given up.
-  Duration command_timeout = seconds(5);
-  Duration attempt_timeout = seconds(1);
-  Duration read_attempt_timeout;  // see ClientOptions
   // Under overload a client learns soon that nothing was executed, rather than wait in yet another
   // queue; a burst is over by then.
-  Duration overload_patience = milliseconds(200);
-  Duration wait_renewal = seconds(2);  // as ClientOptions'
+  RetryPolicy retry = {
+      .attempt_timeout = seconds(1), .timeout_growth = 2, .overload_timeout = milliseconds(200)};
   // A larger reply travels from the leader in pieces: ClientRequest::max_elements.
   std::uint32_t max_forwarded_elements = ClientOptions{}.max_forwarded_elements;
   // The state that this node has applied; null while it recovers. Its keys are not read, so it may
@@ -77,8 +72,8 @@ class Gateway {
   // Client::position. Parks.
   Outcome position(ReadConsistency consistency);
 
-  // GatewayOptions' of these names, for requests that begin from here on.
-  void set_timeouts(Duration command_timeout, Duration read_attempt_timeout);
+  // RetryPolicy's of these names, for requests that begin from here on.
+  void set_timeouts(Duration call_timeout, Duration read_attempt_timeout);
 
   const Routes& routes() const { return options_.routes != nullptr ? *options_.routes : routes_; }
   // Whether the cluster has several groups, as far as is known.

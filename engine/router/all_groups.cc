@@ -7,7 +7,6 @@
 #include "engine/base/ascii.h"
 #include "engine/commands/keys/scan_cursor.h"
 #include "engine/router/client.h"
-#include "engine/router/retry.h"
 
 namespace synchrodb {
 namespace {
@@ -88,7 +87,7 @@ bool agree(const std::vector<SlotMap>& maps, const SlotMap& newest) {
 Outcome Client::position(ReadConsistency consistency) {
   std::uint64_t groups = 1;
   SlotMap newest;
-  Retry retry(*this);
+  Backoff backoff = make_backoff();
   for (unsigned round = 1;; ++round) {
     std::vector<Reply> indexes(groups);
     std::vector<SlotMap> maps(groups);
@@ -108,7 +107,7 @@ Outcome Client::position(ReadConsistency consistency) {
       return outcomes::of(Reply::array(std::move(indexes)));
     }
     // More slots may move during a pause, so rounds come in pairs.
-    if (round % 2 == 0 && !retry.pause()) return outcomes::refused_too_long();
+    if (round % 2 == 0 && !backoff.pause_for_slots()) return outcomes::refused_too_long();
     groups = std::max(groups, founded);
   }
 }
@@ -116,10 +115,10 @@ Outcome Client::position(ReadConsistency consistency) {
 // It waits for the transactions that hold locks at its first try, and not for later ones.
 Outcome Client::gather_group(GroupId id, const Request& request, ReadConsistency consistency) {
   shard_ops::ScatterGather gather;
-  for (Retry retry(*this);;) {
+  for (Backoff backoff = make_backoff();;) {
     Outcome outcome = group(id).read_request(encode(behind(gather, request)), consistency);
     if (!outcomes::busy(outcome)) return outcome;
-    if (!retry.pause()) return outcomes::refused_too_long();
+    if (!backoff.pause_for_slots()) return outcomes::refused_too_long();
     if (!gather.locks_up_to) gather.locks_up_to = outcome.index;
   }
 }
@@ -164,9 +163,7 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
 
 // No lock is needed: whoever misses a script is told NOSCRIPT, and sends it again.
 Outcome Client::run_in_script_caches(const Request& request) {
-  Outcome told = group(kMetaGroup)
-                     .read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
-                                   ReadConsistency::kLinearizable);
+  Outcome told = read_layout(kMetaGroup);
   const std::optional<Layout> layout = Layout::decode(told.reply);
   if (!layout) {
     told.kind = Outcome::Kind::kFailed;

@@ -33,13 +33,15 @@ Client::Client(Clock& clock, Fibers& fibers, Transport& transport, RandomStream&
       random_(random),
       options_(options),
       nodes_(std::move(nodes)) {
-  group(options_.group);
+  group(kMetaGroup);
 }
 
 std::unique_ptr<GroupClient> Client::make_group_client(GroupId id) {
-  ClientOptions options = options_;
-  options.group = id;
-  return std::make_unique<GroupClient>(clock_, fibers_, transport_, random_, options, nodes_);
+  return std::make_unique<GroupClient>(clock_, fibers_, transport_, random_, id, options_, nodes_);
+}
+
+Backoff Client::make_backoff() {
+  return {clock_, fibers_, random_, options_.retry, clock_.now() + options_.retry.call_timeout};
 }
 
 GroupClient& Client::group(GroupId id) {
@@ -74,7 +76,7 @@ Outcome Client::read_request(const std::string& payload, ReadConsistency consist
   };
   if (std::optional<Outcome> outcome = ask_only_group(send)) return *std::move(outcome);
   Result<Request> request = decode(payload);
-  if (!request) return send(group(options_.group));  // which says what is wrong with it
+  if (!request) return send(group(kMetaGroup));  // which says what is wrong with it
   return route(request.value(), consistency, send);
 }
 
@@ -112,12 +114,17 @@ Outcome Client::read_index(GroupId id) {
   return group(id).read_request(encode_command({"DBSIZE"}), ReadConsistency::kLinearizable);
 }
 
+Outcome Client::read_layout(GroupId id) {
+  return group(id).read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
+                                ReadConsistency::kLinearizable);
+}
+
 Outcome Client::run_operation(GroupId id, std::vector<std::string> command) {
   Request request = one_command(std::move(command));
-  for (Retry retry(*this);;) {
+  for (Backoff backoff = make_backoff();;) {
     Outcome outcome = group(id).execute(request);
     if (!outcomes::busy(outcome)) return outcome;
-    if (!retry.pause()) return outcomes::refused_too_long();
+    if (!backoff.pause_for_slots()) return outcomes::refused_too_long();
   }
 }
 
@@ -130,7 +137,7 @@ bool Client::learn(const Reply& layout) {
 
 std::optional<Outcome> Client::ask_only_group(const Send& send) {
   if (routes().sharded) return std::nullopt;
-  Outcome outcome = send(group(options_.group));
+  Outcome outcome = send(group(kMetaGroup));
   const std::optional<Refusal>& refusal = outcome.refusal;
   if (!refusal) return outcome;
   routes().sharded = true;
@@ -151,18 +158,17 @@ Outcome Client::route(Request& request, ReadConsistency consistency, const Send&
 
 // A refused write is a log entry. Those of many waiting clients would crowd out the very keys that
 // they wait for, so they ask by reads.
-bool Client::await_activation(const Request& request, Retry& retry) {
+bool Client::await_activation(const Request& request, Backoff& backoff) {
   const RoutingScope scope = routing_scope_of(request);
-  const std::string ask = encode_command(shard_command(shard_ops::ReadLayout{}));
   for (const GroupId id = routes().group_for(scope); id && id == routes().group_for(scope);) {
-    const Outcome told = group(id).read_request(ask, ReadConsistency::kLinearizable);
+    const Outcome told = read_layout(id);
     const std::optional<Layout> layout = Layout::decode(told.reply);
-    if (!layout) return retry.in_time();
+    if (!layout) return backoff.in_time();
     const auto served = [&](std::string_view key) {
       return layout->map.owner(hash_slot(key)) == id;
     };
     if (routes().learn(layout->map) || std::ranges::all_of(scope.keys, served)) break;
-    if (!retry.pause()) return false;
+    if (!backoff.pause_for_slots()) return false;
   }
   return true;
 }
@@ -204,9 +210,7 @@ Outcome Client::run_over_groups(const Request& request, KeysByGroup keys,
 }
 
 Outcome Client::refuse_spread() {
-  const Outcome told = group(kMetaGroup)
-                           .read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
-                                         ReadConsistency::kLinearizable);
+  const Outcome told = read_layout(kMetaGroup);
   if (learn(told.reply)) return outcomes::of(Refusal{}.reply());
   return outcomes::failed(
       "CROSSSLOT Keys in request don't hash to the same slot: those of a script or a blocking "
@@ -233,7 +237,7 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
     const Instant sent = clock_.now();
     if (until != kNever) patience.timeout = std::max(until - sent, nanoseconds(1));
     const GroupId id =
-        routes().sharded ? routes().group_for(routing_scope_of(request)) : options_.group;
+        routes().sharded ? routes().group_for(routing_scope_of(request)) : kMetaGroup;
     Outcome outcome = id ? group(id).wait(request, patience) : refuse_spread();
     const std::optional<Refusal>& refusal = outcome.refusal;
     if (!refusal) return outcome;
@@ -241,7 +245,7 @@ Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
     if (refusal->why == Refusal::Why::kRequeue) return requeue(request, refusal->detail);
     if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
     // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
-    const bool awaited_element = sent < until && clock_.now() - sent > options_.backoff_max;
+    const bool awaited_element = sent < until && clock_.now() - sent > options_.retry.backoff_max;
     if (!retry || awaited_element) retry.emplace(*this);
     if (!retry->goes_on(*refusal)) return outcomes::refused_too_long();
     request.session = {};  // its name is used up
@@ -256,7 +260,7 @@ Outcome Client::requeue(const Request& request, const Reply& taken) {
   const Instant deadline = clock_.now() + seconds(60);
   Outcome outcome = execute(back);
   while (outcome.kind == Outcome::Kind::kFailed && clock_.now() < deadline) {
-    sleep_until(fibers_, clock_.now() + options_.backoff_max);
+    sleep_until(fibers_, clock_.now() + options_.retry.backoff_max);
     outcome = execute(back);
   }
   if (outcome.kind == Outcome::Kind::kOk) return outcomes::of(Reply::nil_array());

@@ -44,10 +44,6 @@ class Client {
   // transaction, and runs no script.
   Outcome execute_for(const Request& request);
 
-  // These two ask the group of the options, as GroupClient's do.
-  Outcome change(const ConfigurationChange& change) { return group(options_.group).change(change); }
-  Outcome transfer(NodeId target) { return group(options_.group).transfer(target); }
-
   // kOk: the index is at least that of every write which the group has acknowledged before.
   Outcome read_index(GroupId id);
   // kOk: an array with such an index of each group, from the first on. No group is past the
@@ -75,8 +71,7 @@ class Client {
   void set_nodes(std::vector<NodeId> nodes);
 
  private:
-  // Paces the attempts at one call.
-  class Retry;
+  class Retry;           // retry.h
   class Commit;          // two_phase_commit.cc
   class NamedWrite;      // named_writes.cc
   class OptimisticRead;  // optimistic_read.cc
@@ -88,6 +83,9 @@ class Client {
 
   Routes& routes() { return options_.routes != nullptr ? *options_.routes : own_routes_; }
   std::unique_ptr<GroupClient> make_group_client(GroupId id);
+  Backoff make_backoff();
+  // What the group knows of slots: a Layout.
+  Outcome read_layout(GroupId id);
   // Nothing: the cluster has several groups, and nothing was executed.
   std::optional<Outcome> ask_only_group(const Send& send);
   bool learn(const Reply& layout);
@@ -96,7 +94,7 @@ class Client {
   Outcome route_wait(Request& request, Patience patience, Instant until);
   // Until the group that the routes name serves the request's keys, or the routes change. False: it
   // is time to give up.
-  bool await_activation(const Request& request, Retry& retry);
+  bool await_activation(const Request& request, Backoff& backoff);
   Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
   Outcome run_over_groups(const Request& request, KeysByGroup keys, ReadConsistency consistency);
   // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.

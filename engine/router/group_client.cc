@@ -17,21 +17,22 @@
 namespace synchrodb {
 namespace {
 
-Duration first_patience(const ClientOptions& options, const ClientRequest& request) {
-  const bool reads =
-      request.kind == ClientRequest::Kind::kRead || request.kind == ClientRequest::Kind::kLeaseRead;
-  return std::max(options.attempt_timeout, reads ? options.read_attempt_timeout : Duration{});
+bool needs_fresh_state(const ClientRequest& request) {
+  return request.kind == ClientRequest::Kind::kRead ||
+         request.kind == ClientRequest::Kind::kLeaseRead;
 }
 
 }  // namespace
 
 GroupClient::GroupClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
-                         ClientOptions options, std::vector<NodeId> nodes)
+                         GroupId group, const ClientOptions& options, std::vector<NodeId> nodes)
     : clock_(clock),
       fibers_(fibers),
       transport_(transport),
       random_(random),
-      options_(options),
+      group_(group),
+      retry_(options.retry),
+      preferred_(options.preferred),
       nodes_(std::move(nodes)) {
   SYNCHRODB_ASSERT(!nodes_.empty(), "a client knows at least one node");
   turn_ = random_.below(nodes_.size());
@@ -41,7 +42,7 @@ Outcome GroupClient::read_request(std::string payload, ReadConsistency consisten
                                   Instant latest) {
   if (std::optional<Outcome> failed = too_large(payload)) return *failed;
   ClientRequest request;
-  request.group = options_.group;
+  request.group = group_;
   request.payload = std::move(payload);
   switch (consistency) {
     case ReadConsistency::kLinearizable:
@@ -54,21 +55,21 @@ Outcome GroupClient::read_request(std::string payload, ReadConsistency consisten
       request.kind = ClientRequest::Kind::kStaleRead;
       break;
   }
-  return call(request, Repeat::kHarmless, std::min(latest, clock_.now() + options_.call_timeout));
+  return call(request, Repeat::kHarmless, std::min(latest, clock_.now() + retry_.call_timeout));
 }
 
 Outcome GroupClient::execute(Request& request, Duration lock_patience) {
-  const Instant deadline = clock_.now() + options_.call_timeout;
+  const Instant deadline = clock_.now() + retry_.call_timeout;
   if (std::optional<Outcome> failed = name(request, deadline)) return *std::move(failed);
   return execute_named(request, deadline, lock_patience);
 }
 
 std::optional<Outcome> GroupClient::name(Request& request) {
-  return name(request, clock_.now() + options_.call_timeout);
+  return name(request, clock_.now() + retry_.call_timeout);
 }
 
 Outcome GroupClient::execute_named(Request& request) {
-  return execute_named(request, clock_.now() + options_.call_timeout);
+  return execute_named(request, clock_.now() + retry_.call_timeout);
 }
 
 std::optional<Outcome> GroupClient::name(Request& request, Instant deadline) {
@@ -88,7 +89,7 @@ Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration 
   Outcome outcome = submit(request, deadline, lock_patience);
   if (defect(Defect::kRepeatedAsNewRequest) && outcome.kind == Outcome::Kind::kUnknown) {
     request.sequence = ++sequence_;
-    outcome = submit(request, clock_.now() + options_.call_timeout);
+    outcome = submit(request, clock_.now() + retry_.call_timeout);
   }
   conclude(outcome, false);
   release_large_reply(outcome);
@@ -124,9 +125,9 @@ void GroupClient::post(const Request& request) {
   if (!leader_) return;
   ClientRequest posted;
   posted.kind = ClientRequest::Kind::kWrite;
-  posted.group = options_.group;
+  posted.group = group_;
   posted.payload = encode(request);
-  transport_.call(leader_, std::move(posted), clock_.now() + options_.call_timeout,
+  transport_.call(leader_, std::move(posted), clock_.now() + retry_.call_timeout,
                   [](const Result<ClientReply>&) {});
 }
 
@@ -154,7 +155,7 @@ bool GroupClient::somebody_waits() {
 // Nothing: it has found nothing yet.
 std::optional<Outcome> GroupClient::wait_once(Request& request) {
   if (!session_) {
-    Outcome opened = open_session(clock_.now() + options_.call_timeout);
+    Outcome opened = open_session(clock_.now() + retry_.call_timeout);
     opened.kind = Outcome::Kind::kFailed;
     if (!session_) return wait_->accepted ? std::nullopt : std::optional(std::move(opened));
   }
@@ -164,10 +165,10 @@ std::optional<Outcome> GroupClient::wait_once(Request& request) {
   }
   ClientRequest asked;
   asked.kind = ClientRequest::Kind::kWait;
-  asked.group = options_.group;
+  asked.group = group_;
   asked.payload = encode(request);
   if (std::optional<Outcome> failed = too_large(asked.payload, kMaxWaitBytes)) return failed;
-  Outcome outcome = call(asked, Repeat::kUntilCertain, clock_.now() + options_.call_timeout);
+  Outcome outcome = call(asked, Repeat::kUntilCertain, clock_.now() + retry_.call_timeout);
   outcome.session = request.session;
   outcome.sequence = request.sequence;
   return judge_wait(request, std::move(outcome));
@@ -216,7 +217,7 @@ Outcome GroupClient::end_wait(Request& request) {
     if (seen.kind != Outcome::Kind::kOk || seen.reply.is_nil()) return seen;
   }
   request.waiting = wait_->left ? Waiting::kOver : Waiting::kLast;
-  Outcome outcome = submit(request, clock_.now() + options_.call_timeout);
+  Outcome outcome = submit(request, clock_.now() + retry_.call_timeout);
   conclude(outcome, !certain);
   if (defect(Defect::kRepeatedPopCalledFailed) && certain && !session_) {
     outcome.kind = Outcome::Kind::kFailed;
@@ -282,13 +283,13 @@ std::optional<Outcome> GroupClient::too_large(const std::string& payload, std::s
 Outcome GroupClient::execute_for(const Request& request) {
   SYNCHRODB_ASSERT(request.session || request.kind != RequestKind::kExecute,
                    "without a session a repetition would be executed again");
-  return submit(request, clock_.now() + options_.call_timeout);
+  return submit(request, clock_.now() + retry_.call_timeout);
 }
 
 Outcome GroupClient::submit(const Request& request, Instant deadline, Duration lock_patience) {
   ClientRequest call_request;
   call_request.kind = ClientRequest::Kind::kWrite;
-  call_request.group = options_.group;
+  call_request.group = group_;
   call_request.patience = lock_patience;
   YieldingBudget budget(clock_, fibers_);
   call_request.payload = encode_in_turns(request, &budget);
@@ -316,17 +317,17 @@ Outcome GroupClient::open_session(Instant deadline) {
 Outcome GroupClient::change(const ConfigurationChange& change) {
   ClientRequest request;
   request.kind = ClientRequest::Kind::kChange;
-  request.group = options_.group;
+  request.group = group_;
   request.change = change;
-  return call(request, Repeat::kNotAtAll, clock_.now() + options_.call_timeout);
+  return call(request, Repeat::kNotAtAll, clock_.now() + retry_.call_timeout);
 }
 
 Outcome GroupClient::transfer(NodeId target) {
   ClientRequest request;
   request.kind = ClientRequest::Kind::kTransfer;
-  request.group = options_.group;
+  request.group = group_;
   request.target = target;
-  return call(request, Repeat::kNotAtAll, clock_.now() + options_.call_timeout);
+  return call(request, Repeat::kNotAtAll, clock_.now() + retry_.call_timeout);
 }
 
 Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant deadline) {
@@ -334,10 +335,11 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
   const bool waits = request.kind == ClientRequest::Kind::kWait;
   const Duration extra = extra_time(request);
   if (!waits) deadline = deadline + extra;
-  Duration patience = first_patience(options_, request) + extra;
+  Duration patience = retry_.first_timeout(needs_fresh_state(request)) + extra;
+  Backoff backoff(clock_, fibers_, random_, retry_, deadline);
   bool maybe_executed = false;
   Outcome outcome;
-  outcome.group = options_.group;
+  outcome.group = group_;
   Instant overloaded_since = kNever;
   bool first = true;
   for (Instant now = clock_.now(); now < deadline; now = clock_.now(), first = false) {
@@ -350,7 +352,7 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
       maybe_executed |=
           answer.error().code != ErrorCode::kUnavailable && !defect(Defect::kTimeoutCalledFailure);
       if (timed_out) {
-        patience = patience * options_.patience_growth;
+        patience = patience * retry_.timeout_growth;
       }
     } else if (answer.value().status == ClientReply::Status::kOk) {
       leader_ = node;
@@ -384,9 +386,9 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
     if (waits && !somebody_waits()) break;
     // What may have been executed must be asked for until that is certain.
     const bool out_of_patience =
-        outcome.overloaded && clock_.now() - overloaded_since >= options_.overload_patience;
+        outcome.overloaded && clock_.now() - overloaded_since >= retry_.overload_timeout;
     if (out_of_patience && (!maybe_executed || repeat == Repeat::kHarmless)) break;
-    back_off(deadline);
+    backoff.pause_for_leader();
   }
   outcome.kind = maybe_executed ? Outcome::Kind::kUnknown : Outcome::Kind::kFailed;
   return outcome;
@@ -394,23 +396,19 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
 
 Duration GroupClient::extra_time(const ClientRequest& request) const {
   if (request.kind == ClientRequest::Kind::kWait) {
-    return std::clamp(wait_->until - clock_.now(), Duration{}, options_.wait_renewal);
+    return std::clamp(wait_->until - clock_.now(), Duration{}, retry_.wait_renewal);
   }
   constexpr std::uint64_t kFree = 1 << 20;
   const std::uint64_t bytes = request.payload.size();
-  return bytes <= kFree ? Duration{} : time_to_send(bytes - kFree);
-}
-
-Duration GroupClient::time_to_send(std::uint64_t bytes) const {
-  return microseconds(
-      static_cast<std::int64_t>(bytes * 1'000'000 / options_.slowest_bytes_per_second));
+  return bytes <= kFree ? Duration{} : retry_.time_to_send(bytes - kFree);
 }
 
 Result<ClientReply> GroupClient::attempt(NodeId node, const ClientRequest& request,
                                          Instant deadline) {
   Result<ClientReply> answer = exchange(node, request, deadline);
   if (!answer || answer.value().reply_bytes == 0) return answer;
-  return with_all_pieces(node, std::move(answer).value(), first_patience(options_, request));
+  return with_all_pieces(node, std::move(answer).value(),
+                         retry_.first_timeout(needs_fresh_state(request)));
 }
 
 Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
@@ -419,7 +417,7 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
   const Error lost{ErrorCode::kTimeout, "a piece of the reply is missing"};
   ClientRequest next;
   next.kind = ClientRequest::Kind::kReplyPiece;
-  next.group = options_.group;
+  next.group = group_;
   next.reply_id = first.reply_id;
   std::string bytes;
   bytes.reserve(std::min<std::uint64_t>(first.reply_bytes, kMaxReplyBytes));
@@ -429,7 +427,7 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
     if (bytes.size() >= first.reply_bytes) break;
     next.reply_offset = bytes.size();
     Result<ClientReply> more =
-        exchange(node, next, clock_.now() + patience + time_to_send(piece.text().size()));
+        exchange(node, next, clock_.now() + patience + retry_.time_to_send(piece.text().size()));
     if (!more) return lost;
     piece = std::move(more.value().reply);
   }
@@ -475,18 +473,11 @@ Result<ClientReply> GroupClient::exchange_wait(NodeId node, const ClientRequest&
 }
 
 NodeId GroupClient::next_node(bool first, const ClientRequest& request) {
-  const bool choosy = request.kind == ClientRequest::Kind::kRead ||
-                      request.kind == ClientRequest::Kind::kLeaseRead ||
-                      request.kind == ClientRequest::Kind::kChange;
-  if (first && choosy && options_.preferred) return options_.preferred;
+  const bool choosy = needs_fresh_state(request) || request.kind == ClientRequest::Kind::kChange;
+  if (first && choosy && preferred_) return preferred_;
   if (leader_) return leader_;
   turn_ = (turn_ + 1) % nodes_.size();
   return nodes_[turn_];
-}
-
-void GroupClient::back_off(Instant deadline) {
-  const Duration pause = random_.between(options_.backoff_min, options_.backoff_max);
-  sleep_until(fibers_, std::min(deadline, clock_.now() + pause));
 }
 
 }  // namespace synchrodb

@@ -15,39 +15,19 @@
 #include "engine/env/transport.h"
 #include "engine/requests/command.h"
 #include "engine/router/outcome.h"
+#include "engine/router/retry_policy.h"
 
 namespace synchrodb {
 
 struct Routes;
 
 struct ClientOptions {
-  GroupId group{1};
+  RetryPolicy retry = {};
   // Of a Client: shared with others, and outlives it. Null: it has its own.
   Routes* routes = nullptr;
-  // After this long without an answer a request is sent again, maybe to another node.
-  Duration attempt_timeout = milliseconds(500);
-  // The same for reads, if it is longer. A repeated write is answered from its session, but a slow
-  // read would be executed again, behind itself.
-  Duration read_attempt_timeout;
-  // After this long a call gives up.
-  Duration call_timeout = seconds(5);
-  // What a request has above a mebibyte lengthens both by the time that it takes at this speed: one
-  // that is sent again before it can have arrived only delays itself.
-  std::uint64_t slowest_bytes_per_second = 1 << 20;
-  // What was not answered in time gets so many times the time of the attempt before: nobody knows
-  // how long a commit takes, or a reply to travel.
-  unsigned patience_growth = 1;
   // Whom reads and membership changes ask first, as a client that is connected to one node does; 0:
   // the leader last seen.
-  NodeId preferred;
-  // A node that says that it is overloaded is asked again for this long; then the call gives up, so
-  // that whoever waits for it can do something better.
-  Duration overload_patience = seconds(1'000'000);
-  Duration backoff_min = milliseconds(5);
-  Duration backoff_max = milliseconds(100);
-  // A request that waits for something to take is sent again after this long: its leader may be
-  // out of reach. Where somebody tells that another node leads, it may be long.
-  Duration wait_renewal = seconds(2);
+  NodeId preferred = {};
   // For a gateway that is made from these options: as GatewayOptions'.
   std::uint32_t max_forwarded_elements = 16'384;
 };
@@ -67,7 +47,7 @@ class GroupClient {
  public:
   // References outlive the client. `nodes`: where to look for the leader.
   GroupClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
-              ClientOptions options, std::vector<NodeId> nodes);
+              GroupId group, const ClientOptions& options, std::vector<NodeId> nodes);
 
   // An encoded request (engine/requests/command.h) that only reads. It gives up at `latest`, if
   // that is before the call's timeout.
@@ -133,15 +113,15 @@ class GroupClient {
   Result<ClientReply> exchange_wait(NodeId node, const ClientRequest& request, Instant deadline);
   // `patience`: for each further piece, beside the time that its bytes take.
   Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration patience);
-  Duration time_to_send(std::uint64_t bytes) const;
   NodeId next_node(bool first, const ClientRequest& request);
-  void back_off(Instant deadline);
 
   Clock& clock_;
   Fibers& fibers_;
   Transport& transport_;
   RandomStream& random_;
-  ClientOptions options_;
+  GroupId group_;
+  RetryPolicy retry_;
+  NodeId preferred_;
   std::vector<NodeId> nodes_;
   NodeId leader_;  // 0: unknown
   std::size_t turn_ = 0;

@@ -78,7 +78,8 @@ class Client::NamedWrite {
       goes_on = retry_.in_time();
     } else if (const std::optional<SessionPlace> address = address_in(outcome)) {
       go_to(*address);
-      goes_on = address->is_reserved_for(request_.sequence) ? retry_.give_way() : retry_.in_time();
+      goes_on =
+          address->is_reserved_for(request_.sequence) ? retry_.pause_for_rival() : retry_.in_time();
     } else if (outcome.refusal) {
       refused_ = true;
       goes_on = retry_.goes_on(*outcome.refusal, request_);
@@ -152,7 +153,7 @@ class Client::NamedWrite {
 Outcome Client::execute_for(const Request& request) {
   const Send send = [&request](GroupClient& one) { return one.execute_for(request); };
   if (request.kind == RequestKind::kCloseSession) return close_for(request.session);
-  if (request.kind != RequestKind::kExecute) return send(group(options_.group));
+  if (request.kind != RequestKind::kExecute) return send(group(kMetaGroup));
   if (std::optional<Outcome> outcome = ask_only_group(send)) return *std::move(outcome);
   return NamedWrite(*this, request).run();
 }
@@ -161,7 +162,7 @@ Outcome Client::execute_for(const Request& request) {
 // must still find the way to the place that executes writes.
 Outcome Client::close_for(SessionId session) {
   routes().sessions.forget(session);
-  std::vector<SessionPlace> way{SessionPlace{.group = options_.group, .session = session}};
+  std::vector<SessionPlace> way{SessionPlace{.group = kMetaGroup, .session = session}};
   std::uint64_t gone = 0;  // the moves of the place that was closed last
   while (true) {
     const SessionPlace place = way.back();

@@ -7,7 +7,6 @@
 #include "engine/requests/errors.h"
 #include "engine/requests/reply_limit.h"
 #include "engine/router/client.h"
-#include "engine/router/retry.h"
 #include "engine/router/split_read.h"
 
 namespace synchrodb {

@@ -67,7 +67,7 @@ class Client::Commit {
     participants_.emplace_back(group, &participant);
     const Duration patience = may_turn_stale() ? kWatchersLockPatience : Duration{};
     Outcome outcome = participant.execute(request, patience);
-    for (std::size_t attempt = 0; outcomes::busy(outcome) && retry_.pause(); ++attempt) {
+    for (std::size_t attempt = 0; outcomes::busy(outcome) && retry_.pause_for_slots(); ++attempt) {
       if (std::optional<Outcome> stale = check_watch(group, attempt))
         return abort(*std::move(stale));
       outcome = participant.execute(request, patience);

@@ -48,7 +48,7 @@ inline Duration patience_with_all(const ShardHost& host, Duration few) {
 // For one fiber's requests. It begins with the leaders that the node knows.
 inline Client make_host_client(Env& env, ShardHost& host) {
   ClientOptions options;
-  options.patience_growth = 2;
+  options.retry.timeout_growth = 2;
   Client client(env.clock, env.fibers, env.transport, env.random, options, {env.self});
   client.ask_first([&host](GroupId group) {
     const Replica* replica = host.replica(group);

@@ -90,10 +90,9 @@ kj::Promise<void> AdministrationService::in_fiber(std::function<void()> work) {
 Client AdministrationService::make_client(Duration patience,
                                           std::optional<Duration> of_an_attempt) const {
   ClientOptions options;
-  options.group = kMetaGroup;
-  options.call_timeout = patience;
-  options.attempt_timeout = of_an_attempt.value_or(options.attempt_timeout);
-  options.patience_growth = 2;  // or a slow network fails every attempt
+  options.retry.call_timeout = patience;
+  options.retry.attempt_timeout = of_an_attempt.value_or(options.retry.attempt_timeout);
+  options.retry.timeout_growth = 2;  // or a slow network fails every attempt
   return Client(parts_.clock, parts_.loop, parts_.transport, parts_.random, options,
                 {parts_.identity.node});
 }
@@ -162,7 +161,8 @@ kj::Promise<void> AdministrationService::members(MembersContext context) {
 // slow, it takes seconds.
 void AdministrationService::change(const ConfigurationChange& change,
                                    const std::string& what) const {
-  const Outcome outcome = make_client(kChangePatience, kChangePatience).change(change);
+  const Outcome outcome =
+      make_client(kChangePatience, kChangePatience).group(kMetaGroup).change(change);
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
       return;
@@ -336,7 +336,7 @@ void AdministrationService::ask_for_transfer(NodeId target) const {
     refuse("node " + std::to_string(target.value) +
            " is not a voter, and cannot lead: nothing was changed");
   }
-  const Outcome outcome = make_client(kTransferPatience).transfer(target);
+  const Outcome outcome = make_client(kTransferPatience).group(kMetaGroup).transfer(target);
   // Unknown: whether somebody takes over will show.
   require(outcome.kind != Outcome::Kind::kFailed,
           "no leader was found, or it has nobody to hand over to");

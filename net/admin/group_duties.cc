@@ -61,9 +61,9 @@ bool begin_handover(const ServerParts& parts, const Replica& replica) {
   const NodeId best = leads(replica) ? best_successor(replica.protocol()) : NodeId{};
   if (!best) return false;
   ClientOptions client;
-  client.group = replica.group();
-  client.call_timeout = milliseconds(500);
+  client.retry.call_timeout = milliseconds(500);
   Client(parts.clock, parts.loop, parts.transport, parts.random, client, {parts.identity.node})
+      .group(replica.group())
       .transfer(best);
   return true;
 }

@@ -151,7 +151,7 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
 
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
   ClientOptions options;
-  options.patience_growth = 2;  // or a slow network fails every attempt
+  options.retry.timeout_growth = 2;  // or a slow network fails every attempt
   Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
                 {parts.identity.node});
   const Outcome outcome = client.run_operation(kMetaGroup, std::move(step));

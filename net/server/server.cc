@@ -287,7 +287,7 @@ void Server::compose(Membership membership) {
       *env_, std::move(node),
       std::vector<GroupOptions>{GroupOptions{kMetaGroup, membership_.founders, listener}});
   GatewayOptions gateway;
-  gateway.wait_renewal = kWaitRenewal;
+  gateway.retry.wait_renewal = kWaitRenewal;
   gateway.key_news = &key_news_;
   gateway.routes = &node_->routes();
   gateway.leader_of = [this](GroupId group) { return parts_->leader(group); };

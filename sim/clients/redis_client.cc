@@ -37,9 +37,8 @@ RedisClient::~RedisClient() = default;
 void RedisClient::connect() {
   node_ = nodes_[random_.below(nodes_.size())];
   GatewayOptions options;
-  options.group = options_.group;
-  options.command_timeout = options_.call_timeout;
-  options.attempt_timeout = options_.attempt_timeout;
+  options.retry.call_timeout = options_.retry.call_timeout;
+  options.retry.attempt_timeout = options_.retry.attempt_timeout;
   options.max_forwarded_elements = options_.max_forwarded_elements;
   connection_.reset();
   // The node knows whom to ask: it answers with the leader's name.

@@ -14,7 +14,7 @@ Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint)
 Client Admin::make_client(NodeId preferred) {
   ClientOptions options;
   options.preferred = preferred;
-  options.call_timeout = seconds(3);
+  options.retry.call_timeout = seconds(3);
   return machine_.make_client(options, cluster_.ids());
 }
 
@@ -53,7 +53,7 @@ bool Admin::ask_until_done(const ConfigurationChange& step, std::size_t fewest) 
   while (!stopped_) {
     if (already(step)) return true;
     if (!leaves_enough(step, fewest)) return false;
-    const Outcome outcome = make_client().change(step);
+    const Outcome outcome = make_client().group(kMetaGroup).change(step);
     if (outcome.kind == Outcome::Kind::kOk) return true;
     SOMETIMES(outcome.kind == Outcome::Kind::kUnknown, "a membership change's outcome was unknown");
     sleep_until(machine_.fibers, machine_.clock.now() + milliseconds(500));
@@ -77,7 +77,7 @@ void Admin::ask(NodeId node, const ConfigurationChange& change, std::function<vo
   ++changes_begun_;
   ++under_way_;
   machine_.fibers.spawn("ask", [this, node, change, done = std::move(done)] {
-    const Outcome outcome = make_client(node).change(change);
+    const Outcome outcome = make_client(node).group(kMetaGroup).change(change);
     --under_way_;
     if (outcome.kind == Outcome::Kind::kOk) done();
   });

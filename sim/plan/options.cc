@@ -299,11 +299,11 @@ NodeOptions node_options(const Plan& plan) {
 
 ClientOptions client_options(const Plan& plan) {
   ClientOptions client;
-  client.attempt_timeout = ms_option(plan, "client-attempt-ms");
-  client.patience_growth = static_cast<unsigned>(option_value(plan, "client-attempt-growth"));
-  client.call_timeout = ms_option(plan, "client-timeout-ms");
-  client.backoff_min = ms_option(plan, "client-backoff-min-ms");
-  client.backoff_max = ms_option(plan, "client-backoff-max-ms");
+  client.retry.attempt_timeout = ms_option(plan, "client-attempt-ms");
+  client.retry.timeout_growth = static_cast<unsigned>(option_value(plan, "client-attempt-growth"));
+  client.retry.call_timeout = ms_option(plan, "client-timeout-ms");
+  client.retry.backoff_min = ms_option(plan, "client-backoff-min-ms");
+  client.retry.backoff_max = ms_option(plan, "client-backoff-max-ms");
   client.max_forwarded_elements =
       static_cast<std::uint32_t>(option_value(plan, "max-forwarded-elements"));
   return client;

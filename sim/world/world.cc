@@ -337,7 +337,7 @@ void World::play() {
     if (!last_struck_) start_quiet_phase();
   });
   // A patient client may wait for a dead node twice: with its last operation, and at the end.
-  const Duration patience = std::max(seconds(30), client_options(plan_).call_timeout * 3);
+  const Duration patience = std::max(seconds(30), client_options(plan_).retry.call_timeout * 3);
   const TrueTime limit =
       TrueTime{plan_.time.ns} + liveness_budget() + time_to_find_leaders(plan_.nodes) + patience;
   const auto max_events =
@@ -364,7 +364,7 @@ Duration World::liveness_budget() const {
 Duration World::time_to_find_leaders(std::uint32_t down) const {
   const ClientOptions client = client_options(plan_);
   const auto attempts = static_cast<std::int64_t>((oracles_.groups() - 1) * down);
-  return client.attempt_timeout * client.patience_growth * attempts;
+  return client.retry.attempt_timeout * client.retry.timeout_growth * attempts;
 }
 
 void World::finish() {

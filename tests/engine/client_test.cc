@@ -75,7 +75,7 @@ TEST_F(ClientTest, AWriteOfUnknownOutcomeIsAskedForAgainUnderTheSameName) {
 TEST_F(ClientTest, AWriteMayWaitForALockForHalfOfItsAttempt) {
   nodes_.then(Status::kOk);
   EXPECT_EQ(client_.write({"SET", "k", "v"}).kind, Outcome::Kind::kOk);
-  EXPECT_EQ(nodes_.patiences.back(), options().attempt_timeout / 2);
+  EXPECT_EQ(nodes_.patiences.back(), options().retry.attempt_timeout / 2);
 }
 
 TEST_F(ClientTest, OverloadEndsPatienceOnlyWhileNothingWasExecutedForSure) {
@@ -234,7 +234,7 @@ TEST_F(WaitingClient, GivesUpOnALockThatOutlastsItsOwnTimeoutAndTheCalls) {
   const Instant began = time_.now();
   const Patience patience{seconds(1), [&] { return time_.now() < began + seconds(60); }};
   EXPECT_EQ(client_.wait(request_, patience).kind, Outcome::Kind::kFailed);
-  EXPECT_LT(time_.now() - began, seconds(2) + options().call_timeout);
+  EXPECT_LT(time_.now() - began, seconds(2) + options().retry.call_timeout);
 }
 
 TEST_F(WaitingClient, OutlastsATimeWithoutALeaderOnceItWaits) {

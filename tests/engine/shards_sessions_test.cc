@@ -174,8 +174,8 @@ TEST_F(MovingSessions, ANodeTakesOverACommitOnlyAfterItsOwnersBackoff) {
     waited = now() - began;
   };
   EXPECT_EQ(commit_over_groups(/*elsewhere=*/false), Reply::ok());
-  EXPECT_GE(waited, ClientOptions{}.backoff_max);
-  EXPECT_LE(waited, ClientOptions{}.backoff_max * 2);
+  EXPECT_GE(waited, ClientOptions{}.retry.backoff_max);
+  EXPECT_LE(waited, ClientOptions{}.retry.backoff_max * 2);
 }
 
 TEST_F(MovingSessions, IsNotCalledFailedOnceTheLastPlaceIsGone) {

@@ -106,10 +106,10 @@ TEST(OptionTable, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.storage.fill_ahead_bytes, 4'096U);
   EXPECT_EQ(node.storage.confirm_after, milliseconds(12));
   const ClientOptions client = client_options(plan);
-  EXPECT_EQ(client.attempt_timeout, milliseconds(14));
-  EXPECT_EQ(client.call_timeout, milliseconds(15));
-  EXPECT_EQ(client.backoff_min, milliseconds(16));
-  EXPECT_EQ(client.backoff_max, milliseconds(18));
+  EXPECT_EQ(client.retry.attempt_timeout, milliseconds(14));
+  EXPECT_EQ(client.retry.call_timeout, milliseconds(15));
+  EXPECT_EQ(client.retry.backoff_min, milliseconds(16));
+  EXPECT_EQ(client.retry.backoff_max, milliseconds(18));
 }
 
 TEST(OptionTable, HeartbeatAndLeaseFollowTheElectionTimeout) {

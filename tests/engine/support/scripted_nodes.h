@@ -84,9 +84,9 @@ class WithScriptedNodes : public ::testing::Test {
  protected:
   static ClientOptions options() {
     ClientOptions options;
-    options.attempt_timeout = seconds(1);
-    options.call_timeout = seconds(5);
-    options.overload_patience = milliseconds(200);
+    options.retry.attempt_timeout = seconds(1);
+    options.retry.call_timeout = seconds(5);
+    options.retry.overload_timeout = milliseconds(200);
     return options;
   }
 
