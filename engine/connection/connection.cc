@@ -76,10 +76,10 @@ void Connection::wait(WaitStep step) {
   if (lost_) return;
   replies_.emplace_back();
   const std::size_t place = replies_.size() - 1;
-  Patience patience = patience_;
-  patience.timeout = step.timeout;
+  WaitOptions wait_options = wait_options_;
+  wait_options.timeout = step.timeout;
   on_block_();
-  Reply reply = settled(gateway_.wait(step.request, std::move(patience)), place);
+  Reply reply = settled(gateway_.wait(step.request, std::move(wait_options)), place);
   if (lost_) return;
   // What waits on purpose is not slow.
   completed_(step.request.commands.front(), Duration{}, reply);

@@ -52,7 +52,7 @@ class Connection {
   Index last_write() const { return last_write_; }
 
   // For commands that wait, such as BLPOP: whether the client still does. They say for how long.
-  void set_patience(Patience patience) { patience_ = std::move(patience); }
+  void set_wait_options(WaitOptions wait_options) { wait_options_ = std::move(wait_options); }
   // Told when such a command blocks: one for streams has then looked once and fixed what "$" means,
   // so it will see whatever is added later. Must not park.
   void set_on_block(std::function<void()> on_block) { on_block_ = std::move(on_block); }
@@ -104,7 +104,7 @@ class Connection {
   Session& session_;
   Clock& clock_;
   Completed completed_;
-  Patience patience_;
+  WaitOptions wait_options_;
   std::function<void()> on_block_ = [] {};
   TrackingClient* tracking_ = nullptr;
   ReadConsistency consistency_ = ReadConsistency::kLinearizable;

@@ -119,8 +119,7 @@ std::optional<Outcome> Gateway::feature_gated(const std::string& payload) {
       seen.set_reply(Reply::error(errors::feature_gated(command)));
     }
     if (seen.kind != Outcome::Kind::kOk || clock_.now() - first_feature_gated_ >= kFirstMoments) {
-      seen.kind = Outcome::Kind::kFailed;
-      return seen;
+      return outcomes::give_up(std::move(seen), false);
     }
     sleep_until(fibers_, clock_.now() + milliseconds(50));
   }
@@ -212,10 +211,10 @@ std::vector<Gateway::Call> Gateway::call_concurrently(std::vector<Call> calls,
   return std::move(shared->calls);
 }
 
-Outcome Gateway::wait(Request& request, Patience patience) {
+Outcome Gateway::wait(Request& request, WaitOptions wait_options) {
   if (std::optional<Outcome> refused = feature_gated(request)) return *std::move(refused);
   Lease client(*this);
-  return counted(client->wait(request, std::move(patience)));
+  return counted(client->wait(request, std::move(wait_options)));
 }
 
 Outcome Gateway::write_for(Request request) {

@@ -66,7 +66,7 @@ class Gateway {
   // have their outcomes.
   std::vector<Call> call_concurrently(std::vector<Call> calls, ReadConsistency consistency);
   // A request that may wait for something to take: Client::wait. Parks.
-  Outcome wait(Request& request, Patience patience);
+  Outcome wait(Request& request, WaitOptions wait_options);
   // In a session of the client's own (Client::execute_for). Parks.
   Outcome write_for(Request request);
   // Client::position. Parks.

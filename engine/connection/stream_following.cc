@@ -39,7 +39,7 @@ void Connection::follow(FollowStep step) {
 // XREAD takes nothing from anybody, so it waits at its own node.
 Reply Connection::read_when_there_is_more(FollowStep& step, Instant until) {
   const std::shared_ptr<Event> news =
-      patience_.news != nullptr ? patience_.news : gateway_.make_event();
+      wait_options_.news != nullptr ? wait_options_.news : gateway_.make_event();
   // Before the first look: what changes after it sets the event.
   const KeyNews::Watch watch(gateway_.key_news(), step.request.database, step.keys, news);
   if (std::optional<Reply> error = fix_ends(step)) return *std::move(error);
@@ -60,9 +60,9 @@ bool Connection::await_news(Event& news, Instant until) {
   const Duration look = gateway_.key_news() != nullptr ? kLookAtStreams : kLookWithoutNews;
   const Instant next = std::min(until, clock_.now() + look);
   while (true) {
-    const bool asks = patience_.look > Duration{};
-    const bool told = news.wait(asks ? std::min(next, clock_.now() + patience_.look) : next);
-    if (patience_.goes_on && !patience_.goes_on()) return false;
+    const bool asks = wait_options_.look > Duration{};
+    const bool told = news.wait(asks ? std::min(next, clock_.now() + wait_options_.look) : next);
+    if (wait_options_.goes_on && !wait_options_.goes_on()) return false;
     if (told || clock_.now() >= next) return true;
   }
 }
@@ -75,11 +75,11 @@ Reply Connection::take_for_group(const FollowStep& step, Instant until, std::siz
   const Instant now = clock_.now();
   if (lost_ || !found.is_nil() || now >= until) return found;
   if (tracks()) tracking_->settle();  // there may be no reply for long
-  Patience patience = patience_;
-  patience.timeout = until == kNever ? Duration{} : until - now;
+  WaitOptions wait_options = wait_options_;
+  wait_options.timeout = until == kNever ? Duration{} : until - now;
   request = step.request;
   on_block_();
-  found = settled(gateway_.wait(request, std::move(patience)), place);
+  found = settled(gateway_.wait(request, std::move(wait_options)), place);
   if (found.is_error()) return vanished(step, std::move(found));
   return found;
 }

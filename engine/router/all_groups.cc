@@ -165,17 +165,14 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
 Outcome Client::run_in_script_caches(const Request& request) {
   Outcome told = read_layout(kMetaGroup);
   const std::optional<Layout> layout = Layout::decode(told.reply);
-  if (!layout) {
-    told.kind = Outcome::Kind::kFailed;
-    return told;
-  }
+  if (!layout) return outcomes::give_up(std::move(told), false);
   const bool looks = equals_ignoring_case(request.commands.front()[1], "exists");
   Request local = behind(shard_ops::RunLocal{}, request);
   Outcome all;
   for (GroupId id = kMetaGroup; id.value <= layout->groups; id = id.next()) {
     Outcome one = group(id).execute(local);
     // The groups before this one have executed it.
-    if (one.kind == Outcome::Kind::kFailed && id != kMetaGroup) one.kind = Outcome::Kind::kUnknown;
+    if (id != kMetaGroup) one = outcomes::conclude(std::move(one), Sent::kEarlierToo);
     if (!outcomes::answered(one)) return one;
     if (looks && id != kMetaGroup) one.set_reply(known_to_both(all.reply, one.reply));
     all = std::move(one);

@@ -104,11 +104,6 @@ Outcome Client::execute(Request& request) {
   return outcome;
 }
 
-Outcome Client::wait(Request& request, Patience patience) {
-  const Instant until = patience.timeout == Duration{} ? kNever : clock_.now() + patience.timeout;
-  return route_wait(request, std::move(patience), until);
-}
-
 Outcome Client::read_index(GroupId id) {
   // Every release knows the command, and a refusal has its index like any answer.
   return group(id).read_request(encode_command({"DBSIZE"}), ReadConsistency::kLinearizable);
@@ -231,19 +226,24 @@ Outcome Client::read_versions(const Request& request) {
   return outcomes::of(read->join(std::move(replies)));
 }
 
-Outcome Client::route_wait(Request& request, Patience patience, Instant until) {
+Outcome Client::wait(Request& request, WaitOptions wait_options) {
+  const Instant until =
+      wait_options.timeout == Duration{} ? kNever : clock_.now() + wait_options.timeout;
   std::optional<Retry> retry;
   while (true) {
     const Instant sent = clock_.now();
-    if (until != kNever) patience.timeout = std::max(until - sent, nanoseconds(1));
+    if (until != kNever) wait_options.timeout = std::max(until - sent, nanoseconds(1));
     const GroupId id =
         routes().sharded ? routes().group_for(routing_scope_of(request)) : kMetaGroup;
-    Outcome outcome = id ? group(id).wait(request, patience) : refuse_spread();
+    Outcome outcome = id ? BlockingCall(clock_, fibers_, transport_, options_.retry, group(id),
+                                        request, wait_options)
+                               .run()
+                         : refuse_spread();
     const std::optional<Refusal>& refusal = outcome.refusal;
     if (!refusal) return outcome;
     routes().sharded = true;
     if (refusal->why == Refusal::Why::kRequeue) return requeue(request, refusal->detail);
-    if (patience.goes_on && !patience.goes_on()) return outcomes::of(Reply::nil_array());
+    if (wait_options.goes_on && !wait_options.goes_on()) return outcomes::of(Reply::nil_array());
     // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
     const bool awaited_element = sent < until && clock_.now() - sent > options_.retry.backoff_max;
     if (!retry || awaited_element) retry.emplace(*this);
@@ -264,8 +264,7 @@ Outcome Client::requeue(const Request& request, const Reply& taken) {
     outcome = execute(back);
   }
   if (outcome.kind == Outcome::Kind::kOk) return outcomes::of(Reply::nil_array());
-  outcome.kind = Outcome::Kind::kUnknown;
-  return outcome;
+  return outcomes::give_up(std::move(outcome), true);
 }
 
 }  // namespace synchrodb

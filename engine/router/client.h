@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/placement/shard_operation.h"
+#include "engine/router/blocking_call.h"
 #include "engine/router/group_client.h"
 #include "engine/router/routes.h"
 
@@ -37,8 +38,8 @@ class Client {
   // no transaction fail with InternalError::kAskApart, here and as reads, unless one group runs
   // them all.
   Outcome execute(Request& request);
-  // As GroupClient::wait. The keys must be of one group.
-  Outcome wait(Request& request, Patience patience);
+  // Runs a BlockingCall. The keys must be of one group.
+  Outcome wait(Request& request, WaitOptions wait_options);
 
   // As GroupClient::execute_for, whichever groups have the keys. A write is one command or a
   // transaction, and runs no script.
@@ -89,9 +90,8 @@ class Client {
   // Nothing: the cluster has several groups, and nothing was executed.
   std::optional<Outcome> ask_only_group(const Send& send);
   bool learn(const Reply& layout);
-  // Refusals never get past these two.
+  // Refusals never get past this, nor past wait().
   Outcome route(Request& request, ReadConsistency consistency, const Send& send);
-  Outcome route_wait(Request& request, Patience patience, Instant until);
   // Until the group that the routes name serves the request's keys, or the routes change. False: it
   // is time to give up.
   bool await_activation(const Request& request, Backoff& backoff);

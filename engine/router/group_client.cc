@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "engine/commands/table/awaited.h"
 #include "engine/env/sync.h"
-#include "engine/placement/refusal.h"
 #include "engine/requests/encoded_reply.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
@@ -58,10 +56,16 @@ Outcome GroupClient::read_request(std::string payload, ReadConsistency consisten
   return call(request, Repeat::kHarmless, std::min(latest, clock_.now() + retry_.call_timeout));
 }
 
-Outcome GroupClient::execute(Request& request, Duration lock_patience) {
+Outcome GroupClient::execute(Request& request, Duration lock_timeout) {
   const Instant deadline = clock_.now() + retry_.call_timeout;
   if (std::optional<Outcome> failed = name(request, deadline)) return *std::move(failed);
-  return execute_named(request, deadline, lock_patience);
+  return execute_named(request, deadline, lock_timeout);
+}
+
+Outcome GroupClient::execute_idempotent(Request& request) {
+  Outcome outcome = execute(request);
+  if (outcome.error == InternalError::kSessionExpired) return execute(request);
+  return outcome;
 }
 
 std::optional<Outcome> GroupClient::name(Request& request) {
@@ -75,37 +79,30 @@ Outcome GroupClient::execute_named(Request& request) {
 std::optional<Outcome> GroupClient::name(Request& request, Instant deadline) {
   if (!session_) {
     Outcome opened = open_session(deadline);
-    if (!session_) {
-      opened.kind = Outcome::Kind::kFailed;  // of the request, whatever became of the session
-      return opened;
-    }
+    if (!session_) return outcomes::give_up(std::move(opened), false);
   }
   request.session = session_;
   request.sequence = ++sequence_;
   return std::nullopt;
 }
 
-Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration lock_patience) {
-  Outcome outcome = submit(request, deadline, lock_patience);
+Outcome GroupClient::execute_named(Request& request, Instant deadline, Duration lock_timeout) {
+  Outcome outcome = submit(request, deadline, lock_timeout);
   if (defect(Defect::kRepeatedAsNewRequest) && outcome.kind == Outcome::Kind::kUnknown) {
     request.sequence = ++sequence_;
     outcome = submit(request, clock_.now() + retry_.call_timeout);
   }
-  conclude(outcome, false);
+  outcome = conclude(std::move(outcome), Sent::kByLastCall);
   release_large_reply(outcome);
   return outcome;
 }
 
-// A write of this client's session is certainly not executed only if every copy of it was refused:
-// those of its last call, which is what kFailed says, and of earlier calls (not `in_doubt`). An
-// expired session refuses nothing: it has forgotten what it executed.
-void GroupClient::conclude(Outcome& outcome, bool in_doubt) {
-  const bool expired =
-      outcome.kind == Outcome::Kind::kOk && outcome.error == InternalError::kSessionExpired;
-  if (expired && !defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
-  if (expired || (in_doubt && outcome.kind == Outcome::Kind::kFailed)) {
-    outcome.kind = Outcome::Kind::kUnknown;
-  }
+// An expired session refuses nothing: it has forgotten what it executed.
+Outcome GroupClient::conclude(Outcome last, Sent sent) {
+  if (last.error != InternalError::kSessionExpired)
+    return outcomes::conclude(std::move(last), sent);
+  if (!defect(Defect::kForgottenSessionKept)) session_ = SessionId{};
+  return outcomes::give_up(std::move(last), true);
 }
 
 // Every replica keeps a session's last reply until its next request, which may never come. An empty
@@ -131,131 +128,6 @@ void GroupClient::post(const Request& request) {
                   [](const Result<ClientReply>&) {});
 }
 
-// ---- waiting -----------------------------------------------------------------------------------
-
-Outcome GroupClient::wait(Request& request, Patience patience) {
-  const Instant now = clock_.now();
-  const Instant until = patience.timeout == Duration{} ? kNever : now + patience.timeout;
-  wait_ = Wait{std::move(patience), now, until};
-  request.waiting = Waiting::kFirst;
-  std::optional<Outcome> answer;
-  do {
-    answer = wait_once(request);
-  } while (!answer && somebody_waits() && clock_.now() < until);
-  Outcome outcome = answer ? *std::move(answer) : end_wait(request);
-  release_large_reply(outcome);
-  return outcome;
-}
-
-bool GroupClient::somebody_waits() {
-  wait_->left = wait_->left || (wait_->patience.goes_on && !wait_->patience.goes_on());
-  return !wait_->left;
-}
-
-// Nothing: it has found nothing yet.
-std::optional<Outcome> GroupClient::wait_once(Request& request) {
-  if (!session_) {
-    Outcome opened = open_session(clock_.now() + retry_.call_timeout);
-    opened.kind = Outcome::Kind::kFailed;
-    if (!session_) return wait_->accepted ? std::nullopt : std::optional(std::move(opened));
-  }
-  if (request.session != session_) {
-    request.session = session_;
-    request.sequence = ++sequence_;
-  }
-  ClientRequest asked;
-  asked.kind = ClientRequest::Kind::kWait;
-  asked.group = group_;
-  asked.payload = encode(request);
-  if (std::optional<Outcome> failed = too_large(asked.payload, kMaxWaitBytes)) return failed;
-  Outcome outcome = call(asked, Repeat::kUntilCertain, clock_.now() + retry_.call_timeout);
-  outcome.session = request.session;
-  outcome.sequence = request.sequence;
-  return judge_wait(request, std::move(outcome));
-}
-
-std::optional<Outcome> GroupClient::judge_wait(Request& request, Outcome outcome) {
-  Wait& wait = *wait_;
-  wait.uncertain |= outcome.repeated || outcome.kind == Outcome::Kind::kUnknown;
-  if (outcome.kind == Outcome::Kind::kUnknown) return std::nullopt;
-  if (outcome.kind == Outcome::Kind::kFailed) {
-    const bool refused = outcome.reply.is_error();
-    if (!wait.uncertain) {
-      // Whoever waits already outlasts the time without a leader.
-      const bool goes_on = wait.accepted && clock_.now() < wait.until;
-      if (refused || !(goes_on || wait.left)) return outcome;
-      return std::nullopt;
-    }
-    if (!refused) return std::nullopt;
-    wait.left = true;
-    Outcome before = end_wait(request);
-    return before.kind == Outcome::Kind::kOk && before.reply.is_nil() ? outcome : before;
-  }
-  if (outcome.error == InternalError::kSessionExpired) {
-    conclude(outcome, wait.uncertain);
-    // If its only copy has met the expired session, it begins anew in another.
-    return wait.uncertain ? std::optional(std::move(outcome)) : std::nullopt;
-  }
-  if (outcome.error == InternalError::kNothingYet) {
-    wait.accepted = true;
-    request.waiting = Waiting::kAgain;
-    return std::nullopt;
-  }
-  if (outcome.reply.is_error() || outcome.refusal || somebody_waits()) return outcome;
-  wait.uncertain = true;  // it has taken something, for nobody
-  return std::nullopt;
-}
-
-// Afterwards it is certain that the request takes nothing any more.
-Outcome GroupClient::end_wait(Request& request) {
-  const bool certain = !wait_->uncertain;
-  if (!certain && defect(Defect::kGoneClientServed)) return nothing();
-  if (certain) {
-    // No leader has the request any more, so the log need not know. But the one that said so may
-    // have been the leader no longer.
-    Outcome seen = wait_->left ? nothing() : look_for_elements(request);
-    if (seen.kind != Outcome::Kind::kOk || seen.reply.is_nil()) return seen;
-  }
-  request.waiting = wait_->left ? Waiting::kOver : Waiting::kLast;
-  Outcome outcome = submit(request, clock_.now() + retry_.call_timeout);
-  conclude(outcome, !certain);
-  if (defect(Defect::kRepeatedPopCalledFailed) && certain && !session_) {
-    outcome.kind = Outcome::Kind::kFailed;
-  }
-  if (outcome.kind == Outcome::Kind::kOk && outcome.reply.is_nil()) {
-    outcome.set_reply(Reply::nil_array());
-  }
-  return outcome;
-}
-
-Outcome GroupClient::nothing() {
-  Outcome outcome;
-  outcome.kind = Outcome::Kind::kOk;
-  outcome.set_reply(Reply::nil_array());
-  return outcome;
-}
-
-// Nil: none of the keys is there.
-Outcome GroupClient::look_for_elements(const Request& request) {
-  const std::string payload = encode(request);
-  const std::optional<Sought> sought = sought_by(payload);
-  SYNCHRODB_ASSERT(sought, "a request that waits waits for something");
-  std::vector<std::string> versions{"SYNCHRODB.VERSIONS"};
-  versions.insert(versions.end(), sought->keys.begin(), sought->keys.end());
-  Outcome seen = read_request(encode(one_command(std::move(versions), sought->database)),
-                              ReadConsistency::kLinearizable);
-  if (seen.kind != Outcome::Kind::kOk) {
-    seen.kind = Outcome::Kind::kFailed;
-  } else if (seen.reply.kind() == Reply::Kind::kArray) {
-    const std::vector<Reply>& found = seen.reply.elements();
-    const bool none = std::all_of(found.begin(), found.end(),
-                                  [](const Reply& one) { return one == Reply::integer(0); });
-    if (none) return nothing();
-  }
-  return seen;
-}
-
-// A request that waits says how long it has done so, each time that it is sent.
 ClientRequest GroupClient::to_be_sent(NodeId node, const ClientRequest& request,
                                       Instant deadline) const {
   ClientRequest copy = request;
@@ -265,19 +137,13 @@ ClientRequest GroupClient::to_be_sent(NodeId node, const ClientRequest& request,
   if (copy.kind == ClientRequest::Kind::kWrite && copy.patience == Duration{}) {
     copy.patience = std::max((deadline - clock_.now()) / 2, nanoseconds(1));
   }
-  if (copy.kind != ClientRequest::Kind::kWait) return copy;
-  copy.waited = clock_.now() - wait_->since;
-  copy.patience = extra_time(request);
   return copy;
 }
 
 std::optional<Outcome> GroupClient::too_large(const std::string& payload, std::size_t most) {
   if (payload.size() <= most) return std::nullopt;
-  Outcome failed;
-  failed.kind = Outcome::Kind::kFailed;
-  failed.set_reply(Reply::error("ERR the request is too large: " + std::to_string(payload.size()) +
-                   " bytes of at most " + std::to_string(most) + "); nothing was executed");
-  return failed;
+  return outcomes::failed("ERR the request is too large: " + std::to_string(payload.size()) +
+                          " bytes of at most " + std::to_string(most) + "; nothing was executed");
 }
 
 Outcome GroupClient::execute_for(const Request& request) {
@@ -286,17 +152,29 @@ Outcome GroupClient::execute_for(const Request& request) {
   return submit(request, clock_.now() + retry_.call_timeout);
 }
 
-Outcome GroupClient::submit(const Request& request, Instant deadline, Duration lock_patience) {
+Outcome GroupClient::submit(const Request& request, Instant deadline, Duration lock_timeout) {
   ClientRequest call_request;
   call_request.kind = ClientRequest::Kind::kWrite;
   call_request.group = group_;
-  call_request.patience = lock_patience;
+  call_request.patience = lock_timeout;
   YieldingBudget budget(clock_, fibers_);
   call_request.payload = encode_in_turns(request, &budget);
   if (std::optional<Outcome> failed = too_large(call_request.payload)) return *failed;
   const bool session = request.kind == RequestKind::kOpenSession;
   Outcome outcome =
       call(call_request, session ? Repeat::kHarmless : Repeat::kUntilCertain, deadline);
+  outcome.session = request.session;
+  outcome.sequence = request.sequence;
+  return outcome;
+}
+
+Outcome GroupClient::submit_held(const Request& request, HeldRequest& held) {
+  ClientRequest asked;
+  asked.kind = ClientRequest::Kind::kWait;
+  asked.group = group_;
+  asked.payload = encode(request);
+  if (std::optional<Outcome> failed = too_large(asked.payload, kMaxWaitBytes)) return *failed;
+  Outcome outcome = call(asked, Repeat::kUntilCertain, clock_.now() + retry_.call_timeout, &held);
   outcome.session = request.session;
   outcome.sequence = request.sequence;
   return outcome;
@@ -330,12 +208,13 @@ Outcome GroupClient::transfer(NodeId target) {
   return call(request, Repeat::kNotAtAll, clock_.now() + retry_.call_timeout);
 }
 
-Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant deadline) {
-  // How long somebody waits says nothing of how long a leader may be sought.
-  const bool waits = request.kind == ClientRequest::Kind::kWait;
-  const Duration extra = extra_time(request);
+Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant deadline,
+                          HeldRequest* held) {
+  // How long a client blocks says nothing of how long a leader may be sought.
+  const bool waits = held != nullptr;
+  const Duration extra = waits ? held->hold_time() : extra_time(request);
   if (!waits) deadline = deadline + extra;
-  Duration patience = retry_.first_timeout(needs_fresh_state(request)) + extra;
+  Duration timeout = retry_.first_timeout(needs_fresh_state(request)) + extra;
   Backoff backoff(clock_, fibers_, random_, retry_, deadline);
   bool maybe_executed = false;
   Outcome outcome;
@@ -344,15 +223,15 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
   bool first = true;
   for (Instant now = clock_.now(); now < deadline; now = clock_.now(), first = false) {
     const NodeId node = next_node(first, request);
-    const Instant until = waits ? now + patience : std::min(deadline, now + patience);
-    Result<ClientReply> answer = attempt(node, request, until);
+    const Instant until = waits ? now + timeout : std::min(deadline, now + timeout);
+    Result<ClientReply> answer = attempt(node, request, until, held);
     if (!answer) {
       const bool timed_out = answer.error().code == ErrorCode::kTimeout;
       if (!timed_out || !defect(Defect::kSilentLeaderAskedAgain)) leader_ = NodeId{};
       maybe_executed |=
           answer.error().code != ErrorCode::kUnavailable && !defect(Defect::kTimeoutCalledFailure);
       if (timed_out) {
-        patience = patience * retry_.timeout_growth;
+        timeout = timeout * retry_.timeout_growth;
       }
     } else if (answer.value().status == ClientReply::Status::kOk) {
       leader_ = node;
@@ -367,9 +246,8 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
                is_refused_before_the_log(internal_error_in(answer.value().why))) {
       // Trying again makes no room, and upgrades nobody.
       leader_ = node;
-      outcome.kind = Outcome::Kind::kFailed;
       outcome.set_reply(Reply::error(std::move(answer.value().why)));
-      return outcome;
+      break;
     } else {
       maybe_executed |= answer.value().status == ClientReply::Status::kUnknown;
       outcome.why = std::move(answer.value().why);
@@ -379,40 +257,35 @@ Outcome GroupClient::call(const ClientRequest& request, Repeat repeat, Instant d
       const NodeId hint = answer.value().leader;
       const bool useful = hint && hint != node && (first || leader_ != hint);
       leader_ = hint == node ? NodeId{} : hint;
-      if (useful && (!waits || somebody_waits())) continue;
+      if (useful && (!waits || held->is_wanted())) continue;
     }
     if (maybe_executed && repeat == Repeat::kNotAtAll) break;
     // The news that the client has left may have come with the answer, and does not come again.
-    if (waits && !somebody_waits()) break;
+    if (waits && !held->is_wanted()) break;
     // What may have been executed must be asked for until that is certain.
-    const bool out_of_patience =
+    const bool overloaded_too_long =
         outcome.overloaded && clock_.now() - overloaded_since >= retry_.overload_timeout;
-    if (out_of_patience && (!maybe_executed || repeat == Repeat::kHarmless)) break;
+    if (overloaded_too_long && (!maybe_executed || repeat == Repeat::kHarmless)) break;
     backoff.pause_for_leader();
   }
-  outcome.kind = maybe_executed ? Outcome::Kind::kUnknown : Outcome::Kind::kFailed;
-  return outcome;
+  return outcomes::give_up(std::move(outcome), maybe_executed);
 }
 
 Duration GroupClient::extra_time(const ClientRequest& request) const {
-  if (request.kind == ClientRequest::Kind::kWait) {
-    return std::clamp(wait_->until - clock_.now(), Duration{}, retry_.wait_renewal);
-  }
   constexpr std::uint64_t kFree = 1 << 20;
   const std::uint64_t bytes = request.payload.size();
   return bytes <= kFree ? Duration{} : retry_.time_to_send(bytes - kFree);
 }
 
 Result<ClientReply> GroupClient::attempt(NodeId node, const ClientRequest& request,
-                                         Instant deadline) {
-  Result<ClientReply> answer = exchange(node, request, deadline);
+                                         Instant deadline, HeldRequest* held) {
+  Result<ClientReply> answer = exchange(node, request, deadline, held);
   if (!answer || answer.value().reply_bytes == 0) return answer;
   return with_all_pieces(node, std::move(answer).value(),
                          retry_.first_timeout(needs_fresh_state(request)));
 }
 
-Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
-                                                 Duration patience) {
+Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first, Duration timeout) {
   // The request was executed, whatever goes wrong here: it counts as a reply that never came.
   const Error lost{ErrorCode::kTimeout, "a piece of the reply is missing"};
   ClientRequest next;
@@ -426,8 +299,8 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
     bytes += piece.text();
     if (bytes.size() >= first.reply_bytes) break;
     next.reply_offset = bytes.size();
-    Result<ClientReply> more =
-        exchange(node, next, clock_.now() + patience + retry_.time_to_send(piece.text().size()));
+    Result<ClientReply> more = exchange(
+        node, next, clock_.now() + timeout + retry_.time_to_send(piece.text().size()), nullptr);
     if (!more) return lost;
     piece = std::move(more.value().reply);
   }
@@ -439,37 +312,13 @@ Result<ClientReply> GroupClient::with_all_pieces(NodeId node, ClientReply first,
 }
 
 Result<ClientReply> GroupClient::exchange(NodeId node, const ClientRequest& request,
-                                          Instant deadline) {
+                                          Instant deadline, HeldRequest* held) {
   // A large request is copied here and there; each copy has a turn of its own.
   constexpr std::size_t kLarge = 1 << 20;
   if (request.payload.size() >= kLarge) sleep_until(fibers_, clock_.now());
-  if (request.kind == ClientRequest::Kind::kWait) return exchange_wait(node, request, deadline);
-  return transport_.call_and_wait(fibers_, node, to_be_sent(node, request, deadline), deadline);
-}
-
-// Ends early if its client leaves.
-Result<ClientReply> GroupClient::exchange_wait(NodeId node, const ClientRequest& request,
-                                               Instant deadline) {
-  struct Call {
-    std::shared_ptr<Event> done;
-    std::optional<Result<ClientReply>> answer;
-  };
-  const Patience& patience = wait_->patience;
-  // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
-  const auto state = std::make_shared<Call>();
-  state->done = patience.news != nullptr ? patience.news : std::make_shared<Event>(fibers_);
-  transport_.call(node, to_be_sent(node, request, deadline), deadline,
-                  [state](Result<ClientReply> answer) {
-                    state->answer.emplace(std::move(answer));
-                    state->done->set();
-                  });
-  while (!state->answer) {
-    state->done->wait(patience.look > Duration{} ? clock_.now() + patience.look : kNever);
-    if (!state->answer && !somebody_waits()) {
-      return Error{ErrorCode::kTimeout, "nobody waits for the answer any more"};
-    }
-  }
-  return std::move(*state->answer);
+  ClientRequest copy = to_be_sent(node, request, deadline);
+  if (held != nullptr) return held->exchange(node, std::move(copy), deadline);
+  return transport_.call_and_wait(fibers_, node, std::move(copy), deadline);
 }
 
 NodeId GroupClient::next_node(bool first, const ClientRequest& request) {

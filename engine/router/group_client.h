@@ -2,8 +2,6 @@
 // once through a session, and says `unknown` where the outcome is unknown.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +9,6 @@
 #include "consensus/random_stream.h"
 #include "engine/env/clock.h"
 #include "engine/env/fibers.h"
-#include "engine/env/sync.h"
 #include "engine/env/transport.h"
 #include "engine/requests/command.h"
 #include "engine/router/outcome.h"
@@ -32,14 +29,16 @@ struct ClientOptions {
   std::uint32_t max_forwarded_elements = 16'384;
 };
 
-// How long a request waits for something to take, and for whom.
-struct Patience {
-  Duration timeout = {};  // zero: without end
-  // Whether anybody still waits for the answer; must not park. Asked after each `look` (zero:
-  // never), and whenever `news` is set. Empty: somebody does.
-  std::function<bool()> goes_on = {};
-  Duration look = {};
-  std::shared_ptr<Event> news = {};
+// A request that the leader may hold before it answers, and whose caller may leave meanwhile.
+class HeldRequest {
+ public:
+  virtual ~HeldRequest() = default;
+  // How long the leader may hold a copy that is sent now.
+  virtual Duration hold_time() const = 0;
+  // False once the caller has left. Never parks.
+  virtual bool is_wanted() = 0;
+  // Sends one copy, and parks until it is answered or no longer wanted.
+  virtual Result<ClientReply> exchange(NodeId node, ClientRequest request, Instant deadline) = 0;
 };
 
 // All calls park the calling fiber; one call at a time.
@@ -52,14 +51,13 @@ class GroupClient {
   // An encoded request (engine/requests/command.h) that only reads. It gives up at `latest`, if
   // that is before the call's timeout.
   Outcome read_request(std::string payload, ReadConsistency consistency, Instant latest = kNever);
-  // A command that may wait for something to take (kBlocking), alone in its request; a nil array if
-  // there was nothing before the patience was over.
-  Outcome wait(Request& request, Patience patience);
   // A request of any kind; its session and sequence are filled in here. Opens a session first when
-  // there is none. `lock_patience`: how long it may wait for a lock; zero: half of an attempt.
-  Outcome execute(Request& request, Duration lock_patience = {});
-  // The same in two steps, between which the client does nothing else: for who must tell others the
-  // request's name beforehand. The first answers with a failure if there is no session.
+  // there is none. `lock_timeout`: how long it may wait for a lock; zero: half of an attempt.
+  Outcome execute(Request& request, Duration lock_timeout = {});
+  // For a request that may run twice: tries once more in a new session if the old one has expired.
+  Outcome execute_idempotent(Request& request);
+  // execute() in two steps, between which the client does nothing else: for who must tell others
+  // the request's name beforehand. The first answers with a failure if there is no session.
   std::optional<Outcome> name(Request& request);
   Outcome execute_named(Request& request);
   // Sends a request once, to the leader last seen, and does not wait for the answer.
@@ -69,6 +67,13 @@ class GroupClient {
   Outcome execute_for(const Request& request);
   Outcome change(const ConfigurationChange& change);
   Outcome transfer(NodeId target);
+
+  // The parts of execute() for a blocking call (blocking_call.h), which sends one name many times.
+  SessionId session() const { return session_; }
+  Outcome submit_held(const Request& request, HeldRequest& held);
+  // outcomes::conclude() for a write in this client's session, which is dropped if it has expired.
+  Outcome conclude(Outcome last, Sent sent);
+  void release_large_reply(const Outcome& outcome);
 
   // Whom the next call asks first; 0: whoever's turn it is. Without this, the leader last seen.
   void begin_with(NodeId node) { leader_ = node; }
@@ -91,28 +96,22 @@ class GroupClient {
   // There is a session afterwards, or the outcome says why not.
   Outcome open_session(Instant deadline);
   std::optional<Outcome> name(Request& request, Instant deadline);
-  Outcome execute_named(Request& request, Instant deadline, Duration lock_patience = {});
-  Outcome submit(const Request& request, Instant deadline, Duration lock_patience = {});
-  void conclude(Outcome& outcome, bool in_doubt);
-  void release_large_reply(const Outcome& outcome);
-  Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline);
+  Outcome execute_named(Request& request, Instant deadline, Duration lock_timeout = {});
+  Outcome submit(const Request& request, Instant deadline, Duration lock_timeout = {});
+  Outcome call(const ClientRequest& request, Repeat repeat, Instant deadline,
+               HeldRequest* held = nullptr);
   // A failure, if the request is larger than any may be.
   static std::optional<Outcome> too_large(const std::string& payload,
                                           std::size_t most = kMaxRequestBytes);
-  bool somebody_waits();
-  static Outcome nothing();
-  std::optional<Outcome> wait_once(Request& request);
-  std::optional<Outcome> judge_wait(Request& request, Outcome outcome);
-  Outcome end_wait(Request& request);
-  Outcome look_for_elements(const Request& request);
   ClientRequest to_be_sent(NodeId node, const ClientRequest& request, Instant deadline) const;
   Duration extra_time(const ClientRequest& request) const;
-  Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline);
+  Result<ClientReply> attempt(NodeId node, const ClientRequest& request, Instant deadline,
+                              HeldRequest* held);
   // One request and its answer, which may be a piece.
-  Result<ClientReply> exchange(NodeId node, const ClientRequest& request, Instant deadline);
-  Result<ClientReply> exchange_wait(NodeId node, const ClientRequest& request, Instant deadline);
-  // `patience`: for each further piece, beside the time that its bytes take.
-  Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration patience);
+  Result<ClientReply> exchange(NodeId node, const ClientRequest& request, Instant deadline,
+                               HeldRequest* held);
+  // `timeout`: for each further piece, beside the time that its bytes take.
+  Result<ClientReply> with_all_pieces(NodeId node, ClientReply first, Duration timeout);
   NodeId next_node(bool first, const ClientRequest& request);
 
   Clock& clock_;
@@ -129,16 +128,6 @@ class GroupClient {
   NodeId home_;
   SessionId session_;
   std::uint64_t sequence_ = 0;
-  // Of the last request that waited.
-  struct Wait {
-    Patience patience;
-    Instant since;
-    Instant until;
-    bool accepted = false;   // a leader has let it wait
-    bool uncertain = false;  // an attempt without an answer may still take something
-    bool left = false;       // nobody waits for the answer any more
-  };
-  std::optional<Wait> wait_;
 };
 
 }  // namespace synchrodb

@@ -44,8 +44,7 @@ class Client::NamedWrite {
     }
     std::optional<Outcome> outcome;
     while (!outcome) outcome = judge(attempt());
-    if (lost_ && outcome->kind == Outcome::Kind::kFailed) outcome->kind = Outcome::Kind::kUnknown;
-    return *std::move(outcome);
+    return outcomes::conclude(*std::move(outcome), lost_ ? Sent::kEarlierToo : Sent::kByLastCall);
   }
 
  private:
@@ -95,11 +94,12 @@ class Client::NamedWrite {
     Request open;
     open.kind = RequestKind::kOpenSession;
     Outcome opened = client_.group(group).execute_for(open);
-    if (!outcomes::answered(opened)) return outcomes::not_executed(std::move(opened));
+    if (!outcomes::answered(opened)) return outcomes::conclude(std::move(opened), Sent::kNever);
     const SessionPlace next{group, SessionId{static_cast<std::uint64_t>(opened.reply.number())},
                             place_.moves + 1, request_.sequence, for_commit};
     Outcome told = leave_address(place_, next);
-    if (told.kind == Outcome::Kind::kUnknown) return outcomes::not_executed(std::move(told));
+    if (told.kind == Outcome::Kind::kUnknown)
+      return outcomes::conclude(std::move(told), Sent::kNever);
     if (address_in(told) != next) {
       // An earlier attempt may have left this address, and later writes may have followed it.
       const bool maybe_in_use = told.repeated && told.error == InternalError::kStaleSequence;
@@ -172,7 +172,7 @@ Outcome Client::close_for(SessionId session) {
       continue;
     }
     // "Not executed" would promise that the session still takes writes.
-    if (gone > 0 && outcome.kind == Outcome::Kind::kFailed) outcome.kind = Outcome::Kind::kUnknown;
+    if (gone > 0) outcome = outcomes::conclude(std::move(outcome), Sent::kEarlierToo);
     way.pop_back();
     if (way.empty() || !outcomes::answered(outcome)) return outcome;
     gone = place.moves;

@@ -76,7 +76,7 @@ class Client::OptimisticRead {
     std::ranges::copy(read_.commands().at(id), std::back_inserter(request.commands));
     last_ = client_.group(id).read_request(encode(request), consistency_);
     if (outcomes::busy(last_)) return false;
-    if (!outcomes::answered(last_)) return fail(outcomes::not_executed(std::move(last_)));
+    if (!outcomes::answered(last_)) return fail(outcomes::conclude(std::move(last_), Sent::kNever));
     return last_.reply.has_elements() && last_.reply.elements().size() >= elements;
   }
 

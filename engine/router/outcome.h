@@ -50,6 +50,13 @@ struct Outcome {
 
 enum class ReadConsistency : std::uint8_t { kLinearizable, kLease, kStale };
 
+// Which calls have sent a request, or a part of it, that may take effect.
+enum class Sent : std::uint8_t {
+  kNever,       // the last call only prepared for it, by opening a session, say
+  kByLastCall,  // all earlier copies were refused
+  kEarlierToo,  // an earlier call has taken effect, or may have
+};
+
 namespace outcomes {
 
 inline bool answered(const Outcome& outcome) {
@@ -87,17 +94,25 @@ inline Outcome failed(InternalError error) {
   return failed(error_text(error));
 }
 
-// Of a step that comes before a request, and has failed: whatever became of that, this has not run.
-inline Outcome not_executed(Outcome outcome) {
-  if (outcome.kind == Outcome::Kind::kUnknown) outcome.kind = Outcome::Kind::kFailed;
-  return outcome;
+// Ends a call without an answer. `in_doubt`: a copy of the request may have been executed, or may
+// still be. Otherwise the outcome promises that the request is certainly not executed.
+inline Outcome give_up(Outcome last, bool in_doubt) {
+  last.kind = in_doubt ? Outcome::Kind::kUnknown : Outcome::Kind::kFailed;
+  last.refusal.reset();
+  return last;
+}
+
+// The outcome of a request that may take several calls, from that of its last call. A request is
+// certainly not executed only if every copy of it was refused. An answer stays as it is.
+inline Outcome conclude(Outcome last, Sent sent) {
+  if (last.kind == Outcome::Kind::kOk || sent == Sent::kByLastCall) return last;
+  return give_up(std::move(last), sent == Sent::kEarlierToo);
 }
 
 inline Outcome refused_too_long() {
   Outcome outcome;
-  outcome.kind = Outcome::Kind::kFailed;
   outcome.why = "the keys are locked by a transaction, or their slots are between two groups";
-  return outcome;
+  return give_up(std::move(outcome), false);
 }
 
 }  // namespace outcomes

@@ -76,7 +76,7 @@ class Client::Commit {
     // Nothing is decided, and the next attempt has a new session.
     if (outcome.error == InternalError::kSessionExpired)
       return abort(outcomes::of(Refusal{}.reply()));
-    return abort(outcomes::not_executed(std::move(outcome)));
+    return abort(outcomes::conclude(std::move(outcome), Sent::kNever));
   }
 
   // Begins, and locks every group as a whole. A failure, or nothing.

@@ -60,9 +60,8 @@ bool ImportPipeline::deliver(Sender& sender) {
     if (!members.empty()) sender.client.set_nodes(members);
   }
   GroupClient& group = sender.client.group(sender.group);
-  Outcome outcome = group.execute(*sender.request);
   // Sessions are evicted between two moves. No copy runs after that answer.
-  if (outcome.error == InternalError::kSessionExpired) outcome = group.execute(*sender.request);
+  const Outcome outcome = group.execute_idempotent(*sender.request);
   return outcome.kind == Outcome::Kind::kOk && outcome.reply == Reply::ok();
 }
 

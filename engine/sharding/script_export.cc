@@ -25,9 +25,8 @@ bool ScriptExport::send(GroupClient& target, const ScriptCache::Kept& scripts) {
     const auto& script = *next;
     Request load = one_command(shard_command(shard_ops::RunLocal{}));
     load.commands.push_back({"SCRIPT", "LOAD", script->text});
-    Outcome outcome = target.execute(load);
     // The session has been idle while the keys were copied.
-    if (outcome.error == InternalError::kSessionExpired) outcome = target.execute(load);
+    const Outcome outcome = target.execute_idempotent(load);
     if (outcome.kind != Outcome::Kind::kOk) return false;
     if (outcome.reply.kind() == Reply::Kind::kBulk) sent_.insert(script->sha);
   }

@@ -304,7 +304,7 @@ void RespConnection::take(std::vector<std::string> argv) {
   if (news_ == nullptr) {
     news_ = std::make_shared<Event>(server_.loop_);
     const Duration look = stream_->tell_end(news_) ? Duration{} : kLookAtWaiter;
-    connection_.set_patience({{}, [this] { return client_waits(); }, look, news_});
+    connection_.set_wait_options({{}, [this] { return client_waits(); }, look, news_});
     connection_.set_on_block([this] { client_.blocked = true; });
   }
   struct Taking {

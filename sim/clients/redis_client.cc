@@ -59,13 +59,13 @@ void RedisClient::pause(Duration length) {
 std::vector<Reply> RedisClient::send_and_leave(std::vector<std::string> command, Duration after) {
   if (connection_ == nullptr) connect();
   const Instant leaves = clock_.now() + after;
-  connection_->set_patience({{}, [this, leaves] { return clock_.now() < leaves; }, after});
+  connection_->set_wait_options({{}, [this, leaves] { return clock_.now() < leaves; }, after});
   leaving_ = true;
   std::vector<Reply> replies = send({std::move(command)});
   leaving_ = false;
   left_ = clock_.now() >= leaves;
   if (left_) connection_.reset();
-  if (connection_ != nullptr) connection_->set_patience({});
+  if (connection_ != nullptr) connection_->set_wait_options({});
   return replies;
 }
 

@@ -192,7 +192,7 @@ TEST_F(WaitingClient, GivesBackWhatItMayHaveTakenWhenNobodyWaitsAnyMore) {
   nodes_.then_silence();
   nodes_.then_reply(Reply::nil_array(), Index{7});
   const Instant leaves = time_.now() + milliseconds(300);
-  const Patience patience{{}, [&] { return time_.now() < leaves; }, milliseconds(300)};
+  const WaitOptions patience{{}, [&] { return time_.now() < leaves; }, milliseconds(300)};
   EXPECT_EQ(client_.wait(request_, patience).reply, Reply::nil_array());
   EXPECT_EQ(tries().back(), Waiting::kOver);
 }
@@ -202,7 +202,7 @@ TEST_F(WaitingClient, GivesBackWhatComesWhenNobodyWaitsAnyMore) {
   then_nothing_yet();
   nodes_.then_reply(taken_, Index{6});
   nodes_.then_reply(Reply::nil_array(), Index{7});
-  Patience patience;
+  WaitOptions patience;
   patience.goes_on = [&] { return nodes_.payloads.size() < 3; };
   EXPECT_EQ(client_.wait(request_, patience).reply, Reply::nil_array());
   EXPECT_EQ(tries(), (std::vector{Waiting::kFirst, Waiting::kAgain, Waiting::kOver}));
@@ -212,7 +212,7 @@ TEST_F(WaitingClient, GivesBackWhatComesWhenNobodyWaitsAnyMore) {
 TEST_F(WaitingClient, DoesNotWaitAtTheNextLeaderForAClientThatLeftWithTheRedirect) {
   nodes_.then(Status::kNotLeader, 7);
   then_nothing_yet();
-  Patience patience;
+  WaitOptions patience;
   patience.goes_on = [&] { return nodes_.payloads.size() < 2; };
   const Outcome outcome = client_.wait(request_, patience);
   EXPECT_EQ(outcome.kind, Outcome::Kind::kOk);
@@ -232,7 +232,7 @@ TEST_F(WaitingClient, GivesUpOnALockThatOutlastsItsOwnTimeoutAndTheCalls) {
   nodes_.then_reply(Refusal{}.reply(), Index{5});
   nodes_.latency = milliseconds(400);
   const Instant began = time_.now();
-  const Patience patience{seconds(1), [&] { return time_.now() < began + seconds(60); }};
+  const WaitOptions patience{seconds(1), [&] { return time_.now() < began + seconds(60); }};
   EXPECT_EQ(client_.wait(request_, patience).kind, Outcome::Kind::kFailed);
   EXPECT_LT(time_.now() - began, seconds(2) + options().retry.call_timeout);
 }
