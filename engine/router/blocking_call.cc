@@ -98,8 +98,7 @@ Outcome BlockingCall::look_for_elements() {
   SYNCHRODB_ASSERT(sought, "a request that waits waits for something");
   std::vector<std::string> versions{"SYNCHRODB.VERSIONS"};
   versions.insert(versions.end(), sought->keys.begin(), sought->keys.end());
-  Outcome seen = group_.read_request(encode(one_command(std::move(versions), sought->database)),
-                                     ReadConsistency::kLinearizable);
+  Outcome seen = group_.read(one_command(std::move(versions), sought->database));
   const auto is_absent = [](const Reply& version) { return version == Reply::integer(0); };
   if (seen.reply.kind() == Reply::Kind::kArray &&
       std::ranges::all_of(seen.reply.elements(), is_absent)) {

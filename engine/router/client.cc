@@ -110,8 +110,7 @@ Outcome Client::read_index(GroupId id) {
 }
 
 Outcome Client::read_layout(GroupId id) {
-  return group(id).read_request(encode_command(shard_command(shard_ops::ReadLayout{})),
-                                ReadConsistency::kLinearizable);
+  return group(id).read(one_command(shard_command(shard_ops::ReadLayout{})));
 }
 
 Outcome Client::run_operation(GroupId id, std::vector<std::string> command) {
@@ -179,11 +178,11 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
     case RoutingScope::Kind::kKeys:
       if (scope.runs_script) return refuse_spread();
       if (asks_for_versions(request)) return read_versions(request);
-      return run_over_groups(request, keys_by_group(scope), consistency);
+      return run_over_groups(request, routes().keys_by_group(scope), consistency);
     case RoutingScope::Kind::kScatterGather:
       return survey(request, consistency);
     case RoutingScope::Kind::kEverywhere:
-      return commit_everywhere(request);
+      return make_commit_of_all(request).commit_everywhere();
     case RoutingScope::Kind::kScriptCaches:
       return run_in_script_caches(request);
     case RoutingScope::Kind::kUnknown:
@@ -202,6 +201,27 @@ Outcome Client::run_over_groups(const Request& request, KeysByGroup keys,
                                 ReadConsistency consistency) {
   if (std::optional<Outcome> read = read_over_groups(request, consistency)) return *std::move(read);
   return commit_over_groups(request, std::move(keys), Naming::kHere);
+}
+
+// The last group coordinates, and so needs no lock and no entry but the decision.
+Outcome Client::commit_over_groups(const Request& request, KeysByGroup keys, Naming naming) {
+  const TwoPhaseCommit::Coordinator last{keys.rbegin()->first, group(keys.rbegin()->first)};
+  keys.erase(last.group);
+  return TwoPhaseCommit(commit_groups(), last, request, naming).commit(std::move(keys));
+}
+
+TwoPhaseCommit Client::make_commit_of_all(const Request& request) {
+  if (coordinator_ == nullptr) coordinator_ = make_group_client(kMetaGroup);
+  if (first_) coordinator_->begin_with(first_(kMetaGroup));
+  return {commit_groups(), {kMetaGroup, *coordinator_}, request, Naming::kHere};
+}
+
+TwoPhaseCommit::Groups Client::commit_groups() {
+  return {[this](GroupId id) -> GroupChannel& { return group(id); }, routes().map, make_backoff()};
+}
+
+void Client::with_all_locked(const TwoPhaseCommit::WhileLocked& meanwhile) {
+  make_commit_of_all({}).with_all_locked(meanwhile);
 }
 
 Outcome Client::refuse_spread() {

@@ -13,6 +13,7 @@
 #include "engine/router/blocking_call.h"
 #include "engine/router/group_client.h"
 #include "engine/router/routes.h"
+#include "engine/router/two_phase_commit.h"
 
 namespace synchrodb {
 
@@ -53,13 +54,9 @@ class Client {
   // A shard operation (engine/placement/shard_operation.h) in one group's log. Sent again while the
   // group is busy.
   Outcome run_operation(GroupId id, std::vector<std::string> command);
-  // What a participant's kFinish must carry: empty if no commit is on record, which means an abort
-  // once the decision can run no more. Nothing: the coordinator has not answered.
-  std::optional<std::string> read_decision(const TransactionId& id, GroupId participant);
-  // Locks every group, calls `meanwhile` with the lock's name and the number of groups, and unlocks
-  // them. It is not called if a group cannot be locked. A lock that is held for long is ended by
-  // its group (engine/sharding/resolver.h).
-  void with_all_locked(const std::function<void(const TransactionId&, std::uint64_t)>& meanwhile);
+  // As TwoPhaseCommit's. A lock that is held for long is ended by its group
+  // (engine/sharding/resolver.h).
+  void with_all_locked(const TwoPhaseCommit::WhileLocked& meanwhile);
 
   // For what is to go to one group, whatever it answers. Lives as long as this.
   GroupClient& group(GroupId id);
@@ -73,12 +70,9 @@ class Client {
 
  private:
   class Retry;           // retry.h
-  class Commit;          // two_phase_commit.cc
   class NamedWrite;      // named_writes.cc
   class OptimisticRead;  // optimistic_read.cc
-  using KeysByGroup = std::map<GroupId, std::vector<std::string_view>>;
-  // Whether a request has its session and sequence number already.
-  enum class Naming : std::uint8_t { kHere, kByCaller };
+  using Naming = TwoPhaseCommit::Naming;
   // To one group.
   using Send = std::function<Outcome(GroupClient&)>;
 
@@ -97,6 +91,9 @@ class Client {
   bool await_activation(const Request& request, Backoff& backoff);
   Outcome attempt(Request& request, ReadConsistency consistency, const Send& send);
   Outcome run_over_groups(const Request& request, KeysByGroup keys, ReadConsistency consistency);
+  Outcome commit_over_groups(const Request& request, KeysByGroup keys, Naming naming);
+  TwoPhaseCommit make_commit_of_all(const Request& request);
+  TwoPhaseCommit::Groups commit_groups();
   // Of what must stay within one group: CROSSSLOT, or a refusal if the routes were out of date.
   Outcome refuse_spread();
   Outcome read_versions(const Request& request);
@@ -113,12 +110,6 @@ class Client {
 
   // optimistic_read.cc. Nothing: it takes two-phase commit.
   std::optional<Outcome> read_over_groups(const Request& request, ReadConsistency consistency);
-
-  // two_phase_commit.cc
-  KeysByGroup keys_by_group(const RoutingScope& scope);
-  Outcome commit_over_groups(const Request& request, KeysByGroup keys, Naming naming);
-  Outcome commit_everywhere(const Request& request);
-  GroupClient& coordinator_of_all();
 
   Clock& clock_;
   Fibers& fibers_;

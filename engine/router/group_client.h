@@ -11,6 +11,7 @@
 #include "engine/env/fibers.h"
 #include "engine/env/transport.h"
 #include "engine/requests/command.h"
+#include "engine/router/group_channel.h"
 #include "engine/router/outcome.h"
 #include "engine/router/retry_policy.h"
 
@@ -42,7 +43,7 @@ class HeldRequest {
 };
 
 // All calls park the calling fiber; one call at a time.
-class GroupClient {
+class GroupClient final : public GroupChannel {
  public:
   // References outlive the client. `nodes`: where to look for the leader.
   GroupClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
@@ -51,20 +52,17 @@ class GroupClient {
   // An encoded request (engine/requests/command.h) that only reads. It gives up at `latest`, if
   // that is before the call's timeout.
   Outcome read_request(std::string payload, ReadConsistency consistency, Instant latest = kNever);
-  // A request of any kind; its session and sequence are filled in here. Opens a session first when
-  // there is none. `lock_timeout`: how long it may wait for a lock; zero: half of an attempt.
-  Outcome execute(Request& request, Duration lock_timeout = {});
+  Outcome read(const Request& request) override {
+    return read_request(encode(request), ReadConsistency::kLinearizable);
+  }
+  Outcome execute(Request& request, Duration lock_timeout) override;
+  Outcome execute(Request& request) { return execute(request, Duration{}); }
   // For a request that may run twice: tries once more in a new session if the old one has expired.
   Outcome execute_idempotent(Request& request);
-  // execute() in two steps, between which the client does nothing else: for who must tell others
-  // the request's name beforehand. The first answers with a failure if there is no session.
-  std::optional<Outcome> name(Request& request);
-  Outcome execute_named(Request& request);
-  // Sends a request once, to the leader last seen, and does not wait for the answer.
-  void post(const Request& request);
-  // A request that carries the session and sequence of somebody else, or opens or closes a session
-  // of his. Errors of that session come as error replies.
-  Outcome execute_for(const Request& request);
+  std::optional<Outcome> name(Request& request) override;
+  Outcome execute_named(Request& request) override;
+  Outcome execute_for(const Request& request) override;
+  void post(const Request& request) override;
   Outcome change(const ConfigurationChange& change);
   Outcome transfer(NodeId target);
 

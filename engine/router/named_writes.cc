@@ -51,7 +51,7 @@ class Client::NamedWrite {
   Outcome attempt() {
     if (request_.sequence < place_.first)
       return outcomes::of(error_reply(InternalError::kStaleSequence));
-    KeysByGroup keys = client_.keys_by_group(scope_);
+    KeysByGroup keys = client_.routes().keys_by_group(scope_);
     const GroupId group = keys.empty() ? place_.group : keys.rbegin()->first;
     const bool commits = keys.size() > 1;
     const bool stays = group == place_.group && !commits && !refused_ &&

@@ -2,11 +2,17 @@
 // and say what they know.
 #pragma once
 
+#include <map>
+#include <string_view>
+#include <vector>
+
 #include "engine/commands/table/routing.h"
 #include "engine/placement/slot_map.h"
 #include "engine/router/known_sessions.h"
 
 namespace synchrodb {
+
+using KeysByGroup = std::map<GroupId, std::vector<std::string_view>>;
 
 struct Routes {
   SlotMap map;
@@ -30,6 +36,12 @@ struct Routes {
       group = owner;
     }
     return group ? group : kMetaGroup;
+  }
+
+  KeysByGroup keys_by_group(const RoutingScope& scope) const {
+    KeysByGroup keys;
+    for (const std::string_view key : scope.keys) keys[map.owner(hash_slot(key))].push_back(key);
+    return keys;
   }
 };
 

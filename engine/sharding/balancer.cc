@@ -121,9 +121,8 @@ void Balancer::follow_first_group(const Replica& replica) {
   std::vector<NodeId> nodes = own.members();
   std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
-  const Outcome told = client_.group(kMetaGroup)
-                           .read_request(encode_command(shard_command(shard_ops::ReadMembers{})),
-                                         ReadConsistency::kLinearizable);
+  const Outcome told =
+      client_.group(kMetaGroup).read(one_command(shard_command(shard_ops::ReadMembers{})));
   if (told.reply.kind() != Reply::Kind::kBulk) return;
   const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
   const Configuration& now = replica.protocol().configuration();

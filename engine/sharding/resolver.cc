@@ -113,7 +113,8 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
       client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
     return false;
   }
-  std::optional<std::string> carried = client_.read_decision(id, participant);
+  std::optional<std::string> carried =
+      read_decision(client_.group(id.coordinator), id, participant);
   if (!carried) return false;
   env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
                                          : "a participant asked for a commit that it had missed");
