@@ -74,7 +74,7 @@ Result<> Node::host_new_groups() {
     if (replica(id) != nullptr) continue;
     GroupOptions group{
         id, {}, options_.changes_of_others ? options_.changes_of_others(id) : nullptr};
-    group.founders.voters = first->state_machine().shards().directory.founders[id.value - 2];
+    group.founders.voters = first->state_machine().shards().directory.initial_voters[id.value - 2];
     // A sole founder leads the first group. If it does not, it has restarted empty and is reading
     // of an old founding: it would elect itself beside the members that were added since.
     const bool alone = group.founders.voters == std::vector{env_.self};

@@ -7,16 +7,16 @@
 namespace synchrodb {
 namespace {
 
-void put_founders(const std::vector<NodeId>& founders, std::string& out) {
-  put_varint(founders.size(), out);
-  for (const NodeId node : founders) put_varint(node.value, out);
+void put_voters(const std::vector<NodeId>& voters, std::string& out) {
+  put_varint(voters.size(), out);
+  for (const NodeId node : voters) put_varint(node.value, out);
 }
 
-std::vector<NodeId> read_founders(ByteReader& in) {
-  Configuration founding;
-  for (std::size_t left = in.count(); left > 0; --left) founding.voters.push_back({in.varint()});
-  if (!founding.voters.empty() && !is_valid(founding)) in.fail();
-  return founding.voters;
+std::vector<NodeId> read_voters(ByteReader& in) {
+  Configuration initial;
+  for (std::size_t left = in.count(); left > 0; --left) initial.voters.push_back({in.varint()});
+  if (!initial.voters.empty() && !is_valid(initial)) in.fail();
+  return initial.voters;
 }
 
 template <class Assignments>
@@ -51,14 +51,14 @@ Move read_move(ByteReader& in) {
 std::string ShardPlan::encode() const {
   std::string out;
   put_varint(groups, out);
-  put_founders(founders, out);
+  put_voters(initial_voters, out);
   put_assignments(assignments, out);
   return out;
 }
 
 std::optional<ShardPlan> ShardPlan::decode(std::string_view bytes) {
   ByteReader in(bytes);
-  ShardPlan plan{in.varint(), read_founders(in), {}};
+  ShardPlan plan{in.varint(), read_voters(in), {}};
   read_assignments(in, plan.assignments);
   const bool sound = in.ok() && in.at_end() && plan.groups <= kMaxGroups;
   return sound ? std::optional(std::move(plan)) : std::nullopt;
@@ -122,8 +122,8 @@ void Directory::advance(const SlotMap& map) {
 }
 
 void Directory::put(std::string& out) const {
-  put_varint(founders.size(), out);
-  for (const std::vector<NodeId>& nodes : founders) put_founders(nodes, out);
+  put_varint(initial_voters.size(), out);
+  for (const std::vector<NodeId>& nodes : initial_voters) put_voters(nodes, out);
   put_varint(move ? 1 : 0, out);
   if (move) put_move(*move, out);
   put_assignments(queue, out);
@@ -135,7 +135,7 @@ Directory Directory::read(ByteReader& in) {
   const std::size_t others = in.count();
   if (others >= kMaxGroups) in.fail();
   for (std::size_t i = 0; i < others && in.ok(); ++i) {
-    directory.founders.push_back(read_founders(in));
+    directory.initial_voters.push_back(read_voters(in));
   }
   if (in.varint() != 0) directory.move = read_move(in);
   read_assignments(in, directory.queue);

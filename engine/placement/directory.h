@@ -1,4 +1,4 @@
-// What the first group keeps for all: which groups there are, and which slots are to move.
+// What the meta group keeps for all: which groups there are, and which slots are to move.
 //
 // One move is under way at a time. Its id and the numbers of all attempts at it come from one
 // counter, so any group can tell an old message from a new one.
@@ -14,7 +14,7 @@
 
 namespace synchrodb {
 
-// Slots that are to belong to a group, whoever has them.
+// Slots that are to belong to a group, wherever they are now.
 struct Assignment {
   SlotRange slots;
   GroupId target = kMetaGroup;
@@ -34,8 +34,8 @@ Move read_move(ByteReader& in);
 
 // What an operator asks for.
 struct ShardPlan {
-  std::uint64_t groups = 0;      // at least so many
-  std::vector<NodeId> founders;  // of the new ones; ascending
+  std::uint64_t groups = 0;            // at least this many
+  std::vector<NodeId> initial_voters;  // of the new groups; ascending
   std::vector<Assignment> assignments;
 
   std::string encode() const;
@@ -49,12 +49,12 @@ struct Directory {
   // A failure repeats at most so much, and so much is on two groups at once.
   static constexpr std::uint32_t kMaxSlotsOfAMove = 512;
 
-  std::vector<std::vector<NodeId>> founders;  // of group 2, 3 ...
-  std::optional<Move> move;                   // under way
+  std::vector<std::vector<NodeId>> initial_voters;  // of group 2, 3 ...
+  std::optional<Move> move;                         // under way
   std::deque<Assignment> queue;
   std::uint64_t counter = 0;
 
-  std::uint64_t groups() const { return founders.size() + 1; }
+  std::uint64_t groups() const { return initial_voters.size() + 1; }
   // In the move under way and in the queue.
   std::uint32_t slots_left() const;
   // Takes the next move from the queue, if there is one.

@@ -27,7 +27,7 @@ struct ShardState {
   explicit ShardState(GroupId group) : self(group) { changed(); }
 
   // False: it is the only group, and its state is what it was before there were shards.
-  bool in_use() const { return self != kMetaGroup || !directory.founders.empty(); }
+  bool in_use() const { return self != kMetaGroup || !directory.initial_voters.empty(); }
   bool serves(std::uint16_t slot) const { return map.owner(slot) == self; }
   bool serves(std::string_view key) const { return !in_use() || serves(hash_slot(key)); }
   // Nothing: the request may run.
@@ -51,7 +51,7 @@ struct ShardState {
   std::uint64_t attempt = 0;  // the highest that was seen; steps of earlier ones do nothing
   Phase phase = Phase::kIdle;
   SlotRange moving;
-  Directory directory;  // of the first group
+  Directory directory;  // of the meta group
   TransactionTable transactions;
 
  private:

@@ -1,4 +1,4 @@
-// Which Raft group owns which hash slots, as far as somebody knows.
+// Which Raft group owns which hash slots, as far as a client or a group knows.
 //
 // Each slot has an epoch: the id of the move that brought it to its group. Of two maps, the one
 // with the higher epoch is right about a slot, so maps can be merged in any order.
@@ -43,7 +43,7 @@ class SlotMap {
     bool operator==(const Run&) const = default;
   };
 
-  // All slots are the first group's.
+  // All slots are the meta group's.
   SlotMap();
 
   // In ascending order; they cover each slot once.

@@ -23,9 +23,9 @@ std::string bytes_of_decision(const TransactionId& id, const TransactionTable::D
   std::string out;
   put_transaction_id(id, out);
   put_varint(decision.size(), out);
-  for (const auto& [group, carried] : decision) {
+  for (const auto& [group, write_set] : decision) {
     put_varint(group.value, out);
-    put_string(carried, out);
+    put_string(write_set, out);
   }
   return out;
 }

@@ -20,7 +20,7 @@ class TransactionTable {
     std::vector<std::uint16_t> slots;  // ascending; none: the whole group
     bool whole() const { return slots.empty(); }
   };
-  // What the kFinish of each participant must carry. Those that are missing may abort.
+  // The write set for each participant's Finish. A participant without one may abort.
   using Decision = std::map<GroupId, std::string>;
 
   const std::map<TransactionId, Lock>& locks() const { return locks_; }
@@ -31,7 +31,7 @@ class TransactionTable {
   bool locks(std::uint16_t slot) const { return slots_.contains(slot); }
   bool locks_any(SlotRange slots) const;
 
-  // Nobody holds those slots, or the whole group, yet.
+  // The slots, or the whole group, must not be locked yet.
   void lock(const TransactionId& id, Lock lock);
   void unlock(const TransactionId& id);
   void decide(const TransactionId& id, Decision decision);

@@ -82,7 +82,7 @@ bool agree(const std::vector<SlotMap>& maps, const SlotMap& newest) {
 // Maps that agree are not enough: slots may have passed through a group after it was asked. So a
 // round counts only if it shows no move that was unknown before it.
 //
-// The first group is asked last, so that none is founded unnoticed. A group of several refuses
+// The meta group is asked last, so that no new group goes unnoticed. A group of several refuses
 // DBSIZE, and tells its map.
 Outcome Client::position(ReadConsistency consistency) {
   std::uint64_t groups = 1;
@@ -91,7 +91,7 @@ Outcome Client::position(ReadConsistency consistency) {
   for (unsigned round = 1;; ++round) {
     std::vector<Reply> indexes(groups);
     std::vector<SlotMap> maps(groups);
-    std::uint64_t founded = 1;
+    std::uint64_t counted = 1;
     bool moved = false;
     for (std::uint64_t id = groups; id > 0; --id) {
       Outcome told = group(GroupId{id}).read_request(encode_command({"DBSIZE"}), consistency);
@@ -101,14 +101,14 @@ Outcome Client::position(ReadConsistency consistency) {
       indexes[id - 1] = Reply::integer(static_cast<std::int64_t>(told.index.value));
       moved |= newest.learn(layout.map);
       maps[id - 1] = std::move(layout.map);
-      founded = layout.groups;
+      counted = layout.groups;
     }
-    if (founded <= groups && !moved && agree(maps, newest)) {
+    if (counted <= groups && !moved && agree(maps, newest)) {
       return outcomes::of(Reply::array(std::move(indexes)));
     }
     // More slots may move during a pause, so rounds come in pairs.
     if (round % 2 == 0 && !backoff.pause_for_slots()) return outcomes::refused_too_long();
-    groups = std::max(groups, founded);
+    groups = std::max(groups, counted);
   }
 }
 
@@ -124,14 +124,14 @@ Outcome Client::gather_group(GroupId id, const Request& request, ReadConsistency
 }
 
 // Each group says which slots it has answered for. If some have moved meanwhile, all begins again.
-Outcome Client::survey(const Request& request, ReadConsistency consistency) {
+Outcome Client::scatter_gather(const Request& request, ReadConsistency consistency) {
   const std::string& command = request.commands.front().front();
   if (equals_ignoring_case(command, "scan") || equals_ignoring_case(command, "synchrodb.scan"))
     return scan(request, consistency);
   std::vector<Reply> parts;
   std::vector<SlotRange> covered;
   for (GroupId id = kMetaGroup; id <= routes().map.highest_owner(); id = id.next()) {
-    // The first knows of moves that this client has missed.
+    // The meta group knows of moves that this client has missed.
     if (id != kMetaGroup && routes().map.count_of(id) == 0) continue;
     const bool wanted = !gathered_ || gathered_(id);
     Outcome outcome = wanted ? gather_group(id, request, consistency)
@@ -161,7 +161,7 @@ Outcome Client::scan(const Request& request, ReadConsistency consistency) {
   return outcome;
 }
 
-// No lock is needed: whoever misses a script is told NOSCRIPT, and sends it again.
+// No lock is needed: a client that misses a script is told NOSCRIPT, and sends it again.
 Outcome Client::run_in_script_caches(const Request& request) {
   Outcome told = read_layout(kMetaGroup);
   const std::optional<Layout> layout = Layout::decode(told.reply);

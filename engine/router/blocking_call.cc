@@ -104,7 +104,7 @@ Outcome BlockingCall::look_for_elements() {
       std::ranges::all_of(seen.reply.elements(), is_absent)) {
     return outcomes::of(Reply::nil_array());
   }
-  return outcomes::conclude(std::move(seen), Sent::kNever);
+  return outcomes::conclude(std::move(seen), Sent::kNotYet);
 }
 
 Duration BlockingCall::hold_time() const {

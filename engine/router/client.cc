@@ -180,7 +180,7 @@ Outcome Client::attempt(Request& request, ReadConsistency consistency, const Sen
       if (asks_for_versions(request)) return read_versions(request);
       return run_over_groups(request, routes().keys_by_group(scope), consistency);
     case RoutingScope::Kind::kScatterGather:
-      return survey(request, consistency);
+      return scatter_gather(request, consistency);
     case RoutingScope::Kind::kEverywhere:
       return make_commit_of_all(request).commit_everywhere();
     case RoutingScope::Kind::kScriptCaches:

@@ -100,7 +100,7 @@ class Client {
   Outcome requeue(const Request& request, const Reply& taken);
 
   // all_groups.cc
-  Outcome survey(const Request& request, ReadConsistency consistency);
+  Outcome scatter_gather(const Request& request, ReadConsistency consistency);
   Outcome gather_group(GroupId id, const Request& request, ReadConsistency consistency);
   Outcome scan(const Request& request, ReadConsistency consistency);
   Outcome run_in_script_caches(const Request& request);

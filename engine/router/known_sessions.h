@@ -12,10 +12,10 @@ namespace synchrodb {
 
 class KnownSessions {
  public:
-  // All is forgotten now and then. So a busy session is looked up in the first group from time to
+  // All is forgotten now and then. So a busy session is looked up in the meta group from time to
   // time, which keeps it from being evicted there.
   std::optional<SessionPlace> find(SessionId session, Instant now) {
-    if (now >= kept_until_ || places_.size() > kMost) {
+    if (now >= kept_until_ || places_.size() > kMaxPlaces) {
       places_.clear();
       kept_until_ = now + kKeptFor;
     }
@@ -32,7 +32,7 @@ class KnownSessions {
 
  private:
   static constexpr Duration kKeptFor = seconds(10);
-  static constexpr std::size_t kMost = 65'536;
+  static constexpr std::size_t kMaxPlaces = 65'536;
 
   std::map<SessionId, SessionPlace> places_;
   Instant kept_until_;

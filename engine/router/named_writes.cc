@@ -1,5 +1,5 @@
-// Writes in a session that somebody else has opened and numbers, in a cluster of several groups.
-// The protocol is in engine/sharding/README.md.
+// Writes in a session that a program of the typed API has opened and numbers, in a cluster of
+// several groups. The protocol is in engine/sharding/README.md.
 //
 // Any number of clients may work on one write at once, and any of them may die at any point.
 #include <utility>
@@ -94,12 +94,12 @@ class Client::NamedWrite {
     Request open;
     open.kind = RequestKind::kOpenSession;
     Outcome opened = client_.group(group).execute_for(open);
-    if (!outcomes::answered(opened)) return outcomes::conclude(std::move(opened), Sent::kNever);
+    if (!outcomes::answered(opened)) return outcomes::conclude(std::move(opened), Sent::kNotYet);
     const SessionPlace next{group, SessionId{static_cast<std::uint64_t>(opened.reply.number())},
                             place_.moves + 1, request_.sequence, for_commit};
     Outcome told = leave_address(place_, next);
     if (told.kind == Outcome::Kind::kUnknown)
-      return outcomes::conclude(std::move(told), Sent::kNever);
+      return outcomes::conclude(std::move(told), Sent::kNotYet);
     if (address_in(told) != next) {
       // An earlier attempt may have left this address, and later writes may have followed it.
       const bool maybe_in_use = told.repeated && told.error == InternalError::kStaleSequence;
@@ -122,10 +122,10 @@ class Client::NamedWrite {
   }
 
   Outcome leave_address(const SessionPlace& at, const SessionPlace& address) {
-    Request step = one_command(shard_command(shard_ops::MoveSession{address}));
-    step.session = at.session;
-    step.sequence = request_.sequence;
-    return client_.group(at.group).execute_for(step);
+    Request request = one_command(shard_command(shard_ops::MoveSession{address}));
+    request.session = at.session;
+    request.sequence = request_.sequence;
+    return client_.group(at.group).execute_for(request);
   }
 
   // If this is lost, the place is evicted in time.

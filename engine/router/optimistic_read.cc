@@ -11,7 +11,7 @@
 
 namespace synchrodb {
 
-// One attempt. Its steps give false once it has failed.
+// One attempt. Its functions return false once it has failed.
 class Client::OptimisticRead {
  public:
   OptimisticRead(Client& client, const SplitRead& read, std::uint8_t database,
@@ -30,17 +30,17 @@ class Client::OptimisticRead {
   // Of replies that are fetched before the size of the whole is known.
   static constexpr std::uint64_t kMaxUnmeasuredMib = 16;
 
-  // Beyond `most_mib` (0: no bound) it only adds up the parts' sizes, and is not `complete_`.
-  bool read_all(std::uint64_t most_mib) {
+  // Beyond `max_mib` (0: no bound) it only adds up the parts' sizes, and is not `complete_`.
+  bool read_all(std::uint64_t max_mib) {
     std::size_t bytes = 0;
     complete_ = true;
     for (const auto& [id, commands] : read_.commands()) {
-      if (!ask(id, shard_ops::ReadPart{most_mib}, 2)) return false;
+      if (!ask(id, shard_ops::ReadPart{max_mib}, 2)) return false;
       std::vector<Reply> answer = std::move(last_.reply).elements();
       const bool measured = answer.size() > 2 && answer[2].kind() == Reply::Kind::kInteger;
       bytes += measured ? static_cast<std::size_t>(answer[2].number()) : bytes_of(answer[1]);
       if (bytes > kMaxReplyBytes) return fail(outcomes::failed(InternalError::kReplyOverLimit));
-      if (measured || (most_mib > 0 && bytes > most_mib << 20)) complete_ = false;
+      if (measured || (max_mib > 0 && bytes > max_mib << 20)) complete_ = false;
       if (!complete_) continue;
       fingerprints_[id] = std::move(answer[0]);
       if (!keep(id, commands.size(), std::move(answer[1]))) return false;
@@ -76,7 +76,8 @@ class Client::OptimisticRead {
     std::ranges::copy(read_.commands().at(id), std::back_inserter(request.commands));
     last_ = client_.group(id).read_request(encode(request), consistency_);
     if (outcomes::busy(last_)) return false;
-    if (!outcomes::answered(last_)) return fail(outcomes::conclude(std::move(last_), Sent::kNever));
+    if (!outcomes::answered(last_))
+      return fail(outcomes::conclude(std::move(last_), Sent::kNotYet));
     return last_.reply.has_elements() && last_.reply.elements().size() >= elements;
   }
 

@@ -52,7 +52,7 @@ enum class ReadConsistency : std::uint8_t { kLinearizable, kLease, kStale };
 
 // Which calls have sent a request, or a part of it, that may take effect.
 enum class Sent : std::uint8_t {
-  kNever,       // the last call only prepared for it, by opening a session, say
+  kNotYet,      // the last call only prepared for it, by opening a session, say
   kByLastCall,  // all earlier copies were refused
   kEarlierToo,  // an earlier call has taken effect, or may have
 };

@@ -113,7 +113,7 @@ Outcome TwoPhaseCommit::prepare(GroupId group, const ShardOperation& locking,
   // Nothing is decided, and the next attempt has a new session.
   if (outcome.error == InternalError::kSessionExpired)
     return abort(outcomes::of(Refusal{}.reply()));
-  return abort(outcomes::conclude(std::move(outcome), Sent::kNever));
+  return abort(outcomes::conclude(std::move(outcome), Sent::kNotYet));
 }
 
 Outcome TwoPhaseCommit::decide(const ShardOperation& deciding,

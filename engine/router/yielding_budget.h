@@ -1,4 +1,4 @@
-// Turns for long work on data of the fiber's own: between two of them every other fiber may run.
+// A WorkBudget for long work on a fiber's own data: at each yield, every other fiber may run.
 #pragma once
 
 #include "engine/base/work_budget.h"

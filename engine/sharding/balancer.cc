@@ -84,17 +84,17 @@ Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
 // Many groups are looked at less often, unless there is something to do.
 void Balancer::look() {
   if (env_.clock.now() < next_look_) return;
-  next_look_ = env_.clock.now() + patience_with_all(host_, kBetweenLooks) - kBetweenLooks;
-  const Protocol& first = host_.replica(kMetaGroup)->protocol();
+  next_look_ = env_.clock.now() + scaled_for_all_groups(host_, kBetweenLooks) - kBetweenLooks;
+  const Protocol& meta = host_.replica(kMetaGroup)->protocol();
   const Instant deadline = env_.clock.now() + kLongestLearnerLag;
   for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
     if (!host_.summary(i).leads) continue;
     const Replica& replica = *host_.replicas()[i];
     while (i < committed_.size() && env_.clock.now() < deadline &&
-           learner_trails(replica, first.configuration(), committed_[i])) {
+           learner_trails(replica, meta.configuration(), committed_[i])) {
       sleep_until(env_.fibers, env_.clock.now() + kBetweenLooks);
     }
-    if (leads(replica)) follow_first_group(replica);
+    if (leads(replica)) follow_meta_group(replica);
   }
   share_leadership();
   committed_.resize(host_.replicas().size());
@@ -111,15 +111,15 @@ std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
   return nodes;
 }
 
-// What this node knows of the first group is only a reason to ask it: it may be old, and a node
+// What this node knows of the meta group is only a reason to ask it: it may be old, and a node
 // need not hear of its own removal.
-void Balancer::follow_first_group(const Replica& replica) {
-  const Protocol& first = host_.replica(kMetaGroup)->protocol();
+void Balancer::follow_meta_group(const Replica& replica) {
+  const Protocol& meta = host_.replica(kMetaGroup)->protocol();
   const Configuration& own = replica.protocol().configuration();
-  if (own.joint() || (first.status().leader && first.configuration() == own)) return;
+  if (own.joint() || (meta.status().leader && meta.configuration() == own)) return;
   next_look_ = {};
   std::vector<NodeId> nodes = own.members();
-  std::ranges::copy(first.configuration().members(), std::back_inserter(nodes));
+  std::ranges::copy(meta.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
   const Outcome told =
       client_.group(kMetaGroup).read(one_command(shard_command(shard_ops::ReadMembers{})));
@@ -155,7 +155,7 @@ std::vector<NodeId> Balancer::successors(const Replica& replica,
   return able;
 }
 
-// The first group stays where it is: operators hand that one over.
+// The meta group stays where it is: operators hand that one over.
 void Balancer::share_leadership() {
   if (env_.clock.now() < next_handover_) {
     next_look_ = {};

@@ -1,4 +1,4 @@
-// Looks after the groups that this node leads: gives them the members of the first group, and hands
+// Looks after the groups that this node leads: gives them the members of the meta group, and hands
 // some of them over where another node leads fewer.
 #pragma once
 
@@ -26,7 +26,7 @@ class Balancer {
   void look();
 
  private:
-  void follow_first_group(const Replica& replica);
+  void follow_meta_group(const Replica& replica);
   void resign(const Replica& replica, const Configuration& members);
   void share_leadership();
   // Those of `caught_up` that vote both in the group and among `members`.

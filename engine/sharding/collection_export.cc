@@ -18,7 +18,7 @@ class KeyBatchBuilder {
       : limit_(limit), deliver_(deliver) {}
 
   void add_whole(const BatchedKey& key, const Value& value, WorkBudget& budget) {
-    // A key batch of small elements that are not in the cache takes several turns.
+    // A key batch of small elements that are not in the cache takes several time slices.
     // Each step repeats the key, which must stay a small share of it.
     const std::size_t step = (std::size_t{16} << 10) + 16 * key.name.size();
     bool ends = false;

@@ -16,7 +16,7 @@ constexpr int kCutAttempts = 5;
 // For this node's own work under the lock. Clients wait meanwhile, and the resolver ends a lock
 // that is much older.
 constexpr Duration kLongestHold = milliseconds(800);
-constexpr Duration kCatchUpPatience = seconds(5);
+constexpr Duration kCatchUpTimeout = seconds(5);
 
 using Readers = std::vector<std::unique_ptr<SnapshotReader>>;
 
@@ -77,7 +77,7 @@ class Cutting {
 
   Result<Readers> run() {
     // What can take long comes before the lock.
-    if (Result<> level = catch_up(host_.replicas().size(), kCatchUpPatience); !level) {
+    if (Result<> level = catch_up(host_.replicas().size(), kCatchUpTimeout); !level) {
       return level.error();
     }
     await_snapshots();
@@ -103,7 +103,7 @@ class Cutting {
 
   void pause() { sleep_until(env_.fibers, env_.clock.now() + milliseconds(1)); }
 
-  Result<> catch_up(std::uint64_t groups, Duration patience) {
+  Result<> catch_up(std::uint64_t groups, Duration timeout) {
     parts_.clear();
     for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
       const Outcome fresh = client_.read_index(id);
@@ -111,7 +111,7 @@ class Cutting {
       parts_.push_back({host_.replica(id), fresh.index});
       if (parts_.back().replica == nullptr) return failure(id, "has not started at this node");
     }
-    const Instant deadline = env_.clock.now() + patience;
+    const Instant deadline = env_.clock.now() + timeout;
     for (const Part& part : parts_) {
       if (part.replica->protocol().status().commit < part.first) hasten(part.replica->group());
       if (await_applied(env_, *part.replica, part.first, deadline - env_.clock.now())) continue;
@@ -137,7 +137,7 @@ class Cutting {
   // Each state has all that was acknowledged when the last lock was taken. If it still has its own
   // lock, then all were locked at that moment, and none has changed since.
   Result<> begin_snapshots(const TransactionId& lock, std::uint64_t groups) {
-    const Duration hold = patience_with_all(host_, kLongestHold);
+    const Duration hold = scaled_for_all_groups(host_, kLongestHold);
     if (Result<> level = catch_up(groups, hold); !level) return level;
     // Round trips do not count: another attempt would take as many.
     const Instant deadline = env_.clock.now() + hold;
@@ -191,11 +191,11 @@ class Cutting {
 }  // namespace
 
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host) {
-  const Replica* first = host.replica(kMetaGroup);
-  if (first == nullptr) return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  if (host.replica(kMetaGroup) == nullptr)
+    return Error{ErrorCode::kUnavailable, "the node is recovering"};
   const SnapshotHold hold(host);
   Client client = make_host_client(env, host);
-  const Instant deadline = env.clock.now() + kCatchUpPatience;
+  const Instant deadline = env.clock.now() + kCatchUpTimeout;
   for (int attempt = 1;; ++attempt) {
     Result<Readers> readers = Cutting(env, host, client).run();
     if (readers) {

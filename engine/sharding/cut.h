@@ -17,7 +17,7 @@
 namespace synchrodb {
 
 // Locks all groups, as FLUSHALL does, until this node has begun a snapshot of each, and returns
-// once those are durable. Parks. The reader's meta is that of the first group. kUnavailable: a
+// once those are durable. Parks. The reader's meta is that of the meta group. kUnavailable: a
 // group has no leader, or this node cannot keep up.
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host);
 

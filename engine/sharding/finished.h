@@ -11,15 +11,15 @@
 
 namespace synchrodb {
 
-// Whether `participant` has applied the end of the transaction, whose decision has `carried` for
+// Whether `participant` has applied the end of the transaction, whose decision has `write_set` for
 // it. The replica may lag by any amount: false then.
 inline bool has_finished(const StateMachine& participant, const TransactionId& id,
-                         std::string_view carried) {
+                         std::string_view write_set) {
   // It decides only commands for all groups, which carry no version.
   if (id.coordinator == kMetaGroup) return false;
   // A missing lock may be one that the replica has yet to take. But the decision's version is above
   // the participant's at the lock, and versions never fall.
-  const std::optional<VersionedBatch> keys = VersionedBatch::decode(carried);
+  const std::optional<VersionedBatch> keys = VersionedBatch::decode(write_set);
   return keys && participant.version() >= keys->version &&
          participant.shards().transactions.find_lock(id) == nullptr;
 }

@@ -14,17 +14,17 @@ struct ImportPipeline::Sender {
   std::optional<Request> request;
 };
 
-ImportPipeline::ImportPipeline(Env& env, ShardHost& host, std::size_t most)
-    : env_(env), host_(host), most_(most), answered_(env.fibers) {}
+ImportPipeline::ImportPipeline(Env& env, ShardHost& host, std::size_t max_in_flight)
+    : env_(env), host_(host), max_in_flight_(max_in_flight), answered_(env.fibers) {}
 
 ImportPipeline::~ImportPipeline() = default;
 
-bool ImportPipeline::send(GroupId group, std::vector<std::string> step) {
-  while (busy_ == most_) answered_.wait();
+bool ImportPipeline::send(GroupId group, std::vector<std::string> command) {
+  while (busy_ == max_in_flight_) answered_.wait();
   if (failed_) return false;
   Sender& sender = find_idle();
   sender.group = group;
-  sender.request = one_command(std::move(step));
+  sender.request = one_command(std::move(command));
   ++busy_;
   sender.given.set();
   return true;
@@ -36,11 +36,11 @@ bool ImportPipeline::finish() {
 }
 
 ImportPipeline::Sender& ImportPipeline::find_idle() {
-  for (const std::unique_ptr<Sender>& sender : pipeline_) {
+  for (const std::unique_ptr<Sender>& sender : senders_) {
     if (!sender->request) return *sender;
   }
-  Sender* added = pipeline_.emplace_back(std::make_unique<Sender>(env_, host_)).get();
-  env_.fibers.spawn("courier", [this, added] { work(*added); });
+  Sender* added = senders_.emplace_back(std::make_unique<Sender>(env_, host_)).get();
+  env_.fibers.spawn("import", [this, added] { work(*added); });
   return *added;
 }
 

@@ -15,14 +15,14 @@ namespace synchrodb {
 // For one fiber. Destroyed after its own fibers have unwound.
 class ImportPipeline {
  public:
-  // References outlive the senders.
-  ImportPipeline(Env& env, ShardHost& host, std::size_t most);
+  // References outlive the pipeline.
+  ImportPipeline(Env& env, ShardHost& host, std::size_t max_in_flight);
   ~ImportPipeline();
 
-  // Parks until a sender is free. The step may overtake others and may run twice, but only before
-  // the next finish() succeeds. False: an earlier step has failed, and this one was not sent.
-  bool send(GroupId group, std::vector<std::string> step);
-  // Parks until all steps are answered. False: one since the last call was not answered with OK.
+  // Parks until a sender is free. The import may overtake others and may run twice, but only before
+  // the next finish() succeeds. False: an earlier import has failed, and this one was not sent.
+  bool send(GroupId group, std::vector<std::string> command);
+  // Parks until all imports are answered. False: one since the last call was not answered with OK.
   bool finish();
 
  private:
@@ -34,8 +34,8 @@ class ImportPipeline {
 
   Env& env_;
   ShardHost& host_;
-  std::size_t most_;
-  std::vector<std::unique_ptr<Sender>> pipeline_;
+  std::size_t max_in_flight_;
+  std::vector<std::unique_ptr<Sender>> senders_;
   Event answered_;
   std::size_t busy_ = 0;
   bool failed_ = false;

@@ -23,7 +23,7 @@ constexpr std::size_t kScriptsAfterSeal = 16;
 // By one entry, behind which the source's clients wait.
 constexpr std::uint64_t kKeysPurgedAtOnce = 512;
 
-// A key of the slots that is not in use.
+// A key of the slots that is not in use. Its name appears in logs.
 std::string spare_key(const StateMachine& state, SlotRange slots) {
   for (std::uint64_t number = 0;; ++number) {
     std::string name = "synchrodb.parcel." + std::to_string(number);
@@ -214,11 +214,11 @@ bool Mover::deliver(std::string whole, SendAs kind) {
   return true;
 }
 
-bool Mover::copy_scripts(ScriptExport& scripts, std::size_t most) {
+bool Mover::copy_scripts(ScriptExport& scripts, std::size_t limit) {
   const Replica* target = host_.replica(move_.target);
   const ScriptCache* known = target != nullptr ? &target->state_machine().scripts() : nullptr;
   return scripts.send(client_.group(move_.target),
-                      scripts.due(source_->state_machine().scripts(), known, most));
+                      scripts.due(source_->state_machine().scripts(), known, limit));
 }
 
 // Only a later group without slots can have missed any.

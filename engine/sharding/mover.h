@@ -40,7 +40,7 @@ class Mover {
   bool copy_collections(SlotExport& keys, SendAs last);
   // Behind all key batches before it, cut if it has to be. Waits for the answer.
   bool deliver(std::string whole, SendAs kind);
-  bool copy_scripts(ScriptExport& scripts, std::size_t most);
+  bool copy_scripts(ScriptExport& scripts, std::size_t limit);
   std::string functions() const;
   shard_ops::MoveStep step() const;
   void delay_if_buggified();

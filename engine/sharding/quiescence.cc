@@ -80,9 +80,9 @@ void Quiescence::on_sign_of_life(NodeId from) {
 }
 
 void Quiescence::follow_members() {
-  const Protocol& first = host_.replica(kMetaGroup)->protocol();
-  const Configuration& members = first.configuration();
-  const bool member = first.status().leader && members.contains(env_.self);
+  const Protocol& meta = host_.replica(kMetaGroup)->protocol();
+  const Configuration& members = meta.configuration();
+  const bool member = meta.status().leader && members.contains(env_.self);
   if (std::exchange(member_, member) != member) news_ = true;
   const auto has_left = [&](const auto& peer) { return !members.contains(peer.first); };
   if (std::erase_if(peers_, has_left) > 0) news_ = true;
@@ -147,7 +147,7 @@ void Quiescence::look_at(Replica& replica, Group& group, Instant now) {
   }
 }
 
-// Nobody sends node heartbeats to a removed node, and it need not know of its removal. Asleep, it
+// A removed node gets no node heartbeats, and need not know of its removal. Asleep, it
 // would take the learner that is to replace it for dead, and never promote it.
 bool Quiescence::may_miss_a_learner(const Replica& replica) const {
   const auto is_absent = [&](NodeId node) { return std::ranges::count(present_, node) == 0; };

@@ -1,5 +1,5 @@
 // Lets the idle groups of a node sleep (consensus/raft/sleep.cc), and wakes them when another node
-// falls silent or disagrees. The first group stays awake: the others take their time from it.
+// falls silent or disagrees. The meta group stays awake: the others take their time from it.
 //
 // One node heartbeat to each member stands for the heartbeats of all sleeping groups. It names
 // them, because a node can be alive although it has stopped leading one. While no heartbeat says
@@ -30,7 +30,7 @@ class Quiescence {
   GroupSummary summary(std::size_t position) const;
 
  private:
-  // Another member of the first group.
+  // Another member of the meta group.
   struct Peer {
     std::shared_ptr<const NodeHeartbeat> said;  // null: it is absent
     Instant heard;
@@ -62,7 +62,7 @@ class Quiescence {
   std::map<NodeId, Peer> peers_;
   std::vector<NodeId> present_;
   bool news_ = false;          // of the peers, since the last look
-  bool member_ = false;        // this node is in the first group, and hears from its leader
+  bool member_ = false;        // this node is in the meta group, and hears from its leader
   std::vector<Group> groups_;  // as the host's replicas, which are numbered from 1
 };
 

@@ -26,16 +26,16 @@ NodeId leader_of(ShardHost& host, GroupId group) {
 std::vector<GroupId> unfinished(ShardHost& host, const TransactionId& id,
                                 const TransactionTable::Decision& decision) {
   std::vector<GroupId> groups;
-  for (const auto& [group, carried] : decision) {
+  for (const auto& [group, write_set] : decision) {
     const Replica* replica = host.replica(group);
-    if (replica == nullptr || !has_finished(replica->state_machine(), id, carried)) {
+    if (replica == nullptr || !has_finished(replica->state_machine(), id, write_set)) {
       groups.push_back(group);
     }
   }
   return groups;
 }
 
-// The steps that end some decided transactions.
+// The operations that end some decided transactions.
 struct Finishes {
   std::map<GroupId, Request> by_group;
   Request forget;           // for the coordinator, once all of those have succeeded
@@ -47,7 +47,7 @@ Finishes next_finishes(ShardHost& host, const TransactionTable& table,
                        std::span<const TransactionId> ids,
                        const std::function<bool(GroupId)>& is_silent) {
   constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
-  constexpr std::size_t kBytesOfAStep = 64;
+  constexpr std::size_t kBytesPerOperation = 64;
   Finishes batch;
   for (std::size_t bytes = 0; bytes < kBatchBytes && batch.covered < ids.size();) {
     const TransactionId& id = ids[batch.covered++];
@@ -56,20 +56,20 @@ Finishes next_finishes(ShardHost& host, const TransactionTable& table,
     const std::vector<GroupId> groups = unfinished(host, id, decision->second);
     if (std::ranges::any_of(groups, is_silent)) continue;
     for (const GroupId group : groups) {
-      const std::string& carried = decision->second.at(group);
-      batch.by_group[group].commands.push_back(shard_command(shard_ops::Finish{id}, carried));
-      bytes += kBytesOfAStep + carried.size();
+      const std::string& write_set = decision->second.at(group);
+      batch.by_group[group].commands.push_back(shard_command(shard_ops::Finish{id}, write_set));
+      bytes += kBytesPerOperation + write_set.size();
     }
     batch.forget.commands.push_back(shard_command(shard_ops::Forget{id}));
-    bytes += kBytesOfAStep;
+    bytes += kBytesPerOperation;
   }
   return batch;
 }
 
 }  // namespace
 
-Resolver::Resolver(Env& env, ShardHost& host, Duration patience)
-    : env_(env), host_(host), patience_(patience), client_(make_host_client(env, host)) {}
+Resolver::Resolver(Env& env, ShardHost& host, Duration lock_timeout)
+    : env_(env), host_(host), lock_timeout_(lock_timeout), client_(make_host_client(env, host)) {}
 
 void Resolver::look() {
   for (std::size_t i = 0, count = host_.replicas().size(); i < count; ++i) {
@@ -86,7 +86,8 @@ void Resolver::resolve_old_locks(const Replica& replica) {
   const Mark now{env_.clock.now(), replica.state_machine().applied()};
   Mark& mark = marks_.try_emplace(replica.group(), now).first->second;
   const bool whole = replica.state_machine().shards().transactions.locks_all();
-  if (now.at - mark.at < (whole ? patience_with_all(host_, patience_) : patience_)) return;
+  if (now.at - mark.at < (whole ? scaled_for_all_groups(host_, lock_timeout_) : lock_timeout_))
+    return;
   const Index old = std::exchange(mark, now).applied;
   std::vector<TransactionId> overdue;
   for (const auto& [id, lock] : replica.state_machine().shards().transactions.locks()) {
@@ -113,12 +114,12 @@ bool Resolver::resolve(GroupId participant, const TransactionId& id) {
       client_.group(id.coordinator).execute_for(abort).kind != Outcome::Kind::kOk) {
     return false;
   }
-  std::optional<std::string> carried =
+  std::optional<std::string> write_set =
       read_decision(client_.group(id.coordinator), id, participant);
-  if (!carried) return false;
-  env_.observer.on_mark(carried->empty() ? "a participant presumed an abort"
-                                         : "a participant asked for a commit that it had missed");
-  succeeds(participant, one_command(shard_command(shard_ops::Finish{id}, *std::move(carried))));
+  if (!write_set) return false;
+  env_.observer.on_mark(write_set->empty() ? "a participant presumed an abort"
+                                           : "a participant asked for a commit that it had missed");
+  succeeds(participant, one_command(shard_command(shard_ops::Finish{id}, *std::move(write_set))));
   return true;
 }
 

@@ -13,8 +13,8 @@ namespace synchrodb {
 
 class Resolver {
  public:
-  // A transaction that has held a lock for `patience` is aborted, unless it is decided.
-  Resolver(Env& env, ShardHost& host, Duration patience);
+  // A transaction that has held a lock for `lock_timeout` is aborted, unless it is decided.
+  Resolver(Env& env, ShardHost& host, Duration lock_timeout);
 
   // Once over all groups. Parks.
   void look();
@@ -34,7 +34,7 @@ class Resolver {
 
   Env& env_;
   ShardHost& host_;
-  Duration patience_;
+  Duration lock_timeout_;
   Client client_;
   std::map<GroupId, Mark> marks_;
 };

@@ -7,7 +7,7 @@
 namespace synchrodb {
 
 ScriptCache::Kept ScriptExport::due(const ScriptCache& of_source, const ScriptCache* of_target,
-                                    std::size_t most) const {
+                                    std::size_t limit) const {
   ScriptCache::Kept scripts = of_source.kept();
   std::ranges::reverse(scripts);
   scripts.resize(std::min(scripts.size(), kRecent));
@@ -15,7 +15,7 @@ ScriptCache::Kept ScriptExport::due(const ScriptCache& of_source, const ScriptCa
     return sent_.contains(script->sha) ||
            (of_target != nullptr && of_target->find(script->sha) != nullptr);
   });
-  scripts.resize(std::min(scripts.size(), most));
+  scripts.resize(std::min(scripts.size(), limit));
   return scripts;
 }
 

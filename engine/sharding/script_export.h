@@ -19,9 +19,9 @@ class ScriptExport {
   static constexpr std::size_t kRecent = 256;
 
   // Those that are neither sent yet nor among `of_target`, which may be null or out of date. At
-  // most `most`, the one used last first.
+  // most `limit`, the one used last first.
   ScriptCache::Kept due(const ScriptCache& of_source, const ScriptCache* of_target,
-                        std::size_t most) const;
+                        std::size_t limit) const;
   // False: the target did not answer. A script that it refuses stays due. Parks.
   bool send(GroupClient& target, const ScriptCache::Kept& scripts);
 

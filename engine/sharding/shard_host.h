@@ -32,7 +32,7 @@ class ShardHost {
   // Of `replicas()[position]`, as it is now. A sleeping replica is not touched for it: with a
   // thousand groups, the cache misses would be a quarter of an idle node's work.
   virtual GroupSummary summary(std::size_t position) const = 0;
-  // Starts the groups that the first one has founded. Parks.
+  // Starts the groups that the meta group's directory has added. Parks.
   virtual Result<> host_new_groups() = 0;
 };
 
@@ -41,7 +41,7 @@ inline bool leads(const Replica& replica) {
 }
 
 // Locking all groups takes a commit in each, one after the other: `few` is for up to 64 of them.
-inline Duration patience_with_all(const ShardHost& host, Duration few) {
+inline Duration scaled_for_all_groups(const ShardHost& host, Duration few) {
   return few * static_cast<std::int64_t>((host.replicas().size() + 63) / 64);
 }
 
@@ -58,8 +58,8 @@ inline Client make_host_client(Env& env, ShardHost& host) {
 }
 
 // True once the replica has applied the entry and is between two commands. Parks.
-inline bool await_applied(Env& env, Replica& replica, Index index, Duration patience) {
-  const Instant deadline = env.clock.now() + patience;
+inline bool await_applied(Env& env, Replica& replica, Index index, Duration timeout) {
+  const Instant deadline = env.clock.now() + timeout;
   while (replica.await_gap(deadline)) {
     if (replica.state_machine().applied() >= index) return true;
     if (env.clock.now() >= deadline) break;

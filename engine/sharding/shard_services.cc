@@ -24,7 +24,7 @@ ShardServices::ShardServices(Env& env, ShardHost& host, const ShardServicesOptio
       founded_(env.fibers),
       move_due_(env.fibers),
       mover_(env, host, options.batch_bytes),
-      resolver_(env, host, options.lock_patience),
+      resolver_(env, host, options.lock_timeout),
       balancer_(env, host, raft.membership),
       quiescence_(env, host, raft, options.sleep_after) {
   env_.fibers.spawn("groups", [this] { host_groups(); });
@@ -32,7 +32,7 @@ ShardServices::ShardServices(Env& env, ShardHost& host, const ShardServicesOptio
   repeat("resolver", resolver_);
   repeat("balancer", balancer_);
   if (options.sleep_after > Duration{})
-    env_.fibers.spawn("sleepers", [this] { quiescence_.run(); });
+    env_.fibers.spawn("quiescence", [this] { quiescence_.run(); });
 }
 
 void ShardServices::wake() {
@@ -48,7 +48,7 @@ void ShardServices::host_groups() {
   }
 }
 
-// Nobody tells when this node becomes the source's leader.
+// It also polls: no event tells that this node has become the source's leader.
 void ShardServices::move_slots() {
   while (true) {
     move_due_.wait(env_.clock.now() + kServicesInterval);

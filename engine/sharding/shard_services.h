@@ -14,7 +14,7 @@ struct ShardServicesOptions {
   // Of the keys in one entry of a move.
   std::size_t batch_bytes = std::size_t{512} << 10;
   // A transaction whose client is gone holds its locks for one to two of these.
-  Duration lock_patience = seconds(1);
+  Duration lock_timeout = seconds(1);
   // A group whose log has stood still for so long falls asleep; zero: none does.
   Duration sleep_after = {};
 };
@@ -22,11 +22,11 @@ struct ShardServicesOptions {
 // Destroyed after its fibers have unwound.
 class ShardServices {
  public:
-  // Starts the fibers. References outlive the steward.
+  // Starts the fibers. References outlive the services.
   ShardServices(Env& env, ShardHost& host, const ShardServicesOptions& options,
                 const RaftOptions& raft);
 
-  // Groups were founded, or a move is due. Never parks.
+  // Groups were added, or a move is due. Never parks.
   void wake();
   Quiescence& quiescence() { return quiescence_; }
 

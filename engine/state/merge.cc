@@ -22,9 +22,9 @@ void finish_decided(MachineState& participant, const GroupStates& groups) {
     const auto decision = decisions.find(id);
     if (decision == decisions.end() || !decision->second.contains(participant.shards.self))
       continue;
-    const std::string_view carried[] = {decision->second.at(participant.shards.self)};
+    const std::string_view write_set[] = {decision->second.at(participant.shards.self)};
     participant.applied = participant.applied.next();
-    shard_ops::execute({participant, {}, carried}, shard_ops::Finish{id});
+    shard_ops::execute({participant, {}, write_set}, shard_ops::Finish{id});
   }
 }
 
@@ -81,13 +81,13 @@ MergedGroups merge_groups(std::vector<StateMachine> groups) {
     states.push_back(group.state_.get());
     SYNCHRODB_ASSERT(group.shards().self.value == states.size(), "groups come in their order");
   }
-  SYNCHRODB_ASSERT(!states.empty(), "a cluster has a first group");
+  SYNCHRODB_ASSERT(!states.empty(), "a cluster has a meta group");
   for (MachineState* state : states) finish_decided(*state, states);
 
   MergedGroups merged{StateMachine(groups.front().options()), {}};
   const std::vector<GroupId> holders = choose_holders(states, merged.incomplete);
   MachineState& one = *merged.state.state_;
-  // Those of the first group come last, so that none of them is evicted.
+  // Those of the meta group come last, so that none of them is evicted.
   for (auto state = states.rbegin(); state != states.rend(); ++state) {
     for (const auto& script : (*state)->scripts.kept()) one.scripts.add(script->text);
   }

@@ -11,7 +11,7 @@ namespace synchrodb {
 
 struct MergedGroups {
   // Keys keep their versions, and its index is above all of them. It has the scripts of all groups
-  // as far as they fit, the first group's functions, and no sessions.
+  // as far as they fit, the meta group's functions, and no sessions.
   StateMachine state;
   // Slots whose keys no group had in full: they have what had arrived of them. Ascending.
   std::vector<SlotRange> incomplete;

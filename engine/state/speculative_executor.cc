@@ -17,7 +17,7 @@ namespace {
 // Beside its own bytes, roughly: of an entry or a copied key.
 constexpr std::size_t kBytesOfACopy = 128;
 constexpr std::size_t kUnitsOfARequest = 8;
-// The table of more functions is not copied in a turn.
+// A larger table of functions cannot be copied without yielding.
 constexpr std::size_t kMaxCopiedFunctions = 8192;
 
 // What a write to it copies at least: a large collection shares all other pieces.
@@ -27,7 +27,7 @@ std::size_t bytes_to_write(const Value& value) {
   const std::size_t even = each * std::min(value.size(), Collection::most_per_piece(each));
   // One huge element may hide in the average.
   const std::size_t skewed = each * std::min(value.size(), Collection::kMaxPerPiece);
-  return skewed > SpeculativeExecutor::kMostBytes ? skewed : even;
+  return skewed > SpeculativeExecutor::kMaxBytes ? skewed : even;
 }
 
 bool is_too_large_to_copy(const Databases& databases, const KeyRef& key) {
@@ -65,7 +65,7 @@ SpeculativeExecutor::SpeculativeExecutor(const StateMachine& base)
 
 template <class Run>
 std::optional<Reply> SpeculativeExecutor::attempt(Run&& run) {
-  last_turn_ = turns_ + 1;
+  last_yield_ = yields_ + 1;
   unshared_ = 0;
   std::optional<Reply> reply;
   try {
@@ -73,13 +73,13 @@ std::optional<Reply> SpeculativeExecutor::attempt(Run&& run) {
   } catch (const Cancelled&) {  // thrown here: nothing parks
     reply.reset();
   }
-  last_turn_.reset();
+  last_yield_.reset();
   return reply;
 }
 
 void SpeculativeExecutor::yield() {
-  ++turns_;
-  if (last_turn_ && turns_ > *last_turn_) throw Cancelled{};
+  ++yields_;
+  if (last_yield_ && yields_ > *last_yield_) throw Cancelled{};
 }
 
 void SpeculativeExecutor::charge(std::size_t bytes) {
@@ -162,11 +162,11 @@ std::optional<Reply> SpeculativeExecutor::run_on_copies(const RequestHead& head,
 void SpeculativeExecutor::admit(const CommandSpec& command, Args args) {
   const Footprint footprint = footprint_of(command, args);
   // A key that is half copied would pass for absent.
-  const std::optional<std::size_t> last_turn = std::exchange(last_turn_, std::nullopt);
+  const std::optional<std::size_t> last_yield = std::exchange(last_yield_, std::nullopt);
   const bool copied =
       !refuse_in_script(&base_.shards, command, args) && is_certain(footprint) && copy(footprint);
-  last_turn_ = last_turn;
-  if (!copied || turns_ > last_turn) throw Cancelled{};
+  last_yield_ = last_yield;
+  if (!copied || yields_ > last_yield) throw Cancelled{};
   note_written(footprint);
 }
 

@@ -1,7 +1,7 @@
 // The replies of committed entries that wait behind a long command.
 //
-// An entry's reply depends on its keys, its session and its stamp. If the long command writes none
-// of those keys, the reply is certain already, and is found by running the entry on copies of
+// An entry's reply depends on its keys, its session and its log time. If the long command writes
+// none of those keys, the reply is certain already, and is found by running the entry on copies of
 // them. The state machine is not touched: it applies the same entries later, in order, and comes to
 // the same replies.
 #pragma once
@@ -19,18 +19,18 @@
 
 namespace synchrodb {
 
-// Nothing here parks, and no request runs for more than two turns (work_budget.h).
+// Nothing here parks, and a request is abandoned at its second yield (work_budget.h).
 class SpeculativeExecutor final : private WorkBudget, private ScriptGuard {
  public:
   // Of entries and copied keys together. Whatever follows waits for the long command.
-  static constexpr std::size_t kMostBytes = std::size_t{16} << 20;
+  static constexpr std::size_t kMaxBytes = std::size_t{16} << 20;
   // Of one string, or one piece of a collection.
   static constexpr std::size_t kLargestCopy = std::size_t{1} << 20;
 
   // False at the beginning of an entry, while its command is not known yet.
   static bool possible(const StateMachine& base);
-  // `base` is between two turns or two entries. This is of use until it begins another entry, or is
-  // restored.
+  // `base` has yielded, or is between two entries. This is of use until it begins another entry, or
+  // is restored.
   explicit SpeculativeExecutor(const StateMachine& base);
   SpeculativeExecutor(const SpeculativeExecutor&) = delete;
   SpeculativeExecutor& operator=(const SpeculativeExecutor&) = delete;
@@ -38,9 +38,9 @@ class SpeculativeExecutor final : private WorkBudget, private ScriptGuard {
   // The last entry taken; at first the one that `base` has begun last.
   Index index() const { return copies_.applied(); }
   // No further reply is certain: after FLUSHALL, say, or a script that could not be run here.
-  bool ended() const { return ended_ || bytes_ > kMostBytes; }
-  // The work done so far, in turns.
-  std::size_t turns() const { return turns_; }
+  bool ended() const { return ended_ || bytes_ > kMaxBytes; }
+  // The work done so far, as the number of times that the budget has run out.
+  std::size_t turns() const { return yields_; }
 
   // Takes the entry after index(). Returns the reply that `base` will give, if that is certain.
   std::optional<Reply> take(const Entry& entry);
@@ -89,10 +89,10 @@ class SpeculativeExecutor final : private WorkBudget, private ScriptGuard {
   HashMap<std::uint64_t, std::uint64_t> sequences_;  // by session: the highest that may have run
   std::size_t opened_ = 0;                           // sessions
   std::size_t bytes_ = 0;
-  std::size_t turns_ = 0;
-  std::optional<std::size_t> last_turn_;  // of the running request
-  std::size_t unshared_ = 0;              // elements that it has copied
-  std::size_t database_ = 0;              // that it uses
+  std::size_t yields_ = 0;
+  std::optional<std::size_t> last_yield_;  // of the running request
+  std::size_t unshared_ = 0;               // elements that it has copied
+  std::size_t database_ = 0;               // that it uses
   std::vector<std::string> written_;
   bool has_scripts_ = false;
   bool ended_ = false;

@@ -144,7 +144,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.replica.snapshot.policy = snapshot_policy(storage, node_id(options));
   // One entry, and no parts: what clients write to the target waits behind less.
   node.shard_services.batch_bytes = as_size(120 * kKiB);
-  node.shard_services.lock_patience = milliseconds(options.requests.lock_patience_ms);
+  node.shard_services.lock_timeout = milliseconds(options.requests.lock_patience_ms);
   node.shard_services.sleep_after = milliseconds(250);
   node.replica.max_memory_bytes = as_size(options.limits.maxmemory_bytes);
   node.replica.admission.repeated_writes_wait = true;

@@ -293,7 +293,7 @@ NodeOptions node_options(const Plan& plan) {
   node.replica.admission.max_pending_requests = size_option(plan, "max-pending-requests");
   node.shard_services.batch_bytes = size_option(plan, "parcel-bytes");
   node.shard_services.sleep_after = ms_option(plan, "sleep-after-ms");
-  node.shard_services.lock_patience = ms_option(plan, "lock-patience-ms");
+  node.shard_services.lock_timeout = ms_option(plan, "lock-patience-ms");
   return node;
 }
 

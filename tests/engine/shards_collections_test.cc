@@ -170,7 +170,7 @@ TEST_P(MovingCollection, AfterTheFirstRoundOnlyEditsTravel) {
   expect_arrived();
 }
 
-TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
+TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAKeyBatch) {
   constexpr std::size_t kKeyBatchBytes = std::size_t{8} << 20;
   Writes writes(GetParam(), 9);
   fill(writes, 20'000);
@@ -185,7 +185,7 @@ TEST_P(MovingCollection, OneOfManyElementsIsPackedInTurnsEvenIfItFitsAParcel) {
   expect_arrived();
 }
 
-TEST_P(MovingCollection, OneThatHasOutgrownAParcelPutsOffTheSeal) {
+TEST_P(MovingCollection, OneThatHasOutgrownAKeyBatchPutsOffTheSeal) {
   Writes writes(GetParam(), 8);
   open();
   send_round(false);
@@ -305,7 +305,7 @@ TEST_F(MovingList, PushesOfEqualElementsStayAtTheHead) {
   EXPECT_LT(send_round(true, 10'000), 10'000U);
 }
 
-TEST_F(MovingList, ALongTrimIsSpreadOverParcels) {
+TEST_F(MovingList, ALongTrimIsSpreadOverKeyBatches) {
   first_.run({"LTRIM", "a", "0", "99"});
   keys_.begin_round();
   const Index before = second_.state().applied();
@@ -321,7 +321,7 @@ TEST_F(TwoGroups, ALongKeyIsNotRepeatedForEachElement) {
   EXPECT_EQ(second_.state().elements_of(key, Type::kSet, 0), 5'000U);
 }
 
-TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForElementsAndEdits) {
+TEST_F(TwoGroups, AKeyLongerThanAKeyBatchLeavesRoomForElementsAndEdits) {
   const std::string key = "{a}" + std::string(2'000, 'k');
   const auto add = [&](int from) {
     for (int i = from; i < from + 3'000; ++i) first_.run({"RPUSH", key, std::to_string(i)});
@@ -335,7 +335,7 @@ TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForElementsAndEdits) {
   EXPECT_EQ(second_.state().elements_of(key, Type::kList, 0), 6'000U);
 }
 
-TEST_F(TwoGroups, AParcelEndsAfterSomeThousandElements) {
+TEST_F(TwoGroups, AKeyBatchEndsAfterSomeThousandElements) {
   for (int i = 0; i < 6'000; ++i) {
     first_.run({"HSET", "{a}" + std::to_string(i % 6), std::to_string(i), "v"});
   }

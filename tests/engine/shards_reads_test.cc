@@ -1,4 +1,4 @@
-// Reads over two groups, with writes between their requests. "b" and "c" are in the first group,
+// Reads over two groups, with writes between their requests. "b" and "c" are in the meta group,
 // "a" and "d" in the second.
 #include <gtest/gtest.h>
 
@@ -141,9 +141,9 @@ TEST_F(ReadsOverGroups, TakeLocksForWatchedKeysConditionsAndCommandsThatCombineK
 }
 
 TEST_F(ReadsOverGroups, DoNotPassALock) {
-  const std::string carried = decide({"MSET", "b", "new", "a", "new"}, Reply::ok());
+  const std::string write_set = decide({"MSET", "b", "new", "a", "new"}, Reply::ok());
   before_read_ = [&] {
-    if (reads_ == 2) first_.run(step<shard_ops::Finish>(carried));
+    if (reads_ == 2) first_.run(step<shard_ops::Finish>(write_set));
   };
   EXPECT_EQ(read({"MGET", "b", "a"}), bulks({"new", "new"}));
 }

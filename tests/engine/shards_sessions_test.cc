@@ -1,5 +1,5 @@
 // A session that two nodes work on: one moves it while the other writes in it or closes it. "b" is
-// in the first group, "a" in the second.
+// in the meta group, "a" in the second.
 #include <gtest/gtest.h>
 
 #include <functional>

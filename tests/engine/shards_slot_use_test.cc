@@ -1,4 +1,4 @@
-// Which slots a request waits for. "b" and "c" are in the first group, "a" in the second.
+// Which slots a request waits for. "b" and "c" are in the meta group, "a" in the second.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -32,7 +32,7 @@ TEST_F(SlotUses, AreTheServedSlotsOfKeysAndWatchedKeys) {
   EXPECT_EQ(use.slots, (Slots{hash_slot("b"), hash_slot("c")}));
 }
 
-TEST_F(SlotUses, FollowTheStepsOfATransaction) {
+TEST_F(SlotUses, FollowTheOperationsOfATransaction) {
   const SlotUse prepare = use_of(encode_command(step<shard_ops::Prepare>("b")));
   EXPECT_EQ(prepare.kind, SlotUse::Kind::kLock);
   EXPECT_EQ(prepare.slots, Slots{hash_slot("b")});

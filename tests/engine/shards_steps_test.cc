@@ -14,7 +14,7 @@ namespace synchrodb::testing {
 namespace {
 namespace shards_steps_test {
 
-TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
+TEST_F(TwoGroups, OnlyAValueLargerThanAKeyBatchIsCut) {
   const auto pieces_of_a_round = [this] {
     SlotExport keys(kUpperHalf);
     int pieces = 0;
@@ -31,7 +31,7 @@ TEST_F(TwoGroups, OnlyAValueLargerThanAParcelIsCut) {
   EXPECT_EQ(pieces_of_a_round(), 2);
 }
 
-TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
+TEST_F(TwoGroups, AKeyLongerThanAKeyBatchLeavesRoomForItsString) {
   const std::string key = "{a}" + std::string(2'000, 'k');
   first_.run({"SET", key, std::string(10'000, 'v')});
   open();
@@ -42,7 +42,7 @@ TEST_F(TwoGroups, AKeyLongerThanAParcelLeavesRoomForItsString) {
   EXPECT_EQ(ask(second_, {"STRLEN", key}), Reply::integer(10'000));
 }
 
-TEST_F(TwoGroups, TheFirstGroupKeepsItsFunctionsWhileItHasNoSlots) {
+TEST_F(TwoGroups, TheMetaGroupKeepsItsFunctionsWhileItHasNoSlots) {
   const std::string none = first_.read({"FUNCTION", "DUMP"}).text();
   first_.run(step<shard_ops::PrepareAll>());
   Request load = one_command(step<shard_ops::DecideAll>());
@@ -74,7 +74,7 @@ TEST_F(TwoGroups, NoFunctionIsLoadedAboveMaxmemory) {
   EXPECT_TRUE(first_.state().shards().transactions.decisions().empty());
 }
 
-TEST_F(TwoGroups, AnImportPausesAsOftenAsWritesDo) {
+TEST_F(TwoGroups, AnImportYieldsAsOftenAsWritesDo) {
   for (int i = 0; i < 5000; ++i) first_.run({"ZADD", "a", "1", std::to_string(i)});
   std::string key_batch;
   std::size_t done = 0;
@@ -162,7 +162,7 @@ TEST_F(TwoGroups, ALaterAttemptFencesTheEarlierOneAndPurgesItsKeys) {
   EXPECT_EQ(second_.run(step<shard_ops::Activate>("")), reply_of(MoveStatus::kSuperseded));
 }
 
-TEST_F(TwoGroups, AnElementForAClientThatHasLeftIsHandedBackIfItsSlotIsGone) {
+TEST_F(TwoGroups, AnElementForAClientThatHasLeftIsRequeuedIfItsSlotIsGone) {
   first_.run({"RPUSH", "a", "job"});
   Request wait = one_command({"BLPOP", "a", "0"});
   wait.session = first_.open_session();
@@ -180,16 +180,16 @@ TEST_F(TwoGroups, ALockHidesAKeyUntilItsTransactionIsFinished) {
   open();
   switch_over();
   first_.run({"SET", "b", "value", "PX", "9000"});
-  const std::string carried = decide({"RENAME", "b", "a"}, Reply::ok());
+  const std::string write_set = decide({"RENAME", "b", "a"}, Reply::ok());
   EXPECT_EQ(ask(second_, {"PTTL", "a"}), Reply::integer(9000));
   EXPECT_EQ(ask(first_, {"GET", "b"}), Refusal{}.reply());
   EXPECT_EQ(first_.run({"SET", "{b}same slot", "1"}), Refusal{}.reply());
   EXPECT_EQ(ask(first_, {"GET", "c"}), Reply::nil());
   expect_restorable(first_);
   expect_restorable(second_);
-  EXPECT_EQ(first_.run(step<shard_ops::Finish>(carried)), Reply::ok());
+  EXPECT_EQ(first_.run(step<shard_ops::Finish>(write_set)), Reply::ok());
   first_.run({"SET", "b", "later"});
-  first_.run(step<shard_ops::Finish>(carried));  // told again
+  first_.run(step<shard_ops::Finish>(write_set));  // told again
   EXPECT_EQ(ask(first_, {"GET", "b"}), Reply::bulk("later"));
 }
 
@@ -209,15 +209,15 @@ TEST_F(TwoGroups, AReplicaShowsThatATransactionIsFinishedOnlyOnceItIs) {
   open();
   switch_over();
   const StateMachine before_the_lock = copy_of(first_);
-  const std::string carried = decide({"MSET", "a", "1", "b", "1"}, Reply::ok());
-  EXPECT_FALSE(has_finished(before_the_lock, transaction_, carried));
+  const std::string write_set = decide({"MSET", "a", "1", "b", "1"}, Reply::ok());
+  EXPECT_FALSE(has_finished(before_the_lock, transaction_, write_set));
   for (int i = 0; i < 50; ++i) {
-    EXPECT_FALSE(has_finished(first_.state(), transaction_, carried));
+    EXPECT_FALSE(has_finished(first_.state(), transaction_, write_set));
     first_.run({"SET", "c", "raises the version"});
   }
-  first_.run(step<shard_ops::Finish>(carried));
-  EXPECT_TRUE(has_finished(first_.state(), transaction_, carried));
-  EXPECT_FALSE(has_finished(first_.state(), {kMetaGroup, transaction_.name}, carried));
+  first_.run(step<shard_ops::Finish>(write_set));
+  EXPECT_TRUE(has_finished(first_.state(), transaction_, write_set));
+  EXPECT_FALSE(has_finished(first_.state(), {kMetaGroup, transaction_.name}, write_set));
 }
 
 TEST_F(TwoGroups, ATransactionOverGroupsCountsHitsAndMisses) {
@@ -240,8 +240,8 @@ TEST_F(TwoGroups, RandomkeyFindsTheLastServedKeyAmongManyExpiredOnes) {
     Request request = one_command(shard_command(shard_ops::ScatterGather{}));
     request.commands.push_back({"RANDOMKEY"});
     bool due = false;
-    const Reply survey = first_.state().read_encoded(encode(request), {}, due);
-    return Reply(survey.elements().at(1).elements().at(1));
+    const Reply gathered = first_.state().read_encoded(encode(request), {}, due);
+    return Reply(gathered.elements().at(1).elements().at(1));
   };
   const std::clock_t began = std::clock();
   EXPECT_EQ(draw(), Reply::nil());
@@ -260,8 +260,8 @@ TEST_F(TwoGroups, AScanDoesNotWalkOnThroughAnotherGroupsSlots) {
   request.commands.push_back({"SCAN", "0", "COUNT", "1000000"});
   bool due = false;
   PauseCount budget;
-  const Reply survey = first_.state().read_encoded(encode(request), {}, due, &budget);
-  EXPECT_EQ(survey.elements().at(1).elements().at(1), Reply::array({Reply::bulk("b")}));
+  const Reply gathered = first_.state().read_encoded(encode(request), {}, due, &budget);
+  EXPECT_EQ(gathered.elements().at(1).elements().at(1), Reply::array({Reply::bulk("b")}));
   EXPECT_EQ(budget.take(), 0U);
 }
 
@@ -302,9 +302,9 @@ TEST_F(TwoGroups, ATransactionGivesItsKeysOneVersionAboveThatOfEachGroup) {
   for (int i = 0; i < 20; ++i) first_.run({"SET", "b", "old"});
   const std::uint64_t before = first_.state().version_of("b");
   ASSERT_GT(before, second_.state().version() + 1);
-  const std::string carried = decide({"MSET", "a", "new", "b", "new"}, Reply::ok());
+  const std::string write_set = decide({"MSET", "a", "new", "b", "new"}, Reply::ok());
   for (int i = 0; i < 5; ++i) first_.run({"SET", "c", "meanwhile"});
-  ASSERT_EQ(first_.run(step<shard_ops::Finish>(carried)), Reply::ok());
+  ASSERT_EQ(first_.run(step<shard_ops::Finish>(write_set)), Reply::ok());
   EXPECT_GT(first_.state().version_of("b"), before);
   EXPECT_EQ(first_.state().version_of("b"), second_.state().version_of("a"));
   expect_restorable(first_);
@@ -485,7 +485,7 @@ TEST_F(TwoGroups, ACutIsReadInPiecesOfAnySizeAndRefusedIfAnyByteIsWrong) {
   EXPECT_FALSE(read(whole + "x", 7).ok());
 }
 
-TEST_F(TwoGroups, DamagedStepsLeaveAStateThatRestores) {
+TEST_F(TwoGroups, DamagedOperationsLeaveAStateThatRestores) {
   for (int i = 0; i < 300; ++i)
     first_.run({"HSET", "a", "field" + std::to_string(i), std::string(70, 'v')});
   first_.run({"SADD", "b", "1", "2"});

@@ -224,7 +224,7 @@ TEST(ServerOptionsDefaults, EveryKnobReachesTheEngine) {
   EXPECT_EQ(node.replica.snapshot.policy.every_bytes, 3U << 20);
   EXPECT_EQ(node.replica.snapshot.policy.growth_percent, 15U);
   EXPECT_EQ(node.replica.admission.max_pending_requests, 13U);
-  EXPECT_EQ(node.shard_services.lock_patience, seconds(4));
+  EXPECT_EQ(node.shard_services.lock_timeout, seconds(4));
   EXPECT_TRUE(node.replica.admission.repeated_writes_wait);
 }
 

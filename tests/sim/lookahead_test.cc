@@ -174,7 +174,7 @@ TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {
 
 TEST_F(LookaheadTest, ItsMemoryIsBounded) {
   during_long_push([&] {
-    const std::string value(SpeculativeExecutor::kMostBytes / 64, 'x');
+    const std::string value(SpeculativeExecutor::kMaxBytes / 64, 'x');
     int answered = 0;
     for (int i = 0; i < 100; ++i) answered += take({"SET", std::to_string(i), value}) ? 1 : 0;
     EXPECT_GT(answered, 16);
@@ -185,7 +185,7 @@ TEST_F(LookaheadTest, ItsMemoryIsBounded) {
 TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
   constexpr std::size_t kListBytes = 250'000;
   static_assert(Collection::most_per_piece(kListBytes / 500) >= 500, "a list is one piece");
-  static_assert(SpeculativeExecutor::kMostBytes / kListBytes + 1 < 100, "not all lists fit");
+  static_assert(SpeculativeExecutor::kMaxBytes / kListBytes + 1 < 100, "not all lists fit");
   Argv push(502, std::string(kListBytes / 500, 'x'));
   push[0] = "RPUSH";
   for (int i = 0; i < 100; ++i) {
@@ -196,7 +196,7 @@ TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
     std::size_t answered = 0;
     for (int i = 0; i < 100; ++i) answered += take({"RPUSH", std::to_string(i), "x"}) ? 1U : 0U;
     EXPECT_GT(answered, 0U);
-    EXPECT_LE(answered, SpeculativeExecutor::kMostBytes / kListBytes + 1);
+    EXPECT_LE(answered, SpeculativeExecutor::kMaxBytes / kListBytes + 1);
   });
 }
 

@@ -48,7 +48,7 @@ struct LongCommands final : Buggify {
   bool on = false;
 };
 
-// At first "b" is in the first group, and "a" in the second.
+// At first "b" is in the meta group, and "a" in the second.
 class NodeWithTwoGroups : public ::testing::Test, protected Machine {
  protected:
   static constexpr NodeId kSelf{1};
@@ -128,7 +128,7 @@ class NodeWithTwoGroups : public ::testing::Test, protected Machine {
       write({"SET", key, std::string(kSnapshotEvery / 100 * 95, 'v')});
     }
   }
-  // So many clients that the first group always has the next command, until they are turned off.
+  // So many clients that the meta group always has the next command, until they are turned off.
   void begin_long_commands() {
     long_commands_.on = true;
     for (int i = 0; i < 8; ++i) {

@@ -61,7 +61,7 @@ bool Preconditions::has_stale_voters(const std::string& plan_payload) const {
   const std::optional<ShardPlan> plan = shard_plan_in(plan_payload);
   if (!plan || plan->groups <= state_.shards().directory.groups()) return false;
   const Configuration& members = protocol_.configuration();
-  return leads() && (members.joint() || plan->founders != members.voters);
+  return leads() && (members.joint() || plan->initial_voters != members.voters);
 }
 
 void Preconditions::raise_feature_level_if_due(const Now& now) {

@@ -246,11 +246,11 @@ Reply MachineState::read(Args argv) {
 }
 
 ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
-                                  WorkBudget* pauses) {
+                                  WorkBudget* read_budget) {
   ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
-  context.budget = pauses;
+  context.budget = read_budget;
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;

@@ -32,7 +32,7 @@ inline constexpr std::int64_t kNanosPerMilli = 1'000'000;
 inline constexpr std::int64_t kMaxNanos = std::numeric_limits<std::int64_t>::max();
 
 struct MachineState {
-  // Further groups are founded at the level that knows them.
+  // Groups other than the meta group start at the feature level that has shards.
   explicit MachineState(StateMachineOptions chosen)
       : options(chosen),
         sessions(chosen.max_sessions),
@@ -51,7 +51,7 @@ struct MachineState {
   std::uint64_t entropy() const {
     return hash_mix(applied.value, static_cast<std::uint64_t>(stamp.ns));
   }
-  // Whoever reads twice draws twice; what is in the log must not depend on that.
+  // Differs from read to read. Entries of the log must not depend on it.
   std::uint64_t entropy_of_reads() const {
     return hash_mix(entropy(), statistics.hits + statistics.misses + statistics.draws);
   }
@@ -68,7 +68,7 @@ struct MachineState {
   Reply execute(WriteContext& context, Args args);
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
-  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, WorkBudget* pauses);
+  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, WorkBudget* read_budget);
   // `context` is one of reading(). A batch of more than 64 MiB is answered with kReplyTooLarge.
   Reply read(const ReadContext& context, const RequestViews& request);
   // The same beyond `most_bytes`, also for a single command.

@@ -1,4 +1,4 @@
-// Two-phase commit: a participant's steps, and the decision of a command for all groups.
+// Two-phase commit: a participant's operations, and the decision of a command for all groups.
 #include <algorithm>
 
 #include "consensus/defects.h"
@@ -12,7 +12,8 @@ namespace synchrodb::shard_ops {
 namespace {
 
 // `databases`: as in Prepare. Nothing: they are too large.
-std::optional<std::string> lend(const MachineState& state, Args names, std::uint64_t databases) {
+std::optional<std::string> pack_read_set(const MachineState& state, Args names,
+                                         std::uint64_t databases) {
   std::string key_batch;
   bool fits = true;
   state.databases.for_each([&](std::size_t database, const Keyspace& keys) {
@@ -55,8 +56,9 @@ bool commit_for_all(MachineState& state, std::string_view payload) {
   return true;
 }
 
-bool take_back(MachineState& state, const TransactionTable::Lock& lock, std::string_view carried) {
-  const std::optional<VersionedBatch> keys = VersionedBatch::decode(carried);
+bool apply_write_set(MachineState& state, const TransactionTable::Lock& lock,
+                     std::string_view write_set) {
+  const std::optional<VersionedBatch> keys = VersionedBatch::decode(write_set);
   if (!keys) return false;
   state.raise_version_to(keys->version);
   const auto is_locked = [&lock](std::uint16_t slot) {
@@ -87,7 +89,7 @@ Reply execute(const Call& call, const Prepare& op) {
   if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
     return Refusal{}.reply();
   }
-  std::optional<std::string> key_batch = lend(call.state, call.arguments, op.databases);
+  std::optional<std::string> key_batch = pack_read_set(call.state, call.arguments, op.databases);
   if (!key_batch) return error_reply(InternalError::kReadSetTooLarge);
   shards.transactions.lock(op.transaction, {call.state.applied, std::move(slots)});
   return Reply::bulk(VersionedBatch{call.state.version(), *key_batch}.encode());
@@ -115,17 +117,17 @@ Reply execute(const Call& call, const DecideAll& op) {
   if (routing_scope_of(next, false).kind != RoutingScope::Kind::kEverywhere) return malformed();
   Reply reply = run_for_all(state, call.head, next.arguments);
   table.unlock(op.transaction);
-  std::string carried;
+  std::string write_set;
   if (!reply.is_error()) {
-    carried =
+    write_set =
         encode(one_command({next.arguments.begin(), next.arguments.end()}, call.head.database));
     TransactionTable::Decision decision;
     for (std::uint64_t group = 2; group <= state.shards.directory.groups(); ++group) {
-      decision[GroupId{group}] = carried;
+      decision[GroupId{group}] = write_set;
     }
     table.decide(op.transaction, std::move(decision));
   }
-  return Reply::array(replies_of(std::move(reply), Reply::bulk(std::move(carried))));
+  return Reply::array(replies_of(std::move(reply), Reply::bulk(std::move(write_set))));
 }
 
 Reply execute(const Call& call, const Finish& op) {
@@ -133,11 +135,12 @@ Reply execute(const Call& call, const Finish& op) {
   const TransactionTable::Lock* lock = state.shards.transactions.find_lock(op.transaction);
   if (lock == nullptr) return Reply::ok();  // it has heard before
   if (call.arguments.size() != 1) return malformed();
-  const std::string_view carried = call.arguments[0];
-  const bool sound = carried.empty() || (lock->whole() ? commit_for_all(state, carried)
-                                                       : take_back(state, *lock, carried));
+  const std::string_view write_set = call.arguments[0];
+  const bool sound =
+      write_set.empty() ||
+      (lock->whole() ? commit_for_all(state, write_set) : apply_write_set(state, *lock, write_set));
   state.shards.transactions.unlock(op.transaction);
-  if (!carried.empty()) ++state.announced;  // it may have added to a stream
+  if (!write_set.empty()) ++state.announced;  // it may have added to a stream
   return sound ? Reply::ok() : malformed();
 }
 

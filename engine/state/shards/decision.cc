@@ -1,8 +1,8 @@
 // The coordinator's entry of a transaction over several groups.
 //
-// The commands run on a scratch state, with copies of the group's own keys and the keys that the
-// participants have lent. So any command works over groups without knowing of them, and nothing has
-// changed if the result is too large to be handed back.
+// The commands run on a scratch state, with copies of the group's own keys and the participants'
+// read sets. So any command works over groups without knowing of them, and nothing has changed if
+// the write sets are too large.
 //
 // What they write gets one version in all groups, above that of each: the reply may tell it.
 #include <algorithm>
@@ -31,9 +31,9 @@ class Scratch {
 
   std::uint64_t version() const { return state_.version(); }
 
-  bool borrow(const VersionedBatch& lent) {
-    return unpack(lent.key_batch, {state_.databases, lent.version, true,
-                                   [](std::uint16_t) { return true; }, real_.budget});
+  bool add(const VersionedBatch& values) {
+    return unpack(values.key_batch, {state_.databases, values.version, true,
+                                     [](std::uint16_t) { return true; }, real_.budget});
   }
 
   void copy(std::string_view name, const WriteContext& context) {
@@ -87,14 +87,14 @@ class Scratch {
 };
 
 // Nothing: more than may travel.
-std::optional<TransactionTable::Decision> hand_back(Scratch& scratch,
-                                                    const std::vector<ReadSet>& loans) {
+std::optional<TransactionTable::Decision> write_sets_of(Scratch& scratch,
+                                                        const std::vector<ReadSet>& read_sets) {
   TransactionTable::Decision decision;
   std::size_t room = kMaxReadSetBytes;
-  for (const ReadSet& loan : loans) {
+  for (const ReadSet& read_set : read_sets) {
     std::string key_batch;
     bool whole = true;
-    for (const std::string_view key : loan.keys) {
+    for (const std::string_view key : read_set.keys) {
       scratch.changes_of(key, [&](std::size_t database, const Record* record) {
         if (record == nullptr) return pack_gone(database, key, key_batch);
         std::size_t done = 0;
@@ -104,7 +104,7 @@ std::optional<TransactionTable::Decision> hand_back(Scratch& scratch,
     }
     room -= key_batch.size();
     if (!key_batch.empty())
-      decision[loan.group] = VersionedBatch{scratch.version(), key_batch}.encode();
+      decision[read_set.group] = VersionedBatch{scratch.version(), key_batch}.encode();
   }
   return decision;
 }
@@ -123,11 +123,11 @@ void write_back(Scratch& scratch, std::string_view name, const Call& call) {
   });
 }
 
-// Each once.
-void leave_out_lent(const std::vector<ReadSet>& loans, std::vector<std::string_view>& keys) {
+// Removes the keys of the read sets, and repetitions.
+void keep_own_keys(const std::vector<ReadSet>& read_sets, std::vector<std::string_view>& keys) {
   HashMap<std::string_view, char> seen;
-  for (const ReadSet& loan : loans) {
-    for (const std::string_view key : loan.keys) seen.insert(key, 1);
+  for (const ReadSet& read_set : read_sets) {
+    for (const std::string_view key : read_set.keys) seen.insert(key, 1);
   }
   std::erase_if(keys, [&](std::string_view key) { return !seen.insert(key, 1); });
 }
@@ -136,30 +136,30 @@ void leave_out_lent(const std::vector<ReadSet>& loans, std::vector<std::string_v
 
 Reply execute(const Call& call, const Decide& op) {
   MachineState& state = call.state;
-  std::vector<ReadSet> loans;
-  std::vector<VersionedBatch> lent;
+  std::vector<ReadSet> read_sets;
+  std::vector<VersionedBatch> batches;
   std::uint64_t version = state.version();
   for (const std::string_view bytes : call.arguments) {
-    std::optional<ReadSet> loan = ReadSet::decode(bytes);
-    const auto keys = loan ? VersionedBatch::decode(loan->lent) : std::nullopt;
+    std::optional<ReadSet> read_set = ReadSet::decode(bytes);
+    const auto keys = read_set ? VersionedBatch::decode(read_set->values) : std::nullopt;
     if (!keys) return malformed();
-    loans.push_back(*std::move(loan));
-    lent.push_back(*keys);
+    read_sets.push_back(*std::move(read_set));
+    batches.push_back(*keys);
     if (!defect(Defect::kCommitVersionTooLow)) version = std::max(version, keys->version + 1);
   }
   RequestViews commands = commands_behind(state.views);
   RoutingScope own = routing_scope_of(commands, call.head.transaction);
   if (own.runs_script) return malformed();
-  leave_out_lent(loans, own.keys);
+  keep_own_keys(read_sets, own.keys);
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();
 
   Scratch scratch(state, version);
-  for (const VersionedBatch& keys : lent) {
-    if (!scratch.borrow(keys)) return malformed();
+  for (const VersionedBatch& keys : batches) {
+    if (!scratch.add(keys)) return malformed();
   }
   for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
   Reply reply = scratch.run(std::move(commands), call.head);
-  std::optional<TransactionTable::Decision> decision = hand_back(scratch, loans);
+  std::optional<TransactionTable::Decision> decision = write_sets_of(scratch, read_sets);
   if (!decision) return error_reply(InternalError::kReadSetTooLarge);
 
   state.raise_version_to(version);
@@ -168,9 +168,9 @@ Reply execute(const Call& call, const Decide& op) {
   state.databases.events().shorten(events);  // the commands' own say more than their net effect
   scratch.pass_on_news();
   std::vector<Reply> answer = replies_of(std::move(reply));
-  for (const ReadSet& loan : loans) {
-    const auto carried = decision->find(loan.group);
-    answer.push_back(Reply::bulk(carried != decision->end() ? carried->second : ""));
+  for (const ReadSet& read_set : read_sets) {
+    const auto write_set = decision->find(read_set.group);
+    answer.push_back(Reply::bulk(write_set != decision->end() ? write_set->second : ""));
   }
   if (!decision->empty() && !defect(Defect::kCoordinatorForgetsDecision)) {
     state.shards.transactions.decide(op.transaction, *std::move(decision));

@@ -1,4 +1,4 @@
-// The steps of the first group's directory.
+// The operations on the meta group's directory.
 #include <algorithm>
 
 #include "consensus/defects.h"
@@ -19,8 +19,8 @@ std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shard
     return Reply::error("ERR there is no group " + std::to_string(assignment.target.value));
   }
   if (groups == directory.groups()) return std::nullopt;
-  if (plan.founders.empty()) return malformed();
-  // Whoever locks all groups has counted them.
+  if (plan.initial_voters.empty()) return malformed();
+  // The transaction that locks all groups has counted them.
   if (shards.transactions.locks_all()) return Refusal{}.reply();
   return std::nullopt;
 }
@@ -34,7 +34,8 @@ Reply execute(const Call& call, const Plan&) {
   if (!wanted) return malformed();
   if (std::optional<Reply> objection = objection_to(*wanted, shards)) return *objection;
   Directory& directory = shards.directory;
-  while (directory.groups() < wanted->groups) directory.founders.push_back(wanted->founders);
+  while (directory.groups() < wanted->groups)
+    directory.initial_voters.push_back(wanted->initial_voters);
   directory.queue.assign(wanted->assignments.begin(), wanted->assignments.end());
   directory.advance(shards.map);
   ++call.state.announced;

@@ -60,14 +60,14 @@ std::size_t measure(ReadContext context, const RequestViews& commands) {
   });
 }
 
-// Adds the commands' reply to `answer`; or, if that has more than `most_mib`, nil and its size.
+// Adds the commands' reply to `answer`; or, if that has more than `max_mib`, nil and its size.
 void add_part(MachineState& state, const ReadContext& context, const RequestViews& commands,
-              std::uint64_t most_mib, std::vector<Reply>& answer) {
-  if (most_mib == 0) return answer.push_back(state.read(context, commands, kMaxReplyBytes));
-  const std::size_t most = std::min<std::uint64_t>(most_mib, kMaxReplyBytes >> 20) << 20;
+              std::uint64_t max_mib, std::vector<Reply>& answer) {
+  if (max_mib == 0) return answer.push_back(state.read(context, commands, kMaxReplyBytes));
+  const std::size_t max_bytes = std::min<std::uint64_t>(max_mib, kMaxReplyBytes >> 20) << 20;
   const auto named = [&](Args args) { return bytes_of_named_values(context, args).value_or(0); };
-  if (sum_over(commands, named) <= most) {
-    Reply reply = state.read(context, commands, most);
+  if (sum_over(commands, named) <= max_bytes) {
+    Reply reply = state.read(context, commands, max_bytes);
     const bool fits = internal_error_in(reply) != InternalError::kReplyTooLarge;
     if (fits) return answer.push_back(std::move(reply));
   }

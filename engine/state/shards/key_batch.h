@@ -1,15 +1,15 @@
 // Keys as they travel from one group's log to another's. Numbers are varints (codec.h).
 //
-//   key batch = item*
-//   item   = database key (0                          it is gone
-//                         | 4                        its string is a key batch, which takes its
-//                         place | form count bytes end)     a value, or a piece of one
-//   form   = 1 (a string) | 2 (a small collection) | 3 (more of the last piece)
-//            | 5 (edits of the large collection that the key holds) | 5 + Type (a large one)
-//   end    = 0 (more follows) | 1 expiry version
+//   batch = item*
+//   item  = database key (0                       the key is gone
+//                        | 4                      its string is a batch, which takes its place
+//                        | form count bytes end)  a value, or a piece of one
+//   form  = 1 (a string) | 2 (a small collection) | 3 (more of the last piece)
+//           | 5 (edits of the large collection that the key holds) | 5 + Type (a large one)
+//   end   = 0 (more follows) | 1 expiry version
 //
 // `bytes` are `count` parts of the value, as in a snapshot (snapshot_format.h), or so many edits
-// (types/delta_format.h).
+// (types/delta/delta_format.h).
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // The steps of a move, in the logs of its source and its target.
 //
-// Arriving keys are written into the target's keyspace, where nobody sees them until it serves
+// Arriving keys are written into the target's keyspace, where no client sees them until it serves
 // their slots. So they are in its snapshots like all others, and activation costs nothing.
 #include <algorithm>
 
@@ -46,9 +46,9 @@ bool has_given_away(const ShardState& shards, SlotRange slots) {
          shards.map.at(slots.first).epoch > 0;
 }
 
-// Removes some keys of slots that are not served; `most` 0: as many as may be. True: none is left.
-bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
-  std::size_t left = most == 0 ? kMaxPurged : std::min<std::uint64_t>(most, kMaxPurged);
+// Removes some keys of slots that are not served; `limit` 0: up to kMaxPurged. True: none is left.
+bool purge(MachineState& state, SlotRange slots, std::uint64_t limit = 0) {
+  std::size_t left = limit == 0 ? kMaxPurged : std::min<std::uint64_t>(limit, kMaxPurged);
   state.databases.for_each([&](std::size_t, Keyspace& keys) {
     std::vector<std::string> names;
     std::vector<std::string_view> texts;
@@ -69,10 +69,10 @@ bool purge(MachineState& state, SlotRange slots, std::uint64_t most = 0) {
   return left > 0;
 }
 
-// A group that was founded later has missed them. One that serves slots has had them since.
+// A group that was added later has missed the functions. One that serves slots has had them since.
 //
 // The copy is out of date if they have changed since it was taken. That ends this attempt, so only
-// the first group would show it: it runs calls without keys even while it has no slots.
+// the meta group would show it: it runs calls without keys even while it has no slots.
 void adopt_functions(const Call& call) {
   const ShardState& shards = call.state.shards;
   if (shards.self == kMetaGroup || shards.map.count_of(shards.self) > 0) return;
@@ -128,7 +128,7 @@ Reply execute(const Call& call, const Open& op) {
   }
   shards.phase = Phase::kIdle;
   // A FLUSHALL that the source is done with may still be due here. Not so once the source is
-  // sealed: whoever holds the lock then waits for this very move.
+  // sealed: the lock's holder then waits for this very move.
   if (shards.transactions.locks_all() && !op.sealed) return Refusal{}.reply();
   if (!defect(Defect::kOldStagingKept) && !purge(call.state, slots))
     return reply_of(MoveStatus::kMoreToPurge);

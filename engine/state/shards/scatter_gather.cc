@@ -1,5 +1,5 @@
-// The steps that only read. A survey is DBSIZE, KEYS, RANDOMKEY or a scan over the slots that the
-// group serves: it also holds keys that are arriving, or have left.
+// The operations that only read. ScatterGather limits DBSIZE, KEYS, RANDOMKEY or a scan to the
+// slots that the group serves, since a group also holds keys that are arriving, or have left.
 #include <algorithm>
 
 #include "consensus/hash.h"
@@ -102,8 +102,8 @@ Reply read_served(const ShardState& shards, const ReadContext& context, const Co
 Reply read_decision(const ShardState& shards, const ReadDecision& op) {
   const auto decision = shards.transactions.decisions().find(op.transaction);
   if (decision == shards.transactions.decisions().end()) return Reply::nil();
-  const auto carried = decision->second.find(op.participant);
-  return carried != decision->second.end() ? Reply::bulk(carried->second) : Reply::nil();
+  const auto write_set = decision->second.find(op.participant);
+  return write_set != decision->second.end() ? Reply::bulk(write_set->second) : Reply::nil();
 }
 
 Reply read_own_slots(const ShardState& shards, const ReadContext& context, const RequestViews& next,

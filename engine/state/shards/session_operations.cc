@@ -44,7 +44,7 @@ bool has_moved(const ClientSessions& sessions, SessionId id) {
 
 Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves) {
   const std::optional<SessionPlace> address = address_of(sessions, id);
-  // This reply may be lost, and nobody else may know the address.
+  // This reply may be lost, and this may be the only record of the address.
   if (address && address->moves > moves) return address->refusal();
   sessions.close(id);
   return Reply::ok();

@@ -21,8 +21,8 @@ struct SlotUse {
   TransactionId transaction = {};
 };
 
-// Hostile input is safe. A request that is malformed, or too large to be read in one turn, has no
-// slots.
+// Hostile input is safe. A request that is malformed, or too large to be read without yielding, has
+// no slots.
 SlotUse slot_use_of(std::string_view payload, const ShardState& shards);
 
 }  // namespace synchrodb

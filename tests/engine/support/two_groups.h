@@ -77,17 +77,17 @@ class TwoGroups : public ::testing::Test {
     bool due = false;
     return machine.state().read_encoded(encode_command(argv), {}, due);
   }
-  // Prepares "b" at the first group and decides at the second. What the first is to be told.
+  // Prepares "b" at the meta group and decides at the second. What the first is to be told.
   std::string decide(const Argv& command, const Reply& expected) {
-    const Reply lent = first_.run(step<shard_ops::Prepare>("b"));
+    const Reply read_set = first_.run(step<shard_ops::Prepare>("b"));
     Request request =
-        one_command(step<shard_ops::Decide>(ReadSet{kMetaGroup, {"b"}, lent.text()}.encode()));
+        one_command(step<shard_ops::Decide>(ReadSet{kMetaGroup, {"b"}, read_set.text()}.encode()));
     request.commands.push_back(command);
     const Reply decided = second_.apply(request);
     EXPECT_EQ(decided.elements().at(0), expected);
     return decided.elements().at(1).text();
   }
-  // Of all keys, at a node that has applied the first group's log up to `first`.
+  // Of all keys, at a node that has applied the meta group's log up to `first`.
   WatchCursor watch(LogPosition after, Index first) {
     const auto completed = [this, first](GroupId group) -> std::optional<Index> {
       if (group > kSecond) return std::nullopt;
