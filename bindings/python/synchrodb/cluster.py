@@ -30,20 +30,12 @@ from typing import Any
 from . import _core
 from .client import Client
 from .processes import Process, is_taken, wait_until
-from .server import PROBE, Node, find_server
+from .server import PROBE, ClusterError, Node, find_server
 
 #: Patience, not a measure: a busy machine is no failure.
 START_SECONDS = 60.0
 
 _open: weakref.WeakSet[LocalCluster] = weakref.WeakSet()
-
-
-class ClusterError(_core.Error):
-    """A cluster of real servers is not as it should be; with the last lines of the logs.
-
-    >>> issubclass(ClusterError, _core.Error)
-    True
-    """
 
 
 class LocalCluster:

@@ -13,11 +13,14 @@ from __future__ import annotations
 import json
 import os
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from . import _core
 from .anomaly import anomaly
-from .run import Run
+from .replayable import check_repeatable, check_run
+
+if TYPE_CHECKING:
+    from .run import Run
 
 _FIRST_CLIENT = 1_001
 _LARGEST_PAGE = 4 << 20
@@ -145,14 +148,11 @@ def explain(run: Run) -> Explanation:
     Traceback (most recent call last):
     synchrodb.InvalidInput: run: there is nothing to explain: its verdict is ok
     """
-    if not isinstance(run, Run):
-        raise TypeError(f"run: must be a Run, not {type(run).__name__}")
+    check_run(run)
     if run.verdict != "violation":
         raise _core.InvalidInput(
             f"run: there is nothing to explain: its verdict is {run.verdict}")
-    if not run.repeatable:
-        raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
-                                 "stored without the Python code that it needs")
+    check_repeatable(run)
     log = run._again(log=True)._log
     # C++ finds by itself what contradicts linearizability; what else is wrong the checker says.
     named = run.checked is not None and run.checked.operations

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from . import _core
-from .checkers.base import Operation, operations
+from .operations import Operation, operations
 from .table import Table
 
 _COLUMNS = ("invoke_time", "complete_time", "process", "type", "f", "key", "value", "result")

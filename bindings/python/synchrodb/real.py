@@ -18,12 +18,11 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _core
 from .checkers.base import Verdict, verdict_of
 from .checkers.stats import stats
-from .cluster import ClusterError, LocalCluster
 from .history import History
 from .interpreter import WAIT, Interpreter
 from .keyspace import Keyspace
@@ -32,8 +31,11 @@ from .real_nemesis import RealNemesis
 from .real_recording import Recorder, Sampler
 from .resp import Session
 from .run import Run, made
-from .server import named
+from .server import ClusterError, named
 from .workloads.base import Call
+
+if TYPE_CHECKING:
+    from .cluster import LocalCluster
 
 _FINAL_PATIENCE = 60.0
 _LOOK = 0.2

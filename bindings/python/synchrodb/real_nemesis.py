@@ -14,10 +14,9 @@ import time
 import traceback
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _core
-from .cluster import LocalCluster
 from .nemesis import MOMENTARY
 from .placement import SLOTS
 from .real_faults import (
@@ -34,6 +33,9 @@ from .real_faults import (
 )
 from .server import named
 from .workloads.base import ErrorReply
+
+if TYPE_CHECKING:
+    from .cluster import LocalCluster
 
 
 class RealNemesis:

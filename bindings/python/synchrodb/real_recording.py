@@ -6,16 +6,18 @@ import contextlib
 import itertools
 import threading
 import time
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from . import _core
-from .cluster import LocalCluster
 from .placement import SLOTS
 from .real_nemesis import RealNemesis
 from .server import Node
 from .table import Table
+
+if TYPE_CHECKING:
+    from .cluster import LocalCluster
 
 
 class Recorder:

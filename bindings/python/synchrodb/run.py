@@ -10,8 +10,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from . import _core
+from . import _core, explaining, shrinking, travel
+from .checkers.stats import stats
 from .history import History
+from .replayable import Replayable
 from .reproducing import call_of_simulate, call_of_test, plan_as_asked, reproducing_command
 from .table import Table
 
@@ -28,7 +30,7 @@ class _Outdated(_core.Error, AttributeError):
     """An AttributeError, too: pictures and reports do without what a run has not recorded."""
 
 
-class Run:
+class Run(Replayable):
     """What one run left. It can be pickled; a test whose code cannot go along stays behind.
 
     A simulated run records its history at once and the rest when it is asked for: `trace`,
@@ -155,6 +157,24 @@ class Run:
                 "does a Python workload look at a clock, or draw elsewhere than from its "
                 "context?")
         return again
+
+    def _under(self, plan: _core.Plan) -> Run:
+        if self._other is not None:
+            return self._other(plan)
+        if self.test is None:
+            return simulate(plan)
+        # What live nemeses began is in the plan; they would begin it a second time.
+        test = self.test.replace(live_nemeses=()) if self.test.live_nemeses else self.test
+        other = test.simulate(plan=plan)
+        other.test = self.test
+        return other
+
+    def _state_at(self, time: float | str) -> list:
+        if self._state is not None:
+            return self._state(time)
+        if self.test is not None:
+            return self.test._state_at(self.plan, time)
+        return _core.contents(_core.run_script(self.plan, None, stop_at=time).result)
 
     def _is_outdated(self) -> bool:
         """Whether it was loaded, and its plan gives another run in this version."""
@@ -352,7 +372,7 @@ class Run:
 
     def spacetime_html(self, path: str | os.PathLike, *, window: Any = None) -> Path:
         """Writes its interactive space-time diagram, see `synchrodb.report.spacetime_html`."""
-        from .report import spacetime_html
+        from .report.diagram import spacetime_html
 
         return spacetime_html(self, path, window=window)
 
@@ -366,8 +386,6 @@ class Run:
         >>> sum(node.view.role == "leader" for node in run.at("4s"))
         1
         """
-        from . import travel
-
         return travel.at(self, time)
 
     def branch(self, at: float | str, seeds: Any = range(10)) -> list[Run]:
@@ -378,8 +396,6 @@ class Run:
         >>> [future.verdict for future in run.branch(at=5, seeds=range(2))]
         ['ok', 'ok']
         """
-        from . import travel
-
         return travel.branch(self, at, seeds)
 
     def without(self, fault: Any) -> Run:
@@ -390,20 +406,18 @@ class Run:
         >>> len(test.simulate(seed=1).without("crash").plan.faults)
         0
         """
-        from . import travel
-
         return travel.without(self, fault)
+
+    def _likelihood(self, **how: Any) -> list[travel.Likelihood]:
+        """The numbers of `plot.likelihood()`."""
+        return travel.likelihood(self, **how)
 
     def shrink(self, **how: Any) -> Any:
         """The smallest plan that violates the same property, see `synchrodb.shrinking.shrink`."""
-        from . import shrinking
-
         return shrinking.shrink(self, **how)
 
     def explain(self) -> Any:
         """How it came to the violation: an `Explanation`, see `synchrodb.explaining.explain`."""
-        from . import explaining
-
         return explaining.explain(self)
 
     def row(self) -> dict[str, Any]:
@@ -539,8 +553,6 @@ def concluded(run: Run) -> Run:
     """
     if run.verdict != "ok" or not run.script:
         return run
-    from .checkers.stats import stats
-
     verdicts = [run.checked, stats().check(run.history)]
     doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
     if doubts:

@@ -22,6 +22,14 @@ PROBE = "harness:probe"
 _RPC_OFFSET, _HTTP_OFFSET = 10_000, 20_000
 
 
+class ClusterError(_core.Error):
+    """A cluster of real servers is not as it should be; with the last lines of the logs.
+
+    >>> issubclass(ClusterError, _core.Error)
+    True
+    """
+
+
 def find_server(binary: str | os.PathLike | None = None) -> str:
     """The path of `synchrodb-server`: the given one, or that of the environment variable
     SYNCHRODB_SERVER, or the one that was installed or built with this package, or the one in PATH.

@@ -13,10 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _core
-from .run import Run, simulate
+from .replayable import check_repeatable
+
+if TYPE_CHECKING:
+    from .run import Run
 
 
 @dataclass
@@ -60,18 +63,8 @@ def again(run: Run, plan: _core.Plan) -> Run:
     >>> again(run, run.plan).digest == run.digest
     True
     """
-    if not run.repeatable:
-        raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
-                                 "stored without the Python code that it needs")
-    if run._other is not None:
-        return run._other(plan)
-    if run.test is None:
-        return simulate(plan)
-    # What live nemeses began is in the plan; they would begin it a second time.
-    test = run.test.replace(live_nemeses=()) if run.test.live_nemeses else run.test
-    made = test.simulate(plan=plan)
-    made.test = run.test
-    return made
+    check_repeatable(run)
+    return run._under(plan)
 
 
 def shrink(run: Run, *, max_runs: int = 2_000,
@@ -82,19 +75,14 @@ def shrink(run: Run, *, max_runs: int = 2_000,
     smaller, and the size of the best plan so far. Ctrl-C keeps that plan. A run that violates
     nothing raises `InvalidInput`.
     """
-    if not isinstance(run, Run):
-        raise TypeError(f"run: must be a Run, not {type(run).__name__}")
-
-    if not run.repeatable:
-        raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
-                                 "stored without the Python code that it needs")
+    check_repeatable(run)
     run._warn_if_outdated()
 
     def attempt(plan: _core.Plan) -> Run:
         made = again(run, plan)
         # A smaller world may trip a protocol elsewhere, as one with too few nodes does.
         elsewhere = plan != run.plan and _raised_at(made) != _raised_at(run)
-        return Run(verdict="unknown") if elsewhere else made
+        return type(run)(verdict="unknown") if elsewhere else made
 
     told = _core.shrink(run.plan, attempt, max_runs, on_progress)
     path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]

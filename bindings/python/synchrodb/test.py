@@ -15,6 +15,7 @@ from .history import History
 from .nemesis import Injection, Nemesis, compile, seconds
 from .nemesis.arguments import hyphenated
 from .nemesis.schedule import faulty_time, left_out
+from .protocol import Nodes, Protocol
 from .run import Run, from_recording
 from .run import made as told
 from .run import simulate as simulate_plan
@@ -79,8 +80,6 @@ class Test:
             raise TypeError(f"options: must be a dict, not {type(self.options).__name__}")
         object.__setattr__(self, "options", hyphenated("options", self.options))
         if self.protocol is not None:
-            from .protocol import Protocol
-
             if not (isinstance(self.protocol, type) and issubclass(self.protocol, Protocol)):
                 raise TypeError(f"protocol: must be a subclass of Protocol, not {self.protocol!r}")
             if self.workload.builtin is not None:
@@ -186,15 +185,10 @@ class Test:
         return made
 
     def _run_scripted(self, plan: _core.Plan, wishes: dict) -> Run:
-        nodes = None
-        if self.protocol is not None:
-            from .protocol import Nodes
-
-            nodes = Nodes(self.protocol, plan.nodes)
         done = scripted.simulate(
             plan, self.workload if self.scripted else None, generator=self.generator,
             checker=self.checker, invariants=self.invariants, nemeses=self.live_nemeses,
-            nodes=nodes, **wishes)
+            nodes=self._protocol_nodes(plan), **wishes)
         own = done.recording.history
         history = History.from_events(done.history, order="lines") if own is None else History(own)
         made = from_recording(done.recording, done.plan, history,
@@ -203,6 +197,13 @@ class Test:
         if self.checker is not None and not self.scripted and made.verdict != "violation":
             _judge(made, self.checker)
         return made
+
+    def _state_at(self, plan: _core.Plan, time: float | str) -> list:
+        return scripted.state_at(plan, time, self.workload if self.scripted else None,
+                                 generator=self.generator, nodes=self._protocol_nodes(plan))
+
+    def _protocol_nodes(self, plan: _core.Plan) -> Nodes | None:
+        return None if self.protocol is None else Nodes(self.protocol, plan.nodes)
 
     def on(self, cluster: Any, seed: int = 0, *, timeout: float | str = 5.0,
            sample_every: float | str = 0.25, unsupported: Literal["refuse", "skip"] = "refuse",

@@ -14,13 +14,15 @@ True
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from . import _core, scripted
+from . import _core
 from .lanes import end_of
-from .protocol import Nodes
-from .run import Run
+from .replayable import check_repeatable
 from .shrinking import again
+
+if TYPE_CHECKING:
+    from .run import Run
 
 
 class NodeAt(NamedTuple):
@@ -32,11 +34,7 @@ class NodeAt(NamedTuple):
 
 
 def _plan_of(run: Run) -> _core.Plan:
-    if not isinstance(run, Run):
-        raise TypeError(f"run: must be a Run, not {type(run).__name__}")
-    if not run.repeatable:
-        raise _core.InvalidInput("run: it cannot be repeated: it is one of real servers, or was "
-                                 "stored without the Python code that it needs")
+    check_repeatable(run)
     run._warn_if_outdated()
     return run.plan
 
@@ -46,16 +44,8 @@ def at(run: Run, time: float | str) -> list[NodeAt]:
 
     ``time``: seconds from the start of the run, or a text such as ``"12.3s"``.
     """
-    plan, test = _plan_of(run), run.test
-    if run._state is not None:
-        return [NodeAt(view, values) for view, values in run._state(time)]
-    workload = generator = nodes = None
-    if test is not None and test.scripted:
-        workload, generator = test.workload, test.generator
-    if test is not None and test.protocol is not None:
-        nodes = Nodes(test.protocol, plan.nodes)
-    seen = scripted.state_at(plan, time, workload, generator=generator, nodes=nodes)
-    return [NodeAt(view, values) for view, values in seen]
+    _plan_of(run)
+    return [NodeAt(view, values) for view, values in run._state_at(time)]
 
 
 def branch(run: Run, at: float | str, seeds: Iterable[int] = range(10)) -> list[Run]:

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, NamedTuple
+from typing import Any
+
+from ..history import in_order
+from ..operations import Operation
+from ..operations import operations as operations
 
 NEMESIS = ("nemesis", ":nemesis")
 #: `Verdict.valid` by its word; "unknown" is None.
@@ -50,48 +54,6 @@ class Verdict:
         return markup.verdict(self)
 
 
-class Operation(NamedTuple):
-    """An invocation and what became of it; ``completion`` is None while that is open."""
-
-    invocation: dict
-    completion: dict | None
-
-    @property
-    def type(self) -> str:
-        """``"ok"``, ``"fail"`` or ``"info"``."""
-        return "info" if self.completion is None else self.completion["type"]
-
-    @property
-    def f(self) -> str:
-        """What was asked."""
-        return self.invocation["f"]
-
-    @property
-    def value(self):
-        """The value: of the completion when it is ok, else of the invocation."""
-        return (self.completion if self.type == "ok" else self.invocation).get("value")
-
-
-def operations(history: Iterable[dict]) -> Iterator[Operation]:
-    """The operations of a history of events, in the order of their invocations.
-
-    >>> events = [{"type": "invoke", "process": 0, "f": "read"},
-    ...           {"type": "ok", "process": 0, "f": "read", "value": 3}]
-    >>> [(op.f, op.type, op.value) for op in operations(events)]
-    [('read', 'ok', 3)]
-    """
-    begun: list[list] = []
-    by_process: dict[Any, list] = {}
-    for event in history:
-        if event["type"] == "invoke":
-            pair = [event, None]
-            begun.append(pair)
-            by_process[event["process"]] = pair
-        elif event["process"] in by_process:
-            by_process.pop(event["process"])[1] = event
-    return iter([Operation(*pair) for pair in begun])
-
-
 class Checker:
     """Judges histories. Checkers add up: ``a + b`` is valid where both are."""
 
@@ -121,8 +83,6 @@ def of_clients(check: Callable[[Any, list[dict]], Verdict]) -> Callable[[Any, An
     """
     @functools.wraps(check)
     def judged(self: Checker, history: Iterable[dict]) -> Verdict:
-        from ..history import in_order
-
         events = in_order([event for event in history if event["process"] not in NEMESIS])
         if not events:
             return Verdict(self.name, None, "the history has no operations")

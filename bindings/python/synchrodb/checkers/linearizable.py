@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 
+from .. import judging
+from ..history import History
 from .base import Checker, of_clients
 from .models import Model
 from .stats import ANOTHER_VALUE
@@ -38,9 +40,6 @@ class linearizable(Checker):  # noqa: N801 (a value's constructor reads like a f
     @of_clients
     def check(self, history):
         """Invalid: with a few operations that contradict each other; unknown: too hard."""
-        from .. import judging
-        from ..history import History
-
         if isinstance(self.model, Model):
             return judging.check(History.from_events(history), model=self.model, **self.limits)
         lines = [json.dumps({"synchrodb-history": {

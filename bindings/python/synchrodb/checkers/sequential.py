@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from .. import _core
+from ..history import History
 from .base import Operation, Verdict, operations
 from .models import IMPOSSIBLE, Answers, Model
 
@@ -95,8 +96,6 @@ def _numbered(events: Sequence[dict]) -> Iterable[tuple[Operation, int, int | No
 
 
 def _as_edn(events: Sequence[dict], accused: Sequence[_Asked]) -> str:
-    from ..history import History
-
     chosen = {id(event) for each in accused for event in each.operation if event is not None}
     few = [event for event in events if id(event) in chosen]
     return History.from_events(few, order="lines").to_edn()

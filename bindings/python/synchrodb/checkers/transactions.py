@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from .. import _core
+from .. import _core, judging
 from .base import Checker, of_clients
 
 KINDS = ("list-append", "rw-register")
@@ -39,8 +39,6 @@ class transactions(Checker):  # noqa: N801 (a value's constructor reads like a f
     @of_clients
     def check(self, history):
         """Invalid: an anomaly that the model rules out; unknown: the search gave up."""
-        from .. import judging
-
         events = [{"type": event["type"], "process": event["process"], "f": "txn",
                    "value": event["value"], "time": event.get("time", index), "index": index}
                   for index, event in enumerate(history)]

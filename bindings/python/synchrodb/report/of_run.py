@@ -8,9 +8,9 @@ from .. import markup, plot
 from ..anomaly import anomaly
 from ..lanes import spans
 from ..plot.data import operations
+from .diagram import diagram, page
 from ..plot.spacetime import interesting
 from ..plot.style import node_name
-from .diagram import diagram, page
 from .document import command, document, figure, log, section
 
 _AROUND = 6  # operations before and after the anomaly

@@ -12,6 +12,7 @@ from urllib.parse import unquote, urlsplit
 from .. import _core
 from ..store import Entry, Store
 from . import document
+from .of_any import report
 from .of_store import files_of, report_of_store
 
 _TEXTS = (".json", ".jsonl", ".edn", ".txt", ".log", ".html", ".csv")
@@ -52,8 +53,6 @@ class StoreServer(ThreadingHTTPServer):
 
     def report(self, entry: Entry) -> str:
         """The page of an entry; the last few are kept, for entries never change."""
-        from . import report
-
         with self._drawing:
             if entry.path not in self._reports:
                 while len(self._reports) >= _KEPT:
