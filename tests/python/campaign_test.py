@@ -224,7 +224,7 @@ def test_ctrl_c_keeps_what_was_done_and_leaves_no_process(tmp_path, eventually):
     assert 3 <= len(caught.value.campaign) < 100_000
     children = subprocess.run(["ps", "--ppid", str(os.getpid()), "-o", "args="],
                               capture_output=True, text=True).stdout
-    assert "synchrodb.worker" not in children
+    assert "synchrodb.exploration.worker" not in children
 
 
 def test_what_workers_print_does_no_harm():

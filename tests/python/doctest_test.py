@@ -80,7 +80,7 @@ def public_callables():
         module = importlib.import_module(module_name)
         names = getattr(module, "__all__", None) or [
             name for name, value in vars(module).items()
-            if not name.startswith("_") and getattr(value, "__module__", "") == module_name]
+            if not name.startswith("_") and getattr(value, "__module__", "") == module.__name__]
         for name in names:
             value = getattr(module, name)
             if inspect.isclass(value) or inspect.isroutine(value):

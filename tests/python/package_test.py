@@ -70,4 +70,5 @@ def test_pip_installs_it_offline(tmp_path):
                           env={**environment, "PYTHONPATH": str(target)}, cwd=tmp_path).stdout
     assert said.split() == [str(target / "synchrodb/__init__.py"), "ok"]
     assert (target / "synchrodb/py.typed").exists() and (target / "synchrodb/_core.pyi").exists()
-    assert (target / "synchrodb/workloads").is_dir()
+    sources = {path.relative_to(STUBS) for path in STUBS.rglob("*.py")}
+    assert [path for path in sources if not (target / "synchrodb" / path).exists()] == []

@@ -11,7 +11,7 @@ import cloudpickle
 import pytest
 import synchrodb as sdb
 from synchrodb.described import described
-from synchrodb.fingerprints import differences, fingerprint
+from synchrodb.exploration.fingerprints import differences, fingerprint
 
 CELL = '''
 import dataclasses, enum, functools, logging, re, types

@@ -26,6 +26,7 @@ What a run injects is a plan: a value, readable and writable as JSON.
 import importlib
 from typing import TYPE_CHECKING
 
+from . import _aliases
 from ._core import (
     AssertionFailed,
     Corrupt,
@@ -55,7 +56,6 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from . import (
         checkers,
         client,
-        cluster,
         examples,
         generators,
         nemesis,
@@ -64,59 +64,61 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
         strategies,
         workloads,
     )
-    from .campaigns import Campaign, campaign
+    from .analysis.statistics import Rate
+    from .checkers.judging import check
     from .client import Client
-    from .cluster import ClusterError, LocalCluster
-    from .explaining import Explanation, explain
-    from .history import History
-    from .interactive import SimulatedCluster
-    from .judging import check
+    from .exploration.campaigns import Campaign, campaign
+    from .histories.history import History
+    from .histories.table import Table
     from .nemesis import Nemesis
     from .protocol import Protocol
-    from .repeats import NotRepeatable
-    from .run import Run, simulate
-    from .scripted import invariant, live_nemesis
-    from .shrinking import shrink
-    from .statistics import Rate
+    from .runs.explaining import Explanation, explain
+    from .runs.run import Run, simulate
+    from .runs.shrinking import shrink
+    from .runs.travel import likelihood
+    from .servers import cluster
+    from .servers.cluster import ClusterError, LocalCluster
+    from .simulation.interactive import SimulatedCluster
+    from .simulation.repeats import NotRepeatable
+    from .simulation.scripted import invariant, live_nemesis
     from .store import Store
-    from .table import Table
     from .test import Test
-    from .travel import likelihood
 
 
 def _plan_html(plan):
-    from . import markup
+    from .display import markup
 
     return markup.plan(plan)
 
 
 Plan._repr_html_ = _plan_html
+_aliases.install()
 
 # What is imported when it is first used: name, module.
 _LAZY = {
-    "Campaign": "campaigns",
+    "Campaign": "exploration.campaigns",
     "Client": "client",
-    "ClusterError": "cluster",
-    "Explanation": "explaining",
-    "History": "history",
-    "LocalCluster": "cluster",
+    "ClusterError": "servers.cluster",
+    "Explanation": "runs.explaining",
+    "History": "histories.history",
+    "LocalCluster": "servers.cluster",
     "Nemesis": "nemesis",
-    "NotRepeatable": "repeats",
+    "NotRepeatable": "simulation.repeats",
     "Protocol": "protocol",
-    "Rate": "statistics",
-    "Run": "run",
-    "SimulatedCluster": "interactive",
+    "Rate": "analysis.statistics",
+    "Run": "runs.run",
+    "SimulatedCluster": "simulation.interactive",
     "Store": "store",
-    "Table": "table",
+    "Table": "histories.table",
     "Test": "test",
-    "campaign": "campaigns",
-    "check": "judging",
-    "explain": "explaining",
-    "invariant": "scripted",
-    "likelihood": "travel",
-    "live_nemesis": "scripted",
-    "shrink": "shrinking",
-    "simulate": "run",
+    "campaign": "exploration.campaigns",
+    "check": "checkers.judging",
+    "explain": "runs.explaining",
+    "invariant": "simulation.scripted",
+    "likelihood": "runs.travel",
+    "live_nemesis": "simulation.scripted",
+    "shrink": "runs.shrinking",
+    "simulate": "runs.run",
 }
 _MODULES = ("checkers", "client", "cluster", "examples", "generators", "nemesis", "protocol",
             "store", "strategies", "workloads")
@@ -139,7 +141,7 @@ if not TYPE_CHECKING:  # else every name would exist, and be anything
     def __getattr__(name):
         if name in _LAZY:
             value = getattr(importlib.import_module(f".{_LAZY[name]}", __name__), name)
-        elif name in _MODULES:
+        elif name in (*_MODULES, "plot", "report") or name in _aliases.MOVED:
             value = importlib.import_module(f".{name}", __name__)
         else:
             raise AttributeError(f"module 'synchrodb' has no attribute {name!r}")

@@ -144,8 +144,8 @@ def _call_main(asked: argparse.Namespace, module: Any, rest: list[str]) -> int:
     sys.argv = [asked.file, *rest]
     told = module.main()
     several = told if isinstance(told, (list, tuple)) else [told]
-    from .campaigns import Campaign
-    from .run import Run
+    from .exploration.campaigns import Campaign
+    from .runs.run import Run
 
     results = [one for one in several if isinstance(one, (Run, Campaign))]
     if not results:
@@ -154,7 +154,7 @@ def _call_main(asked: argparse.Namespace, module: Any, rest: list[str]) -> int:
 
 
 def _campaign(asked: argparse.Namespace, test: Any) -> Any:
-    from .campaigns import campaign
+    from .exploration.campaigns import campaign
 
     if asked.on == "local":
         raise _Usage("--seeds: a campaign is simulated; on real servers give one --seed")
@@ -162,7 +162,7 @@ def _campaign(asked: argparse.Namespace, test: Any) -> Any:
 
 
 def _on_local(asked: argparse.Namespace, test: Any) -> Any:
-    from .cluster import LocalCluster
+    from .servers.cluster import LocalCluster
 
     line = _Line()
     try:
@@ -207,7 +207,7 @@ def _say(what: object) -> None:
 
 def _concluded(asked: argparse.Namespace, done: Any) -> int:
     """Says what came of it, keeps it; the exit code."""
-    from .run import Run
+    from .runs.run import Run
 
     _say(repr(done)[1:-1])
     if isinstance(done, Run):

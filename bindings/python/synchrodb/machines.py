@@ -51,9 +51,9 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
 from .checkers.base import Checker
-from .interactive import SimulatedCluster
 from .nemesis.faults import CLUSTER_WIDE, MOMENTARY
-from .run import Run
+from .runs.run import Run
+from .simulation.interactive import SimulatedCluster
 from .workloads.base import Workload
 
 

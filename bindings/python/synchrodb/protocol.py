@@ -24,7 +24,7 @@ a dict, and by its first word, if it is a list.
 
 A failed `assert` in a node ends the run with a violation of `protocol-assertion`, another exception
 with one of `protocol-exception`; the detail has the traceback. A run at whose end the protocol no
-longer serves is unknown (`synchrodb.outages`). To make that a violation of `liveness`, give the
+longer serves is unknown (`simulation.outages`). To make that a violation of `liveness`, give the
 workload a `final_generator` that asks `until_ok`.
 """
 
@@ -35,9 +35,10 @@ import traceback
 from collections.abc import Iterable
 from typing import Any
 
-from . import _core, scripted, workloads
+from . import _core, workloads
 from .nemesis.swarms import for_protocols
-from .scripted import RunRandom
+from .simulation import scripted
+from .simulation.scripted import RunRandom
 
 __all__ = ["Protocol", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
 
@@ -303,7 +304,7 @@ def simulate(protocol: type[Protocol], workload: workloads.Workload, plan: Any =
     """Runs a protocol's nodes under a workload that asks them (`ask`).
 
     ``plan``: what is injected; without one `plan_for` the seed, with as many clients as the
-    workload wants. The rest is as for `synchrodb.scripted.simulate`: ``checker``, ``invariants``
+    workload wants. The rest is as for `simulation.scripted.simulate`: ``checker``, ``invariants``
     (they may look into ``run.nodes.live``), ``nemeses``, ``trace`` …
 
     A failed `assert` in a node is the run's violation. Another exception comes out of here, with

@@ -97,7 +97,7 @@ class Violations:
     def run(self, what: Any, seed: int = 0) -> Any:
         """Simulates a `Test` for a seed, or a `Plan`, and checks it."""
         __tracebackhide__ = True
-        from .run import simulate
+        from .runs.run import simulate
 
         return self.check(simulate(what) if isinstance(what, _core.Plan) else what.simulate(seed))
 
@@ -126,7 +126,7 @@ def synchrodb_run() -> Any:
 def pytest_runtest_call(item: Any) -> Any:
     """Notes violating runs, also those that a test looks at itself (`assert simulate(plan).ok`)."""
     global _current
-    from . import run as runs
+    from .runs import run as runs
 
     _current = item.stash[_violations] = Violations()
     runs.on_run = _current.saw

@@ -44,9 +44,9 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
-from .history import History, plain_event
-from .run import Run
-from .table import Table
+from .histories.history import History, plain_event
+from .histories.table import Table
+from .runs.run import Run
 
 _TABLES = ("trace", "samples", "messages")
 _VERSION = 1
@@ -146,7 +146,7 @@ class Store:
 def write(what: Any, folder: Path, *, name: str = "", when: datetime | None = None) -> None:
     """Writes the files of a `Run` or `Campaign` into a folder that is there; `Store.save` does
     this and more."""
-    from .campaigns import Campaign
+    from .exploration.campaigns import Campaign
 
     if isinstance(what, Run):
         summary = _write_run(what, folder)
@@ -216,7 +216,7 @@ def _read_run(entry: Entry) -> Run:
     replay = None
     if plan is not None and said["world"] == "simulated" and not said["scripted"]:
         def replay(**wishes):
-            from .run import simulate
+            from .runs.run import simulate
 
             return simulate(plan, **wishes)
 
@@ -291,7 +291,7 @@ def _write_campaign(campaign: Any, folder: Path) -> dict[str, Any]:
 
 
 def _read_campaign(entry: Entry) -> Any:
-    from .campaigns import Campaign
+    from .exploration.campaigns import Campaign
 
     rows = [json.loads(line) for line in
             (entry.path / "campaign.jsonl").read_text().splitlines()]

@@ -8,17 +8,18 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from . import _core, repeats, scripted, workloads
+from . import _core, workloads
 from .checkers.base import Checker, verdict_of
 from .generators import as_generator
-from .history import History
+from .histories.history import History
 from .nemesis import Injection, Nemesis, compile, seconds
 from .nemesis.arguments import hyphenated
 from .nemesis.schedule import faulty_time, left_out
 from .protocol import Nodes, Protocol
-from .run import Run, from_recording
-from .run import made as told
-from .run import simulate as simulate_plan
+from .runs.run import Run, from_recording
+from .runs.run import made as told
+from .runs.run import simulate as simulate_plan
+from .simulation import repeats, scripted
 
 
 @dataclass(frozen=True)
@@ -210,7 +211,7 @@ class Test:
            progress: Callable[[float, str], None] | None = None,
            own_keys: bool | None = None) -> Run:
         """Runs it on real servers, such as `synchrodb.LocalCluster(5)`, in real time. What the
-        arguments mean: see `synchrodb.real.run_on`.
+        arguments mean: see `synchrodb.servers.real.run_on`.
 
         >>> import synchrodb as sdb
         >>> test = Test(nodes=1, time_limit=1)

@@ -12,7 +12,7 @@ def _load_shared():
     """The Python package's file, which needs nothing of the package: no build is needed here."""
     root = Path(__file__).resolve().parents[3]
     spec = importlib.util.spec_from_file_location(
-        "synchrodb_processes", root / "bindings/python/synchrodb/processes.py")
+        "synchrodb_processes", root / "bindings/python/synchrodb/servers/processes.py")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module

@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..history import in_order
-from ..operations import Operation
-from ..operations import operations as operations
+from ..histories.history import in_order
+from ..histories.operations import Operation
+from ..histories.operations import operations as operations
 
 NEMESIS = ("nemesis", ":nemesis")
 #: `Verdict.valid` by its word; "unknown" is None.
@@ -49,7 +49,7 @@ class Verdict:
         return f"<{self.checker}: {self.word}{detail}>"
 
     def _repr_html_(self) -> str:
-        from .. import markup
+        from ..display import markup
 
         return markup.verdict(self)
 

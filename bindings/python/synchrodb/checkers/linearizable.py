@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 
-from .. import judging
-from ..history import History
+from ..histories.history import History
+from . import judging
 from .base import Checker, of_clients
 from .models import Model
 from .stats import ANOTHER_VALUE

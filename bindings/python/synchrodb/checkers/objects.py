@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from .. import _core
+from .base import VALID as VALID
 from .base import Checker, Verdict, of_clients
 
 

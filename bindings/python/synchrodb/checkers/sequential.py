@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from .. import _core
-from ..history import History
+from ..histories.history import History
 from .base import Operation, Verdict, operations
 from .models import IMPOSSIBLE, Answers, Model
 

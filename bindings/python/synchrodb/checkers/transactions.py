@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from .. import _core, judging
+from .. import _core
+from . import judging
 from .base import Checker, of_clients
+from .base import Verdict as Verdict
 
 KINDS = ("list-append", "rw-register")
 

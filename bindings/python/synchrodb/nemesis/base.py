@@ -6,7 +6,7 @@ import random as _random
 from dataclasses import dataclass, field
 
 from .. import _core
-from ..described import described
+from ..display.described import described
 
 
 @dataclass

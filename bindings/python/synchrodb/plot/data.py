@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .. import lanes
+from ..analysis import lanes
 
 
 class Operations(NamedTuple):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ..statistics import Rate
+from ..analysis.statistics import Rate
 from .data import end_of
 from .shading import shade
 from .style import COLOURS, say_empty, styled, time_axis
@@ -50,7 +50,7 @@ def likelihood(told: Sequence[Any], ax: Any = None, *, run: Any = None) -> Any:
 
 
 def _mark(ax: Any, run: Any) -> None:
-    from ..anomaly import anomaly
+    from ..analysis.anomaly import anomaly
 
     wrong = anomaly(run)
     if wrong is not None and wrong.time is not None:

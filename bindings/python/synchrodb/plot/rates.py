@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ..statistics import Rate
+from ..analysis.statistics import Rate
 from .style import COLOURS, plain, say_empty, styled
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..lanes import Span, spans
+from ..analysis.lanes import Span, spans
 from .data import end_of
 from .shading import shade
 from .style import ROLES, lane_axis, legend_below, node_name, say_empty, styled, time_axis

@@ -7,7 +7,7 @@ from typing import Any
 from matplotlib.collections import PolyCollection
 from matplotlib.patches import Patch
 
-from ..placement import SLOTS, Leadership, Tenure, leaderships, tenures
+from ..analysis.placement import SLOTS, Leadership, Tenure, leaderships, tenures
 from .data import end_of
 from .shading import shade
 from .style import COLOURS, legend_below, node_name, say_empty, styled, time_axis

@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from ..anomaly import anomaly
-from ..lanes import spans
+from ..analysis.anomaly import anomaly
+from ..analysis.lanes import spans
 from .data import end_of
 from .roles import draw_lanes
 from .shading import shade

@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy as np
 
-from ..anomaly import anomaly
+from ..analysis.anomaly import anomaly
 from .data import end_of, operations
 from .shading import shade
 from .style import OUTCOME_WORDS, OUTCOMES, lane_axis, legend_below, say_empty, styled, time_axis

@@ -6,7 +6,8 @@
 True
 """
 
-from .diagram import spacetime_html
+from ..plot import diagram as diagram
+from ..plot.diagram import spacetime_html
 from .of_any import report
 from .server import serve
 

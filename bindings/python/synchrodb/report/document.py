@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ..markup import escaped
+from ..display.markup import escaped
 from ..plot.style import STYLE, blank, style
 
 _STYLE = Path(__file__).with_name("page.css")

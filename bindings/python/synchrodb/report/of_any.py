@@ -6,8 +6,8 @@ import os
 from pathlib import Path
 from typing import Any
 
-from ..campaigns import Campaign
-from ..run import Run
+from ..exploration.campaigns import Campaign
+from ..runs.run import Run
 from ..store import Entry, Store
 from .of_campaign import report_of_campaign
 from .of_run import report_of_run

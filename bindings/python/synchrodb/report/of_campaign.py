@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from .. import _core, markup, plot
+from .. import _core, plot
+from ..display import markup
 from ..plot.marks import coverage
 from .document import command, document, figure, section
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import markup, plot
-from ..anomaly import anomaly
-from ..lanes import spans
+from .. import plot
+from ..analysis.anomaly import anomaly
+from ..analysis.lanes import spans
+from ..display import markup
 from ..plot.data import operations
-from .diagram import diagram, page
+from ..plot.diagram import diagram, page
 from ..plot.spacetime import interesting
 from ..plot.style import node_name
 from .document import command, document, figure, log, section

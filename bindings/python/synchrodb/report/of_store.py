@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import markup
+from ..display import markup
 from ..store import Entry, Store
 from .document import document, section
 

@@ -1,0 +1,1 @@
+"""Facts derived from recorded runs: roles, slot ownership, anomalies and failure rates."""

@@ -1,0 +1,1 @@
+"""Campaigns: many seeds of one test, in worker processes or on Dask."""

@@ -1,0 +1,1 @@
+"""What a run records: its history, its operations, and tables of columns."""

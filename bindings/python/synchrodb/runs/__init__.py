@@ -1,0 +1,1 @@
+"""`Run`, the result of a test, and what replays it: time travel, shrinking and explaining."""

@@ -1,0 +1,105 @@
+"""Failing runs made small: the fewest faults, nodes, clients … that still violate the property.
+
+>>> import synchrodb as sdb
+>>> shape = sdb.PlanShape(time=30, beyond_budget=True, faults=["lying-sync", "crash", "loss"])
+>>> runs = (sdb.simulate(sdb.generate_plan(seed, shape)) for seed in range(300))
+>>> failing = next(run for run in runs if run.verdict == "violation")
+>>> shrunk = shrink(failing, max_runs=300)
+>>> shrunk.run.violated == failing.violated, shrunk.size["faults"] < len(failing.plan.faults)
+(True, True)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from .. import _core
+from .replayable import check_repeatable
+
+if TYPE_CHECKING:
+    from .run import Run
+
+
+@dataclass
+class Shrunk:
+    """What `shrink` found.
+
+    ``run``: of the smallest plan. ``property``: that it violates. ``runs``: how many it took.
+    ``complete``: whether nothing more could be left out; else the budget, or Ctrl-C, ended the
+    search. ``before`` and ``size``: how large the plan was, and is. ``path``: triples of what was
+    made smaller, after how many runs, and the size then.
+    """
+
+    run: Run
+    property: str
+    runs: int
+    complete: bool
+    before: dict[str, Any]
+    size: dict[str, Any]
+    path: list[tuple[str, int, dict]] = field(default_factory=list)
+
+    @property
+    def plan(self) -> _core.Plan:
+        """The smallest plan."""
+        return self.run.plan
+
+    def _repr_html_(self) -> str:
+        from ..display import markup
+
+        return markup.shrunk(self)
+
+    def explain(self) -> Any:
+        """How it came to the violation: the `Explanation` of its run."""
+        return self.run.explain()
+
+
+def again(run: Run, plan: _core.Plan) -> Run:
+    """The test, or the workload, that a run was of, under another plan.
+
+    >>> import synchrodb as sdb
+    >>> run = sdb.simulate(sdb.generate_plan(7, sdb.PlanShape(nodes=3, time=5)))
+    >>> again(run, run.plan).digest == run.digest
+    True
+    """
+    check_repeatable(run)
+    return run._under(plan)
+
+
+def shrink(run: Run, *, max_runs: int = 2_000,
+           on_progress: Callable[[int, int, str, dict], None] | None = None) -> Shrunk:
+    """The smallest plan under which the run's test violates the same property.
+
+    ``on_progress`` is called after each run with how many there were and may be, what is being made
+    smaller, and the size of the best plan so far. Ctrl-C keeps that plan. A run that violates
+    nothing raises `InvalidInput`.
+    """
+    check_repeatable(run)
+    run._warn_if_outdated()
+
+    def attempt(plan: _core.Plan) -> Run:
+        made = again(run, plan)
+        # A smaller world may trip a protocol elsewhere, as one with too few nodes does.
+        elsewhere = plan != run.plan and _raised_at(made) != _raised_at(run)
+        return type(run)(verdict="unknown") if elsewhere else made
+
+    told = _core.shrink(run.plan, attempt, max_runs, on_progress)
+    path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]
+    before = _size(told["before"], run)
+    return Shrunk(again(run, told["plan"]), told["property"], told["runs"], told["complete"],
+                  before, path[-1][2] if path else before, path)
+
+
+def _raised_at(run: Run) -> list[str]:
+    """The innermost frame of the exception with which a protocol ended a run, if one did."""
+    if run.violated not in ("protocol-assertion", "protocol-exception"):
+        return []
+    return [line for line in run.detail.splitlines() if line.startswith('  File "')][-1:]
+
+
+def _size(size: dict[str, Any], run: Run) -> dict[str, Any]:
+    """Without what only the plan's own workload has, where Python code stands in for it."""
+    if not run.script:
+        return size
+    return {name: much for name, much in size.items() if name not in ("kinds", "keys", "rate")}

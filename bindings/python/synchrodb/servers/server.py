@@ -1,0 +1,199 @@
+"""One real server: its program, its options, its process and its folder."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from .. import _core
+from ..client import tls_options
+from ..nemesis.arguments import hyphenated
+from .processes import Process, quiet_ports
+
+if TYPE_CHECKING:
+    from .cluster import LocalCluster
+
+#: The key that is written to see whether a node serves.
+PROBE = "harness:probe"
+#: How far above the port for Redis clients a server puts the other two by default.
+_RPC_OFFSET, _HTTP_OFFSET = 10_000, 20_000
+
+
+class ClusterError(_core.Error):
+    """A cluster of real servers is not as it should be; with the last lines of the logs.
+
+    >>> issubclass(ClusterError, _core.Error)
+    True
+    """
+
+
+def find_server(binary: str | os.PathLike | None = None) -> str:
+    """The path of `synchrodb-server`: the given one, or that of the environment variable
+    SYNCHRODB_SERVER, or the one that was installed or built with this package, or the one in PATH.
+
+    >>> Path(find_server()).name
+    'synchrodb-server'
+    """
+    package = Path(_core.__file__).resolve().parent
+    wanted = binary or os.environ.get("SYNCHRODB_SERVER")
+    if wanted is None:
+        ours = [folder / "bin" / "synchrodb-server" for folder in (package, package.parents[1])]
+        wanted = next(filter(Path.exists, ours), Path("synchrodb-server"))
+    found = shutil.which(os.fspath(wanted))
+    if found is None:
+        raise _core.NotFound(
+            f"binary: {os.fspath(wanted)!r} is not a program; build it (make build), or say where "
+            "it is, by this argument or by SYNCHRODB_SERVER")
+    return str(Path(found).resolve())
+
+
+def named(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Options under the servers' own names: underscores stand for hyphens.
+
+    >>> named({"pre_vote": False})
+    {'pre-vote': False}
+    """
+    return hyphenated("options", options)
+
+
+def server_flags(options: Mapping[str, Any]) -> list[str]:
+    """Options of the servers by name, as flags.
+
+    >>> server_flags({"election_timeout_ms": 400, "pre_vote": False})
+    ['--election-timeout-ms', '400', '--pre-vote', 'no']
+    """
+    flags = []
+    for name, value in named(options).items():
+        if isinstance(value, bool):
+            value = "yes" if value else "no"
+        flags += [f"--{name}", str(value)]
+    return flags
+
+
+def _ports(port: int | None) -> list[int]:
+    """The ports for Redis clients, RPC and HTTP; free ones where `port` does not decide them."""
+    wanted = [] if port is None else [port, port + _RPC_OFFSET, port + _HTTP_OFFSET]
+    fixed = [each for each in wanted if each <= 65535]
+    return fixed + quiet_ports(3 - len(fixed))
+
+
+class Node:
+    """One server process and its folder."""
+
+    def __init__(self, cluster: LocalCluster, node_id: int, arguments: list[str],
+                 port: int | None = None):
+        self.cluster = cluster
+        #: From 1.
+        self.id = node_id
+        #: For Redis clients, for RPC and for HTTP.
+        self.port, self.rpc_port, self.http_port = _ports(port)
+        self.arguments = arguments
+        #: Options of this node alone, instead of the cluster's.
+        self.own_options: dict[str, Any] = {}
+        self.paused = False
+        self.process = Process(["true"], self.folder)
+
+    @property
+    def index(self) -> int:
+        """As plans and traces count: from 0."""
+        return self.id - 1
+
+    @property
+    def address(self) -> str:
+        """host:port for Redis clients."""
+        return f"127.0.0.1:{self.port}"
+
+    @property
+    def rpc(self) -> str:
+        """host:port of the RPC port, for `synchrodb.Client`, operators and other nodes."""
+        return f"127.0.0.1:{self.rpc_port}"
+
+    @property
+    def folder(self) -> Path:
+        """What is its own: `data/` and `log.txt`."""
+        return self.cluster.folder / f"node-{self.id}"
+
+    @property
+    def data(self) -> Path:
+        """The server's data folder."""
+        return self.folder / "data"
+
+    @property
+    def alive(self) -> bool:
+        """Started, and not ended."""
+        return self.process.running
+
+    @property
+    def running(self) -> bool:
+        """Started, not ended, not stopped."""
+        return self.alive and not self.paused
+
+    @property
+    def exit_code(self) -> int | None:
+        """None while it runs; -9 after kill -9."""
+        return self.process.exit_code
+
+    def log(self) -> str:
+        """All that it wrote."""
+        path = self.folder / "log.txt"
+        return path.read_text(errors="replace") if path.exists() else ""
+
+    def command(self) -> list[str]:
+        """How it is started, in its folder."""
+        return [self.cluster.binary, "--node-id", str(self.id), "--dir", "data",
+                "--port", str(self.port), "--rpc-port", str(self.rpc_port),
+                "--http-port", str(self.http_port), *self.arguments,
+                *server_flags(self._options)]
+
+    @property
+    def _options(self) -> dict[str, Any]:
+        return {**named(self.cluster.options), **named(self.own_options)}
+
+    def call(self, *words: Any, timeout: float = 5) -> Any:
+        """One Redis command on a connection of its own; an error is an `ErrorReply`."""
+        from .resp import Connection
+
+        with Connection(self.address, timeout=timeout) as connection:
+            return connection.call(words, timeout)
+
+    def acknowledges(self, timeout: float = 5) -> bool:
+        """Whether a write through it is acknowledged, or by the node that its -MOVED names."""
+        from .resp import Connection, ErrorReply
+
+        def write(address: str) -> Any:
+            password = str(self._options.get("requirepass", ""))
+            with Connection(address, timeout=timeout, password=password) as connection:
+                return connection.call(["SET", PROBE, "1"])
+
+        try:
+            reply = write(self.address)
+            if isinstance(reply, ErrorReply) and str(reply).startswith("MOVED "):
+                reply = write(str(reply).split()[-1])
+            return bool(reply == "OK")
+        except _core.Error:
+            return False
+
+    def administration(self, timeout: float = 5) -> Any:
+        """Its operator's side: status(), members(), set_link(…), …"""
+        from .. import _net
+
+        options = self._options
+        tls = {}
+        if options.get("tls-peers") in (True, "yes"):
+            # The node runs in its folder, so relative paths begin there.
+            files = (self.folder / options.get(f"tls-{name}-file", "")
+                     for name in ("ca-cert", "cert", "key"))
+            tls = tls_options(True, *files, options.get("tls-peer-name", ""))
+        return _net.Administration(self.rpc, str(options.get("cluster-secret", "")), timeout, tls)
+
+    def status(self, timeout: float = 5) -> dict[str, Any]:
+        """What it says of itself in group 1: role, term, leader, commit, applied, last_index, keys, …
+        `groups` lists these fields for each group that it runs."""
+        return self.administration(timeout).status()
+
+    def __repr__(self) -> str:
+        how = "paused" if self.paused and self.alive else "running" if self.alive else "down"
+        return f"<node {self.id} at {self.address}: {how}>"
