@@ -73,6 +73,8 @@ python_test(layering.banned_calls layering/layering.py banned ${CMAKE_SOURCE_DIR
 python_test(layering.one_definition layering/layering.py names ${CMAKE_SOURCE_DIR})
 python_test(layering.folders layering/layering.py folders ${CMAKE_SOURCE_DIR})
 label(quick layering.includes layering.banned_calls layering.one_definition layering.folders)
+python_test(layering.python layering/layering.py python ${CMAKE_SOURCE_DIR})
+label(quick layering.python)
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/.ci/format-check)
 set(lint ${CMAKE_SOURCE_DIR}/.ci/lint --build ${CMAKE_BINARY_DIR})
 add_test(NAME lint.scripts COMMAND ${lint} --only scripts)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Checks the shape of the source tree and of the binaries built from it.
 
-usage: layering.py includes|cycles|banned|names|folders|references ROOT
+usage: layering.py includes|cycles|python|banned|names|folders|references ROOT
        layering.py world|no-defects BINARY...
        layering.py has-defects BINARY...     (the control: the defects build must be told apart)
 """
@@ -12,6 +12,7 @@ from pathlib import Path
 import banned
 import cycles
 import folders
+import imports
 import includes
 import names
 import references
@@ -29,6 +30,7 @@ CHECKS = {
     "names": names.check,
     "folders": folders.check,
     "references": references.check,
+    "python": imports.check,
     "world": symbols.check_world,
     "no-defects": symbols.check_defects,
     "has-defects": has_defects,

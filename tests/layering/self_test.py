@@ -10,6 +10,7 @@ from pathlib import Path
 import banned
 import cycles
 import folders
+import imports
 import includes
 import names
 import references
@@ -268,6 +269,46 @@ class References(TreeCase):
             with self.subTest(text):
                 self.assertEqual(len(self.problems(text)), 1)
         self.assertEqual(self.problems("", "see two.h"), ["engine/a/one.h: no such file: two.h"])
+
+
+class PythonImports(TreeCase):
+    TREE = {"__init__": "", "_core": "", "top": "from .high.a import A", "high/__init__": "",
+            "high/a": "from ..low import b", "high/other": "", "low/__init__": "from .b import B",
+            "low/b": "from .. import _core", "low/c": "from . import b"}
+    #: What low/b.py says, and what the check then reports.
+    REFUSED = [
+        ("from .c import C", "synchrodb.low.c -> synchrodb.low.b"),
+        ("from . import B", "synchrodb.low -> synchrodb.low.b"),
+        ("def f():\n    from ..high import a", "synchrodb.low.b -> synchrodb.high.a"),
+        ("import synchrodb.top", "synchrodb.low.b -> synchrodb.top"),
+        ("from ..high import other", "synchrodb.low -> synchrodb.high"),
+        ("if not TYPE_CHECKING:\n    from .. import top", "cycle"),
+        ("if TYPE_CHECKING:\n    pass\nelse:\n    from .. import top", "cycle"),
+        ("from .. import Run", "root"),
+        ("import synchrodb", "root"),
+        ("from ..run import Run", "is no file"),
+        ("importlib.import_module('synchrodb.top')", "hides"),
+    ]
+    ALLOWED = ["import json", "from .. import _core", "if TYPE_CHECKING:\n    from .. import top",
+               '""">>> import synchrodb"""']
+
+    def problems(self, text):
+        for name, source_text in {**self.TREE, "low/b": text}.items():
+            self.plant(f"bindings/python/synchrodb/{name}.py", source_text)
+        return imports.check(self.root)
+
+    def test_refused(self):
+        for text, expected in self.REFUSED:
+            with self.subTest(text):
+                self.assertIn(expected, "\n".join(self.problems(text)))
+
+    def test_allowed(self):
+        for text in self.ALLOWED:
+            with self.subTest(text):
+                self.assertEqual(self.problems(text), [])
+
+    def test_a_missing_package_proves_nothing(self):
+        self.assertTrue(imports.check(self.root))
 
 
 class Symbols(TreeCase):
