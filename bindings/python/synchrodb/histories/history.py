@@ -27,12 +27,13 @@ class History:
     (2, ['ok'])
     """
 
+    # What `parse` was given: the checkers weigh its other readings too. Pickles of 0.1 lack it.
+    _source: tuple[str | bytes, str, str] | None = None
+
     def __init__(self, core: _core.History | None = None, events: list[dict] | None = None):
         self._core = core
         self._events = events
         self._operations: Table | None = None
-        # What `parse` was given: the checkers weigh its other readings too.
-        self._source: tuple[str | bytes, str, str] | None = None
 
     def __reduce__(self) -> tuple[Any, ...]:
         if self._source is not None:

@@ -111,6 +111,8 @@ class Run(Replayable):
         return state
 
     def __setstate__(self, state: dict[str, Any]) -> None:
+        if "_asked" not in state:  # version 0.1 pickled only runs without a replay, as they were
+            state = {"key_prefix": "", **state, "test": _packed(state["test"]), "_asked": None}
         asked = state.pop("_asked")
         self.__dict__.update(state)
         self._recorded = _with_default_group(self._recorded)
