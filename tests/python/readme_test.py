@@ -8,8 +8,6 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 #: Examples of what is not the package.
 OTHERS = {"docs/grpc.md"}  # tests/grpc/programs_test.py runs them
-#: Twenty seconds on real servers and a campaign, almost the same as the example of README.md.
-LONG = {"bindings/python/README.md-1"}
 BLOCK = re.compile(r"^```python\n(.*?)^```", re.MULTILINE | re.DOTALL)
 FOUND = [(path.relative_to(ROOT), number, code)
          for path in sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"),
@@ -20,13 +18,11 @@ FOUND = [(path.relative_to(ROOT), number, code)
 
 
 def test_there_are_examples():
-    assert {str(path) for path, _, _ in FOUND} >= {"README.md", "bindings/python/README.md"}
+    assert {str(path) for path, _, _ in FOUND} >= {"README.md"}
 
 
 @pytest.mark.parametrize("path, number, code", [
-    pytest.param(path, number, code, id=f"{path}-{number}",
-                 marks=pytest.mark.long if f"{path}-{number}" in LONG else ())
-    for path, number, code in FOUND])
+    pytest.param(path, number, code, id=f"{path}-{number}") for path, number, code in FOUND])
 def test_an_example_runs(path, number, code, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)  # for what it writes
     monkeypatch.setenv("MPLBACKEND", "agg")

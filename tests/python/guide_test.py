@@ -1,0 +1,70 @@
+"""Each Python example of docs/testbed runs as a program, and prints what its page shows.
+
+A `text` block right after an example is its output, where … stands for anything; without one it
+prints nothing. An example that begins with `# NAME.py` is saved under that name, and the `sh`
+block after it runs instead.
+"""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGES = sorted(ROOT.glob("docs/testbed/*.md"))
+BODY = r"((?:(?!```).*\n)*)```\n"
+EXAMPLE = re.compile(rf"^```python\n{BODY}(?:\n```sh\n{BODY})?(?:\n```text\n{BODY})?", re.MULTILINE)
+
+
+def examples():
+    for page in PAGES:
+        for number, parts in enumerate(EXAMPLE.findall(page.read_text()), 1):
+            yield pytest.param(*parts, id=f"{page.stem}-{number}")
+
+
+def shows(expected, printed):
+    return re.fullmatch(".*".join(map(re.escape, expected.split("…"))), printed, re.DOTALL)
+
+
+def test_output_is_compared():
+    assert shows("a…c\n", "ab\nbc\n") and shows("", "")
+    assert not shows("a…c\n", "ab\n") and not shows("a.\n", "ab\n") and not shows("", "a\n")
+
+
+@pytest.mark.parametrize("page", [page for page in PAGES if page.name != "README.md"],
+                         ids=lambda page: page.stem)
+def test_no_example_or_output_is_overlooked(page):
+    text = page.read_text()
+    found = EXAMPLE.findall(text)
+    assert len(found) == text.count("```python") > 0
+    assert sum(bool(output) for _, _, output in found) == text.count("```text")
+
+
+@pytest.mark.parametrize("code, commands, output", examples())
+def test_an_example_prints_what_its_page_shows(code, commands, output, tmp_path):
+    name = re.match(r"# (\w+\.py)\n", code)[1] if commands else "example.py"
+    (tmp_path / name).write_text(code)
+    script = f'python3() {{ "$PYTHON" "$@"; }}\n{commands or "python3 example.py"}'
+    done = subprocess.run(["sh", "-ec", script], cwd=tmp_path, capture_output=True, text=True,
+                          env={**os.environ, "PYTHON": sys.executable, "MPLBACKEND": "agg"},
+                          timeout=200)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert shows(output, done.stdout), done.stdout
+    assert not re.search(r"\.py:\d+: (UserWarning|NotRepeatable)", done.stderr), done.stderr
+
+
+def anchors(page):
+    headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```", "", page.read_text()), re.M)
+    return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
+
+
+@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/simulator.md",
+                                  ROOT / "bindings/python/README.md"],
+                         ids=lambda page: str(page.relative_to(ROOT)))
+def test_links_lead_somewhere(page):
+    for file, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", page.read_text()):
+        target = page.parent / file if file else page
+        assert target.exists() and (not anchor or anchor in anchors(target)), f"{file}#{anchor}"
