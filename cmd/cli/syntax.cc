@@ -5,7 +5,7 @@
 
 #include "cmd/cli/common/cluster_words.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 namespace synchrodb::cli {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "consensus/assert.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/connection/connection.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"

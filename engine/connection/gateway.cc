@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/env/sync.h"
 #include "engine/placement/refusal.h"
 #include "engine/requests/errors.h"

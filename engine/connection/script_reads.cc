@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 namespace synchrodb {
 namespace {

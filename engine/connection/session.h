@@ -19,7 +19,7 @@
 #include <variant>
 #include <vector>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/env/hash_map.h"
 #include "engine/requests/command.h"
 #include "engine/requests/reply.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/connection/script_reads.h"
 
 namespace synchrodb {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "consensus/defects.h"
-#include "engine/commands/table/awaited.h"
+#include "engine/command_table/awaited.h"
 
 namespace synchrodb {
 

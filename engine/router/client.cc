@@ -5,8 +5,8 @@
 
 #include "consensus/defects.h"
 #include "engine/base/ascii.h"
-#include "engine/commands/table/requeue.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/requeue.h"
+#include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/router/retry.h"
 #include "engine/router/split_read.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/router/client.h"
 #include "engine/router/retry.h"

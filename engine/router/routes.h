@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/placement/slot_map.h"
 #include "engine/router/known_sessions.h"
 

@@ -1,5 +1,5 @@
 #include "engine/router/split_read.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 # Part of synchrodb_engine, in batches of its own: nothing else includes lua.hpp.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc ../commands/scripts/*.cc)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 add_library(synchrodb_scripts OBJECT ${sources})
 target_include_directories(synchrodb_scripts SYSTEM PUBLIC ${LUA_INCLUDE_DIR})
 target_link_libraries(synchrodb_scripts PUBLIC synchrodb_consensus synchrodb_flat_hash_map

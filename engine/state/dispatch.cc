@@ -7,7 +7,7 @@
 
 #include "consensus/defects.h"
 #include "engine/base/long_vectors.h"
-#include "engine/commands/table/requeue.h"
+#include "engine/command_table/requeue.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/state/shards/operations.h"

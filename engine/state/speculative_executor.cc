@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/env/fibers.h"
 #include "engine/requests/errors.h"
 #include "engine/state/data/machine_state.h"

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/commands/table/footprint.h"
+#include "engine/command_table/footprint.h"
 #include "engine/env/hash_map.h"
 #include "engine/state/state_machine.h"
 

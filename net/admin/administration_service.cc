@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/env/sync.h"
 #include "engine/placement/shard_operation.h"
 #include "net/admin/shard_administration.h"

@@ -24,7 +24,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/requests/reply.h"
 #include "net/commands/call/command_state.h"
 #include "net/commands/server_table.h"

@@ -1,5 +1,5 @@
 // The rows of all families as one table. The commands about keys have theirs in
-// engine/commands/table/command_table.h; COMMAND sees both.
+// engine/command_table/command_table.h; COMMAND sees both.
 #pragma once
 
 #include <string_view>

@@ -1,6 +1,6 @@
 #include "net/commands/subscriber_mode.h"
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "net/commands/call/replies.h"
 #include "net/commands/server_table.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 #include "net/loop/in_fiber.h"
 #include "net/rpc/database_requests.h"

@@ -1,7 +1,7 @@
 #include "net/server/redirect.h"
 
 #include "engine/base/hash_slot.h"
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "net/config/host_port.h"
 
 namespace synchrodb::net {

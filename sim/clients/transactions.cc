@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/scripting/catalog/sha.h"
 #include "sim/base/marks.h"
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/keyspace/snapshot_format.h"
 #include "engine/requests/errors.h"
 #include "tests/engine/kv_support.h"

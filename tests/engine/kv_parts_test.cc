@@ -12,7 +12,7 @@
 #include "engine/base/glob.h"
 #include "engine/base/hash_slot.h"
 #include "engine/base/numbers.h"
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/requests/command.h"
 #include "engine/requests/reply.h"
 #include "tests/engine/kv_support.h"

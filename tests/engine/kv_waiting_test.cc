@@ -1,8 +1,8 @@
 // Commands that wait for something to take, as the log has them.
 #include <gtest/gtest.h>
 
+#include "engine/command_table/awaited.h"
 #include "engine/commands/blocking.h"
-#include "engine/commands/table/awaited.h"
 #include "engine/requests/errors.h"
 #include "tests/engine/kv_support.h"
 

@@ -1,5 +1,5 @@
 """No two folders of C++ include each other, directly or through others, and each is small enough to
-take in at a glance. A subfolder is a folder of its own."""
+take in at a glance. That holds for each folder alone, and for each with all its subfolders."""
 
 import graphlib
 import posixpath
@@ -25,6 +25,18 @@ def read_tree(root):
     return modules, links
 
 
+def between_siblings(links):
+    """Each link, as one between the two sibling folders that hold its ends."""
+    lifted = defaultdict(dict)
+    for folder, others in links.items():
+        for other, line in others.items():
+            depth = len(posixpath.commonpath([folder, other]).split("/")) + 1
+            one, two = folder.split("/"), other.split("/")
+            if min(len(one), len(two)) >= depth:
+                lifted["/".join(one[:depth])].setdefault("/".join(two[:depth]), line)
+    return lifted
+
+
 def cycles(links):
     """Each as its lines. Takes one link of each out of `links`."""
     while True:
@@ -41,4 +53,5 @@ def check(root):
     modules, links = read_tree(root)
     crowded = [f"{folder}/: {len(names)} modules, more than {MAX_MODULES}"
                for folder, names in sorted(modules.items()) if len(names) > MAX_MODULES]
-    return crowded + ["a cycle of folders:\n  " + "\n  ".join(lines) for lines in cycles(links)]
+    found = list(cycles(links)) or list(cycles(between_siblings(links)))
+    return crowded + ["a cycle of folders:\n  " + "\n  ".join(lines) for lines in found]

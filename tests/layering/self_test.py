@@ -221,6 +221,10 @@ class Cycles(TreeCase):
         self.plant("engine/b/inner/one.h", '#include "engine/b/one.h"')
         self.assertEqual(len(cycles.check(self.root)), 1)
 
+    def test_two_folders_by_way_of_a_subfolder(self):
+        self.plant("engine/b/other/one.h", '#include "engine/a/two.h"')
+        self.assertEqual(len(cycles.check(self.root)), 1)
+
     def test_a_crowded_folder(self):
         for number in range(cycles.MAX_MODULES):
             self.plant(f"net/c/m{number}.h", "")

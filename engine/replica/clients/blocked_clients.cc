@@ -4,7 +4,7 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
-#include "engine/commands/table/awaited.h"
+#include "engine/command_table/awaited.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/clients/client_replies.h"

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "consensus/hash.h"
+#include "engine/command_table/command_table.h"
 #include "engine/commands/context.h"
-#include "engine/commands/table/command_table.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"

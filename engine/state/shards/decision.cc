@@ -9,7 +9,7 @@
 #include <map>
 
 #include "consensus/defects.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
 #include "engine/state/shards/key_batch.h"

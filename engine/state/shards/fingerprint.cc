@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/commands/table/named_values.h"
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/named_values.h"
+#include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"

@@ -1,6 +1,6 @@
 #include "engine/state/shards/operations.h"
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 
 namespace synchrodb::shard_ops {
 namespace {

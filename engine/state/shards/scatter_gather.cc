@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "consensus/hash.h"
+#include "engine/command_table/routing.h"
 #include "engine/commands/keys/scan_cursor.h"
-#include "engine/commands/table/routing.h"
 #include "engine/state/shards/operations.h"
 
 namespace synchrodb::shard_ops {

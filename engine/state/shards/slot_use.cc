@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 #include "engine/placement/shard_state.h"
 #include "engine/state/shards/operations.h"
 

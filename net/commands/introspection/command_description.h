@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "net/commands/call/command_list.h"
 
 namespace synchrodb::net {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 namespace synchrodb::net {
 

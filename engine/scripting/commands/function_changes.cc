@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "engine/base/ascii.h"
-#include "engine/commands/scripts/function_subcommands.h"
 #include "engine/rdb/libraries.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/library_header.h"
+#include "engine/scripting/commands/function_subcommands.h"
 #include "engine/scripting/interpreter.h"
 
 namespace synchrodb::commands::functions {

@@ -6,11 +6,11 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/glob.h"
-#include "engine/commands/scripts/function_subcommands.h"
 #include "engine/rdb/libraries.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/script_flags.h"
+#include "engine/scripting/commands/function_subcommands.h"
 
 namespace synchrodb::commands::functions {
 namespace {

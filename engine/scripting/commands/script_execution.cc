@@ -1,4 +1,4 @@
-#include "engine/commands/scripts/script_execution.h"
+#include "engine/scripting/commands/script_execution.h"
 
 #include <optional>
 #include <string>

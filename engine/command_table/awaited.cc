@@ -1,9 +1,9 @@
-#include "engine/commands/table/awaited.h"
+#include "engine/command_table/awaited.h"
 
 #include <algorithm>
 
+#include "engine/command_table/command_table.h"
 #include "engine/commands/streams/stream_read.h"
-#include "engine/commands/table/command_table.h"
 #include "engine/requests/request_reader.h"
 
 namespace synchrodb {

@@ -1,6 +1,6 @@
-#include "engine/commands/table/named_values.h"
+#include "engine/command_table/named_values.h"
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 namespace synchrodb {
 

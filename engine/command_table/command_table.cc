@@ -1,4 +1,4 @@
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 #include <algorithm>
 #include <array>
@@ -8,12 +8,12 @@
 #include "engine/commands/hashes/rows.h"
 #include "engine/commands/keys/rows.h"
 #include "engine/commands/lists/rows.h"
-#include "engine/commands/scripts/rows.h"
 #include "engine/commands/sets/rows.h"
 #include "engine/commands/sorted_sets/rows.h"
 #include "engine/commands/streams/rows.h"
 #include "engine/commands/strings/rows.h"
 #include "engine/requests/feature_level.h"
+#include "engine/scripting/commands/rows.h"
 
 namespace synchrodb {
 namespace {

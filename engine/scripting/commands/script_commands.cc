@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "engine/base/ascii.h"
-#include "engine/commands/scripts/rows.h"
-#include "engine/commands/scripts/script_execution.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/script_cache.h"
 #include "engine/scripting/catalog/script_flags.h"
 #include "engine/scripting/catalog/script_header.h"
 #include "engine/scripting/catalog/sha.h"
+#include "engine/scripting/commands/rows.h"
+#include "engine/scripting/commands/script_execution.h"
 #include "engine/scripting/interpreter.h"
 
 namespace synchrodb::commands {

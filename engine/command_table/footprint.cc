@@ -1,6 +1,6 @@
-#include "engine/commands/table/footprint.h"
+#include "engine/command_table/footprint.h"
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 
 namespace synchrodb {
 namespace {

@@ -1,4 +1,4 @@
-#include "engine/commands/table/routing.h"
+#include "engine/command_table/routing.h"
 
 namespace synchrodb {
 

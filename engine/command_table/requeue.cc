@@ -1,9 +1,9 @@
-#include "engine/commands/table/requeue.h"
+#include "engine/command_table/requeue.h"
 
 #include "engine/base/long_vectors.h"
 #include "engine/base/numbers.h"
+#include "engine/command_table/command_table.h"
 #include "engine/commands/blocking.h"
-#include "engine/commands/table/command_table.h"
 
 namespace synchrodb {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/commands/table/command_table.h"
+#include "engine/command_table/command_table.h"
 #include "engine/placement/routing_scope.h"
 #include "engine/requests/command.h"
 #include "engine/requests/request_reader.h"

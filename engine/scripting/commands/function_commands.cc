@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "engine/base/ascii.h"
-#include "engine/commands/scripts/function_subcommands.h"
-#include "engine/commands/scripts/rows.h"
-#include "engine/commands/scripts/script_execution.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/library_header.h"
 #include "engine/scripting/catalog/script_flags.h"
+#include "engine/scripting/commands/function_subcommands.h"
+#include "engine/scripting/commands/rows.h"
+#include "engine/scripting/commands/script_execution.h"
 
 namespace synchrodb::commands {
 namespace {
