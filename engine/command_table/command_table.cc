@@ -65,6 +65,10 @@ class CommandIndex {
               [](const CommandSpec& a, const CommandSpec& b) { return a.name < b.name; });
     for (const CommandSpec& command : commands_) {
       SYNCHRODB_ASSERT(find(command.name) == nullptr, "a command has one row");
+      for (const CommandSpec& subcommand : command.subcommands) {
+        SYNCHRODB_ASSERT(subcommand.feature_level == command.feature_level,
+                         "only a container's level is gated; its handler gates newer subcommands");
+      }
       const std::uint64_t word = word_of(command.name);
       std::size_t at = bucket_of(word);
       while (buckets_[at].word != 0) at = (at + 1) % kBuckets;

@@ -108,6 +108,7 @@ struct CommandHooks {
   // Whether it reads keys that its arguments do not name.
   bool (*reads_unnamed_keys)(Args) = nullptr;
   // The database into which it puts keys, as its arguments spell it; empty: the connection's.
+  // Commands share an entry only if this is the same. It is asked before the arity is checked.
   std::string_view (*destination)(Args) = nullptr;
   // The bytes of the values in its reply, found without copying them or counting hits.
   std::size_t (*named_bytes)(const ReadContext&, Args) = nullptr;

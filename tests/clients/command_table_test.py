@@ -15,6 +15,8 @@ DIFFERENCES = {
     **{(prefix + name, "flags"): (["pubsub", "noscript", "loading", "stale", "no_multi"],
                                   "refused in a transaction, which Redis allows")
        for prefix in ("", "p", "s") for name in ("subscribe", "unsubscribe")},
+    **{(name, "flags"): (["write"], "accepted while memory is full")
+       for name in ("xgroup|create", "xgroup|createconsumer")},
     "pfmerge a": ([["a", ["RW", "access", "insert"]]],
                   "the call is valid, but Redis 7.0 finds no keys without a source"),
     "set a b ifeq c": ([["a", ["RW", "access", "update"]]],
@@ -22,6 +24,15 @@ DIFFERENCES = {
     "sort a store store alpha": ([["a", ["RO", "access"]], ["store", ["OW", "update"]]],
                                  "Redis 7.0 takes the destination for a second STORE"),
 }
+
+# The commands of Redis that have no row here.
+LACKING = """
+    acl|deluser acl|dryrun acl|genpass acl|load acl|log acl|save acl|setuser
+    cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|delslots cluster|delslotsrange
+    cluster|flushslots cluster|saveconfig cluster|set-config-epoch
+    module|load module|loadex module|unload script|debug
+    migrate restore-asking psync replconf sync pfdebug pfselftest
+"""
 
 # Calls of the commands whose keys, or whose access to them, depend on the arguments.
 COUNTS = ("1 a", "2 a b", "1 a b", "0 a", "-1 a", "3 a b", "x a", "9223372036854775807 a")
@@ -98,7 +109,7 @@ class CommandTable(BesideRedis):
         self.assertEqual(ask(self.port, "GETKEYS", *call.split()), keys, call)
 
     def test_rows(self):
-        self.assertGreater(len(self.shared), 300)
+        self.assertEqual(self.theirs.keys() - self.ours.keys(), set(LACKING.split()))
         for name in self.shared:
             for field in FIELDS:
                 self.compare((name, field), self.ours[name][field], self.theirs[name][field])

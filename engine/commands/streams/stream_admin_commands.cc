@@ -21,13 +21,12 @@ namespace {
 
 // xgroup() and xinfo() execute them.
 constexpr CommandSpec kXgroupSubcommands[] = {
-    command_row(CommandGroup::kStream, "xgroup|create", -5, kWrite | kDenyOom,
-                {key_at(2, "RW insert")}, {}, 1,
+    command_row(CommandGroup::kStream, "xgroup|create", -5, kWrite, {key_at(2, "RW insert")}, {}, 1,
                 "key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]",
                 "Creates a consumer group.", "5.0.0", "O(1)"),
-    command_row(CommandGroup::kStream, "xgroup|createconsumer", 5, kWrite | kDenyOom,
-                {key_at(2, "RW insert")}, {}, 1, "key group consumer",
-                "Creates a consumer in a consumer group.", "6.2.0", "O(1)"),
+    command_row(CommandGroup::kStream, "xgroup|createconsumer", 5, kWrite, {key_at(2, "RW insert")},
+                {}, 1, "key group consumer", "Creates a consumer in a consumer group.", "6.2.0",
+                "O(1)"),
     command_row(CommandGroup::kStream, "xgroup|delconsumer", 5, kWrite, {key_at(2, "RW delete")},
                 {}, 1, "key group consumer", "Deletes a consumer from a consumer group.", "5.0.0",
                 "O(N) in the number of its pending entries"),

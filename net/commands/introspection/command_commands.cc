@@ -69,18 +69,25 @@ Reply info_of(const CommandDescription& command) {
                        Reply::set(key_specs), Reply::set(std::move(subcommands))});
 }
 
-Reply arguments_reply(const std::vector<SyntaxNode>& nodes) {
+// Key arguments have the key specifications in order, and any further ones share the last.
+Reply arguments_reply(const std::vector<SyntaxNode>& nodes, std::size_t key_specs,
+                      std::size_t& keys_before) {
   std::vector<Reply> all;
   for (const SyntaxNode& node : nodes) {
     MapReply map;
     map.put("name", node.name).put("type", node.type);
-    if (node.type == "key") map.put("key_spec_index", 0);
+    if (node.type == "key") {
+      const std::size_t index = std::min(keys_before++, std::max<std::size_t>(key_specs, 1) - 1);
+      map.put("key_spec_index", static_cast<std::int64_t>(index));
+    }
     if (!node.token.empty()) map.put("token", node.token);
     std::vector<std::string_view> flags;
     if (node.optional) flags.push_back("optional");
     if (node.multiple) flags.push_back("multiple");
     if (!flags.empty()) map.put("flags", status_set(flags));
-    if (!node.children.empty()) map.put("arguments", arguments_reply(node.children));
+    if (!node.children.empty()) {
+      map.put("arguments", arguments_reply(node.children, key_specs, keys_before));
+    }
     all.push_back(map.take());
   }
   return Reply::array(std::move(all));
@@ -93,7 +100,10 @@ Reply docs_of(const CommandDescription& command) {
   if (!spec.since.empty()) map.put("since", spec.since);
   map.put("group", to_string(spec.group)).put("complexity", spec.complexity);
   const auto syntax = parse_syntax(spec.arguments);
-  if (!syntax.empty() && command.subcommands.empty()) map.put("arguments", arguments_reply(syntax));
+  if (!syntax.empty() && command.subcommands.empty()) {
+    std::size_t keys_before = 0;
+    map.put("arguments", arguments_reply(syntax, spec.key_spec_count, keys_before));
+  }
   if (!command.subcommands.empty()) {
     MapReply subcommands;
     for (const CommandDescription& sub : command.subcommands) {
