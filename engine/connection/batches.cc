@@ -56,8 +56,8 @@ void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, b
   const std::optional<std::uint16_t> slot = per_slot ? only_slot_of(argv) : std::nullopt;
   const GroupId group = slot ? gateway_.routes().map.owner(*slot) : gateway_.group_for(argv);
   const bool spreads = slot && in_slots_.size() == places_.size();
-  const bool alike =
-      pending_.commands.empty() || destination_of(argv) == destination_of(pending_.commands.back());
+  const std::string_view destination = destination_of(argv);
+  const bool alike = destination == pending_destination_;
   const bool fits =
       ((group && group == pending_group_) || spreads) && pending_.database == database && alike;
   if (pending_.commands.size() >= kMostBatchedCommands ||
@@ -67,6 +67,7 @@ void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, b
     if (lost_) return;
   }
   pending_.database = database;
+  if (!alike) pending_destination_ = destination;
   pending_group_ = places_.empty() || group == pending_group_ ? group : GroupId{};
   if (slot) in_slots_.push_back({*slot, writes});
   pending_bytes_ += bytes;

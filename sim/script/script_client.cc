@@ -162,7 +162,7 @@ Outcome ScriptClient::ask(const ScriptCall& call) {
     return outcome;
   }
   outcome.kind = Outcome::Kind::kOk;
-  outcome.reply = std::move(state->answer->value().reply);
+  outcome.set_reply(std::move(state->answer->value().reply));
   return outcome;
 }
 

@@ -33,6 +33,13 @@ RequestClass class_of(std::string_view payload) {
   return frees ? RequestClass::kFreesSlots : RequestClass::kShardOperation;
 }
 
+// To refuse a piece of a reply would waste the work that is done already. To shed what frees slots
+// keeps them locked or sealed, and the clients of those slots then add to the overload.
+bool may_accept(ClientRequest::Kind kind, RequestClass of, std::size_t pending, std::size_t limit) {
+  const bool frees_slots = of == RequestClass::kFreesSlots || of == RequestClass::kUnlock;
+  return kind == ClientRequest::Kind::kReplyPiece || pending < (frees_slots ? 2 * limit : limit);
+}
+
 }  // namespace
 
 Admission::Admission(Env& env, const AdmissionOptions& options, Protocol& protocol,
@@ -57,22 +64,18 @@ bool Admission::accept(ClientRequest&& request, std::unique_ptr<Responder> respo
     blocking_arrivals_.push_back({std::move(request), std::move(responder)});
     return true;
   }
-  const RequestClass of = class_of(request.payload);
-  if (!has_room_for(request.kind, of)) {
+  const std::size_t pending =
+      clients_.size() + arrivals_.size() + queue_.size() + large_writes_.size();
+  const std::size_t limit = options_.max_pending_requests;
+  // The class of a read matters only under overload.
+  const bool classify = request.kind == ClientRequest::Kind::kWrite || pending >= limit;
+  const RequestClass of = classify ? class_of(request.payload) : RequestClass::kOrdinary;
+  if (!may_accept(request.kind, of, pending, limit)) {
     responder->reply(refused("too many requests are waiting", true));
     return false;
   }
   arrivals_.push_back({std::move(request), std::move(responder), of});
   return true;
-}
-
-// To refuse a piece of a reply would waste the work that is done already. To shed what frees slots
-// keeps them locked or sealed, and the clients of those slots then add to the overload.
-bool Admission::has_room_for(ClientRequest::Kind kind, RequestClass of) const {
-  if (kind == ClientRequest::Kind::kReplyPiece) return true;
-  const bool frees_slots = of == RequestClass::kFreesSlots || of == RequestClass::kUnlock;
-  return clients_.size() + arrivals_.size() + queue_.size() + large_writes_.size() <
-         options_.max_pending_requests * (frees_slots ? 2 : 1);
 }
 
 void Admission::take_requests(const Now& now) {

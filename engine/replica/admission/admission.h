@@ -58,7 +58,6 @@ class Admission {
   }
 
  private:
-  bool has_room_for(ClientRequest::Kind kind, RequestClass of) const;
   bool unlocks_linger(const Now& now);
   void dispatch(const Now& now, AcceptedRequest&& arrival);
   void read(const Now& now, AcceptedRequest&& read, ReadMode mode);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/placement/refusal.h"
 #include "engine/placement/transaction_table.h"
 #include "engine/replica/clients/accepted_request.h"
 #include "engine/state/shards/slot_use.h"
