@@ -1,6 +1,6 @@
 // What happens to keys, in Redis' words ("set", "lpush", "expired"), for who listens to keyspace
-// notifications (session/key_notifications.h). Commands tell of it through WriteContext::tell();
-// while nobody listens that costs them a branch.
+// notifications (engine/connection/key_notifications.h). Commands tell of it through
+// WriteContext::tell(); while nobody listens that costs them a branch.
 #pragma once
 
 #include <cstddef>

@@ -22,10 +22,11 @@
 // No string is as long as kPacked says, so that the releases which know nothing but strings read
 // and write the same bytes for them.
 //
-// The feature level (feature_level.h), parts (request_parts.h), scripts (scripts/script_cache.h),
-// libraries (scripts/function_libraries.h) and other databases are there from version 2 on. Below
-// level 1 version 1 is written, which the first release can read: a node may go back to it until
-// then. `digest` is StateMachine::digest(), which whoever restores the state must arrive at.
+// The feature level (feature_level.h), parts (request_parts.h), scripts
+// (engine/scripting/catalog/script_cache.h), libraries
+// (engine/scripting/catalog/function_libraries.h) and other databases are there from version 2 on.
+// Below level 1 version 1 is written, which the first release can read: a node may go back to it
+// until then. `digest` is StateMachine::digest(), which whoever restores the state must arrive at.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // One node: storage, the writer, and a replica for each group that it hosts. It hosts the groups
-// that it is made with, and those that the first of them founds (engine/shards/).
+// that it is made with, and those that the first of them founds (engine/sharding/).
 #pragma once
 
 #include <functional>

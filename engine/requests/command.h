@@ -21,7 +21,8 @@ namespace synchrodb {
 
 enum class RequestKind : std::uint8_t {
   kOpenSession = 0,   // reply: integer, the new session's id (the index of this entry)
-  kCloseSession = 1,  // of `session`; reply: OK, also if it is gone; with groups: shards/steps.h
+  kCloseSession = 1,  // of `session`; reply: OK, also if it is gone; with groups:
+                      // engine/state/shards/operations.h
   kExecute = 2,
   kStamp = 3,  // nothing but the passing of time: active expiry; reply: nil
   kPart = 4,   // of another request, in a layout of its own: request_parts.h

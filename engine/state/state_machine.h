@@ -5,13 +5,14 @@
 //
 //   stamp = clamp(middle of entry.written(), previous stamp, previous stamp + kMaxStampJump)
 //
-// The middle of the interval is what the leader writes as the group's time (replica/group_clock.h);
-// unlike either end it does not jump when the uncertainty changes. The stamp never goes back (keys
-// do not return to life after a fail-over to a slower clock) and one wild clock reading moves it by
-// kMaxStampJump at most. Every entry carries it, so does every no-op; when nothing is written,
-// stamp_due() tells the leader when to propose a kStamp request. Relative expiry becomes absolute
-// on apply; a key is gone once the stamp's millisecond is past its expiry, for reads and writes
-// alike. Only what is left of a key's time is told by the clock of whoever reads.
+// The middle of the interval is what the leader writes as the group's time
+// (engine/replica/clock/group_clock.h); unlike either end it does not jump when the uncertainty
+// changes. The stamp never goes back (keys do not return to life after a fail-over to a slower
+// clock) and one wild clock reading moves it by kMaxStampJump at most. Every entry carries it, so
+// does every no-op; when nothing is written, stamp_due() tells the leader when to propose a kStamp
+// request. Relative expiry becomes absolute on apply; a key is gone once the stamp's millisecond is
+// past its expiry, for reads and writes alike. Only what is left of a key's time is told by the
+// clock of whoever reads.
 //
 // Sessions (Raft thesis 6.3): the latest reply of each session is kept, and a request whose
 // sequence number equals the latest one is answered from there. Beyond `max_sessions` the least

@@ -45,7 +45,7 @@ class CommandContext final : public ServerContext {
   Result<> start_snapshot() override;
   Result<> shut_down(const ShutdownRequest& request) override;
   bool abort_shutdown() override { return false; }
-  void set_active_expiry(bool) override {}  // expiry is an entry of the log: see engine/kv
+  void set_active_expiry(bool) override {}  // expiry is an entry of the log: see engine/state
   void release_memory() override;
 
   Reply read(const std::vector<std::string>& argv, std::uint8_t database) override;

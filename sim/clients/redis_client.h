@@ -1,5 +1,5 @@
 // A Redis client that is connected to one node: its commands go through the session layer that
-// serves real connections (engine/session/).
+// serves real connections (engine/connection/).
 //
 // The node's end of the connection stands at the client's place, so that faults strike the way from
 // there on. A client whose connection is lost, or whose node cannot serve it, connects to another.

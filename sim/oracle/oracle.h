@@ -1,6 +1,6 @@
 // The global oracle: it sees every node at once, in true time, and judges what no node can.
 //
-// What it checks, for any correct implementation: oracle/property_table.h.
+// What it checks, for any correct implementation: sim/plan/property_table.h.
 #pragma once
 
 #include <algorithm>

@@ -44,7 +44,7 @@ std::int64_t parameter_of(const FaultAction& action, std::string_view name);
 std::span<const std::string_view> moment_table();
 
 struct WorkloadPlan {
-  std::string name = "cas-register";  // workload_table in workload/workload_table.h
+  std::string name = "cas-register";  // workload_table in sim/plan/workload_table.h
   std::uint32_t clients = 5;
   std::int64_t milli_rate = 100'000;  // operations in 1,000 seconds of all clients together
   std::uint32_t keys = 8;
@@ -97,7 +97,7 @@ struct Plan {
   std::vector<PlanBranch> branches;  // sorted by `at`; stands in JSON only where there are some
   std::string defect;                // by name, "" none; needs a defects build
   bool beyond_budget = false;        // faults may exceed what the model promises to survive
-  // Properties of the oracle (oracle/property_table.h) whose contradictions are counted, but
+  // Properties of the oracle (sim/plan/property_table.h) whose contradictions are counted, but
   // neither end the run nor are its verdict; whoever wants to see what comes of them. Stands in
   // JSON only where there are some.
   std::vector<std::string> tolerated;

@@ -171,7 +171,7 @@ void draw_size(std::uint64_t seed, const PlanShape& shape, bool usual, Plan& pla
   }
 }
 
-// What is not promised with these options (world/service_watch.h) is counted and no verdict.
+// What is not promised with these options (sim/liveness/service_watch.h) is counted and no verdict.
 void tolerate_what_options_allow(Plan& plan) {
   if (option_value(plan, "pre-vote") != 0 && option_value(plan, "check-quorum") != 0) return;
   plan.tolerated = {"majority-not-served"};

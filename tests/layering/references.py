@@ -9,7 +9,7 @@ import folders
 import source
 
 _LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)")
-_FILE = re.compile(r"(?<![\w/<*.-])(?:\.\./)*((?:\w+/)*\w+)\.(h|cc|\*)(?![\w*])")
+_FILE = re.compile(r"(?<![\w/<*.-])(?:\.\./)*((?:\w+/)*\w+)\.(h|cc|\*)(?![\w*]|\.\w)")
 _MEMBER = re.compile(r"`([A-Z]\w*)::(\w+)")
 _FENCED = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 

@@ -49,12 +49,12 @@ class Includes(TreeCase):
         ("consensus/a.cc", '#include "raft.h"'),
         ("consensus/a.cc", "#include <consensus/raft/raft.h>"),
         ("consensus/a.cc", "#include HEADER"),
-        ("engine/kv/a.cc", '#include "sim/world.h"'),
-        ("engine/kv/a.cc", '#include "net/loop.h"'),
-        ("engine/kv/a.cc", "#include <kj/async-io.h>"),
-        ("engine/kv/a.cc", "#include <fstream>"),
+        ("engine/state/a.cc", '#include "sim/world.h"'),
+        ("engine/state/a.cc", '#include "net/loop.h"'),
+        ("engine/state/a.cc", "#include <kj/async-io.h>"),
+        ("engine/state/a.cc", "#include <fstream>"),
         ("engine/wire/a.cc", "#include <capnp/rpc-twoparty.h>"),
-        ("engine/kv/a.cc", "#include <capnp/message.h>"),
+        ("engine/state/a.cc", "#include <capnp/message.h>"),
         ("sim/a.cc", '#include "net/loop.h"'),
         ("sim/a.cc", "#include <kj/async-io.h>"),
         ("sim/a.cc", "#include <random>"),
@@ -69,7 +69,7 @@ class Includes(TreeCase):
         ("tests/elsewhere/a_test.cc", '#include "consensus/raft/raft.h"'),
         ("sim/script/a.cc", "#include <pybind11/pybind11.h>"),
         ("sim/run.cc", '#include "bindings/python/core/errors.h"'),
-        ("engine/kv/a.cc", "#include <Python.h>"),
+        ("engine/state/a.cc", "#include <Python.h>"),
         ("bindings/python/core/a.cc", '#include "cmd/sim/shared.h"'),
         ("bindings/python/core/a.cc", '#include "tests/sim/support/a.h"'),
     ]
@@ -77,7 +77,7 @@ class Includes(TreeCase):
         ("consensus/a.cc", '#include "consensus/raft/raft.h"\n#include <vector>'),
         ("consensus/a.cc", "#include <boost/smart_ptr/intrusive_ptr.hpp>"),
         ("consensus/a.cc", '// #include "engine/env/disk.h"\n/*\n#include <thread>\n*/'),
-        ("engine/kv/a.cc", '#include "consensus/raft/raft.h"\n#include "engine/env/disk.h"'),
+        ("engine/state/a.cc", '#include "consensus/raft/raft.h"\n#include "engine/env/disk.h"'),
         ("engine/wire/a.cc", "#include <capnp/message.h>"),
         ("sim/a.cc", '#include "sim/check/history/history.h"\n#include <boost/fiber/all.hpp>'),
         ("sim/check/a.cc", '#include "sim/check/history/history.h"\n#include <nlohmann/json.hpp>'),
@@ -142,7 +142,7 @@ class Banned(TreeCase):
     def test_planted(self):
         for rule, examples in self.GUILTY.items():
             for text in examples:
-                for folder in ("consensus", "engine/kv"):
+                for folder in ("consensus", "engine/state"):
                     with self.subTest(rule=rule, text=text, folder=folder):
                         problems = self.judge(banned.check, f"{folder}/a.cc", f"int x;\n{text}\n")
                         self.assertTrue(problems, "acquitted")
@@ -152,7 +152,7 @@ class Banned(TreeCase):
     def test_sound(self):
         for text in self.INNOCENT:
             with self.subTest(text=text):
-                self.assertEqual(self.judge(banned.check, "engine/kv/a.cc", text), [])
+                self.assertEqual(self.judge(banned.check, "engine/state/a.cc", text), [])
 
     def test_each_scope_enforces_its_own_rules(self):
         for scope, rules in banned.SCOPES.items():
