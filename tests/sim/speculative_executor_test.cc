@@ -12,7 +12,7 @@
 
 namespace synchrodb::testing {
 namespace {
-namespace lookahead_test {
+namespace speculative_executor_test {
 
 constexpr std::size_t kManyElements = 20'000;
 
@@ -21,10 +21,12 @@ Argv with_many(Argv argv) {
   return argv;
 }
 
-// The first pause of a long command, with entries behind it.
-class LookaheadTest : public ::testing::Test, private WorkBudget {
+// The first yield of a long command, with entries behind it.
+class SpeculationTest : public ::testing::Test, private WorkBudget {
  protected:
-  explicit LookaheadTest(StateMachineOptions options = {}) : machine(options) { machine.upgrade(); }
+  explicit SpeculationTest(StateMachineOptions options = {}) : machine(options) {
+    machine.upgrade();
+  }
 
   // Then applies what `meanwhile` has taken, and expects the replies that were foreseen.
   void during(const std::string& payload, std::function<void()> meanwhile) {
@@ -76,7 +78,7 @@ class LookaheadTest : public ::testing::Test, private WorkBudget {
   std::vector<std::pair<EntryRef, std::optional<Reply>>> taken_;
 };
 
-TEST_F(LookaheadTest, OtherKeysAreWrittenAndReadAndTheStateIsNotTouched) {
+TEST_F(SpeculationTest, OtherKeysAreWrittenAndReadAndTheStateIsNotTouched) {
   machine.run({"SET", "n", "5"});
   during_long_push([&] {
     EXPECT_EQ(read({"GET", "n"}), Reply::bulk("5"));
@@ -87,7 +89,7 @@ TEST_F(LookaheadTest, OtherKeysAreWrittenAndReadAndTheStateIsNotTouched) {
   });
 }
 
-TEST_F(LookaheadTest, WhatDependsOnTheLongCommandWaits) {
+TEST_F(SpeculationTest, WhatDependsOnTheLongCommandWaits) {
   during_long_push([&] {
     EXPECT_FALSE(read({"LLEN", "long"}));
     EXPECT_FALSE(read({"DBSIZE"}));
@@ -101,12 +103,12 @@ TEST_F(LookaheadTest, WhatDependsOnTheLongCommandWaits) {
   });
 }
 
-TEST_F(LookaheadTest, KeysThatTheLongCommandHasNotReachedWaitToo) {
+TEST_F(SpeculationTest, KeysThatTheLongCommandHasNotReachedWaitToo) {
   const Argv mset = with_many({"MSET"});
   during(encode_command(mset), [&] { EXPECT_FALSE(read({"GET", mset[mset.size() - 2]})); });
 }
 
-TEST_F(LookaheadTest, NothingIsCertainBehindWhatMayWriteAnyKey) {
+TEST_F(SpeculationTest, NothingIsCertainBehindWhatMayWriteAnyKey) {
   for (const std::string& payload :
        {encode_command({"FLUSHALL"}), encode_command({"SWAPDB", "0", "1"}),
         encode_command({"EVAL", "pcall(redis.call, 'llen', 'long')", "0"}),
@@ -121,7 +123,7 @@ TEST_F(LookaheadTest, NothingIsCertainBehindWhatMayWriteAnyKey) {
   }
 }
 
-TEST_F(LookaheadTest, ScriptsAndFunctionsRunOnKeysThatTheyDoNotDeclare) {
+TEST_F(SpeculationTest, ScriptsAndFunctionsRunOnKeysThatTheyDoNotDeclare) {
   machine.run({"MSET", "n", "5", "other", "v"});
   const std::string sha = machine.run({"SCRIPT", "LOAD", "return redis.call('incr', 'n')"}).text();
   machine.run({"FUNCTION", "LOAD",
@@ -137,7 +139,7 @@ TEST_F(LookaheadTest, ScriptsAndFunctionsRunOnKeysThatTheyDoNotDeclare) {
   });
 }
 
-TEST_F(LookaheadTest, AScriptThatIsUndoneLeavesItsKeysAsTheyWere) {
+TEST_F(SpeculationTest, AScriptThatIsUndoneLeavesItsKeysAsTheyWere) {
   machine.run({"SET", "n", "5"});
   during_long_push([&] {
     EXPECT_TRUE(take({"EVAL", "redis.call('incr', 'n') return string.rep('x', 2e9)", "0"}));
@@ -145,7 +147,7 @@ TEST_F(LookaheadTest, AScriptThatIsUndoneLeavesItsKeysAsTheyWere) {
   });
 }
 
-TEST_F(LookaheadTest, ABlockingPopFindsNothingUntilItTakesOnce) {
+TEST_F(SpeculationTest, ABlockingPopFindsNothingUntilItTakesOnce) {
   Request pop = one_command({"BLPOP", "q", "0"});
   pop.session = machine.open_session();
   pop.sequence = 1;
@@ -158,7 +160,7 @@ TEST_F(LookaheadTest, ABlockingPopFindsNothingUntilItTakesOnce) {
   });
 }
 
-TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {
+TEST_F(SpeculationTest, AnotherLongCommandIsLeftForLater) {
   machine.run(with_many({"SADD", "set"}));
   machine.run({"SET", "text", std::string(SpeculativeExecutor::kLargestCopy + 1, 'x')});
   during_long_push([&] {
@@ -172,7 +174,7 @@ TEST_F(LookaheadTest, AnotherLongCommandIsLeftForLater) {
   });
 }
 
-TEST_F(LookaheadTest, ItsMemoryIsBounded) {
+TEST_F(SpeculationTest, ItsMemoryIsBounded) {
   during_long_push([&] {
     const std::string value(SpeculativeExecutor::kMaxBytes / 64, 'x');
     int answered = 0;
@@ -182,7 +184,7 @@ TEST_F(LookaheadTest, ItsMemoryIsBounded) {
   });
 }
 
-TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
+TEST_F(SpeculationTest, PiecesThatItCopiesCountAgainstItsMemory) {
   constexpr std::size_t kListBytes = 250'000;
   static_assert(Collection::most_per_piece(kListBytes / 500) >= 500, "a list is one piece");
   static_assert(SpeculativeExecutor::kMaxBytes / kListBytes + 1 < 100, "not all lists fit");
@@ -200,7 +202,7 @@ TEST_F(LookaheadTest, PiecesThatItCopiesCountAgainstItsMemory) {
   });
 }
 
-TEST_F(LookaheadTest, KeysExpireByTheStampsOfTheEntriesTaken) {
+TEST_F(SpeculationTest, KeysExpireByTheStampsOfTheEntriesTaken) {
   machine.run({"SET", "k", "5", "PX", "10"});
   during_long_push([&] {
     machine.now_ms += 20;
@@ -211,7 +213,7 @@ TEST_F(LookaheadTest, KeysExpireByTheStampsOfTheEntriesTaken) {
   });
 }
 
-TEST_F(LookaheadTest, OnlyWhatItsSessionWillExecuteIsAnswered) {
+TEST_F(SpeculationTest, OnlyWhatItsSessionWillExecuteIsAnswered) {
   const SessionId busy = machine.open_session();
   during(encode_command(with_many({"RPUSH", "long"}), busy, 2), [&] {
     EXPECT_FALSE(take({"INCR", "late"}, busy, 1));
@@ -224,12 +226,12 @@ TEST_F(LookaheadTest, OnlyWhatItsSessionWillExecuteIsAnswered) {
   });
 }
 
-class LookaheadWithOneSession : public LookaheadTest {
+class SpeculationWithOneSession : public SpeculationTest {
  protected:
-  LookaheadWithOneSession() : LookaheadTest({1}) {}
+  SpeculationWithOneSession() : SpeculationTest({1}) {}
 };
 
-TEST_F(LookaheadWithOneSession, AnEvictedSessionIsNotServed) {
+TEST_F(SpeculationWithOneSession, AnEvictedSessionIsNotServed) {
   const SessionId old = machine.open_session();
   during_long_push([&] {
     take(RequestKind::kOpenSession);
@@ -237,7 +239,7 @@ TEST_F(LookaheadWithOneSession, AnEvictedSessionIsNotServed) {
   });
 }
 
-TEST_F(LookaheadTest, RandomWritesOfAllTypesGetTheRepliesThatWereForeseen) {
+TEST_F(SpeculationTest, RandomWritesOfAllTypesGetTheRepliesThatWereForeseen) {
   sim::Streams streams(1);
   sim::Stream random = streams.stream("lookahead");
   int foreseen = 0;
@@ -254,6 +256,6 @@ TEST_F(LookaheadTest, RandomWritesOfAllTypesGetTheRepliesThatWereForeseen) {
   EXPECT_GT(foreseen, 6'000);
 }
 
-}  // namespace lookahead_test
+}  // namespace speculative_executor_test
 }  // namespace
 }  // namespace synchrodb::testing
