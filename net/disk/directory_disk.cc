@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "consensus/assert.h"
-#include "net/disk/direct_io.h"
 #include "net/disk/file_name.h"
 
 namespace synchrodb::net {
@@ -54,7 +53,6 @@ struct Opened {
   int error = 0;
   Descriptor fd;
   struct stat status = {};
-  bool takes_direct_writes = false;
 };
 
 Opened open_file(int directory, const std::string& name, Disk::Mode mode) {
@@ -64,7 +62,6 @@ Opened open_file(int directory, const std::string& name, Disk::Mode mode) {
   const int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | create;
   opened.fd = Descriptor(::openat(directory, name.c_str(), flags, 0600));
   if (!opened.fd || ::fstat(opened.fd.get(), &opened.status) != 0) opened.error = errno;
-  opened.takes_direct_writes = opened.error == 0 && takes_direct_sectors(opened.fd.get());
   return opened;
 }
 
@@ -136,11 +133,9 @@ Result<std::unique_ptr<File>> DirectoryDisk::open(std::string_view name, Mode mo
   const InodeNumber number = opened.status.st_ino;
   std::unique_ptr<OpenFile>& file = files_[number];
   if (file == nullptr) {
-    // Not for a snapshot: one that is received is read back after each sync.
-    const bool direct = opened.takes_direct_writes && !is_bulk(name);
     file = std::make_unique<OpenFile>(loop_, lane, reclaimer_, OpenFile::Identity{folder_, path},
                                       std::move(opened.fd),
-                                      static_cast<std::uint64_t>(opened.status.st_size), direct);
+                                      static_cast<std::uint64_t>(opened.status.st_size));
   }
   return std::unique_ptr<File>(std::make_unique<DirectoryFile>(*this, number, *file));
 }

@@ -37,8 +37,7 @@ struct OpenFile::Job {
 
   void perform(int fd, Reclaimer& reclaimer, const std::function<int(int)>& work) {
     for (const Piece& piece : pieces) {
-      const auto put = piece.direct ? write_directly : write_fully;
-      flush_error = reclaimer.with_room([&] { return put(fd, piece.offset, piece.bytes); });
+      flush_error = reclaimer.with_room([&] { return write_fully(fd, piece.offset, piece.bytes); });
       if (flush_error != 0) break;
     }
     if (flush_error == 0) error = work(fd);
@@ -54,9 +53,6 @@ Result<> OpenFile::run(const char* operation, OnFailure on_failure,
     // Also when the fiber is cancelled meanwhile: the work is done all the same.
     const OnExit settled([&] { settle(job); });
     loop_.beside(lane_, [&] { job.perform(fd_.get(), reclaimer_, work); });
-  }
-  if (!job.pieces.empty() && job.pieces.front().direct) {
-    spare_ = std::move(job.pieces.front().bytes);
   }
   if (job.flush_error != 0) return error("write", job.flush_error);
   if (job.error != 0) return error(operation, job.error);
@@ -79,29 +75,24 @@ Result<> OpenFile::write(std::uint64_t offset, std::string_view bytes) {
   if (offset > kLargest - bytes.size()) return error("write", EFBIG);
   if (bytes.empty()) return {};
   const std::uint64_t end = offset + bytes.size();
-  const bool direct = direct_ && cache_.bypasses_cache(offset, bytes.size());
   if (buffered_ + bytes.size() > kMostBuffered) {
-    const auto put = direct ? write_directly : write_in_bulk;
     Result<> written = run("write", OnFailure::kReport, [&](int fd) {
-      return reclaimer_.with_room([&] { return put(fd, offset, bytes); });
+      return reclaimer_.with_room([&] { return write_in_bulk(fd, offset, bytes); });
     });
     if (!written) return written;
   } else {
-    buffer(offset, bytes, direct);
+    buffer(offset, bytes);
   }
   size_ = std::max(size_, end);
-  cache_.note_write(offset, bytes.size());
   return {};
 }
 
-void OpenFile::buffer(std::uint64_t offset, std::string_view bytes, bool direct) {
+void OpenFile::buffer(std::uint64_t offset, std::string_view bytes) {
   buffered_ += bytes.size();
   if (!pieces_.empty() && pieces_.back().offset + pieces_.back().bytes.size() == offset) {
     pieces_.back().bytes.append(bytes);
   } else {
-    AlignedBytes copy = std::exchange(spare_, {});
-    copy.assign(bytes);
-    pieces_.push_back({offset, std::move(copy), direct});
+    pieces_.push_back({offset, std::string(bytes)});
   }
 }
 
@@ -123,12 +114,7 @@ Result<std::string> OpenFile::read(std::uint64_t offset, std::size_t length) {
 
 Result<> OpenFile::sync() {
   if (failed_) return refusal("sync");
-  const CacheAdvice advice = cache_.after_sync();
-  return run("sync", OnFailure::kRemember, [&](int fd) {
-    const int error = synchronise(fd);
-    if (error == 0) advice.give(fd);
-    return error;
-  });
+  return run("sync", OnFailure::kRemember, synchronise);
 }
 
 Result<> OpenFile::truncate(std::uint64_t size) {

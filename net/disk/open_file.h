@@ -9,8 +9,6 @@
 #include <vector>
 
 #include "engine/base/result.h"
-#include "net/disk/cache_advisor.h"
-#include "net/disk/direct_io.h"
 #include "net/disk/posix_file.h"
 #include "net/disk/reclaimer.h"
 #include "net/loop/loop.h"
@@ -32,18 +30,15 @@ class OpenFile {
     std::string name;  // the last known one, for messages
   };
 
-  // `lane`: the thread that makes this file's system calls. `direct`: runs of large batches may
-  // bypass the page cache.
+  // `lane`: the thread that makes this file's system calls.
   OpenFile(Loop& loop, WorkerThread& lane, Reclaimer& reclaimer, Identity identity, Descriptor fd,
-           std::uint64_t size, bool direct)
+           std::uint64_t size)
       : loop_(loop),
         lane_(lane),
         reclaimer_(reclaimer),
         identity_(std::move(identity)),
         fd_(std::move(fd)),
-        size_(size),
-        cache_(size == 0),
-        direct_(direct) {}
+        size_(size) {}
 
   Result<> write(std::uint64_t offset, std::string_view bytes);
   Result<std::string> read(std::uint64_t offset, std::size_t length);
@@ -66,8 +61,7 @@ class OpenFile {
  private:
   struct Piece {
     std::uint64_t offset;
-    AlignedBytes bytes;
-    bool direct;
+    std::string bytes;
   };
   struct Job;
   enum class OnFailure { kReport, kRemember };
@@ -75,7 +69,7 @@ class OpenFile {
   // Runs `work` on the lane, after what waits was written. It returns an errno.
   Result<> run(const char* operation, OnFailure on_failure, const std::function<int(int)>& work);
   void settle(const Job& job);
-  void buffer(std::uint64_t offset, std::string_view bytes, bool direct);
+  void buffer(std::uint64_t offset, std::string_view bytes);
   std::uint64_t end_of_buffered() const;
   Error error(const char* operation, int number) const;
   Error refusal(const char* operation) const;
@@ -86,11 +80,8 @@ class OpenFile {
   Identity identity_;
   Descriptor fd_;
   std::uint64_t size_;
-  CacheAdvisor cache_;
-  bool direct_;
   std::vector<Piece> pieces_;  // in the order of writing
   std::size_t buffered_ = 0;
-  AlignedBytes spare_;  // within a run of large batches: the last one's memory, for the next
   // A sync failed, or bytes were lost whose write had been accepted. The page cache may take them
   // for clean now, so that a second sync would succeed and lie: there is none.
   std::optional<Error> failed_;

@@ -3,10 +3,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <gtest/gtest.h>
-#include <linux/magic.h>
-#include <sys/mman.h>
 #include <sys/syscall.h>
-#include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -89,21 +86,6 @@ void put(Disk& disk, std::string_view name, std::string_view bytes) {
   ASSERT_TRUE(file) << file.error().message;
   ASSERT_TRUE(file.value()->write(0, bytes));
   ASSERT_TRUE(file.value()->sync());
-}
-
-bool can_leave_the_cache(int fd) {
-  struct statfs system {};
-  return ::fstatfs(fd, &system) == 0 && system.f_type != TMPFS_MAGIC &&
-         system.f_type != OVERLAYFS_SUPER_MAGIC;
-}
-
-std::size_t cached_bytes(int fd, std::size_t size) {
-  const auto page = static_cast<std::size_t>(::getpagesize());
-  std::vector<unsigned char> pages(size / page);
-  void* const mapped = ::mmap(nullptr, pages.size() * page, PROT_READ, MAP_SHARED, fd, 0);
-  EXPECT_EQ(::mincore(mapped, pages.size() * page, pages.data()), 0);
-  ::munmap(mapped, pages.size() * page);
-  return page * static_cast<std::size_t>(std::ranges::count(pages, 1));
 }
 
 Interposed::Interposed(SystemCallHook on_fdatasync, SystemCallHook on_fallocate,

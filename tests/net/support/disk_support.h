@@ -35,11 +35,6 @@ std::string raw_contents(const std::string& path);
 std::string contents(Disk& disk, std::string_view name);
 void put(Disk& disk, std::string_view name, std::string_view bytes);  // synced, but not its name
 
-// False for a file in memory, which has no other place for its pages.
-bool can_leave_the_cache(int fd);
-// Of the file's first `size` bytes, in whole pages.
-std::size_t cached_bytes(int fd, std::size_t size);
-
 // Called before each fdatasync, fallocate and pwrite of the process, with the name of the file that
 // is meant, on the thread that makes the call. Not 0: the call fails with that errno.
 using SystemCallHook = std::function<int(const std::string& file)>;
