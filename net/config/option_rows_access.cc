@@ -200,9 +200,7 @@ constexpr std::array kRows{
                .unit = "us",
                .runtime = true,
                .example = "0",
-               .help = "while many linearizable reads wait for a nearby follower, the leader polls "
-                       "for so long before it sleeps, but never for longer than it has worked, and "
-                       "not on a single core; 0: it sleeps at once"},
+               .help = "accepted for compatibility; it has no effect"},
 
     OptionSpec{.name = "requirepass",
                .group = kSecurity,

@@ -94,7 +94,6 @@ struct Loop::Impl {
   void fire_timers();
   void set_alarm(Instant due);
   void gather_events();
-  bool poll_for(kj::Promise<void>& event, Instant now, Instant due);
   void wait_for_events();
   void turn();
   void end_turn();
@@ -280,20 +279,6 @@ void Loop::Impl::set_alarm(Instant due) {
               .eagerlyEvaluate(nullptr);
 }
 
-// Whether the wait is over: the event has happened, or a timer is due.
-bool Loop::Impl::poll_for(kj::Promise<void>& event, Instant now, Instant due) {
-  const Instant begin = now;
-  const Instant end = std::min(due, begin + loop.busy_poll_.allowance(begin));
-  if (end <= begin) return false;
-  bool happened = false;
-  while (!happened && now < end) {
-    happened = event.poll(loop.io_->waitScope);
-    now = monotonic_now();
-  }
-  loop.busy_poll_.note_polled(now - begin);
-  return happened || now >= due;
-}
-
 void Loop::Impl::wait_for_events() {
   while (!timers.empty() && is_stale(timers.earliest())) timers.pop();
   const Instant now = monotonic_now();
@@ -302,10 +287,8 @@ void Loop::Impl::wait_for_events() {
   if (due <= now) return;
   auto paf = kj::newPromiseAndFulfiller<void>();
   waiting = paf.fulfiller.get();
-  if (!poll_for(paf.promise, now, due)) {
-    set_alarm(due);
-    paf.promise.wait(loop.io_->waitScope);
-  }
+  set_alarm(due);
+  paf.promise.wait(loop.io_->waitScope);
   waiting = nullptr;
   nothing_left = monotonic_now();
   has_waited = true;
@@ -317,9 +300,7 @@ void Loop::Impl::turn() {
   fire_timers();
   run_ready_fibers();
   end_turn();
-  const Duration took = monotonic_now() - turn_began;
-  loop.busy_poll_.note_work(took);
-  if (turn_observer) turn_observer(took);
+  if (turn_observer) turn_observer(monotonic_now() - turn_began);
 }
 
 void Loop::Impl::end_turn() {

@@ -18,7 +18,6 @@
 
 #include "consensus/assert.h"
 #include "engine/env/fibers.h"
-#include "net/loop/busy_poll.h"
 #include "net/loop/worker_thread.h"
 
 namespace synchrodb::net {
@@ -67,7 +66,6 @@ class Loop final : public Fibers {
   // Called after each turn with how long it held everybody else up. Must not park.
   void observe_turns(std::function<void(Duration)> observer);
 
-  BusyPoll& busy_poll() { return busy_poll_; }
   kj::AsyncIoContext& io() { return *io_; }
   kj::Timer& timer() { return io_->provider->getTimer(); }
   std::size_t live_fibers() const;
@@ -77,7 +75,6 @@ class Loop final : public Fibers {
 
   std::unique_ptr<kj::AsyncIoContext> io_;  // whose destructor may throw
   std::unique_ptr<Impl> impl_;
-  BusyPoll busy_poll_;
 };
 
 // ---- inline ------------------------------------------------------------------------------------

@@ -51,30 +51,11 @@ class LocalCall {
   ToCaller* responder_ = nullptr;
 };
 
-// A read waits for a follower's answer, and unlike a write for no disk. Under a lease, or without
-// followers, it is usually answered in the turn in which it was asked.
-class ReadRound {
- public:
-  explicit ReadRound(Loop& loop) : loop_(loop), began_(loop.turn_began()) {
-    loop_.busy_poll().begin_round_trip(began_);
-  }
-  ~ReadRound() { loop_.busy_poll().end_round_trip(loop_.turn_began() - began_); }
-  ReadRound(const ReadRound&) = delete;
-  ReadRound& operator=(const ReadRound&) = delete;
-
- private:
-  Loop& loop_;
-  Instant began_;
-};
-
 }  // namespace
 
 Result<ClientReply> call_handler(Loop& loop, PeerHandler& handler, ClientRequest&& request,
                                  Instant deadline, const std::function<bool(GroupId)>& at_work) {
-  using Kind = ClientRequest::Kind;
   const GroupId group = request.group;
-  std::optional<ReadRound> round;
-  if (request.kind == Kind::kRead || request.kind == Kind::kLeaseRead) round.emplace(loop);
   LocalCall call(loop);
   handler.on_request(std::move(request), call.make_responder());
   for (Instant now = loop.turn_began(); !call.reply;) {

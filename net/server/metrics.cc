@@ -243,13 +243,12 @@ void add_groups(Families& out, const ServerParts& parts) {
   }
 }
 
-void add_loop(Families& out, const TurnStatistics& turns, const BusyPoll& busy_poll) {
+void add_loop(Families& out, const TurnStatistics& turns) {
   out.counter("synchrodb_loop_turns_total", "Turns of the event loop.", turns.turns);
   out.seconds("synchrodb_loop_busy_seconds_total", "Time that turns of the event loop took.",
               turns.busy);
   out.seconds("synchrodb_loop_polling_seconds_total",
-              "Time that the event loop polled instead of sleeping (busy-poll-us).",
-              busy_poll.polled());
+              "Always 0: the event loop does not poll. Kept for existing dashboards.", Duration{});
   out.gauge(
       "synchrodb_loop_longest_turn_seconds",
       "The longest that a turn of the event loop has held up everybody else, since the start.",
@@ -278,7 +277,7 @@ std::string metrics_text(const ServerParts& parts) {
   out.counter("synchrodb_overloaded_total",
               "Requests of Redis clients refused because too much was waiting already.",
               parts.gateway.overloaded());
-  add_loop(out, parts.turns, parts.loop.busy_poll());
+  add_loop(out, parts.turns);
   add_node(out, parts.observer.counters());
   add_health(out, *parts.health);
   if (const Replica* replica = parts.meta_replica()) {

@@ -355,12 +355,6 @@ void Server::watch_options() {
   };
   limit_commands(options());
   config_.on_change("command-timeout-ms", limit_commands);
-  const auto limit_polling = [this](const ServerOptions& now) {
-    loop_.busy_poll().set_limit(
-        microseconds(may_run_on_several_cores() ? now.network.busy_poll_us : 0));
-  };
-  limit_polling(options());
-  config_.on_change("busy-poll-us", limit_polling);
   config_.on_change("maxclients", [this](const ServerOptions&) { fit_maxclients(); });
   config_.on_change("maxmemory", [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();
@@ -472,10 +466,10 @@ void Server::note_turn(Duration took) {
   LatencyMonitor& latency = commands_->latency_monitor();
   if (latency.threshold_ms() == 0) return cpu_after_turn_.reset();
   // CPU time tells the node's own work from a busy machine. It includes the RPC callbacks that ran
-  // while the loop waited for this turn, but not its polling.
-  const Duration cpu_now = thread_cpu_time() - loop_.busy_poll().polled();
+  // while the loop waited for this turn.
+  const Duration cpu_now = thread_cpu_time();
   const Duration cpu_before = std::exchange(cpu_after_turn_, cpu_now).value_or(cpu_now);
-  const Duration cpu = std::max(cpu_now - cpu_before, Duration{});  // a poll may be preempted
+  const Duration cpu = cpu_now - cpu_before;
   if (!latency.is_spike(std::max(took, cpu))) return;
   const std::int64_t wall_seconds = context_->wall_us() / 1'000'000;
   latency.add("event-loop", took, wall_seconds);

@@ -56,43 +56,6 @@ TEST(LocalCall, IsAnsweredAtOnceOrLater) {
   });
 }
 
-// How long the loop polls while a crowd asks again and again, each time answered after `delay`.
-Duration polled_for(ClientRequest::Kind kind, Duration delay) {
-  struct Delayer final : PeerHandler {
-    Delayer(Loop& its, Duration by) : loop(its), delay(by) {}
-    void on_message(PeerMessage) override {}
-    void on_request(ClientRequest&&, std::unique_ptr<Responder> responder) override {
-      after(loop, delay, [to = std::shared_ptr(std::move(responder))] { to->reply({}); });
-    }
-    Loop& loop;
-    Duration delay;
-  };
-  Loop loop;
-  Delayer delayer(loop, delay);
-  loop.busy_poll().set_limit(microseconds(300));
-  std::size_t asking = BusyPoll::kLeastWaiting;
-  const auto ask = [&] {
-    for (int i = 0; i < 100; ++i) {
-      ClientRequest request;
-      request.kind = kind;
-      EXPECT_TRUE(call_handler(loop, delayer, std::move(request), kNever, {}));
-    }
-    if (--asking == 0) loop.stop();
-  };
-  loop.run([&] {
-    for (std::size_t i = 0; i < BusyPoll::kLeastWaiting; ++i) loop.spawn("client", ask);
-  });
-  return loop.busy_poll().polled();
-}
-
-TEST(LocalCall, OnlyReadsThatWaitForANearbyFollowerMakeTheLoopPoll) {
-  using Kind = ClientRequest::Kind;
-  EXPECT_GT(polled_for(Kind::kRead, microseconds(300)), Duration{});
-  EXPECT_GT(polled_for(Kind::kLeaseRead, microseconds(300)), Duration{});
-  EXPECT_EQ(polled_for(Kind::kWrite, microseconds(300)), Duration{});
-  EXPECT_EQ(polled_for(Kind::kRead, BusyPoll::kLongestRoundTrip + milliseconds(1)), Duration{});
-}
-
 TEST(LocalCall, EndsAtItsDeadlineAndWantsNoLaterReply) {
   with_holder([](Loop& loop, Holder& holder) {
     after(loop, Duration{}, [&holder] { EXPECT_TRUE(holder.responder->wanted()); });

@@ -238,44 +238,6 @@ TEST(Loop, ItIsToldHowLongATurnHeldTheOthersUp) {
   EXPECT_GE(longest, milliseconds(150));
 }
 
-// For the next minute.
-void prepare_to_poll(Loop& loop, Duration allowance) {
-  BusyPoll& poll = loop.busy_poll();
-  poll.set_limit(allowance);
-  poll.note_work(allowance * 2);
-  poll.begin_round_trip(after(0));
-  poll.end_round_trip(microseconds(1));
-  for (std::size_t i = 0; i < BusyPoll::kLeastWaiting; ++i) poll.begin_round_trip(after(60'000));
-}
-
-TEST(Loop, APollEndsWithATimerOrAnEvent) {
-  Loop loop;
-  WorkerThread thread("test");
-  loop.run([&] {
-    prepare_to_poll(loop, seconds(20));
-    const Instant began = monotonic_now();
-    sleep_until(loop, after(50));
-    EXPECT_GE(monotonic_now(), began + milliseconds(50));
-    for (int i = 0; i < 10; ++i) loop.beside(thread, [] { usleep(5'000); });
-    loop.await(loop.timer().afterDelay(5 * kj::MILLISECONDS));
-    EXPECT_LT(monotonic_now(), began + seconds(1));
-    loop.stop();
-  });
-  EXPECT_GT(loop.busy_poll().polled(), Duration{});
-}
-
-TEST(Loop, SleepsOnceItHasPolledInVain) {
-  Loop loop;
-  loop.run([&] {
-    prepare_to_poll(loop, milliseconds(1));
-    const std::clock_t cpu_before = std::clock();
-    sleep_until(loop, after(300));
-    EXPECT_LT(std::clock() - cpu_before, CLOCKS_PER_SEC / 10);
-    loop.stop();
-  });
-  EXPECT_GT(loop.busy_poll().polled(), Duration{});
-}
-
 TEST(Loop, ATimerMayComeDueWhileTheLoopGoesToSleep) {
   Loop loop;
   loop.run([&] {
