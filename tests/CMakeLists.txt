@@ -6,7 +6,8 @@ include(suites.cmake)
 # A test file keeps its helpers in a namespace of its own name, so that any two can share a batch. Those
 # with a path in them are compiled again in each checkout, and stand apart.
 function(synchrodb_batch_tests target)
-  synchrodb_batch(${target} SIZE 14 APART "SYNCHRODB_(TEST_DATA|SERVER)")
+  synchrodb_batch(${target} SIZE 14 APART "SYNCHRODB_(TEST_DATA|SERVER)"
+                  TREES tests/engine tests/net tests/sim)
   # They take longer to compile than to run.
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()

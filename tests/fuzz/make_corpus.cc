@@ -10,7 +10,7 @@
 #include "engine/requests/command.h"
 #include "engine/state/state_machine.h"
 #include "tests/engine/support/storage_model.h"
-#include "tests/engine/wire_samples.h"
+#include "tests/engine/wire/wire_samples.h"
 #include "tests/fuzz/support/storage_files.h"
 
 namespace synchrodb::fuzz {

@@ -12,7 +12,7 @@
 #include "engine/connection/gateway.h"
 #include "engine/requests/errors.h"
 #include "engine/router/client.h"
-#include "tests/engine/kv_support.h"
+#include "tests/engine/support/kv_support.h"
 #include "tests/engine/support/one_fiber.h"
 
 namespace synchrodb::testing {

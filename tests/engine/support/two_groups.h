@@ -11,7 +11,7 @@
 #include "engine/sharding/cut.h"
 #include "engine/sharding/slot_export.h"
 #include "engine/state/merge.h"
-#include "tests/engine/kv_support.h"
+#include "tests/engine/support/kv_support.h"
 #include "tests/engine/support/pause_count.h"
 
 namespace synchrodb::testing {
