@@ -1,5 +1,6 @@
 // Explanations: the chain is a path of happened-before that ends at the anomaly, and every format
 // says the same.
+#include "sim/disk/sim_disk.h"  // after sim/explain/, g++ warns that its kNone shadows theirs
 #include "sim/explain/explanation.h"
 
 #include <gmock/gmock.h>

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "sim/disk/sim_disk.h"  // after sim/explain/, g++ warns that its kNone shadows theirs
 #include "sim/explain/explanation.h"
 #include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
