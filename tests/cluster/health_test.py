@@ -197,7 +197,7 @@ def test_the_log_file_is_opened_again_on_sighup(cluster_of, tmp_path):
         log.rename(tmp_path / "rotated")
         cluster.nodes[1].process.send(signal.SIGHUP)
         cluster.wait(lambda: log.exists() and log.read_text().endswith("\n"), "there is a new file")
-        assert "SIGHUP" in [json.loads(line) for line in log.read_text().splitlines()][-1]["event"]
+        assert "SIGHUP" in [json.loads(line) for line in log.read_text().splitlines()][0]["event"]
 
 
 def test_the_metrics_are_utf8_whatever_errors_scripts_return(cluster_of):
