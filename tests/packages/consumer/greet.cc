@@ -1,7 +1,13 @@
 // A program of somebody else's that uses an installed SynchroDB. Usage: greet HOST:RPC-PORT
 #include <iostream>
 
+// Every header that a release has installed.
+#include "consensus/assert.h"
+#include "engine/env/result.h"
+#include "net/client/collections.h"
 #include "net/client/database.h"
+#include "net/client/dialer.h"
+#include "net/tls/renewable_tls.h"
 
 int main(int argc, char** argv) {
   using namespace synchrodb::net;
