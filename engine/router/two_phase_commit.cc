@@ -49,6 +49,7 @@ TwoPhaseCommit::TwoPhaseCommit(Groups groups, Coordinator coordinator, Request r
       id_{coordinator.group, {}} {}
 
 // Groups are locked in ascending order, so transactions cannot deadlock.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the keys are sorted and moved
 Outcome TwoPhaseCommit::commit(KeysByGroup participants) && {
   if (std::optional<Outcome> failed = begin()) return *std::move(failed);
   const shard_ops::Prepare locking{id_, databases_of(request_)};
