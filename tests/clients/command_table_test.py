@@ -84,6 +84,19 @@ def rows_of(port):
     return rows
 
 
+def as_map(pairs):
+    return dict(zip(pairs[::2], pairs[1::2]))
+
+
+def key_spec_indexes(docs):
+    """Of the key arguments in an entry of COMMAND DOCS, each once, in their order."""
+    fields = as_map(docs)
+    found = [fields["key_spec_index"]] if fields.get("type") == "key" else []
+    for argument in fields.get("arguments", []):
+        found += key_spec_indexes(argument)
+    return list(dict.fromkeys(found))
+
+
 class CommandTable(BesideRedis):
     maxDiff = None
 
@@ -113,6 +126,11 @@ class CommandTable(BesideRedis):
         for name in self.shared:
             for field in FIELDS:
                 self.compare((name, field), self.ours[name][field], self.theirs[name][field])
+
+    def test_key_arguments_point_to_their_specifications(self):
+        ours, theirs = (as_map(ask(port, "DOCS")) for port in (self.port, self.redis_port))
+        for name in sorted(ours.keys() & theirs.keys()):
+            self.compare((name, "docs"), *(key_spec_indexes(docs[name]) for docs in (ours, theirs)))
 
     def test_keys_of_every_command(self):
         for name in self.shared:

@@ -69,24 +69,30 @@ Reply info_of(const CommandDescription& command) {
                        Reply::set(key_specs), Reply::set(std::move(subcommands))});
 }
 
-// Key arguments have the key specifications in order, and any further ones share the last.
-Reply arguments_reply(const std::vector<SyntaxNode>& nodes, std::size_t key_specs,
-                      std::size_t& keys_before) {
+// The specification of the next key argument. They come in order, and further keys share the last.
+// Keys that only a pattern names, as those that SORT reads, are no argument.
+std::int64_t next_key_spec(std::span<const KeySpec> specs, std::size_t& next) {
+  const auto by_pattern = [](const KeySpec& keys) {
+    return keys.find == KeySpec::Find::kUnknown && keys.access.starts_with("RO");
+  };
+  while (next + 1 < specs.size() && by_pattern(specs[next])) ++next;
+  return static_cast<std::int64_t>(next + 1 < specs.size() ? next++ : next);
+}
+
+Reply arguments_reply(const std::vector<SyntaxNode>& nodes, std::span<const KeySpec> key_specs,
+                      std::size_t& next_spec) {
   std::vector<Reply> all;
   for (const SyntaxNode& node : nodes) {
     MapReply map;
     map.put("name", node.name).put("type", node.type);
-    if (node.type == "key") {
-      const std::size_t index = std::min(keys_before++, std::max<std::size_t>(key_specs, 1) - 1);
-      map.put("key_spec_index", static_cast<std::int64_t>(index));
-    }
+    if (node.type == "key") map.put("key_spec_index", next_key_spec(key_specs, next_spec));
     if (!node.token.empty()) map.put("token", node.token);
     std::vector<std::string_view> flags;
     if (node.optional) flags.push_back("optional");
     if (node.multiple) flags.push_back("multiple");
     if (!flags.empty()) map.put("flags", status_set(flags));
     if (!node.children.empty()) {
-      map.put("arguments", arguments_reply(node.children, key_specs, keys_before));
+      map.put("arguments", arguments_reply(node.children, key_specs, next_spec));
     }
     all.push_back(map.take());
   }
@@ -101,8 +107,8 @@ Reply docs_of(const CommandDescription& command) {
   map.put("group", to_string(spec.group)).put("complexity", spec.complexity);
   const auto syntax = parse_syntax(spec.arguments);
   if (!syntax.empty() && command.subcommands.empty()) {
-    std::size_t keys_before = 0;
-    map.put("arguments", arguments_reply(syntax, spec.key_spec_count, keys_before));
+    std::size_t next_spec = 0;
+    map.put("arguments", arguments_reply(syntax, spec.key_specs(), next_spec));
   }
   if (!command.subcommands.empty()) {
     MapReply subcommands;

@@ -11,8 +11,8 @@ namespace {
 
 using Sequence = std::vector<SyntaxNode>;
 
-constexpr std::array<std::string_view, 7> kKeys = {"key", "newkey", "source", "destination",
-                                                   "src", "dst",    "destkey"};
+constexpr std::array<std::string_view, 10> kKeys = {
+    "key", "newkey", "source", "destination", "src", "dst", "destkey", "key1", "key2", "sourcekey"};
 constexpr std::array<std::string_view, 23> kIntegers = {
     "client-id", "count",  "cursor",  "decrement",    "destination-db", "end",         "increment",
     "index",     "index1", "index2",  "milliseconds", "numreplicas",    "offset",      "protover",
