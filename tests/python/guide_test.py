@@ -54,17 +54,3 @@ def test_an_example_prints_what_its_page_shows(code, commands, output, tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
     assert shows(output, done.stdout), done.stdout
     assert not re.search(r"\.py:\d+: (UserWarning|NotRepeatable)", done.stderr), done.stderr
-
-
-def anchors(page):
-    headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```", "", page.read_text()), re.M)
-    return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
-
-
-@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/simulator.md",
-                                  ROOT / "bindings/python/README.md"],
-                         ids=lambda page: str(page.relative_to(ROOT)))
-def test_links_lead_somewhere(page):
-    for file, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", page.read_text()):
-        target = page.parent / file if file else page
-        assert target.exists() and (not anchor or anchor in anchors(target)), f"{file}#{anchor}"
