@@ -101,7 +101,8 @@ LAYERS = {
     "tests/grpc": Layer(["net/grpc"], [""]),
     # A node's RPC port with canned answers, for the tests of the command line.
     "tests/cmd": Layer(["engine"], [""]),
-    "tests/packages": Layer(["net"], [""]),
+    # A program outside the project, which has the installed headers.
+    "tests/packages": Layer(["net", "engine/env", "consensus"], [""]),
     "tests/sanitizer": Layer([], [""]),
     "tests/bench": Layer(["tests/bench", "sim", "net", "engine", "consensus"], [""]),
     "tests/fuzz": Layer(
