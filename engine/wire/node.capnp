@@ -43,7 +43,7 @@ struct Hello {
   # by now (engine/requests/feature_level.h): whoever knows less than is in use is refused.
   featureLevel @8 :UInt32;
   featureLevelInUse @9 :UInt32;
-  # A node of another one is refused (net/disk/architecture.h).
+  # A node of another one is refused (engine/server/folder/architecture.h).
   architecture @10 :Text = "x86-64";
 }
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "engine/router/client.h"
+#include "engine/server/admin/snapshot_download.h"
+#include "engine/server/parts/server_parts.h"
 #include "engine/wire/administration.capnp.h"
-#include "net/admin/snapshot_download.h"
-#include "net/node/server_parts.h"
 
 namespace synchrodb::net {
 

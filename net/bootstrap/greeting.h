@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/server/peers/cluster_identity.h"
 #include "net/loop/loop.h"
-#include "net/peer/cluster_identity.h"
 #include "net/peer/peer_dialer.h"
 
 namespace synchrodb::net {

@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "net/disk/hex.h"
+#include "engine/base/hex.h"
 
 namespace synchrodb::net::administration {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "engine/requests/reply.h"
-#include "net/resp/reply_parser.h"
+#include "engine/resp/reply_parser.h"
 
 namespace synchrodb::net {
 

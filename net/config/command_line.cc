@@ -8,11 +8,11 @@
 #include <optional>
 #include <utility>
 
+#include "engine/server/options/option_table.h"
+#include "engine/server/options/validate.h"
 #include "net/config/option_documents.h"
-#include "net/config/option_table.h"
 #include "net/config/service_variables.h"
 #include "net/config/toml_file.h"
-#include "net/config/validate.h"
 
 namespace synchrodb::net {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 

@@ -5,8 +5,8 @@
 
 #include "engine/base/ascii.h"
 #include "engine/requests/errors.h"
-#include "net/config/option_table.h"
-#include "net/config/redis_parameters.h"
+#include "engine/server/options/option_table.h"
+#include "engine/server/options/redis_parameters.h"
 
 namespace synchrodb::net {
 namespace {

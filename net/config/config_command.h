@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "engine/requests/reply.h"
-#include "net/config/runtime_config.h"
+#include "engine/server/options/runtime_config.h"
 
 namespace synchrodb::net {
 

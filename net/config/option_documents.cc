@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "consensus/assert.h"
-#include "net/config/option_table.h"
+#include "engine/server/options/option_table.h"
 
 namespace synchrodb::net {
 namespace {

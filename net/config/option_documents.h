@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 

@@ -12,8 +12,8 @@
 #define TOML_ASSERT(condition) static_cast<void>(0)
 #include <toml++/toml.h>
 
-#include "net/config/key_length.h"
-#include "net/config/option_table.h"
+#include "engine/server/options/key_length.h"
+#include "engine/server/options/option_table.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "engine/env/disk.h"
-#include "net/disk/fiber_mutex.h"
+#include "engine/env/fiber_mutex.h"
 #include "net/disk/memory_disk.h"
 #include "net/disk/unsynced_file.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "engine/env/disk.h"
-#include "net/disk/fiber_mutex.h"
+#include "engine/env/fiber_mutex.h"
 
 namespace synchrodb::net {
 

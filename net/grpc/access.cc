@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "net/commands/connection/secrets.h"
+#include "engine/server/commands/connection/secrets.h"
 #include "net/grpc/statuses.h"
 
 namespace synchrodb::net {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 #include "net/log/log.h"
 #include "net/tls/certificates.h"
 

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
+#include "engine/server/host/log_level.h"
 #include "net/client/dialer.h"
 #include "net/grpc/database_rpc.h"
-#include "net/log/log_level.h"
 
 namespace synchrodb::net {
 

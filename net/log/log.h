@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "engine/base/result.h"
-#include "net/log/log_level.h"
+#include "engine/server/host/log_level.h"
 
 namespace synchrodb::net {
 

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "engine/server/parts/server_parts.h"
 #include "net/disk/directory_disk.h"
-#include "net/node/server_parts.h"
 
 namespace synchrodb::net {
 

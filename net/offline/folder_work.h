@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "engine/server/options/server_options.h"
 #include "engine/storage/storage.h"
-#include "net/config/server_options.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {

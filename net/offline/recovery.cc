@@ -5,12 +5,12 @@
 #include <system_error>
 #include <utility>
 
-#include "net/bootstrap/bootstrap.h"
-#include "net/bootstrap/cluster_name.h"
-#include "net/bootstrap/objections.h"
+#include "engine/server/bootstrap/bootstrap.h"
+#include "engine/server/bootstrap/cluster_name.h"
+#include "engine/server/bootstrap/objections.h"
+#include "engine/server/parts/server_parts.h"
 #include "net/client/backup_file.h"
 #include "net/clock/real_clock.h"
-#include "net/node/server_parts.h"
 #include "net/offline/folder_work.h"
 
 namespace synchrodb::net {

@@ -7,8 +7,8 @@
 
 #include "consensus/protocol.h"
 #include "engine/node/offline.h"
-#include "net/config/server_options.h"
-#include "net/disk/data_directory.h"
+#include "engine/server/folder/data_directory.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 

@@ -7,11 +7,11 @@
 
 #include "engine/node/offline.h"
 #include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/server/bootstrap/bootstrap.h"
+#include "engine/server/bootstrap/cluster_name.h"
+#include "engine/server/folder/data_directory.h"
+#include "engine/server/parts/server_parts.h"
 #include "engine/sharding/cut.h"
-#include "net/bootstrap/bootstrap.h"
-#include "net/bootstrap/cluster_name.h"
-#include "net/disk/data_directory.h"
-#include "net/node/server_parts.h"
 #include "net/offline/folder_work.h"
 
 namespace synchrodb::net {

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "consensus/configuration.h"
+#include "engine/server/folder/data_directory.h"
+#include "engine/server/options/server_options.h"
 #include "net/client/backup_file.h"
-#include "net/config/server_options.h"
-#include "net/disk/data_directory.h"
 
 namespace synchrodb::net {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/config/host_port.h"
+#include "engine/server/options/host_port.h"
 #include "net/log/log.h"
 #include "net/loop/refusal.h"
 #include "net/peer/peer_socket.h"

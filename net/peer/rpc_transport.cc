@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "engine/server/peers/local_call.h"
 #include "engine/wire/codec.h"
 #include "net/loop/refusal.h"
 #include "net/peer/link.h"
-#include "net/peer/local_call.h"
 #include "net/peer/peer_service.h"
 
 namespace synchrodb::net {

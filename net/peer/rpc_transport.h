@@ -20,9 +20,9 @@
 
 #include "consensus/random_stream.h"
 #include "engine/env/transport.h"
+#include "engine/server/peers/cluster_identity.h"
 #include "engine/wire/node.capnp.h"
 #include "net/loop/loop.h"
-#include "net/peer/cluster_identity.h"
 #include "net/peer/frame_channel.h"
 #include "net/peer/peer_dialer.h"
 

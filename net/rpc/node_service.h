@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
+#include "engine/server/options/server_options.h"
 #include "engine/wire/node.capnp.h"
-#include "net/config/server_options.h"
 #include "net/peer/rpc_transport.h"
 #include "net/rpc/caller.h"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <system_error>
 
-#include "net/config/host_port.h"
+#include "engine/server/options/host_port.h"
 #include "net/loop/refusal.h"
 
 namespace synchrodb::net {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 #include "net/loop/loop.h"
 
 namespace synchrodb::net {

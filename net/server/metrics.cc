@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/hex.h"
 #include "engine/placement/shard_state.h"
-#include "net/admin/shard_administration.h"
-#include "net/disk/hex.h"
+#include "engine/server/admin/shard_administration.h"
 
 namespace synchrodb::net {
 namespace {

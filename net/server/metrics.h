@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "net/node/server_parts.h"
+#include "engine/server/parts/server_parts.h"
 
 namespace synchrodb::net {
 

@@ -4,12 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 
 namespace synchrodb::net {
 
 struct ServerStart {
-  ServerOptions options;           // valid (net/config/validate.h)
+  ServerOptions options;           // valid (engine/server/options/validate.h)
   std::string config_file;         // for INFO; empty: none
   std::vector<std::string> notes;  // for the log
 };

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "net/config/server_options.h"
+#include "engine/server/options/server_options.h"
 #include "net/loop/loop.h"
 #include "net/tls/renewable_tls.h"
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "net/resp/parser.h"
-#include "net/resp/printer.h"
-#include "net/resp/reply_parser.h"
+#include "engine/resp/parser.h"
+#include "engine/resp/printer.h"
+#include "engine/resp/reply_parser.h"
 
 namespace synchrodb::net {
 namespace {

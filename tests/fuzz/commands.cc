@@ -8,10 +8,10 @@
 #include "consensus/entry.h"
 #include "engine/base/numbers.h"
 #include "engine/connection/session.h"
+#include "engine/resp/parser.h"
+#include "engine/resp/printer.h"
+#include "engine/resp/reply_parser.h"
 #include "engine/state/state_machine.h"
-#include "net/resp/parser.h"
-#include "net/resp/printer.h"
-#include "net/resp/reply_parser.h"
 #include "tests/fuzz/support/commands.h"
 #include "tests/fuzz/support/target.h"
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "net/resp/printer.h"
-#include "net/resp/reply_parser.h"
+#include "engine/resp/printer.h"
+#include "engine/resp/reply_parser.h"
 #include "tests/fuzz/support/target.h"
 
 namespace synchrodb::fuzz {

@@ -1,5 +1,5 @@
 // A client's bytes to commands. The first byte chooses the limits, the second where reads end.
-#include "net/resp/parser.h"
+#include "engine/resp/parser.h"
 #include "tests/fuzz/support/target.h"
 #include "tests/net/support/commands.h"
 

@@ -1,10 +1,10 @@
 // How a process becomes a node: the id of its data folder.
-#include "net/bootstrap/bootstrap.h"
+#include "engine/server/bootstrap/bootstrap.h"
 
 #include <gtest/gtest.h>
 
-#include "net/disk/folder_id.h"
-#include "net/disk/hex.h"
+#include "engine/base/hex.h"
+#include "engine/server/folder/folder_id.h"
 #include "net/disk/memory_disk.h"
 #include "tests/net/support/disk_support.h"
 

@@ -1,5 +1,5 @@
 // The ids of clusters: founders agree on them, and no two clusters share one.
-#include "net/bootstrap/cluster_name.h"
+#include "engine/server/bootstrap/cluster_name.h"
 
 #include <gtest/gtest.h>
 

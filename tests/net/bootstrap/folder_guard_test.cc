@@ -1,5 +1,5 @@
 // A node whose folder was lost must not vote: who says so, whose word counts, what follows.
-#include "net/bootstrap/folder_guard.h"
+#include "engine/server/bootstrap/folder_guard.h"
 
 #include <capnp/message.h>
 #include <gmock/gmock.h>
@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
+#include "engine/server/peers/cluster_identity.h"
 #include "net/disk/memory_disk.h"
-#include "net/peer/cluster_identity.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {

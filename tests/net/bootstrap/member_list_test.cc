@@ -1,9 +1,9 @@
 // Lists of members that are spelled otherwise, or have changed with the cluster.
-#include "net/bootstrap/member_list.h"
+#include "engine/server/bootstrap/member_list.h"
 
 #include <gtest/gtest.h>
 
-#include "net/config/host_port.h"
+#include "engine/server/options/host_port.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {

@@ -6,7 +6,7 @@
 
 #include "engine/base/hash_slot.h"
 #include "engine/commands/keys/scan_cursor.h"
-#include "net/commands/cluster/cluster_names.h"
+#include "engine/server/commands/cluster/cluster_names.h"
 #include "tests/net/support/commands_support.h"
 
 namespace synchrodb::net::testing {

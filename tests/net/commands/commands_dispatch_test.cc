@@ -7,7 +7,7 @@
 
 #include "engine/base/ascii.h"
 #include "engine/requests/feature_level.h"
-#include "net/commands/introspection/command_description.h"
+#include "engine/server/commands/introspection/command_description.h"
 #include "tests/net/support/commands_support.h"
 
 namespace synchrodb::net::testing {

@@ -3,15 +3,15 @@
 
 #include <string>
 
-#include "net/commands/clients/client_pause.h"
-#include "net/commands/clients/queued_commands.h"
-#include "net/commands/connection/secrets.h"
-#include "net/commands/introspection/command_description.h"
-#include "net/commands/introspection/command_syntax.h"
-#include "net/commands/server_table.h"
-#include "net/commands/statistics/command_statistics.h"
-#include "net/commands/statistics/latency_monitor.h"
-#include "net/commands/statistics/slow_log.h"
+#include "engine/server/commands/clients/client_pause.h"
+#include "engine/server/commands/clients/queued_commands.h"
+#include "engine/server/commands/connection/secrets.h"
+#include "engine/server/commands/introspection/command_description.h"
+#include "engine/server/commands/introspection/command_syntax.h"
+#include "engine/server/commands/server_table.h"
+#include "engine/server/commands/statistics/command_statistics.h"
+#include "engine/server/commands/statistics/latency_monitor.h"
+#include "engine/server/commands/statistics/slow_log.h"
 #include "tests/net/support/commands_support.h"
 
 namespace synchrodb::net::testing {

@@ -1,6 +1,6 @@
 // Commands out of bytes: what is accepted, what is refused and how, and that the way the bytes
 // arrive makes no difference.
-#include "net/resp/parser.h"
+#include "engine/resp/parser.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

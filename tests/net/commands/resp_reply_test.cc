@@ -5,8 +5,8 @@
 #include <cmath>
 #include <limits>
 
-#include "net/resp/printer.h"
-#include "net/resp/reply_parser.h"
+#include "engine/resp/printer.h"
+#include "engine/resp/reply_parser.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "net/config/key_length.h"
+#include "engine/server/options/key_length.h"
 #include "net/config/toml_file.h"
 
 namespace synchrodb::net {

@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "net/config/option_table.h"
-#include "net/config/validate.h"
+#include "engine/server/options/option_table.h"
+#include "engine/server/options/validate.h"
 
 namespace synchrodb::net {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "engine/server/options/option_table.h"
+#include "engine/server/options/redis_parameters.h"
+#include "engine/server/options/runtime_config.h"
 #include "net/config/config_command.h"
-#include "net/config/option_table.h"
-#include "net/config/redis_parameters.h"
-#include "net/config/runtime_config.h"
 
 namespace synchrodb::net {
 namespace {

@@ -7,9 +7,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "engine/server/options/option_table.h"
 #include "net/config/command_line.h"
 #include "net/config/option_documents.h"
-#include "net/config/option_table.h"
 #include "net/config/toml_file.h"
 
 namespace synchrodb::net {

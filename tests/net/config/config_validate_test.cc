@@ -1,11 +1,11 @@
-#include "net/config/validate.h"
+#include "engine/server/options/validate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "net/config/option_table.h"
+#include "engine/server/options/option_table.h"
 
 namespace synchrodb::net {
 namespace {

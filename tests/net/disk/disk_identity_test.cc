@@ -1,10 +1,10 @@
 // The identity of a data folder: made once, found again, and never taken for another's.
 #include <gtest/gtest.h>
 
+#include "engine/server/folder/architecture.h"
+#include "engine/server/folder/data_directory.h"
 #include "engine/storage/crc32c.h"
 #include "engine/storage/format.h"
-#include "net/disk/architecture.h"
-#include "net/disk/data_directory.h"
 #include "net/disk/faulty_disk.h"
 #include "net/disk/memory_disk.h"
 #include "tests/net/support/disk_support.h"

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "engine/requests/feature_level.h"
-#include "net/disk/architecture.h"
-#include "net/peer/address_book.h"
-#include "net/peer/cluster_identity.h"
+#include "engine/server/folder/architecture.h"
+#include "engine/server/peers/address_book.h"
+#include "engine/server/peers/cluster_identity.h"
 
 namespace synchrodb::net {
 namespace {

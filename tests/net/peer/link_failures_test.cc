@@ -1,4 +1,4 @@
-#include "net/server/link_failures.h"
+#include "engine/server/peers/link_failures.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Requests to the node's own handler.
-#include "net/peer/local_call.h"
+#include "engine/server/peers/local_call.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/resp/parser.h"
+#include "engine/resp/parser.h"
 
 namespace synchrodb::net::testing {
 

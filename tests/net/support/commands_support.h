@@ -11,8 +11,8 @@
 #include "consensus/entry.h"
 #include "engine/base/glob.h"
 #include "engine/requests/command.h"
+#include "engine/server/commands/server_commands.h"
 #include "engine/state/state_machine.h"
-#include "net/commands/server_commands.h"
 
 namespace synchrodb::net::testing {
 

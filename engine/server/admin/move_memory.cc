@@ -1,0 +1,130 @@
+#include "engine/server/admin/move_memory.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "engine/env/sync.h"
+#include "engine/keyspace/databases.h"
+#include "engine/placement/shard_state.h"
+#include "engine/server/admin/group_duties.h"
+
+namespace synchrodb::net {
+namespace {
+
+constexpr std::size_t kKeysWeighedAtOnce = 4096;
+constexpr std::size_t kTableBytesPerKey = 32;
+constexpr Duration kWeighingPatience = seconds(30);
+constexpr Duration kBetweenLooksForMoves = milliseconds(50);
+constexpr Duration kBetweenShares = milliseconds(2);
+
+// A copy need not be packed as tightly as the original.
+std::size_t with_margin(std::size_t bytes) {
+  return bytes + bytes / 8;
+}
+
+std::string in_mebibytes(std::size_t bytes) {
+  constexpr std::size_t kMebibyte = std::size_t{1} << 20;
+  const std::size_t tenths = (bytes * 10 + kMebibyte - 1) / kMebibyte;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " MiB";
+}
+
+std::size_t memory_of_groups(const ServerParts& parts) {
+  std::size_t used = 0;
+  for (const Replica* replica : parts.node.replicas())
+    used += replica->state_machine().memory_bytes();
+  return used;
+}
+
+// Adds what the keys of `slots` take in one database to `bytes`, by slot. False: a command holds
+// the keys for too long.
+bool weigh_keys(Loop& loop, Replica& replica, std::size_t database, SlotRange slots,
+                std::vector<std::size_t>& bytes) {
+  ScanCursor cursor = Keyspace::cursor_at(slots.first);
+  while (replica.await_gap(monotonic_now() + kWeighingPatience)) {
+    std::size_t visited = 0;
+    cursor = replica.state_machine().keys().at(database).scan(cursor, [&](const Record& record) {
+      const std::uint16_t slot = hash_slot(record.key());
+      if (!slots.contains(slot)) return false;
+      bytes[slot] += Keyspace::memory_of(record) + kTableBytesPerKey;
+      return ++visited < kKeysWeighedAtOnce;
+    });
+    if (loop.time_slice_is_over()) sleep_until(loop, monotonic_now());
+    if (cursor.value == 0 || Keyspace::slot_at(cursor) > slots.last) return true;
+  }
+  return false;
+}
+
+// By slot; zero for those that stay.
+Result<std::vector<std::size_t>> weigh_slots(const ServerParts& parts,
+                                             const std::vector<Assignment>& assignments) {
+  const SlotMap map = parts.meta_replica()->state_machine().shards().map;
+  std::vector<std::size_t> bytes(kHashSlots);
+  for (const Assignment& one : assignments) {
+    std::fill_n(bytes.begin() + one.slots.first, one.slots.size(), 0);  // it may be named twice
+    for (std::uint16_t first = one.slots.first; first <= one.slots.last;) {
+      const SlotRange slots{first, std::min(map.owned_from(first).last, one.slots.last)};
+      Replica* source = parts.node.replica(map.owner(first));
+      for (std::size_t database = 0; database < kDatabases; ++database) {
+        if (source != nullptr && weigh_keys(parts.loop, *source, database, slots, bytes)) continue;
+        return Error{ErrorCode::kUnavailable,
+                     "this node cannot tell yet whether the keys fit maxmemory"};
+      }
+      first = static_cast<std::uint16_t>(slots.last + 1);
+    }
+  }
+  std::ranges::transform(bytes, bytes.begin(), with_margin);
+  return bytes;
+}
+
+std::vector<Assignment> cut_into_steps(const std::vector<Assignment>& assignments,
+                                       const std::vector<std::size_t>& bytes, std::size_t most) {
+  std::vector<Assignment> steps;
+  for (const Assignment& one : assignments) {
+    std::size_t step_bytes = 0;
+    for (std::uint16_t slot = one.slots.first; slot <= one.slots.last; ++slot) {
+      const bool full = step_bytes > 0 && bytes[slot] > 0 && step_bytes + bytes[slot] > most;
+      if (slot == one.slots.first || full) {
+        steps.push_back({{slot, slot}, one.target});
+        step_bytes = 0;
+      }
+      steps.back().slots.last = slot;
+      step_bytes += bytes[slot];
+    }
+  }
+  return steps;
+}
+
+}  // namespace
+
+Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
+                                              std::vector<Assignment> assignments) {
+  const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
+  const std::size_t used = memory_of_groups(parts);
+  const std::size_t room = limit - std::min(used, limit);
+  if (limit == 0 || with_margin(used) <= room / 2) return assignments;
+  const Result<std::vector<std::size_t>> bytes = weigh_slots(parts, assignments);
+  if (!bytes) return bytes.error();
+  const auto largest = std::ranges::max_element(bytes.value());
+  if (*largest <= room) return cut_into_steps(assignments, bytes.value(), room / 2);
+  return Error{ErrorCode::kUnavailable,
+               "moving slot " + std::to_string(largest - bytes.value().begin()) + " needs " +
+                   in_mebibytes(*largest) + " for a second copy of its keys, and " +
+                   in_mebibytes(used) + " of maxmemory's " + in_mebibytes(limit) +
+                   " are in use. Raise maxmemory to at least " + in_mebibytes(used + *largest) +
+                   " on every node, or delete keys"};
+}
+
+void share_out_memory_during_moves(const ServerParts& parts) {
+  for (bool moving = false;;) {
+    const bool limited =
+        parts.options().limits.maxmemory_bytes > 0 && parts.meta_replica() != nullptr;
+    const bool moved = std::exchange(
+        moving,
+        limited && parts.meta_replica()->state_machine().shards().directory.move.has_value());
+    if (moving || moved) share_out_memory(parts);
+    sleep_until(parts.loop, monotonic_now() + (moving ? kBetweenShares : kBetweenLooksForMoves));
+  }
+}
+
+}  // namespace synchrodb::net

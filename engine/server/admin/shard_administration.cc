@@ -1,0 +1,239 @@
+#include "engine/server/admin/shard_administration.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "engine/env/sync.h"
+#include "engine/keyspace/databases.h"
+#include "engine/placement/shard_operation.h"
+#include "engine/placement/shard_state.h"
+#include "engine/requests/errors.h"
+#include "engine/server/admin/move_memory.h"
+#include "net/loop/refusal.h"
+
+namespace synchrodb::net {
+namespace {
+
+constexpr Duration kShardsLook = milliseconds(20);
+// Ranges may overlap, but each is walked slot by slot within one turn of the loop.
+constexpr std::size_t kMaxNamedSlots = std::size_t{4} * kHashSlots;
+
+const ShardState& first_group(const ServerParts& parts) {
+  require(parts.meta_replica() != nullptr, "the node is recovering: try again in a moment");
+  return parts.meta_replica()->state_machine().shards();
+}
+
+// The assignments, cut where owners change, without what is in its place by then.
+template <class Assignments>
+std::vector<Move> moves_of(const SlotMap& map, const Assignments& assignments) {
+  std::vector<GroupId> owners;
+  for (const SlotMap::Run& run : map.runs()) owners.resize(run.slots.last + 1U, run.group);
+  std::vector<Move> moves;
+  for (const Assignment& one : assignments) {
+    for (std::uint16_t slot = one.slots.first; slot <= one.slots.last; ++slot) {
+      const GroupId source = std::exchange(owners[slot], one.target);
+      if (source == one.target) continue;
+      const bool goes_on = !moves.empty() && moves.back().slots.last + 1 == slot &&
+                           moves.back().source == source && moves.back().target == one.target;
+      if (!goes_on) moves.push_back({0, {slot, slot}, source, one.target});
+      moves.back().slots.last = slot;
+    }
+  }
+  return moves;
+}
+
+std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots) {
+  const Replica* replica = parts.node.replica(group);
+  std::uint64_t count = 0;
+  if (replica == nullptr) return count;
+  replica->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
+    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
+  });
+  return count;
+}
+
+void fill_range(SlotRange slots, wire::SlotRange::Builder out) {
+  out.setFirst(slots.first);
+  out.setLast(slots.last);
+}
+
+void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder out) {
+  out.setGroup(group.value);
+  out.setLeader(parts.leader(group).value);
+  const std::vector<SlotRange> ranges = parts.node.routes().map.ranges_of(group);
+  auto slots = out.initSlots(static_cast<unsigned>(ranges.size()));
+  std::uint64_t keys = 0;
+  for (unsigned i = 0; i < slots.size(); ++i) {
+    fill_range(ranges[i], slots[i]);
+    keys += keys_in(parts, group, ranges[i]);
+  }
+  out.setKeys(keys);
+  const Replica* replica = parts.node.replica(group);
+  if (replica == nullptr) return;
+  out.setMemoryBytes(replica->state_machine().memory_bytes());
+  const std::vector<NodeId>& nodes = replica->protocol().configuration().voters;
+  auto voters = out.initVoters(static_cast<unsigned>(nodes.size()));
+  for (unsigned i = 0; i < voters.size(); ++i) voters.set(i, nodes[i].value);
+}
+
+// Until this node has caught up with the first group, and no slot is moving.
+bool await_rest(const ServerParts& parts) {
+  const Instant deadline = monotonic_now() + seconds(60);
+  const Outcome fresh = parts.gateway.read(encode_command(shard_command(shard_ops::ReadLayout{})),
+                                           ReadConsistency::kLinearizable);
+  if (fresh.kind != Outcome::Kind::kOk || parts.meta_replica() == nullptr) return false;
+  while (parts.meta_replica()->completed() < fresh.index || first_group(parts).directory.move) {
+    if (monotonic_now() >= deadline) return false;
+    sleep_until(parts.loop, monotonic_now() + milliseconds(1));
+  }
+  return true;
+}
+
+}  // namespace
+
+std::uint32_t slots_to_move(const ShardState& first) {
+  const std::optional<Move>& under_way = first.directory.move;
+  if (!under_way) return 0;
+  SlotMap afterwards = first.map;
+  afterwards.learn({under_way->slots, under_way->target, under_way->id});
+  std::uint32_t count = under_way->slots.size();
+  for (const Move& move : moves_of(afterwards, first.directory.queue)) count += move.slots.size();
+  return count;
+}
+
+ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
+  ShardWish wish{params.getGroups(), params.getRebalance(), {}};
+  require(wish.groups <= kMaxGroups, "a cluster has at most 1024 groups: nothing was changed");
+  require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
+  require(!wish.rebalance || params.getMoves().size() == 0,
+          "slots are either moved or rebalanced: nothing was changed");
+  std::size_t named = 0;
+  for (const auto move : params.getMoves()) {
+    const SlotRange slots{move.getSlots().getFirst(), move.getSlots().getLast()};
+    require(slots.first <= slots.last && slots.last < kHashSlots,
+            "slots are 0 to 16383, the lower one first: nothing was changed");
+    named += slots.size();
+    require(named <= kMaxNamedSlots, "the same slots are named too often: nothing was changed");
+    wish.moves.push_back({slots, GroupId{move.getTarget()}});
+  }
+  return wish;
+}
+
+ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
+  const ShardState& shards = first_group(parts);
+  const std::uint64_t now = shards.directory.groups();
+  if (wish.groups != 0 && wish.groups < now) {
+    refuse("the cluster has " + std::to_string(now) +
+           " groups, and none is ever removed: nothing was changed");
+  }
+  if (shards.directory.move) {
+    refuse("slots are being moved, " + std::to_string(slots_to_move(shards)) +
+           " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
+  }
+  ShardPlan plan{
+      std::max(wish.groups, now), parts.meta_replica()->protocol().configuration().voters, {}};
+  for (const Assignment& move : wish.moves) {
+    if (move.target && move.target.value <= plan.groups) continue;
+    refuse("there is no group " + std::to_string(move.target.value) + ", the cluster has " +
+           std::to_string(plan.groups) + ": nothing was changed. `cluster split` founds more");
+  }
+  // Only what the operator is told: another plan may end before this one is in the log.
+  for (const Move& move : moves_of(shards.map, wish.moves)) {
+    plan.assignments.push_back({move.slots, move.target});
+  }
+  if (wish.rebalance) plan.assignments = spread_evenly(shards.map, plan.groups);
+  Result<std::vector<Assignment>> steps = fit_to_memory(parts, std::move(plan.assignments));
+  if (!steps) refuse(steps.error().message + ": nothing was changed");
+  plan.assignments = std::move(steps).value();
+  return plan;
+}
+
+Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
+  ClientOptions options;
+  options.retry.timeout_growth = 2;  // or a slow network fails every attempt
+  Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
+                {parts.identity.node});
+  const Outcome outcome = client.run_operation(kMetaGroup, std::move(step));
+  if (outcome.kind == Outcome::Kind::kUnknown) {
+    return Error{ErrorCode::kTimeout,
+                 "whether it has taken effect, or will, is unknown: look at `cluster groups`"};
+  }
+  if (outcome.kind == Outcome::Kind::kOk && outcome.session) {
+    // Resharding by redis-cli asks once for each slot: enough sessions to evict those of clients.
+    Request closing;
+    closing.kind = RequestKind::kCloseSession;
+    closing.session = outcome.session;
+    client.execute_for(closing);
+  }
+  if (outcome.reply == Reply::ok()) return {};
+  std::string why = outcome.reply.is_error() ? outcome.reply.text() : outcome.why;
+  // A leader that runs a version without groups takes the step for a client's command.
+  if (outcome.error == InternalError::kUnknownCommand) why = errors::feature_gated("groups");
+  if (why.starts_with("ERR ")) why.erase(0, why.find(' ') + 1);
+  return Error{ErrorCode::kUnavailable,
+               (why.empty() ? "no leader was found" : why) + ": nothing was changed"};
+}
+
+void fill_shards(const ServerParts& parts, wire::Shards::Builder out) {
+  const Directory& directory = first_group(parts).directory;
+  out.setSlotsToMove(slots_to_move(first_group(parts)));
+  auto groups = out.initGroups(static_cast<unsigned>(directory.groups()));
+  for (unsigned i = 0; i < groups.size(); ++i) fill_shard(parts, GroupId{i + 1U}, groups[i]);
+}
+
+void fill_moves(const ServerParts& parts, const ShardPlan& plan,
+                wire::Administration::PlanShardsResults::Builder out) {
+  const std::vector<Move> moves = moves_of(first_group(parts).map, plan.assignments);
+  auto told = out.initMoves(static_cast<unsigned>(moves.size()));
+  for (unsigned i = 0; i < told.size(); ++i) {
+    fill_range(moves[i].slots, told[i].initSlots());
+    told[i].setSource(moves[i].source.value);
+    told[i].setTarget(moves[i].target.value);
+    told[i].setKeys(keys_in(parts, moves[i].source, moves[i].slots));
+  }
+}
+
+void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
+  const Instant deadline = monotonic_now() + patience;
+  const auto members = [](const Replica& replica) {
+    return replica.protocol().snapshot_meta(replica.completed()).configuration;
+  };
+  for (GroupId id{2}; id.value <= first_group(parts).directory.groups();) {
+    const Replica* replica = parts.node.replica(id);
+    if (replica != nullptr && members(*replica) == members(*parts.meta_replica())) {
+      id = id.next();
+    } else if (monotonic_now() < deadline) {
+      sleep_until(parts.loop, monotonic_now() + kShardsLook);
+    } else {
+      refuse(
+          "the change has taken effect in group 1, and group " + std::to_string(id.value) +
+          " has yet to follow: stop no node before `cluster groups` shows the same voters in all");
+    }
+  }
+}
+
+Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node) {
+  const auto unavailable = [](std::string why) {
+    return Error{ErrorCode::kUnavailable, std::move(why)};
+  };
+  if (!await_rest(parts)) return unavailable("slots are being moved, or this node is cut off");
+  const SlotMap& map = first_group(parts).map;
+  if (parts.leader(map.owner(slot)) == node) return {};
+  GroupId target;
+  for (GroupId id = kMetaGroup; id.value <= first_group(parts).directory.groups(); id = id.next()) {
+    if (parts.leader(id) == node && (!target || map.count_of(id) < map.count_of(target)))
+      target = id;
+  }
+  if (!target) return Error{ErrorCode::kInvalid, "Target node is not a master"};
+  const ShardPlan plan{0, {}, {{{slot, slot}, target}}};
+  if (const auto steps = fit_to_memory(parts, plan.assignments); !steps) return steps.error();
+  if (Result<> asked = ask_directory(parts, shard_command(shard_ops::Plan{}, plan.encode()));
+      !asked) {
+    return asked;
+  }
+  if (await_rest(parts)) return {};
+  return unavailable("the slot is still moving: see `synchrodb-cli cluster groups`");
+}
+
+}  // namespace synchrodb::net

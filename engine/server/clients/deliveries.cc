@@ -1,0 +1,131 @@
+#include "engine/server/clients/deliveries.h"
+
+#include <kj/debug.h>
+
+#include <utility>
+
+namespace synchrodb::net {
+namespace {
+
+constexpr std::size_t kPrintedAtOnce = 16 * 1024;
+// What every delivery costs while it waits, whatever it says.
+constexpr std::size_t kOverhead = 64;
+// How long a message waits for the reply to a command that may be about to come.
+constexpr Duration kForReply = milliseconds(2);
+
+std::size_t bytes_of(const std::variant<Delivery, Reply>& message) {
+  if (const Reply* reply = std::get_if<Reply>(&message)) return kOverhead + bytes_of(*reply);
+  const Delivery& delivery = std::get<Delivery>(message);
+  return kOverhead + delivery.message->channel.size() + delivery.message->text.size() +
+         (delivery.pattern != nullptr ? delivery.pattern->size() : 0);
+}
+
+Reply told(std::variant<Delivery, Reply> waiting) {
+  if (Reply* reply = std::get_if<Reply>(&waiting)) return std::move(*reply);
+  const Delivery& delivery = std::get<Delivery>(waiting);
+  const PublishedMessage& message = *delivery.message;
+  if (delivery.pattern != nullptr) {
+    return Reply::push({Reply::bulk("pmessage"), Reply::bulk(*delivery.pattern),
+                        Reply::bulk(message.channel), Reply::bulk(message.text)});
+  }
+  return Reply::push({Reply::bulk(message.sharded ? "smessage" : "message"),
+                      Reply::bulk(message.channel), Reply::bulk(message.text)});
+}
+
+}  // namespace
+
+Deliveries::Deliveries(Loop& loop, std::shared_ptr<ClientStream> stream, Connection connection)
+    : loop_(loop),
+      stream_(std::move(stream)),
+      connection_(std::move(connection)),
+      news_(loop),
+      written_(loop) {}
+
+void Deliveries::on_delivery(Delivery delivery) {
+  add(std::move(delivery));
+}
+
+void Deliveries::push(Reply message) {
+  add(std::move(message));
+}
+
+void Deliveries::add(Message message) {
+  if (ended_) return;
+  waiting_bytes_ += bytes_of(message);
+  if (waiting_bytes_ > kMaxWaitingBytes) return close("it does not read its messages");
+  waiting_.push_back(std::move(message));
+  if (fiber_ == nullptr) {
+    fiber_ = loop_.spawn("deliveries", [self = shared_from_this()] { self->run(); });
+  }
+  news_.set();
+}
+
+void Deliveries::on_gap() {
+  close("its node has missed messages; the client is to subscribe again");
+}
+
+void Deliveries::close(const char* why) {
+  if (!std::exchange(ended_, true)) connection_.close(why);
+}
+
+void Deliveries::hold(RespVersion version) {
+  held_ = true;
+  version_ = version;
+}
+
+void Deliveries::release() {
+  held_ = false;
+  if (!waiting_.empty()) news_.set();
+}
+
+void Deliveries::let_write() {
+  while (writing_) written_.wait();
+}
+
+void Deliveries::end() {
+  ended_ = true;
+  if (fiber_ != nullptr) loop_.cancel(fiber_);
+}
+
+void Deliveries::run() {
+  while (!ended_) {
+    while (held_ || waiting_.empty()) news_.wait();
+    if (expects_reply_) {
+      sleep_until(loop_, monotonic_now() + kForReply);
+      if (held_) continue;
+    }
+    print_some();
+    writing_ = true;
+    try {
+      write();
+    } catch (const kj::Exception&) {
+      ended_ = true;  // whoever reads from the connection learns why
+    }
+    writing_ = false;
+    written_.set();
+    if (!waiting_.empty()) sleep_until(loop_, loop_.turn_began());  // others' turn
+  }
+  fiber_ = nullptr;
+}
+
+void Deliveries::print_some() {
+  while (!waiting_.empty() && output_.size() < kPrintedAtOnce) {
+    waiting_bytes_ -= bytes_of(waiting_.front());
+    print(told(std::move(waiting_.front())), version_, output_);
+    waiting_.pop_front();
+  }
+}
+
+void Deliveries::write() {
+  const std::size_t bytes = output_.size();
+  if (bytes > kPrintedAtOnce || !stream_->post(output_)) {
+    for (std::string_view rest = output_; !rest.empty();) {
+      rest.remove_prefix(stream_->write(rest, kNever).value_or(0));
+    }
+  }
+  output_.clear();
+  if (output_.capacity() > 2 * kPrintedAtOnce) output_.shrink_to_fit();
+  if (!ended_) connection_.written(bytes);
+}
+
+}  // namespace synchrodb::net

@@ -1,0 +1,94 @@
+// One connection of a Redis client. Private to net/resp/.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/connection/connection.h"
+#include "engine/resp/parser.h"
+#include "engine/resp/printer.h"
+#include "engine/server/clients/deliveries.h"
+#include "engine/server/clients/resp_server.h"
+#include "net/resp/client_stream.h"
+#include "net/resp/socket_names.h"
+
+namespace synchrodb::net {
+
+// Made and destroyed by its own fiber.
+class RespConnection {
+ public:
+  // `names`: of the socket's two ends. `tls`: what the stream goes through.
+  RespConnection(RespServer& server, std::unique_ptr<ClientStream> stream, SocketNames names,
+                 bool tls, std::uint64_t id);
+  ~RespConnection();
+  RespConnection(const RespConnection&) = delete;
+  RespConnection& operator=(const RespConnection&) = delete;
+
+  // Until the client leaves, or must. Ends by cancellation, too.
+  void run();
+
+  ClientState& client() { return client_; }
+  Fiber* fiber() const { return fiber_; }
+  bool busy() const { return busy_ || !stream_->drained(); }
+  // Whether a command waits for something to take, or is taking it: that ends by itself, soon after
+  // notify() if the client's state says so.
+  bool takes() const { return takes_; }
+  void notify() {
+    if (news_ != nullptr) news_->set();
+  }
+
+ private:
+  // How the reply to a command is to be sent, if it is.
+  struct Manner {
+    bool sent;
+    RespVersion version;
+  };
+
+  // When the client has been idle for too long, if nothing happens until then.
+  Instant idle_deadline() const;
+  std::size_t receive();
+  void serve_what_came();
+  // Answers what the parser would not take.
+  void refuse();
+  void let_client_read();
+  void handle(const std::span<const std::string_view>& words);
+  void close_http();
+  // `waits`: Session::may_wait.
+  void execute(std::vector<std::string>&& argv, bool waits);
+  void execute_data(std::vector<std::string>&& argv, bool waits);
+  void take(std::vector<std::string> argv);
+  bool client_waits();
+  void wait_while_paused(const std::vector<std::string>& argv);
+  void note_manner();
+  void close_subscriber(const char* why);
+  // The client is to forget keys: it is told, or who listens for it.
+  void tell_stale(const StaleKeys& stale);
+  void push_stale(const StaleKeys& stale, bool for_another);
+  void print_replies();
+  void let_others_run();
+  bool over_output_limit(const Reply& reply);
+  void send();
+  std::size_t send_some(std::string_view bytes);
+  void post();
+  void let_deliver();
+  bool must_close() const;
+
+  RespServer& server_;
+  std::shared_ptr<ClientStream> stream_;
+  std::shared_ptr<Deliveries> deliveries_;
+  Fiber* fiber_;
+  ClientState client_;
+  TrackingClient tracking_;
+  RequestParser parser_;
+  Connection connection_;
+  std::vector<Manner> manners_;
+  std::string output_;
+  std::shared_ptr<Event> news_;  // for a command that waits; null: none has
+  bool takes_ = false;
+  bool busy_ = false;
+  bool misunderstood_ = false;  // what the client sends cannot be told apart any more
+};
+
+}  // namespace synchrodb::net

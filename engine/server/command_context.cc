@@ -1,0 +1,360 @@
+#include "engine/server/command_context.h"
+
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <ctime>
+#include <fstream>
+
+#include "engine/base/hex.h"
+#include "engine/env/sync.h"
+#include "engine/placement/shard_state.h"
+#include "engine/server/admin/shard_administration.h"
+#include "engine/server/clients/client_wait.h"
+#include "engine/server/options/host_port.h"
+#include "engine/server/parts/copy_count.h"
+#include "net/server/allocator.h"
+
+namespace synchrodb::net {
+namespace {
+
+std::string random_hex(std::size_t bytes) {
+  std::string random(bytes, '\0');
+  if (getrandom(random.data(), random.size(), 0) < 0) random.assign(bytes, 'x');
+  return to_hex(random);
+}
+
+std::string operating_system() {
+  utsname name{};
+  uname(&name);
+  return std::string(name.sysname) + " " + name.release + " " + name.machine;
+}
+
+std::string own_executable() {
+  std::array<char, 4096> path{};
+  const ssize_t length = readlink("/proc/self/exe", path.data(), path.size());
+  return length < 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
+}
+
+void add_database(const StateMachine::DatabaseFacts& more,
+                  std::vector<StateMachine::DatabaseFacts>& all) {
+  const auto at =
+      std::ranges::lower_bound(all, more.number, {}, &StateMachine::DatabaseFacts::number);
+  if (at == all.end() || at->number != more.number) {
+    all.insert(at, more);
+    return;
+  }
+  at->keys += more.keys;
+  at->expiring += more.expiring;
+  if (more.expiring == 0) return;
+  const Duration apart = more.average_time_left - at->average_time_left;
+  at->average_time_left = at->average_time_left + apart / static_cast<std::int64_t>(at->expiring) *
+                                                      static_cast<std::int64_t>(more.expiring);
+}
+
+void add_group(const Replica& replica, ReplicaFacts& facts) {
+  const StateMachine& state = replica.state_machine();
+  facts.keys += state.key_count();
+  for (const auto& database : state.databases(replica.time()))
+    add_database(database, facts.databases);
+  facts.key_bytes += state.memory_bytes();
+  const ProtocolStatus status = replica.protocol().status();
+  facts.log_bytes += status.log_bytes;
+  facts.entries_since_snapshot += status.applied.value - replica.snapshot_index().value;
+  facts.snapshot_in_progress |= replica.snapshot_in_progress();
+}
+
+GroupFacts facts_of(const Replica& replica) {
+  const ProtocolStatus status = replica.protocol().status();
+  const StateMachine& state = replica.state_machine();
+  return {.group = replica.group(),
+          .leader = status.leader,
+          .term = status.term,
+          .committed = status.commit,
+          .applied = status.applied,
+          .slots = state.shards().map.count_of(replica.group()),
+          .keys = state.key_count(),
+          .memory_bytes = state.memory_bytes()};
+}
+
+double seconds_of(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
+}
+
+}  // namespace
+
+CommandContext::CommandContext(const ServerParts& parts, std::string config_file) : parts_(parts) {
+  const ServerOptions& options = parts.options();
+  facts_.version = parts.identity.software.substr(parts.identity.software.rfind(' ') + 1);
+  facts_.run_id = random_hex(20);
+  facts_.executable = own_executable();
+  facts_.config_file = std::move(config_file);
+  facts_.os = operating_system();
+  facts_.process_id = getpid();
+  facts_.port = resp_port(options);
+  facts_.started = parts.started;
+  facts_.max_clients = static_cast<std::size_t>(options.limits.maxclients);
+  last_.at = parts.started;
+}
+
+const ServerFacts& CommandContext::server() {
+  facts_.io_uring_active = parts_.resp != nullptr && parts_.resp->uses_io_uring();
+  return facts_;
+}
+
+std::int64_t CommandContext::wall_us() {
+  const WallInterval wall = parts_.clock.wall_now();
+  return stamp_reading(wall).ns / 1000;
+}
+
+bool CommandContext::has_key(std::string_view key, std::size_t database) {
+  const Replica* replica = parts_.node.replica(parts_.node.routes().map.owner(hash_slot(key)));
+  return replica != nullptr && replica->state_machine().version_of(key, database) != 0;
+}
+
+ProcessFacts CommandContext::process() {
+  ProcessFacts facts;
+  std::ifstream statm("/proc/self/statm");
+  std::size_t total = 0;
+  std::size_t resident = 0;
+  statm >> total >> resident;
+  const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
+  facts.resident_bytes = resident * page;
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  facts.peak_bytes =
+      std::max(static_cast<std::size_t>(usage.ru_maxrss) * 1024, facts.resident_bytes);
+  facts.user_seconds = seconds_of(usage.ru_utime);
+  facts.system_seconds = seconds_of(usage.ru_stime);
+  facts.heap_bytes = heap_bytes();
+  facts.allocator = allocator_name();
+  facts.system_bytes = static_cast<std::size_t>(sysconf(_SC_PHYS_PAGES)) * page;
+  facts.memory_limit_bytes = static_cast<std::size_t>(parts_.options().limits.maxmemory_bytes);
+  return facts;
+}
+
+void CommandContext::sample_rates() {
+  const RespCounters& counters = parts_.resp->counters();
+  const Sample now{monotonic_now(), counters.commands, counters.input_bytes, counters.output_bytes};
+  const double elapsed = static_cast<double>((now.at - last_.at).ns) * 1e-9;
+  const auto rate = [elapsed](std::uint64_t before, std::uint64_t after) {
+    return elapsed > 0 && after >= before ? static_cast<double>(after - before) / elapsed : 0;
+  };
+  commands_per_second_ = rate(last_.commands, now.commands);
+  input_kib_per_second_ = rate(last_.input, now.input) / 1024;
+  output_kib_per_second_ = rate(last_.output, now.output) / 1024;
+  last_ = now;
+  parts_.masters.note_leaders();
+}
+
+TrafficFacts CommandContext::traffic() {
+  const RespCounters& counters = parts_.resp->counters();
+  TrafficFacts facts;
+  facts.connections = counters.connections;
+  facts.rejected_connections = counters.rejected;
+  facts.input_bytes = counters.input_bytes;
+  facts.output_bytes = counters.output_bytes;
+  facts.socket_reads = counters.reads;
+  facts.socket_writes = counters.writes;
+  const KeyStatistics keys = parts_.key_statistics();
+  facts.keyspace_hits = keys.hits - reset_at_.hits;
+  facts.keyspace_misses = keys.misses - reset_at_.misses;
+  facts.expired_keys = keys.expired - reset_at_.expired;
+  facts.snapshots = parts_.observer.counters().snapshots_taken;
+  facts.commands_per_second = commands_per_second_;
+  facts.input_kib_per_second = input_kib_per_second_;
+  facts.output_kib_per_second = output_kib_per_second_;
+  return facts;
+}
+
+ClusterFacts CommandContext::cluster() {
+  ClusterFacts facts;
+  facts.id = parts_.identity.cluster;
+  facts.self = parts_.identity.node;
+  const Replica* replica = parts_.meta_replica();
+  if (replica == nullptr) return facts;
+  const Protocol& protocol = replica->protocol();
+  facts.leader = protocol.status().leader;
+  facts.last_leader = parts_.masters.of(kMetaGroup);
+  if (parts_.sharded()) facts.ranges = parts_.masters.ranges();
+  facts.redirects = parts_.options().requests.follower_mode == FollowerMode::kMoved;
+  facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
+    return other != replica && other->protocol().status().leader;
+  });
+  const std::vector<PeerStatus> peers = protocol.peers();
+  for (const NodeId node : protocol.configuration().members()) {
+    MemberFacts member;
+    member.node = node;
+    member.voter = protocol.configuration().is_voter(node);
+    member.connected = node == facts.self || parts_.transport.connected(node);
+    if (const NodeAddress* address = parts_.book.find(node)) {
+      if (const Result<HostPort> resp = parse_host_port(address->resp)) {
+        member.host = resp.value().host;
+        member.port = resp.value().port;
+        member.tls_port = address->tls_port;
+      }
+      if (const Result<HostPort> rpc = parse_host_port(address->rpc)) {
+        if (member.host.empty()) member.host = rpc.value().host;
+        member.rpc_port = rpc.value().port;
+      }
+    }
+    for (const PeerStatus& peer : peers) {
+      if (peer.node == node) member.matched = peer.match;
+    }
+    facts.members.push_back(std::move(member));
+  }
+  return facts;
+}
+
+ReplicaFacts CommandContext::replica() {
+  ReplicaFacts facts;
+  const Replica* replica = parts_.meta_replica();
+  if (replica == nullptr) return facts;
+  const ProtocolStatus status = replica->protocol().status();
+  facts.term = status.term;
+  facts.committed = status.commit;
+  facts.applied = status.applied;
+  facts.last = status.last;
+  facts.snapshot = replica->snapshot_index();
+  facts.clock_ahead = replica->clock().own_ahead();
+  for (const Replica* hosted : parts_.node.replicas()) add_group(*hosted, facts);
+  facts.last_snapshot_unix = parts_.observer.last_snapshot_unix();
+  return facts;
+}
+
+std::vector<GroupFacts> CommandContext::groups() {
+  std::vector<GroupFacts> groups;
+  if (parts_.meta_replica() == nullptr) return groups;
+  for (const Replica* replica : parts_.node.replicas()) groups.push_back(facts_of(*replica));
+  return groups;
+}
+
+bool CommandContext::unblock(ClientState& client, bool with_error) {
+  if (!client.blocked || client.unblocked != Unblocked::kNo) return false;
+  client.unblocked = with_error ? Unblocked::kWithError : Unblocked::kAsTimedOut;
+  parts_.resp->notify(client);  // others look again soon
+  return true;
+}
+
+std::vector<std::pair<std::string, std::string>> CommandContext::config_get(
+    const std::vector<std::string>& patterns) {
+  return parts_.config.get(patterns);
+}
+
+Result<> CommandContext::config_set(const std::vector<std::pair<std::string, std::string>>& pairs) {
+  std::vector<std::string> assignments;
+  for (const auto& [name, value] : pairs) {
+    assignments.push_back(name);
+    assignments.push_back(value);
+  }
+  return parts_.config.set(assignments);
+}
+
+Result<> CommandContext::config_rewrite() {
+  return Error{ErrorCode::kUnsupported,
+               "CONFIG REWRITE is not done here: put the options into the file yourself"};
+}
+
+void CommandContext::reset_statistics() {
+  parts_.resp->counters() = RespCounters();
+  reset_at_ = parts_.key_statistics();
+  last_ = Sample{monotonic_now(), 0, 0, 0};
+}
+
+Result<> CommandContext::start_snapshot() {
+  if (parts_.meta_replica() == nullptr)
+    return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  for (Replica* replica : parts_.node.replicas()) replica->request_snapshot();
+  return {};
+}
+
+Result<> CommandContext::shut_down(const ShutdownRequest& request) {
+  parts_.shut_down(!request.now);
+  return {};
+}
+
+void CommandContext::release_memory() {
+  release_unused_memory();
+}
+
+Result<> CommandContext::give_slot(std::uint16_t slot, NodeId node) {
+  return give_slot_to(parts_, slot, node);
+}
+
+Reply CommandContext::read(const std::vector<std::string>& argv, std::uint8_t database) {
+  Request request;
+  request.commands.push_back(argv);
+  request.database = database;
+  Outcome outcome = parts_.gateway.read(encode(request), ReadConsistency::kLinearizable);
+  if (outcome.kind == Outcome::Kind::kOk) return std::move(outcome.reply);
+  return Reply::error("CLUSTERDOWN The cluster is down: no leader in time");
+}
+
+std::optional<std::size_t> CommandContext::wait_for_members(ClientState& client, Index index,
+                                                            std::size_t enough, Duration patience) {
+  constexpr Duration kLongestPause = milliseconds(50);
+  CopyCount copies(parts_, index);
+  std::size_t members = copies.known();
+  if (members >= enough) return members;
+  const bool for_ever = patience == Duration{};
+  const Instant deadline = for_ever ? kNever : monotonic_now() + patience;
+  const BlockedClient blocked(client);
+  ClientWait wait(parts_.loop, *parts_.resp, client,
+                  for_ever ? kPatienceWithoutEnd : kPatienceWhenEnded);
+  for (Duration pause = milliseconds(1);; pause = std::min(pause * 2, kLongestPause)) {
+    const std::optional<std::size_t> told = copies.ask(enough, deadline);
+    members = told.value_or(members);
+    const bool over = client.unblocked != Unblocked::kNo || monotonic_now() >= deadline;
+    if (!told || members >= enough || over) break;
+    wait.park(std::min(deadline, monotonic_now() + pause));
+  }
+  if (client.unblocked == Unblocked::kWithError) return std::nullopt;
+  return members;
+}
+
+void CommandContext::sleep(ClientState& client, Duration duration) {
+  const Instant deadline = monotonic_now() + duration;
+  ClientWait wait(parts_.loop, *parts_.resp, client, kPatienceWhenEnded);
+  while (monotonic_now() < deadline) wait.park(deadline);
+}
+
+void CommandContext::note_published(Index index) {
+  published_ = std::max(published_, index);
+}
+
+void CommandContext::await_messages() {
+  const Replica* replica = parts_.meta_replica();
+  if (replica == nullptr) return;
+  const Index wanted = std::max(published_, replica->published());
+  if (replica->completed() >= wanted) return;
+  // A node that is cut off may not get the entry for long.
+  const Instant deadline =
+      monotonic_now() + milliseconds(parts_.options().requests.command_timeout_ms);
+  while (replica->completed() < wanted) {
+    if (replica->protocol().status().commit < wanted && monotonic_now() > deadline) return;
+    sleep_until(parts_.loop, monotonic_now() + milliseconds(1));
+  }
+  sleep_until(parts_.loop, monotonic_now());  // in which they are written
+}
+
+Result<> CommandContext::save_snapshot() {
+  if (parts_.meta_replica() == nullptr)
+    return Error{ErrorCode::kUnavailable, "the node is recovering"};
+  const Instant deadline = monotonic_now() + seconds(60);
+  for (Replica* replica : std::vector(parts_.node.replicas())) {
+    const Index wanted = replica->visible();
+    replica->request_snapshot();
+    while (replica->snapshot_index() < wanted) {
+      if (monotonic_now() > deadline) return Error{ErrorCode::kTimeout, "the snapshot takes long"};
+      sleep_until(parts_.loop, monotonic_now() + milliseconds(10));
+    }
+  }
+  return {};
+}
+
+}  // namespace synchrodb::net

@@ -1,0 +1,45 @@
+// What the server's commands keep between calls, for all connections. Handlers reach it through
+// Call::commands.
+#pragma once
+
+#include "engine/server/commands/call/command_list.h"
+#include "engine/server/commands/call/server_context.h"
+#include "engine/server/commands/clients/client_pause.h"
+#include "engine/server/commands/clients/client_state.h"
+#include "engine/server/commands/clients/monitors.h"
+#include "engine/server/commands/statistics/command_statistics.h"
+#include "engine/server/commands/statistics/latency_monitor.h"
+#include "engine/server/commands/statistics/slow_log.h"
+
+namespace synchrodb::net {
+
+class CommandState {
+ public:
+  // `context` must outlive this.
+  explicit CommandState(ServerContext& context);
+
+  // For a new connection: whether it has to give a password is decided now, as in Redis.
+  void greet(ClientState& client);
+  // The connection ends.
+  void take_leave(ClientState& client);
+
+  Tracking& tracking() { return context_.tracking(); }
+  ClientPause& pause() { return pause_; }
+  Monitors& monitors() { return monitors_; }
+  SlowLog& slow_log() { return slow_log_; }
+  LatencyMonitor& latency_monitor() { return latency_monitor_; }
+  CommandStatistics& statistics() { return statistics_; }
+  // Takes over the options that matter here: slowlog-log-slower-than, slowlog-max-len,
+  // latency-monitor-threshold, latency-tracking. Called at the start and after CONFIG SET.
+  void reload_options();
+
+ protected:
+  ServerContext& context_;
+  ClientPause pause_;
+  Monitors monitors_;
+  SlowLog slow_log_;
+  LatencyMonitor latency_monitor_;
+  CommandStatistics statistics_;
+};
+
+}  // namespace synchrodb::net

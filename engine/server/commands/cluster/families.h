@@ -1,0 +1,12 @@
+// The commands about the cluster: the rows of each source.
+#pragma once
+
+#include <span>
+
+#include "engine/server/commands/call/command_list.h"
+
+namespace synchrodb::net {
+
+std::span<const ServerCommand> cluster_family();
+
+}  // namespace synchrodb::net

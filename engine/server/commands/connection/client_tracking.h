@@ -1,0 +1,14 @@
+// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: the handlers of their rows in
+// client_commands.cc. What a client keeps is engine/connection/tracking.h's business.
+#pragma once
+
+#include "engine/server/commands/call/command_list.h"
+
+namespace synchrodb::net {
+
+Reply client_tracking(Call& call);
+Reply client_caching(Call& call);
+Reply client_getredir(Call& call);
+Reply client_trackinginfo(Call& call);
+
+}  // namespace synchrodb::net

@@ -1,0 +1,14 @@
+// The commands about what commands and users there are: the rows of each source.
+#pragma once
+
+#include <span>
+
+#include "engine/server/commands/call/command_list.h"
+
+namespace synchrodb::net {
+
+std::span<const ServerCommand> acl_family();
+std::span<const ServerCommand> command_family();
+std::span<const ServerCommand> module_family();
+
+}  // namespace synchrodb::net

@@ -1,0 +1,14 @@
+// The commands about how values are held: the rows of each source.
+#pragma once
+
+#include <span>
+
+#include "engine/server/commands/call/command_list.h"
+
+namespace synchrodb::net {
+
+std::span<const ServerCommand> debug_family();
+std::span<const ServerCommand> memory_family();
+std::span<const ServerCommand> object_family();
+
+}  // namespace synchrodb::net

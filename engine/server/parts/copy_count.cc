@@ -1,0 +1,76 @@
+#include "engine/server/parts/copy_count.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "engine/router/status.h"
+
+namespace synchrodb::net {
+
+std::size_t CopyCount::known() const {
+  if (parts_.meta_replica() == nullptr) return 0;
+  const Protocol& protocol = parts_.meta_replica()->protocol();
+  if (parts_.sharded() || protocol.status().role != Role::kLeader) {
+    return protocol.configuration().voters.size() / 2;
+  }
+  const auto has_it = [this](const PeerStatus& peer) { return peer.match >= last_write_; };
+  return static_cast<std::size_t>(std::ranges::count_if(protocol.peers(), has_it));
+}
+
+std::optional<std::size_t> CopyCount::ask(std::size_t enough, Instant deadline) {
+  for (const auto& [id, told] : ask_leaders(enough, deadline)) {
+    if (told.kind() != Reply::Kind::kArray) return std::nullopt;
+    count(groups_[id], told.elements());
+  }
+  std::size_t least = groups_.empty() ? 0 : std::numeric_limits<std::size_t>::max();
+  for (const auto& [id, group] : groups_) least = std::min(least, group.copies);
+  return std::max(least, known());
+}
+
+// All at once: there may be a thousand groups. A question for the status wakes none that sleeps.
+std::map<GroupId, Reply> CopyCount::ask_leaders(std::size_t enough, Instant deadline) {
+  struct Answers {
+    explicit Answers(Fibers& fibers) : all_in(fibers) {}
+    Event all_in;
+    std::size_t open = 0;
+    std::map<GroupId, Reply> told;
+  };
+  // Shared with the callbacks, which outlive this fiber if its client leaves.
+  const auto answers = std::make_shared<Answers>(parts_.loop);
+  for (const Replica* replica : parts_.node.replicas()) {
+    const GroupId id = replica->group();
+    const NodeId leader = parts_.leader(id);
+    if (groups_[id].copies >= enough || !leader) continue;
+    ClientRequest request;
+    request.kind = ClientRequest::Kind::kStatus;
+    request.group = id;
+    ++answers->open;
+    parts_.transport.call(leader, std::move(request),
+                          std::min(deadline, monotonic_now() + kStatusTimeout),
+                          [answers, id, leader](Result<ClientReply> status) {
+                            if (status && status.value().status == ClientReply::Status::kOk &&
+                                status.value().leader == leader) {
+                              answers->told.emplace(id, std::move(status.value().reply));
+                            }
+                            if (--answers->open == 0) answers->all_in.set();
+                          });
+  }
+  while (answers->open > 0) answers->all_in.wait();
+  return std::move(answers->told);
+}
+
+void CopyCount::count(Group& group, const std::vector<Reply>& indexes) const {
+  const auto is_integer = [](const Reply& index) { return index.kind() == Reply::Kind::kInteger; };
+  if (indexes.empty() || !std::ranges::all_of(indexes, is_integer)) return;
+  if (!group.index) {
+    group.index =
+        parts_.sharded() ? indexes.front().number() : static_cast<std::int64_t>(last_write_.value);
+  }
+  const auto has_it = [&group](const Reply& index) { return index.number() >= *group.index; };
+  group.copies =
+      static_cast<std::size_t>(std::count_if(indexes.begin() + 1, indexes.end(), has_it));
+}
+
+}  // namespace synchrodb::net

@@ -1,0 +1,87 @@
+#include "engine/server/parts/health.h"
+
+#include <utility>
+
+#include "engine/env/sync.h"
+#include "engine/server/parts/server_parts.h"
+#include "net/log/log.h"
+
+namespace synchrodb::net {
+namespace {
+
+constexpr Duration kStartPatience = seconds(10);
+constexpr Duration kBetweenWarnings = seconds(30);
+// Subscribers outlast an election, or a short partition: they miss nothing.
+constexpr Duration kSubscribersPatience = seconds(15);
+
+}  // namespace
+
+Health::Health(const ServerParts& parts)
+    : parts_(parts), readiness_(parts.node), next_warning_(parts.started + kStartPatience) {}
+
+void Health::watch() {
+  while (true) {
+    const bool ready = why_not_ready().empty();
+    const Instant now = monotonic_now();
+    dismiss_listeners(now);
+    sleep_until(parts_.loop, now + (ready ? seconds(1) : milliseconds(100)));
+  }
+}
+
+std::string Health::why_not_ready() {
+  const Instant now = monotonic_now();
+  readiness_.look(now);
+  std::string why_not = find_obstacle();
+  report(why_not, now);
+  return why_not;
+}
+
+std::string Health::find_obstacle() const {
+  if (parts_.fence->closed()) return parts_.fence->why();
+  if (parts_.meta_replica() == nullptr) return "recovering";
+  if (!is_member()) {
+    // One that joins learns of its membership from the end of the log.
+    if (parts_.meta_leader() && !readiness_.why_not().empty()) return readiness_.why_not();
+    return "this node is not a member of the cluster: `synchrodb-cli cluster add` makes it one";
+  }
+  if (std::string why = why_leaderless(); !why.empty()) return why;
+  return shutting_down_ ? "shutting down" : readiness_.why_not();
+}
+
+bool Health::is_member() const {
+  return parts_.meta_replica()->protocol().configuration().contains(parts_.identity.node);
+}
+
+std::string Health::why_leaderless() const {
+  for (const Replica* hosted : parts_.node.replicas()) {
+    if (parts_.leader(hosted->group()) || !hosted->protocol().status().recovering) continue;
+    return hosted->protocol().configuration().voters.size() == 1
+               ? "the log of this node is damaged, and no other node has what is lost: "
+                 "`synchrodb-server recover` accepts the loss"
+               : "no leader is known, and the log of this node is damaged: it cannot lead "
+                 "before the others have mended it";
+  }
+  return parts_.meta_leader() ? "" : "no leader is known";
+}
+
+void Health::report(const std::string& why_not, Instant now) {
+  const bool changed = std::exchange(was_ready_, why_not.empty()) != why_not.empty();
+  if (why_not.empty()) {
+    if (changed) log_event(LogLevel::kInfo, "server", "caught up and ready");
+  } else if (!shutting_down_ && (changed || now >= next_warning_)) {
+    log_event(LogLevel::kWarning, "server", "not ready", {{"why", why_not}});
+    next_warning_ = now + kBetweenWarnings;
+  }
+}
+
+// A client library connects elsewhere only once its connection is closed.
+void Health::dismiss_listeners(Instant now) {
+  if (parts_.meta_replica() == nullptr) return;
+  const bool removed = std::exchange(was_member_, is_member()) && !is_member();
+  if (!removed && (readiness_.lag() < kSubscribersPatience || now < next_dismissal_)) return;
+  parts_.subscriptions.tell_gap();
+  parts_.tracking.on_silence();
+  next_dismissal_ = now + kSubscribersPatience;
+}
+
+}  // namespace synchrodb::net

@@ -1,0 +1,116 @@
+#include "engine/server/parts/server_observer.h"
+
+#include <ctime>
+#include <utility>
+
+#include "engine/placement/slot_map.h"
+#include "net/log/log.h"
+
+namespace synchrodb::net {
+namespace {
+
+// "raft" in the first group, "raft/2" in the second.
+std::string topic_of(const std::string& topic, GroupId group) {
+  return group.value == 1 ? topic : topic + "/" + std::to_string(group.value);
+}
+
+}  // namespace
+
+void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
+  switch (event.kind) {
+    case TraceKind::kBecameCandidate:
+      ++counters_.elections_started;
+      break;
+    case TraceKind::kBecameLeader:
+      ++counters_.times_leader;
+      on_leader_(group);
+      break;
+    case TraceKind::kBecameFollower:
+    case TraceKind::kBecameLearner:
+      if (!event.peer) break;
+      if (event.peer != std::exchange(last_leaders_[group], event.peer)) ++counters_.leader_changes;
+      on_leader_(group);
+      break;
+    case TraceKind::kLeaseServed:
+      ++counters_.lease_reads;
+      return;
+    case TraceKind::kSnapshotInstalled:
+      ++counters_.snapshots_installed;
+      break;
+    case TraceKind::kRollbackDetected:
+      ++counters_.rollbacks;
+      return log_event(
+          LogLevel::kError, topic_of("storage", group),
+          "this node has lost entries that it had acknowledged: was its data folder "
+          "restored from an older copy? It neither votes nor leads until it has them again",
+          {{"acknowledged", event.index.value}, {"leader", event.peer.value}});
+    // Each of these happens with every write.
+    case TraceKind::kAppended:
+    case TraceKind::kCommitted:
+      return;
+    default:
+      break;
+  }
+  const bool rare = event.kind != TraceKind::kCompacted && event.kind != TraceKind::kVoteGranted;
+  log_event(rare ? LogLevel::kInfo : LogLevel::kDebug, topic_of("raft", group), name_of(event.kind),
+            {{"term", event.term.value}, {"index", event.index.value}, {"peer", event.peer.value}});
+}
+
+void ServerObserver::on_appended(GroupId, const std::vector<EntryRef>& entries) {
+  counters_.entries_appended += entries.size();
+}
+
+void ServerObserver::on_applied(GroupId, const Entry&, std::uint64_t) {
+  ++counters_.entries_applied;
+}
+
+void ServerObserver::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t) {
+  log_event(LogLevel::kInfo, topic_of("storage", group), "restored from a snapshot",
+            {{"index", meta.index.value}, {"term", meta.term.value}});
+}
+
+void ServerObserver::on_read_served(GroupId, Index, Index, ReadMode) {
+  ++counters_.reads_served;
+}
+
+void ServerObserver::on_recovered(GroupId group, const DurableState& durable) {
+  log_event(LogLevel::kInfo, topic_of("storage", group), "recovered",
+            {{"term", durable.hard_state.term.value},
+             {"entries", durable.entries.size()},
+             {"snapshot", durable.snapshot ? durable.snapshot->index.value : 0}});
+}
+
+void ServerObserver::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
+  ++counters_.snapshots_taken;
+  counters_.snapshot_bytes += bytes;
+  last_snapshot_unix_ = std::time(nullptr);
+  log_event(LogLevel::kInfo, topic_of("storage", group), "snapshot taken",
+            {{"index", meta.index.value}, {"bytes", bytes}});
+}
+
+void ServerObserver::on_storage_fault(GroupId group, const StorageFault& fault) {
+  ++counters_.storage_faults;
+  log_event(LogLevel::kError, topic_of("storage", group),
+            "the log is damaged; this node neither votes nor leads until its peers have mended it",
+            {{"intact", fault.intact.value}, {"lost", fault.lost_index.value}});
+}
+
+void ServerObserver::on_clock(GroupId group, Duration ahead, bool far) {
+  if (group != kMetaGroup) return;  // the others would only repeat it
+  if (far) {
+    log_event(
+        LogLevel::kWarning, "clock",
+        "this machine's clock is far from the time that the cluster keeps for its keys' expiry",
+        {{"ahead_ms", std::to_string(ahead.ns / milliseconds(1).ns)}});
+  } else {
+    log_event(LogLevel::kInfo, "clock", "this machine's clock agrees with the cluster's time again",
+              {{"ahead_ms", std::to_string(ahead.ns / milliseconds(1).ns)}});
+  }
+}
+
+void ServerObserver::on_fatal(const char* why) {
+  log_event(LogLevel::kError, "node", "cannot go on", {{"why", why}});
+  on_fatal_(why);
+}
+
+}  // namespace synchrodb::net

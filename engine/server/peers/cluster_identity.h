@@ -1,0 +1,56 @@
+// Who this node is, and what it expects of those who say that they belong to its cluster.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "consensus/types.h"
+#include "engine/base/result.h"
+#include "engine/server/peers/address_book.h"
+#include "engine/wire/node.capnp.h"
+
+namespace synchrodb::net {
+
+struct ClusterIdentity {
+  NodeId node;
+  std::string cluster;   // 16 bytes; empty on a node that joins, until a member tells it
+  std::string secret;    // shared by the nodes and operators of the cluster; may be empty
+  std::string software;  // name and version, for people
+  // 16 bytes (engine/server/folder/folder_id.h); empty: it has none, or none yet, and that is not
+  // checked.
+  std::string folder = {};
+  // The feature level in force, as far as this node has applied it; empty: none.
+  std::function<std::uint32_t()> feature_level_in_use = {};
+};
+
+inline std::string_view as_view(capnp::Data::Reader data) {
+  return {reinterpret_cast<const char*>(data.begin()), data.size()};
+}
+
+// What a node says of itself and knows of others.
+void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId expected,
+                 const AddressBook& book);
+
+// Whether whoever sent `hello` may be a peer of `self`; the error says, for the other side's log,
+// what is wrong and what to do. `expected`: whom we take it for; 0: anybody but ourselves. A node
+// that comes with another data folder than `book` knows of it is refused, and so is one of a
+// release that does not know what the cluster's log may hold, or of another architecture.
+Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, NodeId expected,
+                     const AddressBook& book);
+
+// What nodes of every version say of one whose folder they do not know; it acts on that.
+inline constexpr std::string_view kOtherFolder = " has another data folder than before";
+// What a refusal by check_hello() says, here or on another node of any version: that `node` came
+// with another data folder than it had; that the two belong to different clusters.
+bool says_other_folder(std::string_view why, NodeId node);
+bool says_other_cluster(std::string_view why);
+
+std::vector<NodeAddress> addresses_of(wire::Hello::Reader hello);
+// Of the node that says hello; empty: not said.
+std::string folder_of(wire::Hello::Reader hello);
+
+// In time that does not depend on where the two differ.
+bool same_secret(std::string_view a, std::string_view b);
+
+}  // namespace synchrodb::net

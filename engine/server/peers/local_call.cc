@@ -1,0 +1,73 @@
+#include "engine/server/peers/local_call.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace synchrodb::net {
+namespace {
+
+// Each look wakes the fiber, and thousands may wait. A command that begins and ends between two
+// looks puts no deadline off.
+constexpr Duration kLookAtWork = milliseconds(100);
+
+// Either of the call and its responder may end first.
+class LocalCall {
+ public:
+  explicit LocalCall(Loop& loop) : loop_(loop), caller_(loop.current()) {}
+  ~LocalCall() {
+    if (responder_ != nullptr) responder_->call = nullptr;
+  }
+  LocalCall(const LocalCall&) = delete;
+  LocalCall& operator=(const LocalCall&) = delete;
+
+  std::unique_ptr<Responder> make_responder() {
+    auto responder = std::make_unique<ToCaller>();
+    responder->call = this;
+    responder_ = responder.get();
+    return responder;
+  }
+
+  std::optional<ClientReply> reply;
+
+ private:
+  struct ToCaller final : Responder {
+    ~ToCaller() override {
+      if (call != nullptr) call->responder_ = nullptr;
+    }
+    void reply(ClientReply&& answer) override {
+      if (!wanted()) return;
+      call->reply.emplace(std::move(answer));
+      call->loop_.wake(call->caller_);
+    }
+    bool wanted() const override { return call != nullptr && !call->reply; }
+
+    LocalCall* call = nullptr;
+  };
+
+  Loop& loop_;
+  Fiber* caller_;
+  ToCaller* responder_ = nullptr;
+};
+
+}  // namespace
+
+Result<ClientReply> call_handler(Loop& loop, PeerHandler& handler, ClientRequest&& request,
+                                 Instant deadline, const std::function<bool(GroupId)>& at_work) {
+  const GroupId group = request.group;
+  LocalCall call(loop);
+  handler.on_request(std::move(request), call.make_responder());
+  for (Instant now = loop.turn_began(); !call.reply;) {
+    // Work that ends earlier does not put the deadline off.
+    const Instant matters = deadline == kNever ? kNever : deadline - kTimeAfterWork;
+    const Instant look = std::min(deadline, std::max(matters, now + kLookAtWork));
+    if (loop.park(look) || call.reply) continue;
+    now = monotonic_now();
+    if (at_work && at_work(group)) deadline = std::max(deadline, now + kTimeAfterWork);
+    if (now >= deadline) return Error{ErrorCode::kTimeout, "no answer in time"};
+  }
+  return *std::move(call.reply);
+}
+
+}  // namespace synchrodb::net
