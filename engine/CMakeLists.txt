@@ -9,7 +9,7 @@ synchrodb_lua_object(lua ${CMAKE_CURRENT_SOURCE_DIR}/scripting/runtime/libc_for_
 add_library(synchrodb_engine STATIC ${sources} ${lua} $<TARGET_OBJECTS:synchrodb_scripts>)
 target_link_libraries(synchrodb_engine PUBLIC synchrodb_consensus synchrodb_flat_hash_map
                                               synchrodb_fibers
-                                       PRIVATE OpenSSL::Crypto)
+                                       PRIVATE OpenSSL::Crypto fmt::fmt-header-only)
 
 if(schemas)
   # Generated code is compiled apart: our warnings are not its concern.
@@ -24,4 +24,4 @@ if(schemas)
 endif()
 
 synchrodb_batch_with_client(synchrodb_engine TREES engine/commands engine/replica engine/state
-                                                   engine/types)
+                                                   engine/types engine/server/commands)

@@ -17,7 +17,7 @@ endif()
 
 # liburing's header defines macros with common names, such as BLOCK_SIZE.
 set_source_files_properties(loop/socket_calls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-synchrodb_batch_with_client(synchrodb_net TREES net/commands)
+synchrodb_batch_with_client(synchrodb_net)
 
 if(SYNCHRODB_BUILD_GRPC)
   add_subdirectory(grpc)

@@ -1,14 +1,18 @@
 #include "engine/base/hex.h"
 
-#include <fmt/format.h>
-
 #include <charconv>
 
-namespace synchrodb::net {
+#include "engine/base/ascii.h"
+
+namespace synchrodb {
 
 std::string to_hex(std::string_view bytes) {
-  const auto* begin = reinterpret_cast<const unsigned char*>(bytes.data());
-  return fmt::format("{:02x}", fmt::join(begin, begin + bytes.size(), ""));
+  std::string hex;
+  for (const char byte : bytes) {
+    const auto bits = static_cast<unsigned char>(byte);
+    hex += {to_hex_digit(bits >> 4), to_hex_digit(bits)};
+  }
+  return hex;
 }
 
 std::optional<std::string> from_hex(std::string_view hex) {
@@ -22,4 +26,4 @@ std::optional<std::string> from_hex(std::string_view hex) {
   return bytes;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/env/fibers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class FiberMutex {
  public:
@@ -50,4 +50,4 @@ class FiberMutex {
   std::vector<Fiber*> waiting_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "consensus/assert.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kTooRoomy = 4;
@@ -77,4 +77,4 @@ void InputBuffer::move_to_front() {
   begin_ = 0;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

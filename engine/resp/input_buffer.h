@@ -11,7 +11,7 @@
 #include <span>
 #include <string_view>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class InputBuffer {
  public:
@@ -58,4 +58,4 @@ class InputBuffer {
   unsigned small_reads_ = 0;  // in a row
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

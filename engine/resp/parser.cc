@@ -7,7 +7,7 @@
 #include "consensus/assert.h"
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Lists of arguments beyond this are not kept for the next command.
@@ -303,4 +303,4 @@ RequestParser::Progress RequestParser::fail(std::string_view what) {
   return Progress::kError;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -29,7 +29,7 @@
 #include "engine/requests/command.h"
 #include "engine/resp/input_buffer.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct RequestLimits {
   std::uint64_t bulk_bytes = std::uint64_t{512} << 20;  // Redis' proto-max-bulk-len
@@ -127,4 +127,4 @@ class RequestParser {
   std::uint64_t passed_left_ = 0;      // bytes up to its next length
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

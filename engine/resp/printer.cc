@@ -8,7 +8,7 @@
 #include "consensus/assert.h"
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
@@ -165,4 +165,4 @@ void print(const Reply& reply, RespVersion version, std::string& out, const Outl
   Printer(version, out, &outlet).print(reply);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

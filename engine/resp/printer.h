@@ -8,7 +8,7 @@
 
 #include "engine/requests/reply.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 enum class RespVersion : std::uint8_t { k2 = 2, k3 = 3 };
 
@@ -26,4 +26,4 @@ struct Outlet {
 // The same, but `out` is taken away each time that it has a piece, or more.
 void print(const Reply& reply, RespVersion version, std::string& out, const Outlet& outlet);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr char kAttribute = '|';
@@ -213,4 +213,4 @@ ReplyParser::Progress ReplyParser::fail(std::string what) {
   return Progress::kError;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -18,7 +18,7 @@
 #include "engine/requests/reply.h"
 #include "engine/resp/input_buffer.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct ReplyLimits {
   int depth = kMaxReplyDepth;                          // of aggregates within aggregates
@@ -81,4 +81,4 @@ class ReplyParser {
   std::uint64_t bytes_ = 0;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -1,15 +1,6 @@
 #include "engine/server/command_context.h"
 
-#include <sys/random.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cstdio>
-#include <ctime>
-#include <fstream>
 
 #include "engine/base/hex.h"
 #include "engine/env/sync.h"
@@ -18,28 +9,9 @@
 #include "engine/server/clients/client_wait.h"
 #include "engine/server/options/host_port.h"
 #include "engine/server/parts/copy_count.h"
-#include "net/server/allocator.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
-
-std::string random_hex(std::size_t bytes) {
-  std::string random(bytes, '\0');
-  if (getrandom(random.data(), random.size(), 0) < 0) random.assign(bytes, 'x');
-  return to_hex(random);
-}
-
-std::string operating_system() {
-  utsname name{};
-  uname(&name);
-  return std::string(name.sysname) + " " + name.release + " " + name.machine;
-}
-
-std::string own_executable() {
-  std::array<char, 4096> path{};
-  const ssize_t length = readlink("/proc/self/exe", path.data(), path.size());
-  return length < 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
-}
 
 void add_database(const StateMachine::DatabaseFacts& more,
                   std::vector<StateMachine::DatabaseFacts>& all) {
@@ -82,33 +54,28 @@ GroupFacts facts_of(const Replica& replica) {
           .memory_bytes = state.memory_bytes()};
 }
 
-double seconds_of(const timeval& time) {
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
-}
-
 }  // namespace
 
-CommandContext::CommandContext(const ServerParts& parts, std::string config_file) : parts_(parts) {
+CommandContext::CommandContext(const ServerParts& parts) : parts_(parts) {
   const ServerOptions& options = parts.options();
   facts_.version = parts.identity.software.substr(parts.identity.software.rfind(' ') + 1);
-  facts_.run_id = random_hex(20);
-  facts_.executable = own_executable();
-  facts_.config_file = std::move(config_file);
-  facts_.os = operating_system();
-  facts_.process_id = getpid();
+  constexpr std::size_t kRunIdBytes = 20;
+  const Result<std::string> random = parts.host.random_bytes(kRunIdBytes);
+  facts_.run_id = to_hex(random ? random.value() : std::string(kRunIdBytes, 'x'));
   facts_.port = resp_port(options);
   facts_.started = parts.started;
   facts_.max_clients = static_cast<std::size_t>(options.limits.maxclients);
+  parts.host.describe(facts_);
   last_.at = parts.started;
 }
 
 const ServerFacts& CommandContext::server() {
-  facts_.io_uring_active = parts_.resp != nullptr && parts_.resp->uses_io_uring();
+  parts_.host.describe(facts_);
   return facts_;
 }
 
 std::int64_t CommandContext::wall_us() {
-  const WallInterval wall = parts_.clock.wall_now();
+  const WallInterval wall = parts_.host.clock().wall_now();
   return stamp_reading(wall).ns / 1000;
 }
 
@@ -118,29 +85,15 @@ bool CommandContext::has_key(std::string_view key, std::size_t database) {
 }
 
 ProcessFacts CommandContext::process() {
-  ProcessFacts facts;
-  std::ifstream statm("/proc/self/statm");
-  std::size_t total = 0;
-  std::size_t resident = 0;
-  statm >> total >> resident;
-  const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
-  facts.resident_bytes = resident * page;
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  facts.peak_bytes =
-      std::max(static_cast<std::size_t>(usage.ru_maxrss) * 1024, facts.resident_bytes);
-  facts.user_seconds = seconds_of(usage.ru_utime);
-  facts.system_seconds = seconds_of(usage.ru_stime);
-  facts.heap_bytes = heap_bytes();
-  facts.allocator = allocator_name();
-  facts.system_bytes = static_cast<std::size_t>(sysconf(_SC_PHYS_PAGES)) * page;
+  ProcessFacts facts = parts_.host.process_facts();
   facts.memory_limit_bytes = static_cast<std::size_t>(parts_.options().limits.maxmemory_bytes);
   return facts;
 }
 
 void CommandContext::sample_rates() {
   const RespCounters& counters = parts_.resp->counters();
-  const Sample now{monotonic_now(), counters.commands, counters.input_bytes, counters.output_bytes};
+  const Sample now{parts_.host.now(), counters.commands, counters.input_bytes,
+                   counters.output_bytes};
   const double elapsed = static_cast<double>((now.at - last_.at).ns) * 1e-9;
   const auto rate = [elapsed](std::uint64_t before, std::uint64_t after) {
     return elapsed > 0 && after >= before ? static_cast<double>(after - before) / elapsed : 0;
@@ -263,7 +216,7 @@ Result<> CommandContext::config_rewrite() {
 void CommandContext::reset_statistics() {
   parts_.resp->counters() = RespCounters();
   reset_at_ = parts_.key_statistics();
-  last_ = Sample{monotonic_now(), 0, 0, 0};
+  last_ = Sample{parts_.host.now(), 0, 0, 0};
 }
 
 Result<> CommandContext::start_snapshot() {
@@ -279,7 +232,7 @@ Result<> CommandContext::shut_down(const ShutdownRequest& request) {
 }
 
 void CommandContext::release_memory() {
-  release_unused_memory();
+  parts_.host.release_memory();
 }
 
 Result<> CommandContext::give_slot(std::uint16_t slot, NodeId node) {
@@ -302,25 +255,24 @@ std::optional<std::size_t> CommandContext::wait_for_members(ClientState& client,
   std::size_t members = copies.known();
   if (members >= enough) return members;
   const bool for_ever = patience == Duration{};
-  const Instant deadline = for_ever ? kNever : monotonic_now() + patience;
+  const Instant deadline = for_ever ? kNever : parts_.host.now() + patience;
   const BlockedClient blocked(client);
-  ClientWait wait(parts_.loop, *parts_.resp, client,
-                  for_ever ? kPatienceWithoutEnd : kPatienceWhenEnded);
+  ClientWait wait(*parts_.resp, client, for_ever ? kPatienceWithoutEnd : kPatienceWhenEnded);
   for (Duration pause = milliseconds(1);; pause = std::min(pause * 2, kLongestPause)) {
     const std::optional<std::size_t> told = copies.ask(enough, deadline);
     members = told.value_or(members);
-    const bool over = client.unblocked != Unblocked::kNo || monotonic_now() >= deadline;
+    const bool over = client.unblocked != Unblocked::kNo || parts_.host.now() >= deadline;
     if (!told || members >= enough || over) break;
-    wait.park(std::min(deadline, monotonic_now() + pause));
+    wait.park(std::min(deadline, parts_.host.now() + pause));
   }
   if (client.unblocked == Unblocked::kWithError) return std::nullopt;
   return members;
 }
 
 void CommandContext::sleep(ClientState& client, Duration duration) {
-  const Instant deadline = monotonic_now() + duration;
-  ClientWait wait(parts_.loop, *parts_.resp, client, kPatienceWhenEnded);
-  while (monotonic_now() < deadline) wait.park(deadline);
+  const Instant deadline = parts_.host.now() + duration;
+  ClientWait wait(*parts_.resp, client, kPatienceWhenEnded);
+  while (parts_.host.now() < deadline) wait.park(deadline);
 }
 
 void CommandContext::note_published(Index index) {
@@ -334,27 +286,28 @@ void CommandContext::await_messages() {
   if (replica->completed() >= wanted) return;
   // A node that is cut off may not get the entry for long.
   const Instant deadline =
-      monotonic_now() + milliseconds(parts_.options().requests.command_timeout_ms);
+      parts_.host.now() + milliseconds(parts_.options().requests.command_timeout_ms);
   while (replica->completed() < wanted) {
-    if (replica->protocol().status().commit < wanted && monotonic_now() > deadline) return;
-    sleep_until(parts_.loop, monotonic_now() + milliseconds(1));
+    if (replica->protocol().status().commit < wanted && parts_.host.now() > deadline) return;
+    parts_.host.sleep(milliseconds(1));
   }
-  sleep_until(parts_.loop, monotonic_now());  // in which they are written
+  parts_.host.sleep({});  // in which they are written
 }
 
 Result<> CommandContext::save_snapshot() {
   if (parts_.meta_replica() == nullptr)
     return Error{ErrorCode::kUnavailable, "the node is recovering"};
-  const Instant deadline = monotonic_now() + seconds(60);
+  const Instant deadline = parts_.host.now() + seconds(60);
   for (Replica* replica : std::vector(parts_.node.replicas())) {
     const Index wanted = replica->visible();
     replica->request_snapshot();
     while (replica->snapshot_index() < wanted) {
-      if (monotonic_now() > deadline) return Error{ErrorCode::kTimeout, "the snapshot takes long"};
-      sleep_until(parts_.loop, monotonic_now() + milliseconds(10));
+      if (parts_.host.now() > deadline)
+        return Error{ErrorCode::kTimeout, "the snapshot takes long"};
+      parts_.host.sleep(milliseconds(10));
     }
   }
   return {};
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -9,14 +9,14 @@
 #include "engine/server/commands/call/server_context.h"
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class CommandContext final : public ServerContext {
  public:
-  // `parts` outlives the context. `config_file`: empty if there was none.
-  CommandContext(const ServerParts& parts, std::string config_file);
+  // `parts` outlives the context.
+  explicit CommandContext(const ServerParts& parts);
 
-  Instant now() override { return monotonic_now(); }
+  Instant now() override { return parts_.host.now(); }
   std::int64_t wall_us() override;
 
   const ServerFacts& server() override;
@@ -76,4 +76,4 @@ class CommandContext final : public ServerContext {
   double output_kib_per_second_ = 0;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

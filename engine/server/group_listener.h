@@ -11,7 +11,7 @@
 #include "engine/connection/tracking.h"
 #include "engine/placement/slot_map.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Who hears of the entries of all groups of a node.
 struct ChangeAudience {
@@ -69,4 +69,4 @@ class GroupListener final : public ChangeListener {
   Index place_;  // ... and that place
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,7 +4,7 @@
 #include "engine/command_table/command_table.h"
 #include "engine/server/options/host_port.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 std::optional<Reply> moved(const ServerParts& parts, const ClientState& client,
@@ -31,7 +31,7 @@ std::optional<Reply> moved(const ServerParts& parts, const ClientState& client,
 RespServer::Redirect make_redirect(const ServerParts& parts) {
   return [&parts](const ClientState& client,
                   const std::vector<std::string>& argv) -> std::optional<Reply> {
-    const bool kept_out = parts.fence != nullptr && parts.fence->closed();
+    const bool kept_out = parts.fence.closed();
     const bool forwards =
         client.forwarded || parts.options().requests.follower_mode == FollowerMode::kForward;
     if (!kept_out && forwards) return std::nullopt;
@@ -39,11 +39,11 @@ RespServer::Redirect make_redirect(const ServerParts& parts) {
     if (command == nullptr) return std::nullopt;
     if (kept_out) {
       if (!command->has(kRead) && !command->has(kWrite)) return std::nullopt;
-      return Reply::error("CLUSTERDOWN " + parts.fence->why() + "; nothing was executed");
+      return Reply::error("CLUSTERDOWN " + parts.fence.why() + "; nothing was executed");
     }
     if (client.readonly && command->has(kRead)) return std::nullopt;
     return moved(parts, client, *command, argv);
   };
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -5,9 +5,9 @@
 #include "engine/server/clients/resp_server.h"
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // `parts` outlives the result.
 RespServer::Redirect make_redirect(const ServerParts& parts);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

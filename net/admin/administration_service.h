@@ -2,21 +2,30 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
-#include <vector>
 
-#include "engine/router/client.h"
-#include "engine/server/admin/snapshot_download.h"
+#include "engine/server/admin/administrator.h"
 #include "engine/server/parts/server_parts.h"
 #include "engine/wire/administration.capnp.h"
+#include "net/clock/real_clock.h"
+#include "net/disk/faulty_disk.h"
+#include "net/peer/rpc_transport.h"
 
 namespace synchrodb::net {
+
+// What the service needs of the real world. All outlive it.
+struct RealParts {
+  Loop& loop;
+  RealClock& clock;
+  RpcTransport& transport;
+  FaultyDisk* faulty;  // null: fault injection is not enabled
+};
 
 class AdministrationService final : public wire::Administration::Server {
  public:
   // `metrics`: in Prometheus' text format.
-  AdministrationService(const ServerParts& parts, std::function<std::string()> metrics);
+  AdministrationService(const ServerParts& parts, RealParts real,
+                        std::function<std::string()> metrics);
 
  protected:
   kj::Promise<void> status(StatusContext context) override;
@@ -39,36 +48,13 @@ class AdministrationService final : public wire::Administration::Server {
  private:
   // Runs `work` in a fiber of its own; what it throws as kj::Exception is the answer.
   kj::Promise<void> in_fiber(std::function<void()> work);
-  Client make_client(Duration patience, std::optional<Duration> of_an_attempt = {}) const;
   const Replica& replica() const;
-  const Configuration& configuration() const;
-  NodeId leader() const;
-  std::string rpc_address(NodeId node) const;
-  bool catch_up(Duration patience) const;
-
-  void settle() const;
-  // `what`: "adding node 4", for the operator.
-  void change(const ConfigurationChange& change, const std::string& what) const;
-  // True: it was one already.
-  bool add_member(NodeId node, const std::string& rpc, bool learner, Duration patience) const;
-  void refuse_another(NodeId voter, const std::string& rpc, bool learner) const;
-  // `added`: the learner is the call's own, which takes it back where it can never be a voter.
-  void await_caught_up(NodeId node, const std::string& rpc, bool added, Instant deadline) const;
-  void withdraw_learner(NodeId node) const;
-
-  void ask_for_transfer(NodeId target) const;
-  bool given_up(NodeId former, NodeId target, Instant asked) const;
-  std::string why_not_taken_over(NodeId target) const;
-
-  // Returns once this node has applied it.
-  void change_directory(std::vector<std::string> step) const;
-  void await_other_groups(Duration patience) const;
-
   void require_fault_injection() const;
 
   const ServerParts& parts_;
+  RealParts real_;
   std::function<std::string()> metrics_;
-  SnapshotDownload download_;
+  Administrator administrator_;
 };
 
 }  // namespace synchrodb::net

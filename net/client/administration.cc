@@ -79,7 +79,7 @@ capnp::Text::Reader as_text(const std::string& text) {
 }  // namespace
 
 std::string to_hex(const ClusterId& id) {
-  return net::to_hex(std::string_view(reinterpret_cast<const char*>(id.data()), id.size()));
+  return synchrodb::to_hex(std::string_view(reinterpret_cast<const char*>(id.data()), id.size()));
 }
 
 Client::Client(kj::Own<kj::AsyncIoStream> stream)

@@ -15,7 +15,6 @@
 // Numbers are little-endian.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,20 +22,12 @@
 #include <string_view>
 
 #include "engine/base/result.h"
+#include "engine/server/folder/backup_header.h"
 
 namespace synchrodb::net {
 
 inline constexpr std::uint32_t kBackupVersion = 1;
 inline constexpr std::size_t kBackupHeaderBytes = 72;
-
-struct BackupHeader {
-  std::array<unsigned char, 16> cluster{};
-  std::uint64_t node = 0;
-  std::uint64_t index = 0;
-  std::uint64_t made_ms = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t checksum = 0;
-};
 
 // Writes FILE beside itself; nothing of that name is touched before commit().
 class BackupWriter {

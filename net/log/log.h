@@ -7,22 +7,12 @@
 #include <initializer_list>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "engine/base/result.h"
+#include "engine/server/host/log_field.h"
 #include "engine/server/host/log_level.h"
 
 namespace synchrodb::net {
-
-struct LogField {
-  LogField(std::string_view field, std::string text) : name(field), value(std::move(text)) {}
-  LogField(std::string_view field, const char* text) : name(field), value(text) {}
-  LogField(std::string_view field, std::uint64_t number)
-      : name(field), value(std::to_string(number)) {}
-
-  std::string_view name;
-  std::string value;
-};
 
 // Where lines go from now on. An empty `file`: standard error. Errors name the file.
 Result<> open_log(const std::string& file, LogFormat format, LogLevel level);

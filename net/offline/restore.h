@@ -3,20 +3,11 @@
 
 #include <string>
 
-#include "consensus/configuration.h"
-#include "engine/server/folder/data_directory.h"
+#include "engine/server/offline/restoration.h"
 #include "engine/server/options/server_options.h"
 #include "net/client/backup_file.h"
 
 namespace synchrodb::net {
-
-struct Restored {
-  BackupHeader backup;
-  ClusterId cluster;
-  Configuration members;
-  Index index;             // at which the log begins
-  std::size_t groups = 1;  // of the backup; the new cluster has one
-};
 
 // Makes the data folder that `options` name (absent, or empty) that of a founding member of a new
 // cluster, whose log begins with the backup in `file`. Every founding member does so by itself:

@@ -119,7 +119,6 @@ struct RpcTransport::Link final : kj::TaskSet::ErrorHandler {
   std::deque<Queued> queue;
   std::size_t queued_bytes = 0;
   LinkFault fault;
-  Instant heard;  // when a message came last
   bool forgotten = false;
   std::string lost;  // why the connection is of no use any more, if that is known
   Event closed;

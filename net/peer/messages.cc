@@ -8,8 +8,6 @@
 namespace synchrodb::net {
 namespace {
 
-// A follower answers its leader several times in this time.
-constexpr Duration kSilence = seconds(2);
 // To one peer in one turn, unless a single frame is larger. It also bounds a call, of which a peer
 // sees nothing before its last byte: over a slow link that must not take an election timeout.
 constexpr std::size_t kDeliveredAtOnce = std::size_t{64} << 10;
@@ -194,27 +192,11 @@ void RpcTransport::receive(NodeId from, std::string_view frame) {
   ++counters_.messages_received;
   counters_.bytes_received += frame.size();
   Result<PeerMessage> message = decode_frame(frame);
-  if (!message || message.value().from != from || message.value().to != identity_.node) {
+  if (!message || message.value().from != from || message.value().to != self()) {
     ++counters_.frames_malformed;
-  } else if (handler_ != nullptr) {
-    handler_->on_message(std::move(message).value());
+  } else if (handler() != nullptr) {
+    handler()->on_message(std::move(message).value());
   }
-}
-
-void RpcTransport::note_message(NodeId from) {
-  const auto it = links_.find(from);
-  if (it != links_.end()) it->second->heard = loop_.turn_began();
-}
-
-std::optional<Duration> RpcTransport::silence_of(NodeId node) const {
-  const auto it = links_.find(node);
-  if (it == links_.end() || it->second->heard == Instant{}) return std::nullopt;
-  return monotonic_now() - it->second->heard;
-}
-
-bool RpcTransport::alive(NodeId node) const {
-  const auto it = links_.find(node);
-  return it != links_.end() && it->second->up() && monotonic_now() - it->second->heard < kSilence;
 }
 
 }  // namespace synchrodb::net

@@ -74,10 +74,10 @@ kj::Promise<void> RpcTransport::PeerService::request(RequestContext context) {
     ++transport_.counters_.frames_malformed;
     return refusal(request.error().message);
   }
-  if (transport_.handler_ == nullptr) return KJ_EXCEPTION(OVERLOADED, "not serving yet");
+  if (transport_.handler() == nullptr) return KJ_EXCEPTION(OVERLOADED, "not serving yet");
   auto paf = kj::newPromiseAndFulfiller<kj::Own<std::string>>();
   const ClientRequest::Kind kind = request.value().kind;
-  transport_.handler_->on_request(
+  transport_.handler()->on_request(
       std::move(request).value(),
       std::make_unique<RemoteResponder>(transport_, from_, kind, kj::mv(paf.fulfiller)));
   // Nobody takes anything for a node that is gone.

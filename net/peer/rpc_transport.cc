@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "engine/env/sync.h"
-#include "engine/server/peers/local_call.h"
 #include "engine/wire/codec.h"
 #include "net/loop/refusal.h"
 #include "net/peer/link.h"
@@ -14,9 +13,6 @@
 
 namespace synchrodb::net {
 namespace {
-
-constexpr Duration kDeadlineLook = milliseconds(10);
-constexpr Duration kLookAtWaits = milliseconds(500);
 
 // Beyond their limit they are lost, as messages may be.
 struct EarlyFrames {
@@ -35,40 +31,24 @@ struct EarlyFrames {
 
 // ---- Connections -------------------------------------------------------------------------------
 
-RpcTransport::RpcTransport(Loop& loop, const PeerDialer& dialer, ClusterIdentity& identity,
-                           AddressBook& book, RandomStream& random, TransportOptions options)
-    : loop_(loop),
+RpcTransport::RpcTransport(Loop& loop, Clock& clock, const PeerDialer& dialer,
+                           ClusterIdentity& identity, AddressBook& book, RandomStream& random,
+                           TransportOptions options)
+    : PeerLinks(loop, clock, identity, book),
+      loop_(loop),
       dialer_(dialer),
-      identity_(identity),
-      book_(book),
       random_(random),
       options_(options) {}
 
 RpcTransport::~RpcTransport() = default;
 
-RpcTransport::Link& RpcTransport::link_to(const NodeAddress& address) {
-  std::unique_ptr<Link>& link = links_[address.node];
+void RpcTransport::dial(NodeId node) {
+  std::unique_ptr<Link>& link = links_[node];
   if (link == nullptr) {
-    link = std::make_unique<Link>(address.node, identity_.node < address.node, loop_);
+    link = std::make_unique<Link>(node, self() < node, loop_);
     link->fiber = loop_.spawn("peer link", [this, one = link.get()] { run_link(*one); });
   }
-  return *link;
-}
-
-bool RpcTransport::learn(const std::vector<NodeAddress>& addresses) {
-  bool news = false;
-  for (const NodeAddress& address : addresses) {
-    if (address.node == identity_.node) continue;
-    news = book_.learn(address) || news;
-    Link& link = link_to(address);
-    if (std::exchange(link.forgotten, false)) link.closed.set();
-  }
-  return news;
-}
-
-bool RpcTransport::learn(wire::Hello::Reader hello) {
-  const bool news = book_.learn_folder(NodeId{hello.getNode()}, folder_of(hello));
-  return learn(addresses_of(hello)) || news;
+  if (std::exchange(link->forgotten, false)) link->closed.set();
 }
 
 void RpcTransport::forget(NodeId node) {
@@ -110,14 +90,14 @@ void RpcTransport::run_link(Link& link) {
     link.disconnect();
     abandon_waits(link.node);
     schedule_flush();  // what waits for the other's connection
-    if (!failure.empty() && on_refused) on_refused(link.node, failure);
+    if (!failure.empty()) on_refused(link.node, failure);
     sleep_until(loop_, monotonic_now() + pause / 2 + random_.between(Duration{}, pause / 2));
     pause = std::min(pause * 2, options_.reconnect_max);
   }
 }
 
 void RpcTransport::connect(Link& link) {
-  const NodeAddress* address = book_.find(link.node);
+  const NodeAddress* address = book().find(link.node);
   require(address != nullptr, "no address is known");
   link.connection = std::make_unique<Link::Connection>(
       dialer_.dial(address->rpc, options_.connect_timeout), loop_.timer());
@@ -133,7 +113,7 @@ void RpcTransport::connect(Link& link) {
 
 void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
   auto request = node.peerRequest();
-  write_hello(request.initHello(), identity_, link.node, book_);
+  write_hello(request.initHello(), hello_to(link.node));
   request.setBack(peer_service(link.node));
   request.setReadsFrames(options_.one_way_frames);
   const std::shared_ptr<FrameChannel>& frames = link.connection->frames;
@@ -142,37 +122,20 @@ void RpcTransport::shake_hands(Link& link, wire::Node::Client node) {
   if (options_.one_way_frames) frames->on_frame([early](std::string_view one) { early->add(one); });
   const auto patience = options_.connect_timeout.ns * kj::NANOSECONDS;
   auto response = loop_.await(loop_.timer().timeoutAfter(patience, request.send().dropPipeline()));
-  const auto hello = response.getHello();
-  const Result<> checked = check_hello(hello, identity_, link.node, book_);
-  if (!checked) refuse(checked.error().message);
-  bool news = learn(hello);
-  if (identity_.cluster.empty() && hello.getCluster().size() == 16) {
-    identity_.cluster.assign(reinterpret_cast<const char*>(hello.getCluster().begin()), 16);
-    news = true;
-  }
+  const Result<> taken = take_answer(link.node, read_hello(response.getHello()));
+  if (!taken) refuse(taken.error().message);
   read_frames(link.node, *frames);
   link.peer = PeerRoute{response.getPeer(), response.getReadsFrames() ? frames : nullptr};
-  if (news && on_learned) on_learned();
-  if (on_accepted) on_accepted(link.node);
   for (const std::string& frame : early->frames) receive(link.node, frame);
 }
 
 // ---- Requests ----------------------------------------------------------------------------------
 
-void RpcTransport::call(NodeId to, ClientRequest request, Instant deadline, Done done) {
-  const std::uint64_t id = ++last_call_;
-  Calls& calls = request.kind == ClientRequest::Kind::kWait ? waits_ : calls_;
-  calls.insert_or_assign(id, Call{std::move(done), deadline, to, request.group, request.kind});
-  watch_deadlines();
-  if (to == identity_.node) return call_locally(std::move(request), id);
-  const auto it = links_.find(to);
-  if (it == links_.end() || !it->second->up()) {
-    return finish(id, Error{ErrorCode::kUnavailable, "not connected"});
-  }
+void RpcTransport::send_request(NodeId to, ClientRequest request, std::uint64_t id) {
   if (!fits_frame(request)) {
     return finish(id, Error{ErrorCode::kUnavailable, "larger than a frame may be"});
   }
-  Link& link = *it->second;
+  Link& link = *links_.at(to);
   if (loses(link)) return;
   if (link.fault.delay == Duration{}) return call_remotely(link, request, id);
   // It leaves even if its caller has given up by then: a network would deliver it, too.
@@ -180,33 +143,6 @@ void RpcTransport::call(NodeId to, ClientRequest request, Instant deadline, Done
     if (!link.up()) return finish(id, Error{ErrorCode::kUnavailable, "not connected"});
     call_remotely(link, late, id);
   }));
-}
-
-Result<ClientReply> RpcTransport::call_and_wait(Fibers& fibers, NodeId to, ClientRequest&& request,
-                                                Instant deadline) {
-  if (to != identity_.node || handler_ == nullptr) {
-    return Transport::call_and_wait(fibers, to, std::move(request), deadline);
-  }
-  return call_handler(loop_, *handler_, std::move(request), deadline, at_work);
-}
-
-void RpcTransport::call_locally(ClientRequest request, std::uint64_t id) {
-  class Local final : public Responder {
-   public:
-    Local(RpcTransport& transport, std::uint64_t call) : transport_(transport), call_(call) {}
-    void reply(ClientReply&& reply) override { transport_.finish(call_, std::move(reply)); }
-    bool wanted() const override {
-      return transport_.waits_.contains(call_) || transport_.calls_.contains(call_);
-    }
-
-   private:
-    RpcTransport& transport_;
-    std::uint64_t call_;
-  };
-  if (handler_ == nullptr) {
-    return finish(id, Error{ErrorCode::kUnavailable, "this node does not serve yet"});
-  }
-  handler_->on_request(std::move(request), std::make_unique<Local>(*this, id));
 }
 
 void RpcTransport::call_remotely(Link& link, const ClientRequest& request, std::uint64_t id) {
@@ -226,77 +162,6 @@ void RpcTransport::call_remotely(Link& link, const ClientRequest& request, std::
       [this, id](kj::Exception&& exception) {
         finish(id, Error{ErrorCode::kTimeout, words_of(exception)});
       }));
-}
-
-void RpcTransport::finish(std::uint64_t id, Result<ClientReply> result) {
-  Calls& calls = calls_.contains(id) ? calls_ : waits_;
-  const auto found = calls.find(id);
-  if (found == calls.end()) return;  // its deadline came first
-  const Done done = std::move(found->second.done);
-  calls.erase(found);
-  done(std::move(result));
-}
-
-// One fiber for all calls, which looks at those that are under way every moment: they are few, and
-// an order of their deadlines would cost each of the many that are answered in time.
-void RpcTransport::watch_deadlines() {
-  if (std::exchange(watching_deadlines_, true)) return;
-  loop_.spawn("call deadlines", [this] {
-    while (!calls_.empty() || !waits_.empty()) {
-      const Instant next = give_up_overdue(calls_);
-      if (const Instant now = monotonic_now(); now >= next_look_at_waits_) {
-        next_look_at_waits_ = now + kLookAtWaits;
-        give_up_overdue(waits_);
-      }
-      sleep_until(loop_, std::min(next, monotonic_now() + kDeadlineLook));
-    }
-    watching_deadlines_ = false;
-  });
-}
-
-// The next deadline.
-Instant RpcTransport::give_up_overdue(Calls& calls) {
-  const Instant now = monotonic_now();
-  Instant next = kNever;
-  std::vector<std::uint64_t> overdue;
-  for (auto& [id, call] : calls) {
-    if (call.to == identity_.node && at_work && at_work(call.group)) {
-      call.deadline = std::max(call.deadline, now + kTimeAfterWork);
-    }
-    if (call.deadline <= now) {
-      overdue.push_back(id);
-    } else {
-      next = std::min(next, call.deadline);
-    }
-  }
-  give_up(overdue, "no answer in time");
-  return next;
-}
-
-void RpcTransport::abandon_requests(GroupId group, NodeId leader) {
-  std::vector<std::uint64_t> in_vain;
-  const auto look_at = [&](std::uint64_t id, const Call& call) {
-    const bool for_the_leader =
-        call.kind == ClientRequest::Kind::kWrite || call.kind == ClientRequest::Kind::kWait ||
-        call.kind == ClientRequest::Kind::kRead || call.kind == ClientRequest::Kind::kLeaseRead;
-    const bool elsewhere = call.to != leader && call.to != identity_.node;
-    if (for_the_leader && elsewhere && call.group == group) in_vain.push_back(id);
-  };
-  for (const auto& [id, call] : calls_) look_at(id, call);
-  for (const auto& [id, call] : waits_) look_at(id, call);
-  give_up(in_vain, "another node leads by now");
-}
-
-void RpcTransport::abandon_waits(NodeId node) {
-  std::vector<std::uint64_t> in_vain;
-  for (const auto& [id, call] : waits_) {
-    if (call.to == node) in_vain.push_back(id);
-  }
-  give_up(in_vain, "the connection has ended");
-}
-
-void RpcTransport::give_up(const std::vector<std::uint64_t>& calls, const char* why) {
-  for (const std::uint64_t id : calls) finish(id, Error{ErrorCode::kTimeout, why});
 }
 
 wire::Peer::Client RpcTransport::peer_service(NodeId from) {

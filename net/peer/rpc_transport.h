@@ -8,7 +8,6 @@
 // was under way is lost, as messages may be.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
 #include <capnp/rpc-twoparty.h>
 
 #include <cstdint>
@@ -19,11 +18,11 @@
 #include <vector>
 
 #include "consensus/random_stream.h"
-#include "engine/env/transport.h"
-#include "engine/server/peers/cluster_identity.h"
+#include "engine/server/peers/peer_links.h"
 #include "engine/wire/node.capnp.h"
 #include "net/loop/loop.h"
 #include "net/peer/frame_channel.h"
+#include "net/peer/hello_message.h"
 #include "net/peer/peer_dialer.h"
 
 namespace synchrodb::net {
@@ -62,41 +61,15 @@ struct LinkCounters {
   std::uint64_t connects = 0;
 };
 
-class RpcTransport final : public Transport {
+class RpcTransport final : public PeerLinks {
  public:
   // All references outlive this. `random` is for delays between attempts alone.
-  RpcTransport(Loop& loop, const PeerDialer& dialer, ClusterIdentity& identity, AddressBook& book,
-               RandomStream& random, TransportOptions options);
+  RpcTransport(Loop& loop, Clock& clock, const PeerDialer& dialer, ClusterIdentity& identity,
+               AddressBook& book, RandomStream& random, TransportOptions options);
   ~RpcTransport() override;
 
   bool send(PeerMessage message) override;
-  void call(NodeId to, ClientRequest request, Instant deadline, Done done) override;
-  Result<ClientReply> call_and_wait(Fibers& fibers, NodeId to, ClientRequest&& request,
-                                    Instant deadline) override;
-  void serve(PeerHandler* handler) override { handler_ = handler; }
-
-  // `leader` leads `group`: nobody else will answer what its clients asked, if it has not by now.
-  // A leader that was cut off would be waited for until the deadline.
-  void abandon_requests(GroupId group, NodeId leader);
-
-  // Takes addresses up and connects to nodes that are new. True if anything was news.
-  bool learn(const std::vector<NodeAddress>& addresses);
-  // The same of all that a node said in its hello, which has been checked: its data folder, too.
-  bool learn(wire::Hello::Reader hello);
-  // A node left the cluster: its connection is closed and not made again until it is learned anew.
-  void forget(NodeId node);
-
-  // Part of a large message of this node has arrived.
-  void heard(NodeId from) {
-    if (handler_ != nullptr) handler_->on_sign_of_life(from);
-  }
-
-  // A whole message of this node has arrived.
-  void note_message(NodeId from);
-  // Whether this node is there: connected, and heard of lately, as a leader hears of all.
-  bool alive(NodeId node) const;
-  // How long ago its last message came; nothing if none has.
-  std::optional<Duration> silence_of(NodeId node) const;
+  void forget(NodeId node) override;
 
   // The capability for a peer that has said hello, to which `from` is bound.
   wire::Peer::Client peer_service(NodeId from);
@@ -109,24 +82,18 @@ class RpcTransport final : public Transport {
   std::uint64_t answer_over(NodeId node, PeerRoute back);
   void end_answers(NodeId node, std::uint64_t connection);
 
-  bool connected(NodeId node) const;
+  bool connected(NodeId node) const override;
   const LinkCounters& counters() const { return counters_; }
   void set_fault(NodeId peer, LinkFault fault);  // 0: all that are known
-
-  // Told when a handshake taught something (addresses; the cluster's id), when a node has let this
-  // one in, and why a handshake failed.
-  std::function<void()> on_learned;
-  std::function<void(NodeId)> on_accepted;
-  std::function<void(NodeId, const std::string&)> on_refused;
-  // Whether this node is in the midst of a long command of the group: what it was asked itself
-  // waits for the end, beyond its deadline if need be. May be empty.
-  std::function<bool(GroupId)> at_work;
 
  private:
   class PeerService;
   struct Link;
 
-  Link& link_to(const NodeAddress& address);
+  void dial(NodeId node) override;
+  void send_request(NodeId to, ClientRequest request, std::uint64_t id) override;
+  Instant turn_began() const override { return loop_.turn_began(); }
+
   void run_link(Link& link);
   void connect(Link& link);
   // Whether an injected fault swallows what is about to be sent.
@@ -144,41 +111,16 @@ class RpcTransport final : public Transport {
   void pause_sending(Link& link, kj::Promise<void> until);
   void receive(NodeId from, std::string_view frame);
   void give_up_sending(Link& link, const kj::Exception& why);
-  void call_locally(ClientRequest request, std::uint64_t id);
   void call_remotely(Link& link, const ClientRequest& request, std::uint64_t id);
-  void finish(std::uint64_t id, Result<ClientReply> result);
-  void give_up(const std::vector<std::uint64_t>& calls, const char* why);
-  // What waits at a node for something to take: it would do so in vain.
-  void abandon_waits(NodeId node);
 
   Loop& loop_;
   const PeerDialer& dialer_;
-  ClusterIdentity& identity_;
-  AddressBook& book_;
   RandomStream& random_;
   TransportOptions options_;
-  PeerHandler* handler_ = nullptr;
   std::map<NodeId, std::unique_ptr<Link>> links_;
   std::uint64_t last_back_ = 0;
   bool flush_scheduled_ = false;
   LinkCounters counters_;
-
-  struct Call {
-    Done done;
-    Instant deadline;
-    NodeId to;
-    GroupId group;
-    ClientRequest::Kind kind;
-  };
-  using Calls = absl::flat_hash_map<std::uint64_t, Call>;  // iterated, as nothing here is simulated
-  void watch_deadlines();
-  Instant give_up_overdue(Calls& calls);
-
-  Calls calls_;
-  Calls waits_;  // of kind kWait: there may be many, and none is in a hurry
-  Instant next_look_at_waits_;
-  std::uint64_t last_call_ = 0;
-  bool watching_deadlines_ = false;
 };
 
 }  // namespace synchrodb::net

@@ -25,40 +25,33 @@ std::string protected_words(const std::string& whom, const std::string& option) 
 
 }  // namespace
 
-NodeService::NodeService(const ClusterIdentity& identity, const AddressBook& book,
-                         RpcTransport& transport, std::function<void()> learned,
+NodeService::NodeService(const ClusterIdentity& identity, RpcTransport& transport,
                          std::function<const SecuritySettings&()> security,
                          std::function<wire::Administration::Client()> administration,
-                         std::function<wire::Database::Client()> database, Visitor visitor,
-                         Greeted greeted)
+                         std::function<wire::Database::Client()> database, Visitor visitor)
     : identity_(identity),
-      book_(book),
       transport_(transport),
-      learned_(std::move(learned)),
       security_(std::move(security)),
       administration_(std::move(administration)),
       database_(std::move(database)),
-      visitor_(std::move(visitor)),
-      greeted_(std::move(greeted)) {}
+      visitor_(std::move(visitor)) {}
 
 NodeService::~NodeService() noexcept {
   if (answering_ != 0) transport_.end_answers(peer_, answering_);
 }
 
 kj::Promise<void> NodeService::peer(PeerContext context) {
-  const auto hello = context.getParams().getHello();
-  const Result<> checked = check_hello(hello, identity_, NodeId{}, book_);
-  if (greeted_) greeted_(hello, checked ? "" : checked.error().message);
-  if (!checked) {
+  const Hello hello = read_hello(context.getParams().getHello());
+  const Result<Hello> answer = transport_.answer(hello);
+  if (!answer) {
     log_event(LogLevel::kWarning, "peer", "refused a connection",
-              {{"node", hello.getNode()}, {"why", checked.error().message}});
-    return refusal(checked.error().message);
+              {{"node", hello.node.value}, {"why", answer.error().message}});
+    return refusal(answer.error().message);
   }
   visitor_.admitted(Caller::kPeer);
-  if (transport_.learn(hello)) learned_();
   auto results = context.getResults();
-  write_hello(results.initHello(), identity_, NodeId{}, book_);
-  peer_ = NodeId{hello.getNode()};
+  write_hello(results.initHello(), answer.value());
+  peer_ = hello.node;
   if (visitor_.on_long_input) {
     visitor_.on_long_input([&transport = transport_, node = peer_] { transport.heard(node); });
   }

@@ -13,17 +13,14 @@ namespace synchrodb::net {
 
 class NodeService final : public wire::Node::Server {
  public:
-  // Whoever says hello, and what it is refused with; empty: it is let in.
-  using Greeted = std::function<void(wire::Hello::Reader, const std::string&)>;
-  // One a connection, with which it ends. All outlive the service. `learned`: an address was news.
+  // One a connection, with which it ends. All outlive the service.
   // `security`: as it is now. `administration`: for an operator who knows the cluster-secret.
   // `database`: for a client who knows requirepass. Where there is no such password, protected mode
   // keeps either to visitors on this machine or with a certificate; peers are no concern of it.
-  NodeService(const ClusterIdentity& identity, const AddressBook& book, RpcTransport& transport,
-              std::function<void()> learned, std::function<const SecuritySettings&()> security,
+  NodeService(const ClusterIdentity& identity, RpcTransport& transport,
+              std::function<const SecuritySettings&()> security,
               std::function<wire::Administration::Client()> administration,
-              std::function<wire::Database::Client()> database, Visitor visitor,
-              Greeted greeted = {});
+              std::function<wire::Database::Client()> database, Visitor visitor);
   ~NodeService() noexcept;
 
  protected:
@@ -36,14 +33,11 @@ class NodeService final : public wire::Node::Server {
   bool keeps_out() const;
 
   const ClusterIdentity& identity_;
-  const AddressBook& book_;
   RpcTransport& transport_;
-  std::function<void()> learned_;
   std::function<const SecuritySettings&()> security_;
   std::function<wire::Administration::Client()> administration_;
   std::function<wire::Database::Client()> database_;
   Visitor visitor_;
-  Greeted greeted_;
   NodeId peer_;                  // who called peer() last, and ...
   std::uint64_t answering_ = 0;  // ... what the transport made of it
 };

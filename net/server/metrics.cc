@@ -257,7 +257,7 @@ void add_loop(Families& out, const TurnStatistics& turns) {
 
 }  // namespace
 
-std::string metrics_text(const ServerParts& parts) {
+std::string metrics_text(const ServerParts& parts, const NetworkParts& network) {
   Families out;
   out.gauge("synchrodb_uptime_seconds", "Since the start of the process.",
             seconds_of(monotonic_now() - parts.started));
@@ -267,17 +267,17 @@ std::string metrics_text(const ServerParts& parts) {
              {"version", parts.identity.software}});
   add_resp(out, *parts.resp, parts.resp->counters());
   add_errors(out, parts.commands->statistics());
-  add_peers(out, parts.transport.counters());
-  add_rpc(out, *parts.rpc);
-  if (parts.tls != nullptr && parts.tls->expires() > 0) {
+  add_peers(out, network.links);
+  add_rpc(out, network.rpc);
+  if (network.tls.expires() > 0) {
     out.gauge("synchrodb_tls_certificate_expiry_seconds",
               "When this node's certificate is out of date, since the epoch.",
-              static_cast<double>(parts.tls->expires()));
+              static_cast<double>(network.tls.expires()));
   }
   out.counter("synchrodb_overloaded_total",
               "Requests of Redis clients refused because too much was waiting already.",
               parts.gateway.overloaded());
-  add_loop(out, parts.turns);
+  add_loop(out, network.turns);
   add_node(out, parts.observer.counters());
   add_health(out, *parts.health);
   if (const Replica* replica = parts.meta_replica()) {

@@ -1,14 +1,9 @@
 # Fuzz targets (preset `fuzz`): one program for each source. run.py runs them.
 
-# What of net/ and of the tests is needed, and no more: neither the event loop nor GoogleTest.
+# What is needed of the tests, without GoogleTest.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cc)
-file(GLOB resp_sources CONFIGURE_DEPENDS
-  ${CMAKE_SOURCE_DIR}/net/resp/input_buffer.cc
-  ${CMAKE_SOURCE_DIR}/net/resp/*parser.cc
-  ${CMAKE_SOURCE_DIR}/net/resp/printer.cc)
 add_library(synchrodb_fuzz_support STATIC
   ${support_sources}
-  ${resp_sources}
   ${CMAKE_SOURCE_DIR}/tests/engine/support/memory_disk.cc
   ${CMAKE_SOURCE_DIR}/tests/engine/support/storage_model.cc)
 target_link_libraries(synchrodb_fuzz_support PUBLIC synchrodb_engine)

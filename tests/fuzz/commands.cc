@@ -25,16 +25,17 @@ void check_reply(const Reply& reply) {
   encode(reply, bytes);
   const Result<Reply> decoded = decode_reply(bytes);
   SYNCHRODB_ASSERT(decoded.ok() && decoded.value() == reply, "a reply does not survive encoding");
-  for (const net::RespVersion version : {net::RespVersion::k2, net::RespVersion::k3}) {
+  for (const synchrodb::RespVersion version :
+       {synchrodb::RespVersion::k2, synchrodb::RespVersion::k3}) {
     std::string printed, again;
-    net::print(reply, version, printed);
-    net::ReplyParser parser;
+    synchrodb::print(reply, version, printed);
+    synchrodb::ReplyParser parser;
     parser.feed(printed);
     Reply parsed, none;
-    SYNCHRODB_ASSERT(parser.next(parsed) == net::ReplyParser::Outcome::kReply &&
-                         parser.next(none) == net::ReplyParser::Outcome::kNeedMore,
+    SYNCHRODB_ASSERT(parser.next(parsed) == synchrodb::ReplyParser::Outcome::kReply &&
+                         parser.next(none) == synchrodb::ReplyParser::Outcome::kNeedMore,
                      "a reply is printed as something else than one");
-    net::print(parsed, version, again);
+    synchrodb::print(parsed, version, again);
     SYNCHRODB_ASSERT(printed == again, "a reply does not survive printing");
   }
 }
@@ -104,10 +105,10 @@ class Group {
 };
 
 void run(std::string_view bytes) {
-  net::RequestParser parser;
+  synchrodb::RequestParser parser;
   parser.feed(bytes);
   Group group;
-  while (parser.next() == net::RequestParser::Outcome::kCommand) {
+  while (parser.next() == synchrodb::RequestParser::Outcome::kCommand) {
     std::vector<std::string> argv(parser.argv().begin(), parser.argv().end());
     if (!claims_much_memory(argv)) group.serve(std::move(argv));
   }

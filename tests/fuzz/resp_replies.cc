@@ -10,7 +10,7 @@
 namespace synchrodb::fuzz {
 namespace {
 
-using net::ReplyParser;
+using synchrodb::ReplyParser;
 
 // Replies as they are printed: a NaN equals itself that way.
 struct Read {
@@ -29,7 +29,7 @@ Read read(std::string_view bytes, std::size_t step) {
     Reply reply;
     ReplyParser::Outcome outcome;
     while ((outcome = parser.next(reply)) == ReplyParser::Outcome::kReply) {
-      net::print(reply, net::RespVersion::k3, result.replies.emplace_back());
+      synchrodb::print(reply, synchrodb::RespVersion::k3, result.replies.emplace_back());
     }
     result.error = parser.error();
   }

@@ -6,8 +6,8 @@
 namespace synchrodb::fuzz {
 namespace {
 
-using net::RequestLimits;
 using net::testing::Parsed;
+using synchrodb::RequestLimits;
 
 RequestLimits small_limits() {
   RequestLimits limits;

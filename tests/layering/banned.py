@@ -121,6 +121,7 @@ EXCEPTIONS = {
     ("consensus/assert.cc", "logging"): "the last words of a failed assertion, before abort()",
     ("engine/env/hash_map.h", "unordered"): "the wrapper itself",
     ("engine/scripting/runtime/arena.cc", "address"): "a place within an arena, the same everywhere",
+    ("engine/server/commands/statistics/command_statistics.cc", "address"): "a row's place in a table",
     ("sim/kernel/fiber_scheduler.h", "clock"): "Boost's interface; the method aborts",
     ("sim/kernel/fiber_scheduler.cc", "clock"): "Boost's interface; the method aborts",
     ("sim/kernel/task.cc", "address"): "the bounds of a stack, for the leak checker",

@@ -71,6 +71,9 @@ LAYERS = {
     "engine/rdb": Layer(
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, "boost/crc.hpp"], WORLDLY_STANDARD_HEADERS
     ),
+    "engine/server": Layer(
+        ["engine", "consensus"], [*_ENGINE_LIBRARIES, "fmt/format.h"], WORLDLY_STANDARD_HEADERS
+    ),
     # Below both worlds, and no part of the engine.
     "engine/fibers": Layer(["engine/fibers"], ["boost/context/", "sys/mman.h", "unistd.h"]),
     "engine/fibers/sanitizer": Layer([], ["pthread.h"]),

@@ -9,10 +9,10 @@
 namespace synchrodb::cli {
 namespace {
 
-using net::BackupHeader;
 using net::BackupWriter;
 using net::administration::NodeStatus;
 using net::administration::SnapshotPiece;
+using synchrodb::BackupHeader;
 using Client = net::administration::Client;
 
 struct Arguments {

@@ -9,9 +9,8 @@
 #include "engine/requests/feature_level.h"
 #include "engine/server/admin/move_memory.h"
 #include "engine/server/admin/shard_administration.h"
-#include "net/log/log.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr Duration kHandOverPatience = seconds(3);
@@ -33,27 +32,28 @@ bool can_be_split(const ServerParts& parts) {
 // Whichever founder leads asks, but not for long: if the first leader's option was another, a
 // fail-over must not split a cluster that is in use. Only that leader waits for late members.
 void found_groups(const ServerParts& parts, std::uint64_t groups) {
-  for (Instant deadline = kNever; !parts.sharded() && monotonic_now() < deadline;) {
-    sleep_until(parts.loop, monotonic_now() + milliseconds(20));
+  for (Instant deadline = kNever; !parts.sharded() && parts.host.now() < deadline;) {
+    parts.host.sleep(milliseconds(20));
     const bool leading = parts.meta_leader() == parts.identity.node;
     if (can_be_split(parts) || (parts.meta_leader() && !leading)) {
-      deadline = std::min(deadline, monotonic_now() + seconds(5));
+      deadline = std::min(deadline, parts.host.now() + seconds(5));
     }
     if (!leading || !can_be_split(parts)) continue;
     const ShardPlan plan{groups, parts.meta_replica()->protocol().configuration().voters,
                          spread_evenly({}, groups)};
     const Result<> asked = ask_for_plan(parts, plan);
-    if (asked) log_event(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
+    if (asked)
+      parts.host.log(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
   }
 }
 
 void warn_of_late_members(const ServerParts& parts) {
-  while (!parts.meta_leader()) sleep_until(parts.loop, monotonic_now() + seconds(1));
-  sleep_until(parts.loop, monotonic_now() + seconds(2));
+  while (!parts.meta_leader()) parts.host.sleep(seconds(1));
+  parts.host.sleep(seconds(2));
   if (can_be_split(parts)) return;
-  log_event(LogLevel::kWarning, "shards",
-            "the cluster has one group until every member has started with this version. See "
-            "`synchrodb-cli cluster status`");
+  parts.host.log(LogLevel::kWarning, "shards",
+                 "the cluster has one group until every member has started with this version. See "
+                 "`synchrodb-cli cluster status`");
 }
 
 // False: this node does not lead the group, or nobody could succeed it.
@@ -62,9 +62,7 @@ bool begin_handover(const ServerParts& parts, const Replica& replica) {
   if (!best) return false;
   ClientOptions client;
   client.retry.call_timeout = milliseconds(500);
-  Client(parts.clock, parts.loop, parts.transport, parts.random, client, {parts.identity.node})
-      .group(replica.group())
-      .transfer(best);
+  parts.make_client(client).group(replica.group()).transfer(best);
   return true;
 }
 
@@ -74,28 +72,28 @@ bool begin_handover(const ServerParts& parts, const Replica& replica) {
 void follow_groups_option(const ServerParts& parts, bool is_founder) {
   const auto wanted = static_cast<std::uint64_t>(parts.options().cluster.groups);
   if (wanted == 1) return;
-  parts.loop.spawn("late members", [&parts] { warn_of_late_members(parts); });
+  parts.host.fibers().spawn("late members", [&parts] { warn_of_late_members(parts); });
   if (is_founder) found_groups(parts, wanted);
   while (!parts.meta_leader() || !can_be_split(parts)) {
-    sleep_until(parts.loop, monotonic_now() + seconds(1));
+    parts.host.sleep(seconds(1));
   }
   // The founding may be under way, or not yet applied here.
-  const Instant deadline = monotonic_now() + seconds(5);
-  while (parts.node.replicas().size() != wanted && monotonic_now() < deadline) {
-    sleep_until(parts.loop, monotonic_now() + milliseconds(100));
+  const Instant deadline = parts.host.now() + seconds(5);
+  while (parts.node.replicas().size() != wanted && parts.host.now() < deadline) {
+    parts.host.sleep(milliseconds(100));
   }
   const std::uint64_t groups = parts.node.replicas().size();
   if (groups == wanted) return;
-  log_event(LogLevel::kWarning, "shards",
-            "the option groups differs from the cluster's, and is ignored: only that of a new "
-            "cluster's first leader counts. See `synchrodb-cli cluster split`",
-            {{"option", wanted}, {"cluster", groups}});
+  parts.host.log(LogLevel::kWarning, "shards",
+                 "the option groups differs from the cluster's, and is ignored: only that of a new "
+                 "cluster's first leader counts. See `synchrodb-cli cluster split`",
+                 {{"option", wanted}, {"cluster", groups}});
 }
 
 void keep_slots_even(const ServerParts& parts) {
   std::uint64_t counter = 0;  // the directory's: each move raises it
   for (int at_rest = 0;;) {
-    sleep_until(parts.loop, monotonic_now() + seconds(1));
+    parts.host.sleep(seconds(1));
     const bool in_charge = parts.options().cluster.auto_rebalance && parts.sharded() &&
                            parts.meta_leader() == parts.identity.node;
     if (!in_charge) {
@@ -109,13 +107,14 @@ void keep_slots_even(const ServerParts& parts) {
     at_rest = 0;
     const auto steps = fit_to_memory(parts, spread_evenly(shards.map, shards.directory.groups()));
     if (!steps) {
-      log_event(LogLevel::kWarning, "shards", "cannot rebalance", {{"why", steps.error().message}});
-      sleep_until(parts.loop, monotonic_now() + kAfterUnfitRebalance);
+      parts.host.log(LogLevel::kWarning, "shards", "cannot rebalance",
+                     {{"why", steps.error().message}});
+      parts.host.sleep(kAfterUnfitRebalance);
       continue;
     }
     const ShardPlan plan{0, {}, steps.value()};
     if (!plan.assignments.empty() && ask_for_plan(parts, plan)) {
-      log_event(LogLevel::kInfo, "shards", "rebalancing: the groups' slots are uneven");
+      parts.host.log(LogLevel::kInfo, "shards", "rebalancing: the groups' slots are uneven");
     }
   }
 }
@@ -136,15 +135,15 @@ void share_out_memory(const ServerParts& parts) {
 }
 
 void hand_groups_over(const ServerParts& parts) {
-  const Instant deadline = monotonic_now() + kHandOverPatience;
+  const Instant deadline = parts.host.now() + kHandOverPatience;
   for (bool begun = true; begun;) {
     begun = false;
     for (const Replica* replica : std::vector(parts.node.replicas())) {
-      if (monotonic_now() >= deadline || parts.fence->closed()) return;
+      if (parts.host.now() >= deadline || parts.fence.closed()) return;
       begun = begin_handover(parts, *replica) || begun;
     }
-    if (begun) sleep_until(parts.loop, monotonic_now() + milliseconds(50));
+    if (begun) parts.host.sleep(milliseconds(50));
   }
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

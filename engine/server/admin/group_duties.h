@@ -3,7 +3,7 @@
 
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Founds the groups that the option `groups` asks for, or warns that it has no effect. Parks.
 void follow_groups_option(const ServerParts& parts, bool is_founder);
@@ -14,4 +14,4 @@ void share_out_memory(const ServerParts& parts);
 // Before a shutdown, so that the others need no election timeout to go on. Parks.
 void hand_groups_over(const ServerParts& parts);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -9,7 +9,7 @@
 #include "engine/placement/shard_state.h"
 #include "engine/server/admin/group_duties.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kKeysWeighedAtOnce = 4096;
@@ -38,10 +38,10 @@ std::size_t memory_of_groups(const ServerParts& parts) {
 
 // Adds what the keys of `slots` take in one database to `bytes`, by slot. False: a command holds
 // the keys for too long.
-bool weigh_keys(Loop& loop, Replica& replica, std::size_t database, SlotRange slots,
+bool weigh_keys(const ServerParts& parts, Replica& replica, std::size_t database, SlotRange slots,
                 std::vector<std::size_t>& bytes) {
   ScanCursor cursor = Keyspace::cursor_at(slots.first);
-  while (replica.await_gap(monotonic_now() + kWeighingPatience)) {
+  while (replica.await_gap(parts.host.now() + kWeighingPatience)) {
     std::size_t visited = 0;
     cursor = replica.state_machine().keys().at(database).scan(cursor, [&](const Record& record) {
       const std::uint16_t slot = hash_slot(record.key());
@@ -49,7 +49,7 @@ bool weigh_keys(Loop& loop, Replica& replica, std::size_t database, SlotRange sl
       bytes[slot] += Keyspace::memory_of(record) + kTableBytesPerKey;
       return ++visited < kKeysWeighedAtOnce;
     });
-    if (loop.time_slice_is_over()) sleep_until(loop, monotonic_now());
+    if (parts.host.fibers().time_slice_is_over()) parts.host.sleep({});
     if (cursor.value == 0 || Keyspace::slot_at(cursor) > slots.last) return true;
   }
   return false;
@@ -66,7 +66,7 @@ Result<std::vector<std::size_t>> weigh_slots(const ServerParts& parts,
       const SlotRange slots{first, std::min(map.owned_from(first).last, one.slots.last)};
       Replica* source = parts.node.replica(map.owner(first));
       for (std::size_t database = 0; database < kDatabases; ++database) {
-        if (source != nullptr && weigh_keys(parts.loop, *source, database, slots, bytes)) continue;
+        if (source != nullptr && weigh_keys(parts, *source, database, slots, bytes)) continue;
         return Error{ErrorCode::kUnavailable,
                      "this node cannot tell yet whether the keys fit maxmemory"};
       }
@@ -123,8 +123,8 @@ void share_out_memory_during_moves(const ServerParts& parts) {
         moving,
         limited && parts.meta_replica()->state_machine().shards().directory.move.has_value());
     if (moving || moved) share_out_memory(parts);
-    sleep_until(parts.loop, monotonic_now() + (moving ? kBetweenShares : kBetweenLooksForMoves));
+    parts.host.sleep(moving ? kBetweenShares : limited ? kBetweenLooksForMoves : seconds(1));
   }
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -8,7 +8,7 @@
 #include "engine/placement/directory.h"
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // The same assignments, cut into steps that take at most half of what this node has left of its
 // `maxmemory`; a larger slot is a step of its own. If one does not fit at all, the error says how
@@ -20,4 +20,4 @@ Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
 // target would count keys that the source has purged since, and refuse its clients' writes.
 void share_out_memory_during_moves(const ServerParts& parts);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -10,14 +10,12 @@
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
 #include "engine/server/admin/move_memory.h"
-#include "net/loop/refusal.h"
+#include "engine/server/admin/refusal.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr Duration kShardsLook = milliseconds(20);
-// Ranges may overlap, but each is walked slot by slot within one turn of the loop.
-constexpr std::size_t kMaxNamedSlots = std::size_t{4} * kHashSlots;
 
 const ShardState& first_group(const ServerParts& parts) {
   require(parts.meta_replica() != nullptr, "the node is recovering: try again in a moment");
@@ -43,49 +41,15 @@ std::vector<Move> moves_of(const SlotMap& map, const Assignments& assignments) {
   return moves;
 }
 
-std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots) {
-  const Replica* replica = parts.node.replica(group);
-  std::uint64_t count = 0;
-  if (replica == nullptr) return count;
-  replica->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
-    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
-  });
-  return count;
-}
-
-void fill_range(SlotRange slots, wire::SlotRange::Builder out) {
-  out.setFirst(slots.first);
-  out.setLast(slots.last);
-}
-
-void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder out) {
-  out.setGroup(group.value);
-  out.setLeader(parts.leader(group).value);
-  const std::vector<SlotRange> ranges = parts.node.routes().map.ranges_of(group);
-  auto slots = out.initSlots(static_cast<unsigned>(ranges.size()));
-  std::uint64_t keys = 0;
-  for (unsigned i = 0; i < slots.size(); ++i) {
-    fill_range(ranges[i], slots[i]);
-    keys += keys_in(parts, group, ranges[i]);
-  }
-  out.setKeys(keys);
-  const Replica* replica = parts.node.replica(group);
-  if (replica == nullptr) return;
-  out.setMemoryBytes(replica->state_machine().memory_bytes());
-  const std::vector<NodeId>& nodes = replica->protocol().configuration().voters;
-  auto voters = out.initVoters(static_cast<unsigned>(nodes.size()));
-  for (unsigned i = 0; i < voters.size(); ++i) voters.set(i, nodes[i].value);
-}
-
 // Until this node has caught up with the first group, and no slot is moving.
 bool await_rest(const ServerParts& parts) {
-  const Instant deadline = monotonic_now() + seconds(60);
+  const Instant deadline = parts.host.now() + seconds(60);
   const Outcome fresh = parts.gateway.read(encode_command(shard_command(shard_ops::ReadLayout{})),
                                            ReadConsistency::kLinearizable);
   if (fresh.kind != Outcome::Kind::kOk || parts.meta_replica() == nullptr) return false;
   while (parts.meta_replica()->completed() < fresh.index || first_group(parts).directory.move) {
-    if (monotonic_now() >= deadline) return false;
-    sleep_until(parts.loop, monotonic_now() + milliseconds(1));
+    if (parts.host.now() >= deadline) return false;
+    parts.host.sleep(milliseconds(1));
   }
   return true;
 }
@@ -102,22 +66,14 @@ std::uint32_t slots_to_move(const ShardState& first) {
   return count;
 }
 
-ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params) {
-  ShardWish wish{params.getGroups(), params.getRebalance(), {}};
-  require(wish.groups <= kMaxGroups, "a cluster has at most 1024 groups: nothing was changed");
-  require(params.getMoves().size() <= kHashSlots, "there are more moves than slots");
-  require(!wish.rebalance || params.getMoves().size() == 0,
-          "slots are either moved or rebalanced: nothing was changed");
-  std::size_t named = 0;
-  for (const auto move : params.getMoves()) {
-    const SlotRange slots{move.getSlots().getFirst(), move.getSlots().getLast()};
-    require(slots.first <= slots.last && slots.last < kHashSlots,
-            "slots are 0 to 16383, the lower one first: nothing was changed");
-    named += slots.size();
-    require(named <= kMaxNamedSlots, "the same slots are named too often: nothing was changed");
-    wish.moves.push_back({slots, GroupId{move.getTarget()}});
-  }
-  return wish;
+std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots) {
+  const Replica* replica = parts.node.replica(group);
+  std::uint64_t count = 0;
+  if (replica == nullptr) return count;
+  replica->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
+    count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
+  });
+  return count;
 }
 
 ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
@@ -152,8 +108,7 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
   ClientOptions options;
   options.retry.timeout_growth = 2;  // or a slow network fails every attempt
-  Client client(parts.clock, parts.loop, parts.transport, parts.random, options,
-                {parts.identity.node});
+  Client client = parts.make_client(options);
   const Outcome outcome = client.run_operation(kMetaGroup, std::move(step));
   if (outcome.kind == Outcome::Kind::kUnknown) {
     return Error{ErrorCode::kTimeout,
@@ -175,27 +130,12 @@ Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) 
                (why.empty() ? "no leader was found" : why) + ": nothing was changed"};
 }
 
-void fill_shards(const ServerParts& parts, wire::Shards::Builder out) {
-  const Directory& directory = first_group(parts).directory;
-  out.setSlotsToMove(slots_to_move(first_group(parts)));
-  auto groups = out.initGroups(static_cast<unsigned>(directory.groups()));
-  for (unsigned i = 0; i < groups.size(); ++i) fill_shard(parts, GroupId{i + 1U}, groups[i]);
-}
-
-void fill_moves(const ServerParts& parts, const ShardPlan& plan,
-                wire::Administration::PlanShardsResults::Builder out) {
-  const std::vector<Move> moves = moves_of(first_group(parts).map, plan.assignments);
-  auto told = out.initMoves(static_cast<unsigned>(moves.size()));
-  for (unsigned i = 0; i < told.size(); ++i) {
-    fill_range(moves[i].slots, told[i].initSlots());
-    told[i].setSource(moves[i].source.value);
-    told[i].setTarget(moves[i].target.value);
-    told[i].setKeys(keys_in(parts, moves[i].source, moves[i].slots));
-  }
+std::vector<Move> moves_of(const ServerParts& parts, const ShardPlan& plan) {
+  return moves_of(first_group(parts).map, plan.assignments);
 }
 
 void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
-  const Instant deadline = monotonic_now() + patience;
+  const Instant deadline = parts.host.now() + patience;
   const auto members = [](const Replica& replica) {
     return replica.protocol().snapshot_meta(replica.completed()).configuration;
   };
@@ -203,8 +143,8 @@ void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
     const Replica* replica = parts.node.replica(id);
     if (replica != nullptr && members(*replica) == members(*parts.meta_replica())) {
       id = id.next();
-    } else if (monotonic_now() < deadline) {
-      sleep_until(parts.loop, monotonic_now() + kShardsLook);
+    } else if (parts.host.now() < deadline) {
+      parts.host.sleep(kShardsLook);
     } else {
       refuse(
           "the change has taken effect in group 1, and group " + std::to_string(id.value) +
@@ -236,4 +176,4 @@ Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node)
   return unavailable("the slot is still moving: see `synchrodb-cli cluster groups`");
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -1,4 +1,4 @@
-// What operators ask about groups and slots. Refusals are kj::Exceptions.
+// What operators ask about groups and slots. Refusals are thrown as CommandRefused.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,8 @@
 
 #include "engine/placement/shard_state.h"
 #include "engine/server/parts/server_parts.h"
-#include "engine/wire/administration.capnp.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct ShardWish {
   std::uint64_t groups = 0;  // so many in all; 0: as many as there are
@@ -19,17 +18,17 @@ struct ShardWish {
 // By the first group's state: those under way, and those queued that are not in their place yet.
 std::uint32_t slots_to_move(const ShardState& first);
 
-// Refuses what is out of bounds.
-ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params);
+// That this node has of these slots in the group.
+std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots);
+
 // What must happen for it, by what this node has applied of the first group, in steps that
 // fit its `maxmemory`. Parks.
 ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish);
 // A step of the first group's directory. Parks. The error tells whether it may have taken effect.
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step);
 
-void fill_shards(const ServerParts& parts, wire::Shards::Builder out);
-void fill_moves(const ServerParts& parts, const ShardPlan& plan,
-                wire::Administration::PlanShardsResults::Builder out);
+// The plan's assignments, cut where owners change, without what is in its place.
+std::vector<Move> moves_of(const ServerParts& parts, const ShardPlan& plan);
 
 // Returns once the other groups have the members that the first has by now.
 void await_members_in_all_groups(const ServerParts& parts, Duration patience);
@@ -38,4 +37,4 @@ void await_members_in_all_groups(const ServerParts& parts, Duration patience);
 // until it is there.
 Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

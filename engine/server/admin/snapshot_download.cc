@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "engine/env/sync.h"
-#include "net/loop/refusal.h"
+#include "engine/server/admin/refusal.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kPieceBytes = 256 * 1024;
@@ -13,12 +13,11 @@ constexpr Duration kSnapshotPollInterval = milliseconds(10);
 
 }  // namespace
 
-void take_snapshot(Loop& loop, Replica& replica) {
+void take_snapshot(Host& host, Replica& replica) {
   const Index wanted = replica.visible();
   if (replica.snapshot_index() >= wanted) return;
   replica.request_snapshot();
-  while (replica.snapshot_index() < wanted)
-    sleep_until(loop, monotonic_now() + kSnapshotPollInterval);
+  while (replica.snapshot_index() < wanted) host.sleep(kSnapshotPollInterval);
 }
 
 void SnapshotDownload::open(std::uint64_t index) {
@@ -28,7 +27,7 @@ void SnapshotDownload::open(std::uint64_t index) {
   if (!replica->snapshot_index()) {
     require(static_cast<bool>(replica->state_machine().applied()),
             "the node holds nothing yet: no snapshot can be made");
-    take_snapshot(parts_.loop, *replica);
+    take_snapshot(parts_.host, *replica);
   }
   Result<std::unique_ptr<SnapshotReader>> opened = replica->open_snapshot();
   if (!opened) refuse(opened.error().message);
@@ -71,4 +70,4 @@ SnapshotDownload::Piece SnapshotDownload::read(std::uint64_t index, std::uint64_
   return {reader_->meta().index.value, reader_->size(), std::move(bytes).value()};
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

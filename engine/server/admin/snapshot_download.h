@@ -9,13 +9,13 @@
 #include "engine/server/parts/server_parts.h"
 #include "engine/storage/storage.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Makes a snapshot of what `replica` has applied, and waits until it is durable. Parks.
-void take_snapshot(Loop& loop, Replica& replica);
+void take_snapshot(Host& host, Replica& replica);
 
 // One operator's, from any of its fibers. It holds the snapshot that it reads from: newer ones do
-// not disturb it. What cannot be answered is thrown, as a kj::Exception that says why.
+// not disturb it. What cannot be answered is thrown, as a CommandRefused.
 class SnapshotDownload {
  public:
   struct Piece {
@@ -24,7 +24,7 @@ class SnapshotDownload {
     std::string bytes;  // empty at the end
   };
 
-  explicit SnapshotDownload(const ServerParts& parts) : parts_(parts), turn_(parts.loop) {}
+  explicit SnapshotDownload(const ServerParts& parts) : parts_(parts), turn_(parts.host.fibers()) {}
 
   // `index` 0: of the newest snapshot, which is made if there is none; with several groups, of a
   // new cut. Later calls name the one that they got; another than that and the newest is gone.
@@ -40,4 +40,4 @@ class SnapshotDownload {
   std::unique_ptr<SnapshotReader> reader_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

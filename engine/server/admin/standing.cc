@@ -3,9 +3,8 @@
 #include <algorithm>
 
 #include "engine/router/status.h"
-#include "net/bootstrap/greeting.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Who has come this close is as far as the leader: the last few entries travel meanwhile.
@@ -37,8 +36,8 @@ std::string lack_of_durable(const Replica& leader, NodeId node) {
 }  // namespace
 
 std::optional<Standing> ask_standing(const ServerParts& parts, NodeId node, Duration patience) {
-  const Result<ClientReply> reply =
-      ask_status(parts.loop, parts.transport, node, kMetaGroup, monotonic_now() + patience);
+  const Result<ClientReply> reply = ask_status(parts.host.fibers(), parts.transport, node,
+                                               kMetaGroup, parts.host.now() + patience);
   if (!reply) return std::nullopt;
   if (reply.value().status == ClientReply::Status::kRefused) {
     return Standing{{}, {}, {}, reply.value().why};
@@ -63,8 +62,8 @@ std::string what_it_lacks(const ServerParts& parts, NodeId node) {
 }
 
 std::string what_keeps_it_out(const ServerParts& parts, NodeId node, const std::string& rpc) {
-  const Result<Greeting> answer =
-      greet(parts.loop, *parts.dialer, rpc, parts.identity, parts.book, node, {kGlance, kGlance});
+  const Result<Hello> answer =
+      parts.greeter.greet(rpc, parts.identity, parts.book, node, {kGlance, kGlance});
   bool had_another_folder = false;
   if (answer) {  // others may know more of it
     const std::optional<Standing> own = ask_standing(parts, node, kGlance);
@@ -98,4 +97,4 @@ std::string what_makes_it_needed(const ServerParts& parts, std::vector<NodeId> v
   return takes_part(node) ? "no answer from " + silent : "";
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,7 +7,7 @@
 
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct Standing {
   NodeId leader;  // whom it follows; 0: nobody
@@ -32,4 +32,4 @@ std::string what_keeps_it_out(const ServerParts& parts, NodeId node, const std::
 // answers, or `node` does not either. Parks.
 std::string what_makes_it_needed(const ServerParts& parts, std::vector<NodeId> voters, NodeId node);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -1,7 +1,5 @@
 #include "engine/server/bootstrap/cluster_name.h"
 
-#include <sys/random.h>
-
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -9,7 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Empty for a node that is alone. In the order of the ids: every founder may list them in its own.
@@ -52,12 +50,11 @@ std::optional<ClusterId> restored_cluster(const ServerOptions& options,
   return hash_of(text);
 }
 
-Result<ClusterId> random_cluster() {
+Result<ClusterId> random_cluster(const Result<std::string>& random) {
+  if (!random) return random.error();
   ClusterId id;
-  if (getrandom(id.bytes.data(), id.bytes.size(), 0) != static_cast<ssize_t>(id.bytes.size())) {
-    return Error{ErrorCode::kIo, "no random numbers from the system"};
-  }
+  std::copy_n(random.value().begin(), id.bytes.size(), id.bytes.begin());
   return id;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

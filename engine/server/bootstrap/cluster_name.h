@@ -3,11 +3,11 @@
 
 #include <optional>
 
+#include "engine/server/folder/backup_header.h"
 #include "engine/server/folder/data_directory.h"
 #include "engine/server/options/server_options.h"
-#include "net/client/backup_file.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // What --initial-cluster stands for: a hash of it, so that founders agree without a word. Nothing
 // for a node that is alone in it, or has none.
@@ -18,6 +18,7 @@ std::optional<ClusterId> cluster_of_founders(const ServerOptions& options);
 // cluster_of_founders() has nothing.
 std::optional<ClusterId> restored_cluster(const ServerOptions& options, const BackupHeader& backup);
 
-Result<ClusterId> random_cluster();
+// Of as many random bytes as an id has.
+Result<ClusterId> random_cluster(const Result<std::string>& random);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 bool Fence::send(PeerMessage message) {
   return !closed() && transport_.send(std::move(message));
@@ -33,4 +33,4 @@ void Fence::on_request(ClientRequest&& request, std::unique_ptr<Responder> respo
   responder->reply(std::move(refusal));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

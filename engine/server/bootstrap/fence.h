@@ -7,7 +7,7 @@
 
 #include "engine/env/transport.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class Fence final : public Transport, public PeerHandler {
  public:
@@ -35,4 +35,4 @@ class Fence final : public Transport, public PeerHandler {
   std::string why_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "engine/server/peers/cluster_identity.h"
-#include "net/log/log.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 namespace {
 
@@ -37,9 +36,10 @@ std::string founding_objection(NodeId by, const std::string& address, const Node
          way_out(node.node);
 }
 
-FolderGuard::FolderGuard(const Self& self, Objections before, Fence& fence,
+FolderGuard::FolderGuard(Host& host, const Self& self, Objections before, Fence& fence,
                          std::function<void()> changed, std::function<void(NodeId)> ask)
-    : self_(self),
+    : host_(host),
+      self_(self),
       objections_(std::move(before)),
       fence_(fence),
       changed_(std::move(changed)),
@@ -66,8 +66,8 @@ void FolderGuard::accepted(NodeId node) {
   if (objections_.withdraw(node)) act();
 }
 
-void FolderGuard::greeted(wire::Hello::Reader hello, const std::string& why) {
-  const NodeId node{hello.getNode()};
+void FolderGuard::greeted(const Hello& hello, const std::string& why) {
+  const NodeId node = hello.node;
   if (says_other_folder(why, node)) return refused(node, why);
   if (why.empty()) strangers_.erase(node);
   const bool elsewhere = says_other_cluster(why);
@@ -93,12 +93,12 @@ void FolderGuard::act() {
   const bool was_closed = fence_.closed();
   fence_.close(objections_.why());
   if (fence_.closed() && !was_closed) {
-    log_event(LogLevel::kError, "server", "this node neither votes nor serves clients",
+    host_.log(LogLevel::kError, "server", "this node neither votes nor serves clients",
               {{"why", fence_.why()}});
   } else if (was_closed && !fence_.closed()) {
-    log_event(LogLevel::kInfo, "server", "nobody objects to this node any more: it takes part");
+    host_.log(LogLevel::kInfo, "server", "nobody objects to this node any more: it takes part");
   }
   changed_();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -13,10 +13,11 @@
 
 #include "engine/server/bootstrap/fence.h"
 #include "engine/server/bootstrap/objections.h"
+#include "engine/server/host/host.h"
 #include "engine/server/peers/address_book.h"
-#include "engine/wire/node.capnp.h"
+#include "engine/server/peers/hello.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // How `node` is remembered among `known`, as it announced itself at another time than `version`;
 // null: it is not.
@@ -34,15 +35,15 @@ class FolderGuard {
   };
   // `fence` is closed while there are objections. `changed`: they are to be saved. `ask`: a node
   // belongs to another cluster than the one that this node founds: does it remember this one?
-  FolderGuard(const Self& self, Objections before, Fence& fence, std::function<void()> changed,
-              std::function<void(NodeId)> ask);
+  FolderGuard(Host& host, const Self& self, Objections before, Fence& fence,
+              std::function<void()> changed, std::function<void(NodeId)> ask);
 
   // `node` has refused this one's hello, or its own was refused, with these words.
   void refused(NodeId node, const std::string& why);
   // `node` has let this one in.
   void accepted(NodeId node);
   // A node has said hello; `why`: what it was refused with; empty: it was let in.
-  void greeted(wire::Hello::Reader hello, const std::string& why);
+  void greeted(const Hello& hello, const std::string& why);
   void object(NodeId by, const std::string& why);
 
   const Objections& objections() const { return objections_; }
@@ -50,6 +51,7 @@ class FolderGuard {
  private:
   void act();
 
+  Host& host_;
   Self self_;
   Objections objections_;
   Fence& fence_;
@@ -59,4 +61,4 @@ class FolderGuard {
   std::set<NodeId> strangers_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/server/folder/replace_file.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr const char* kName = "objections";
@@ -60,4 +60,4 @@ Result<> save_objections(Disk& disk, const Objections& objections) {
   return removed || removed.error().code == ErrorCode::kNotFound ? Result<>() : removed;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

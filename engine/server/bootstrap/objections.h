@@ -14,7 +14,7 @@
 #include "consensus/types.h"
 #include "engine/env/disk.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class Objections {
  public:
@@ -37,4 +37,4 @@ class Objections {
 Result<Objections> load_objections(Disk& disk);
 Result<> save_objections(Disk& disk, const Objections& objections);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,9 +2,8 @@
 #pragma once
 
 #include "engine/server/commands/clients/client_state.h"
-#include "net/loop/loop.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class RespServer;
 
@@ -19,8 +18,8 @@ inline constexpr Duration kPatienceWithoutEnd = seconds(1);
 class ClientWait {
  public:
   // All outlive the wait. From the client's own fiber.
-  ClientWait(Loop& loop, RespServer& server, ClientState& client, Duration patience_when_ended)
-      : loop_(loop), server_(server), client_(client), patience_(patience_when_ended) {}
+  ClientWait(RespServer& server, ClientState& client, Duration patience_when_ended)
+      : server_(server), client_(client), patience_(patience_when_ended) {}
 
   // Parks, no longer than until `deadline`. A client that is gone is closed: its fiber unwinds.
   void park(Instant deadline);
@@ -28,16 +27,12 @@ class ClientWait {
  private:
   bool gone();
 
-  Loop& loop_;
   RespServer& server_;
   ClientState& client_;
   Duration patience_;
   Instant next_look_;
   Instant leaves_ = kNever;  // when an ended client is given up
 };
-
-// Whether a client has ended its side, as far as its socket tells.
-bool has_ended(int fd);
 
 // For as long as it lives, CLIENT UNBLOCK may let the client's command go on.
 class BlockedClient {
@@ -54,4 +49,4 @@ class BlockedClient {
   ClientState& client_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

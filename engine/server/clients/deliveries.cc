@@ -1,10 +1,8 @@
 #include "engine/server/clients/deliveries.h"
 
-#include <kj/debug.h>
-
 #include <utility>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kPrintedAtOnce = 16 * 1024;
@@ -34,12 +32,12 @@ Reply told(std::variant<Delivery, Reply> waiting) {
 
 }  // namespace
 
-Deliveries::Deliveries(Loop& loop, std::shared_ptr<ClientStream> stream, Connection connection)
-    : loop_(loop),
+Deliveries::Deliveries(Host& host, std::shared_ptr<ClientStream> stream, Connection connection)
+    : host_(host),
       stream_(std::move(stream)),
       connection_(std::move(connection)),
-      news_(loop),
-      written_(loop) {}
+      news_(host.fibers()),
+      written_(host.fibers()) {}
 
 void Deliveries::on_delivery(Delivery delivery) {
   add(std::move(delivery));
@@ -55,7 +53,7 @@ void Deliveries::add(Message message) {
   if (waiting_bytes_ > kMaxWaitingBytes) return close("it does not read its messages");
   waiting_.push_back(std::move(message));
   if (fiber_ == nullptr) {
-    fiber_ = loop_.spawn("deliveries", [self = shared_from_this()] { self->run(); });
+    fiber_ = host_.fibers().spawn("deliveries", [self = shared_from_this()] { self->run(); });
   }
   news_.set();
 }
@@ -84,26 +82,26 @@ void Deliveries::let_write() {
 
 void Deliveries::end() {
   ended_ = true;
-  if (fiber_ != nullptr) loop_.cancel(fiber_);
+  if (fiber_ != nullptr) host_.fibers().cancel(fiber_);
 }
 
 void Deliveries::run() {
   while (!ended_) {
     while (held_ || waiting_.empty()) news_.wait();
     if (expects_reply_) {
-      sleep_until(loop_, monotonic_now() + kForReply);
+      host_.sleep(kForReply);
       if (held_) continue;
     }
     print_some();
     writing_ = true;
     try {
       write();
-    } catch (const kj::Exception&) {
+    } catch (const ConnectionBroken&) {
       ended_ = true;  // whoever reads from the connection learns why
     }
     writing_ = false;
     written_.set();
-    if (!waiting_.empty()) sleep_until(loop_, loop_.turn_began());  // others' turn
+    if (!waiting_.empty()) sleep_until(host_.fibers(), host_.turn_began());  // others' turn
   }
   fiber_ = nullptr;
 }
@@ -128,4 +126,4 @@ void Deliveries::write() {
   if (!ended_) connection_.written(bytes);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -14,10 +14,10 @@
 #include "engine/env/sync.h"
 #include "engine/requests/reply.h"
 #include "engine/resp/printer.h"
-#include "net/loop/loop.h"
-#include "net/resp/client_stream.h"
+#include "engine/server/host/client_stream.h"
+#include "engine/server/host/host.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class Deliveries final : public Subscriber, public std::enable_shared_from_this<Deliveries> {
  public:
@@ -30,7 +30,7 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
     std::function<void(const char* why)> close;
     std::function<void(std::size_t bytes)> written;
   };
-  Deliveries(Loop& loop, std::shared_ptr<ClientStream> stream, Connection connection);
+  Deliveries(Host& host, std::shared_ptr<ClientStream> stream, Connection connection);
 
   void on_delivery(Delivery delivery) override;
   void on_gap() override;
@@ -61,7 +61,7 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   void print_some();
   void write();
 
-  Loop& loop_;
+  Host& host_;
   std::shared_ptr<ClientStream> stream_;
   Connection connection_;
   Event news_;
@@ -77,4 +77,4 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   bool ended_ = false;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -1,7 +1,5 @@
 #include "engine/server/clients/resp_connection.h"
 
-#include <kj/debug.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -11,10 +9,8 @@
 #include "engine/requests/large_requests.h"
 #include "engine/router/yielding_budget.h"
 #include "engine/server/clients/client_wait.h"
-#include "net/log/log.h"
-#include "net/loop/refusal.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // What an idle connection keeps of its buffers.
@@ -57,25 +53,27 @@ bool is_http(std::string_view first_word) {
 }  // namespace
 
 RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream> stream,
-                               SocketNames names, bool tls, std::uint64_t id)
+                               ClientOrigin origin, std::uint64_t id)
     : server_(server),
+      host_(server.host_),
       stream_(std::move(stream)),
-      fiber_(server.loop_.current()),
+      fiber_(host_.fibers().current()),
       tracking_(server.commands_.tracking(), [this](const StaleKeys& stale) { tell_stale(stale); }),
       parser_(limits_of(server.options_)),
-      connection_(server.gateway_, client_.session, server.clock_,
+      connection_(server.gateway_, client_.session, host_.clock(),
                   [this](const std::vector<std::string>& argv, Duration took, Reply& reply) {
                     server_.commands_.count_receivers(argv, connection_.last_write(), reply);
                     server_.commands_.completed(client_, argv, took, reply);
                   }) {
-  client_.fd = stream_->fd();
+  client_.fd = origin.fd;
   client_.id = id;
-  client_.tls = tls;
-  client_.address = std::move(names.peer);
-  client_.local_address = std::move(names.local);
-  client_.created = client_.last_interaction = monotonic_now();
+  client_.tls = origin.tls;
+  client_.forwarded = origin.forwarded;
+  client_.address = std::move(origin.address);
+  client_.local_address = std::move(origin.local_address);
+  client_.created = client_.last_interaction = host_.now();
   deliveries_ = std::make_shared<Deliveries>(
-      server.loop_, stream_,
+      host_, stream_,
       Deliveries::Connection{
           [this](const char* why) { close_subscriber(why); },
           [this](std::size_t bytes) { server_.counters_.output_bytes += bytes; }});
@@ -112,9 +110,9 @@ void RespConnection::run() {
     } else if (misunderstood_) {
       let_client_read();
     }
-  } catch (const kj::Exception& exception) {
-    log_event(LogLevel::kDebug, "resp", "connection broke",
-              {{"client", client_.address}, {"why", words_of(exception)}});
+  } catch (const ConnectionBroken& broken) {
+    host_.log(LogLevel::kDebug, "resp", "connection broke",
+              {{"client", client_.address}, {"why", broken.why}});
   }
 }
 
@@ -124,11 +122,11 @@ void RespConnection::let_client_read() {
   constexpr Duration kPatience = seconds(5);
   constexpr std::size_t kMostBytes = std::size_t{1} << 30;
   stream_->end();
-  const Instant deadline = monotonic_now() + kPatience;
+  const Instant deadline = host_.now() + kPatience;
   for (std::size_t dropped = 0; dropped < kMostBytes;) {
     const std::span<char> space = parser_.writable();
     const std::size_t bytes = stream_->read(space.data(), space.size(), deadline).value_or(0);
-    if (bytes == 0 || monotonic_now() >= deadline) return;
+    if (bytes == 0 || host_.now() >= deadline) return;
     dropped += bytes;
   }
 }
@@ -140,7 +138,7 @@ bool RespConnection::must_close() const {
 Instant RespConnection::idle_deadline() const {
   const std::int64_t idle = server_.options_.limits.timeout_s;
   const bool listens = deliveries_->subscribed() || client_.monitors;
-  return idle > 0 && !listens ? monotonic_now() + seconds(idle) : kNever;
+  return idle > 0 && !listens ? host_.now() + seconds(idle) : kNever;
 }
 
 std::size_t RespConnection::receive() {
@@ -158,16 +156,16 @@ std::size_t RespConnection::receive() {
   const std::size_t bytes = read.value_or(0);
   ++server_.counters_.reads;
   server_.counters_.input_bytes += bytes;
-  client_.last_interaction = server_.loop_.turn_began();
+  client_.last_interaction = host_.turn_began();
   return bytes;
 }
 
 void RespConnection::serve_what_came() {
-  using Outcome = RequestParser::Outcome;
-  Outcome outcome = Outcome::kNeedMore;
-  while (!must_close() && (outcome = parser_.next()) != Outcome::kNeedMore &&
-         outcome != Outcome::kError) {
-    if (outcome == Outcome::kRefused) {
+  using Parsed = RequestParser::Outcome;
+  Parsed outcome = Parsed::kNeedMore;
+  while (!must_close() && (outcome = parser_.next()) != Parsed::kNeedMore &&
+         outcome != Parsed::kError) {
+    if (outcome == Parsed::kRefused) {
       refuse();
     } else {
       handle(parser_.argv());
@@ -179,7 +177,7 @@ void RespConnection::serve_what_came() {
     }
   }
   connection_.finish();
-  if (outcome == Outcome::kError && !must_close()) {
+  if (outcome == Parsed::kError && !must_close()) {
     ++server_.counters_.protocol_errors;
     refuse();
     misunderstood_ = client_.close_after_reply = true;
@@ -188,7 +186,7 @@ void RespConnection::serve_what_came() {
   post();
   if (connection_.lost()) {
     ++server_.counters_.closed_unknown_outcome;
-    log_event(LogLevel::kWarning, "resp", "closed: the outcome of a write is unknown",
+    host_.log(LogLevel::kWarning, "resp", "closed: the outcome of a write is unknown",
               {{"client", client_.address}});
   }
 }
@@ -202,7 +200,7 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
   ++server_.counters_.commands;
   std::vector<std::string> argv = parser_.taken_bytes() < kLargeCommand
                                       ? std::vector<std::string>(words.begin(), words.end())
-                                      : copy_in_turns(words, {server_.clock_, server_.loop_});
+                                      : copy_in_turns(words, {host_.clock(), host_.fibers()});
   if (is_http(argv[0])) return close_http();
   wait_while_paused(argv);
   const CommandSpec* const command = find_command(argv[0]);
@@ -230,7 +228,7 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
 void RespConnection::close_http() {
   ++server_.counters_.http_requests;
   client_.close_at_once = true;
-  log_event(LogLevel::kWarning, "resp",
+  host_.log(LogLevel::kWarning, "resp",
             "possible attack: HTTP is spoken to this port; the connection is closed",
             {{"client", client_.address}});
 }
@@ -249,7 +247,7 @@ void RespConnection::execute(std::vector<std::string>&& argv, bool waits) {
 }
 
 void RespConnection::close_subscriber(const char* why) {
-  log_event(LogLevel::kWarning, "resp", "closed a subscriber",
+  host_.log(LogLevel::kWarning, "resp", "closed a subscriber",
             {{"client", client_.address}, {"why", why}});
   client_.close_at_once = true;
   server_.close(client_);
@@ -302,7 +300,7 @@ void RespConnection::execute_data(std::vector<std::string>&& argv, bool waits) {
 // BLPOP and its relatives.
 void RespConnection::take(std::vector<std::string> argv) {
   if (news_ == nullptr) {
-    news_ = std::make_shared<Event>(server_.loop_);
+    news_ = std::make_shared<Event>(host_.fibers());
     const Duration look = stream_->tell_end(news_) ? Duration{} : kLookAtWaiter;
     connection_.set_wait_options({{}, [this] { return client_waits(); }, look, news_});
     connection_.set_on_block([this] { client_.blocked = true; });
@@ -331,22 +329,22 @@ void RespConnection::take(std::vector<std::string> argv) {
 
 // As in Redis, one that has ended its side waits no longer.
 bool RespConnection::client_waits() {
-  client_.close_at_once = client_.close_at_once || has_ended(client_.fd);
+  client_.close_at_once = client_.close_at_once || stream_->peer() != ClientStream::Peer::kOpen;
   return !client_.close_at_once && client_.unblocked == Unblocked::kNo;
 }
 
 void RespConnection::wait_while_paused(const std::vector<std::string>& argv) {
   if (!server_.commands_.pause().active()) return;
   bool waited = false;
-  ClientWait wait(server_.loop_, server_, client_, kPatienceWhenEnded);
+  ClientWait wait(server_, client_, kPatienceWhenEnded);
   while (const auto until =
-             server_.commands_.pause().postponed(client_.session, argv, monotonic_now())) {
+             server_.commands_.pause().postponed(client_.session, argv, host_.now())) {
     if (!std::exchange(waited, true)) {
       connection_.finish();
       print_replies();
       send();
     }
-    wait.park(std::min(*until, monotonic_now() + kPauseLook));
+    wait.park(std::min(*until, host_.now() + kPauseLook));
   }
 }
 
@@ -361,7 +359,7 @@ void RespConnection::note_manner() {
 // What is printed leaves piece by piece, so that a client that takes it is never far behind.
 void RespConnection::print_replies() {
   std::vector<Reply> replies = connection_.take_replies();
-  YieldingBudget budget(server_.clock_, server_.loop_);
+  YieldingBudget budget(host_.clock(), host_.fibers());
   const Outlet outlet{kSentAtOnce, [this] {
                         send();
                         let_others_run();
@@ -378,19 +376,19 @@ void RespConnection::print_replies() {
 }
 
 void RespConnection::let_others_run() {
-  sleep_until(server_.loop_, server_.loop_.turn_began());
+  sleep_until(host_.fibers(), host_.turn_began());
 }
 
 // Whether so much would wait for the client then; the connection is to be closed.
 bool RespConnection::over_output_limit(const Reply& reply) {
   const auto limit =
       static_cast<std::size_t>(server_.options_.limits.client_output_buffer_limit_bytes);
-  YieldingBudget budget(server_.clock_, server_.loop_);
+  YieldingBudget budget(host_.clock(), host_.fibers());
   const std::size_t bytes = output_.size() + bytes_of(reply, &budget);
   if (limit == 0 || bytes <= limit) return false;
   ++server_.counters_.closed_output_limit;
   client_.close_at_once = true;
-  log_event(LogLevel::kWarning, "resp", "closed: over the output buffer limit",
+  host_.log(LogLevel::kWarning, "resp", "closed: over the output buffer limit",
             {{"client", client_.address}, {"bytes", bytes}});
   return true;
 }
@@ -423,7 +421,7 @@ void RespConnection::post() {
   if (deliveries_->writing() || !stream_->post(output_)) return send();
   ++server_.counters_.writes;
   server_.counters_.output_bytes += output_.size();
-  client_.last_interaction = server_.loop_.turn_began();
+  client_.last_interaction = host_.turn_began();
   output_.clear();
   let_deliver();
 }
@@ -433,11 +431,11 @@ std::size_t RespConnection::send_some(std::string_view bytes) {
   const std::optional<std::size_t> taken = stream_->write(bytes, idle_deadline());
   if (!taken) {
     ++server_.counters_.closed_idle;
-    kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "it was idle: it took none of its replies"));
+    throw ConnectionBroken{"it was idle: it took none of its replies"};
   }
   server_.counters_.output_bytes += *taken;
-  client_.last_interaction = server_.loop_.turn_began();
+  client_.last_interaction = host_.turn_began();
   return *taken;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

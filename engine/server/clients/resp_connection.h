@@ -1,4 +1,4 @@
-// One connection of a Redis client. Private to net/resp/.
+// One connection of a Redis client. Private to this folder.
 #pragma once
 
 #include <memory>
@@ -11,17 +11,15 @@
 #include "engine/resp/printer.h"
 #include "engine/server/clients/deliveries.h"
 #include "engine/server/clients/resp_server.h"
-#include "net/resp/client_stream.h"
-#include "net/resp/socket_names.h"
+#include "engine/server/host/client_stream.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Made and destroyed by its own fiber.
 class RespConnection {
  public:
-  // `names`: of the socket's two ends. `tls`: what the stream goes through.
-  RespConnection(RespServer& server, std::unique_ptr<ClientStream> stream, SocketNames names,
-                 bool tls, std::uint64_t id);
+  RespConnection(RespServer& server, std::unique_ptr<ClientStream> stream, ClientOrigin origin,
+                 std::uint64_t id);
   ~RespConnection();
   RespConnection(const RespConnection&) = delete;
   RespConnection& operator=(const RespConnection&) = delete;
@@ -30,6 +28,7 @@ class RespConnection {
   void run();
 
   ClientState& client() { return client_; }
+  const ClientStream& stream() const { return *stream_; }
   Fiber* fiber() const { return fiber_; }
   bool busy() const { return busy_ || !stream_->drained(); }
   // Whether a command waits for something to take, or is taking it: that ends by itself, soon after
@@ -76,6 +75,7 @@ class RespConnection {
   bool must_close() const;
 
   RespServer& server_;
+  Host& host_;
   std::shared_ptr<ClientStream> stream_;
   std::shared_ptr<Deliveries> deliveries_;
   Fiber* fiber_;
@@ -91,4 +91,4 @@ class RespConnection {
   bool misunderstood_ = false;  // what the client sends cannot be told apart any more
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -1,8 +1,6 @@
-// Serves Redis clients: listeners, connections, and what the commands about connections may do to
+// Serves Redis clients: connections, and what the commands about connections may do to
 // them. One fiber a connection.
 #pragma once
-
-#include <kj/async-io.h>
 
 #include <cstdint>
 #include <functional>
@@ -14,12 +12,11 @@
 
 #include "engine/connection/connection.h"
 #include "engine/server/commands/server_commands.h"
+#include "engine/server/host/client_stream.h"
+#include "engine/server/host/host.h"
 #include "engine/server/options/server_options.h"
-#include "net/loop/loop.h"
-#include "net/loop/socket_watch.h"
-#include "net/tls/renewable_tls.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Counted since the start, or since reset.
 struct RespCounters {
@@ -45,13 +42,16 @@ class RespServer {
                                                       const std::vector<std::string>& argv)>;
 
   // All outlive the server. `options` changes under CONFIG SET.
-  RespServer(Loop& loop, Clock& clock, Gateway& gateway, ServerCommands& commands,
-             const ServerOptions& options, Redirect redirect);
+  RespServer(Host& host, Gateway& gateway, ServerCommands& commands, const ServerOptions& options,
+             Redirect redirect);
   ~RespServer();
 
-  // Accepts connections until the fiber is cancelled. Parks for ever. `tls`: null, or what clients
-  // of this listener speak; outlives the server. `forwards`: they are never redirected.
-  void serve(kj::Own<kj::ConnectionReceiver> listener, RenewableTls* tls, bool forwards = false);
+  // The reply that a new client is turned away with; empty: it may come in. `pending`: connections
+  // that were let in and are not served yet. Counts the client either way.
+  std::string_view refusal(bool from_loopback, std::size_t pending);
+  // Serves a client that may come in, until it leaves or must. From a fiber of its own.
+  void serve(std::unique_ptr<ClientStream> stream, ClientOrigin origin);
+  bool accepting() const { return accepting_; }
   // No new connections are accepted from now on.
   void stop_accepting() { accepting_ = false; }
   // Clients that wait for something to take, as BLPOP does, are told that this server ends.
@@ -66,31 +66,23 @@ class RespServer {
   void close(ClientState& client);
   // Its state says that a command that waits is to end.
   void notify(ClientState& client);
+  ClientStream::Peer peer_of(const ClientState& client) const;
 
   RespCounters& counters() { return counters_; }
-  bool uses_io_uring() const { return sockets_.uses_ring(); }
+  Host& host() const { return host_; }
 
  private:
   friend class RespConnection;
 
-  void take(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls, bool forwards);
-  // Empty: it may come in. Otherwise why not.
-  std::string_view refusal(kj::AsyncIoStream& stream) const;
-  void serve_connection(kj::Own<kj::AsyncIoStream> stream, RenewableTls* tls, bool forwards);
-  kj::Own<kj::AsyncIoStream> secure(kj::Own<kj::AsyncIoStream> stream, RenewableTls& tls);
-
-  Loop& loop_;
-  Clock& clock_;
+  Host& host_;
   Gateway& gateway_;
   ServerCommands& commands_;
   const ServerOptions& options_;
   Redirect redirect_;
-  SocketWatch sockets_;
   std::map<std::uint64_t, class RespConnection*> connections_;
-  std::size_t handshakes_ = 0;  // under way
   std::uint64_t last_id_ = 0;
   bool accepting_ = true;
   RespCounters counters_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

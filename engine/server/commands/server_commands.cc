@@ -6,7 +6,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/subscriber_mode.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // What a command line names: a command of ours, a container without a known subcommand, or neither.
@@ -194,4 +194,4 @@ bool ServerCommands::may_park(const std::vector<std::string>& argv) {
   return named.command != nullptr && parks(*named.command, argv);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -29,7 +29,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/server_table.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class ServerCommands : public CommandState {
  public:
@@ -67,4 +67,4 @@ class ServerCommands : public CommandState {
                const std::vector<std::string>& argv, Duration elapsed, const Reply& reply);
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -10,7 +10,7 @@
 #include "engine/server/commands/introspection/families.h"
 #include "engine/server/commands/keys/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 std::vector<const ServerCommand*> gather() {
@@ -39,4 +39,4 @@ const ServerCommand* find_server_command(std::string_view name) {
   return find_server_command(server_commands(), name);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

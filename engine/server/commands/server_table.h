@@ -6,11 +6,11 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 ServerCommandTable server_commands();
 
 // Case-insensitive; null if there is no such command.
 const ServerCommand* find_server_command(std::string_view name);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

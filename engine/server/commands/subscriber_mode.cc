@@ -4,7 +4,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/server_table.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::optional<Reply> answer_to_subscriber(const std::vector<std::string>& argv) {
   const CommandSpec* spec = find_command(argv[0]);
@@ -22,4 +22,4 @@ std::optional<Reply> answer_to_subscriber(const std::vector<std::string>& argv) 
                       "in this context");
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

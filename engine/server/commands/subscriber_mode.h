@@ -8,9 +8,9 @@
 
 #include "engine/requests/reply.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // The answer to such a client; nothing if the command is executed as for everybody.
 std::optional<Reply> answer_to_subscriber(const std::vector<std::string>& argv);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

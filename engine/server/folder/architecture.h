@@ -6,7 +6,7 @@
 
 #include <string_view>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Of a peer or a data folder that names none.
 inline constexpr std::string_view kDefaultArchitecture = "x86-64";
@@ -17,4 +17,4 @@ inline constexpr std::string_view kArchitecture = "arm64";
 inline constexpr std::string_view kArchitecture = kDefaultArchitecture;
 #endif
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <filesystem>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -13,17 +12,13 @@
 #include "engine/server/folder/architecture.h"
 #include "engine/server/folder/replace_file.h"
 #include "engine/storage/format.h"
-#include "net/disk/file_name.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 namespace {
 
-constexpr std::string_view kNewName = "node-identity-new";  // of replace_file()
 constexpr std::string_view kMagic = "synchrodb-node-identity ";
-// Made by mkfs: the folder is where a file system of its own is mounted.
-constexpr std::string_view kFoundName = "lost+found";
-constexpr std::uint32_t kVersion = 1;
+constexpr std::uint32_t kIdentityVersion = 1;
 constexpr std::size_t kMostBytes = 4096;
 constexpr std::size_t kMostCreatedBy = 100;
 
@@ -57,12 +52,6 @@ Error of_other_architecture(std::string_view folder, std::string_view architectu
               "restore it here"};
 }
 
-Error not_empty(std::string_view folder, const std::string& name) {
-  return {ErrorCode::kInvalid, "the folder " + std::string(folder) + " is not empty (" + name +
-                                   ") but has no node-identity: if it is a node's, restore that "
-                                   "file; else choose an empty folder"};
-}
-
 template <class Number>
 bool parse_decimal(std::string_view text, Number& value) {
   const char* const end = text.data() + text.size();
@@ -81,7 +70,7 @@ std::optional<std::string_view> take_line(std::string_view& text, std::string_vi
 
 std::string encode(const NodeIdentity& identity) {
   std::string text(kMagic);
-  text += std::to_string(kVersion) + "\n";
+  text += std::to_string(kIdentityVersion) + "\n";
   text += "cluster " + identity.cluster.hex() + "\n";
   text += "node " + std::to_string(identity.node.value) + "\n";
   text += "storage-format " + std::to_string(identity.storage_format) + "\n";
@@ -109,10 +98,10 @@ Result<NodeIdentity> decode(std::string_view text, std::string_view folder) {
   std::uint32_t version = 0;
   const auto version_text = take_line(text, kMagic);
   if (!version_text || !parse_decimal(*version_text, version)) return damaged(folder, "version");
-  if (version != kVersion) {
+  if (version != kIdentityVersion) {
     return Error{ErrorCode::kUnsupported,
                  place(folder) + " has version " + std::to_string(version) +
-                     ", and this software knows " + std::to_string(kVersion) +
+                     ", and this software knows " + std::to_string(kIdentityVersion) +
                      ": run the version that wrote it, or a later one"};
   }
   NodeIdentity identity;
@@ -153,13 +142,19 @@ Result<> check_format(const NodeIdentity& identity, std::string_view folder) {
 
 }  // namespace
 
+Error folder_not_empty(std::string_view folder, const std::string& name) {
+  return {ErrorCode::kInvalid, "the folder " + std::string(folder) + " is not empty (" + name +
+                                   ") but has no node-identity: if it is a node's, restore that "
+                                   "file; else choose an empty folder"};
+}
+
 std::string ClusterId::hex() const {
   return to_hex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 std::optional<ClusterId> ClusterId::from_hex(std::string_view hex) {
   ClusterId id;
-  const std::optional<std::string> bytes = net::from_hex(hex);
+  const std::optional<std::string> bytes = synchrodb::from_hex(hex);
   if (!bytes || bytes->size() != id.bytes.size()) return std::nullopt;
   std::copy(bytes->begin(), bytes->end(), id.bytes.begin());
   return id;
@@ -191,22 +186,8 @@ Result<> check_unused(Disk& disk, std::string_view folder) {
                      "the server without asking for one, or choose an empty folder"};
   }
   for (const std::string& name : names.value()) {
-    if (name != kNewName) return not_empty(folder, name);
+    if (name != kNewIdentityName) return folder_not_empty(folder, name);
   }
-  return {};
-}
-
-Result<> check_not_of_others(const std::string& folder) {
-  std::optional<std::string> other;
-  std::error_code failure;
-  for (std::filesystem::directory_iterator entry(folder, failure), end; !failure && entry != end;
-       entry.increment(failure)) {
-    const std::string name = entry->path().filename().string();
-    if (name == kIdentityName) return {};
-    if (name == kLockName || name == kNewName || name == kFoundName) continue;
-    if (!other || name < *other) other = name;
-  }
-  if (other && !failure) return not_empty(folder, *other);
   return {};
 }
 
@@ -250,4 +231,4 @@ Result<> check_identity(const NodeIdentity& found, const ExpectedIdentity& expec
   return Error{ErrorCode::kInvalid, std::move(message)};
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

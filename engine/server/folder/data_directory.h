@@ -26,9 +26,10 @@
 #include "engine/env/disk.h"
 #include "engine/storage/format.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 inline constexpr std::string_view kIdentityName = "node-identity";
+inline constexpr std::string_view kNewIdentityName = "node-identity-new";  // of replace_file()
 
 // Made at random once, when the cluster is.
 struct ClusterId {
@@ -76,10 +77,8 @@ Result<> create_identity(Disk& disk, std::string_view folder, const NodeIdentity
 // The same in steps, for whoever fills the folder before it becomes a node's: a folder with files
 // and without an identity is nobody's, and refused by all. kInvalid as above.
 Result<> check_unused(Disk& disk, std::string_view folder);
-// The same of what is not a Disk's file: of the folders that /usr has, say. Before
-// DirectoryDisk::open leaves its lock there; ok where there is no folder, or none that can be
-// looked at: opening it says why. Blocks, and needs no fiber.
-Result<> check_not_of_others(const std::string& folder);
+// Its error for a folder that has the file `name`.
+Error folder_not_empty(std::string_view folder, const std::string& name);
 // Writes the identity, or puts it in the place of the one that is there; at once, and durable when
 // it returns ok.
 Result<> write_identity(Disk& disk, const NodeIdentity& identity);
@@ -93,4 +92,4 @@ Result<> raise_storage_format(Disk& disk, std::string_view folder, std::uint32_t
 Result<> check_identity(const NodeIdentity& found, const ExpectedIdentity& expected,
                         std::string_view folder);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

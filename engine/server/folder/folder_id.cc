@@ -1,14 +1,12 @@
 #include "engine/server/folder/folder_id.h"
 
-#include <sys/random.h>
-
 #include <memory>
 #include <optional>
 
 #include "engine/base/hex.h"
 #include "engine/server/folder/replace_file.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::string_view kName = "folder-id";
@@ -39,15 +37,8 @@ Result<std::string> read_folder_id(Disk& disk, std::string_view folder) {
   return *id;
 }
 
-Result<std::string> make_folder_id(Disk& disk) {
-  std::string id(kFolderIdBytes, '\0');
-  if (getrandom(id.data(), id.size(), 0) != static_cast<ssize_t>(id.size())) {
-    return Error{ErrorCode::kIo, "no random numbers from the system"};
-  }
-  if (Result<> written = replace_file(disk, kName, to_hex(id) + "\n"); !written) {
-    return written.error();
-  }
-  return id;
+Result<> write_folder_id(Disk& disk, std::string_view id) {
+  return replace_file(disk, kName, to_hex(id) + "\n");
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -12,7 +12,7 @@
 
 #include "engine/env/disk.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 inline constexpr std::size_t kFolderIdBytes = 16;
 
@@ -21,6 +21,6 @@ inline constexpr std::size_t kFolderIdBytes = 16;
 Result<std::string> read_folder_id(Disk& disk, std::string_view folder);
 
 // Gives a folder that has none its id; durable when it returns ok.
-Result<std::string> make_folder_id(Disk& disk);
+Result<> write_folder_id(Disk& disk, std::string_view id);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

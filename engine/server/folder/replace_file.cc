@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 Result<> replace_file(Disk& disk, std::string_view name, std::string_view bytes) {
   const std::string fresh = std::string(name) + "-new";
@@ -19,4 +19,4 @@ Result<> replace_file(Disk& disk, std::string_view name, std::string_view bytes)
   return disk.sync_directory();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 enum class LogLevel : std::uint8_t { kTrace, kDebug, kInfo, kWarning, kError, kOff };
 enum class LogFormat : std::uint8_t { kText, kJson };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

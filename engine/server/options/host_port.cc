@@ -5,7 +5,7 @@
 
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kMaxHostBytes = 253;  // RFC 1035
@@ -63,4 +63,4 @@ std::string to_string(const HostPort& address) {
   return (ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,7 +7,7 @@
 
 #include "engine/base/result.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct HostPort {
   std::string host;  // a name or an address; IPv6 without its brackets
@@ -25,4 +25,4 @@ std::string to_string(const HostPort& address);
 // at most 253 bytes. Nothing is resolved.
 bool is_host(std::string_view text);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

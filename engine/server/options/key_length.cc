@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Behind the string that begins at `at`; npos: it does not end.
@@ -56,4 +56,4 @@ std::optional<std::size_t> line_of_long_key(std::string_view text) {
   return std::nullopt;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

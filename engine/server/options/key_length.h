@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Of "a.b.c", 3; options need 2. Each part is a table within the one before it, and toml++ destroys
 // tables by recursion: a key of 200,000 parts would overflow the stack.
@@ -15,4 +15,4 @@ inline constexpr std::size_t kMaxKeyParts = 16;
 // before the first string that does not end, which ends the parser, too.
 std::optional<std::size_t> line_of_long_key(std::string_view text);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

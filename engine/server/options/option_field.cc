@@ -2,7 +2,7 @@
 
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net::option_field {
+namespace synchrodb::option_field {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -71,4 +71,4 @@ OptionValue read(const std::vector<HostPort>& field) {
   return texts;
 }
 
-}  // namespace synchrodb::net::option_field
+}  // namespace synchrodb::option_field

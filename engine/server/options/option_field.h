@@ -9,7 +9,7 @@
 
 #include "engine/server/options/option_table.h"
 
-namespace synchrodb::net::option_field {
+namespace synchrodb::option_field {
 
 inline Result<> assign(bool& field, const OptionValue& value) {
   field = std::get<bool>(value);
@@ -84,4 +84,4 @@ inline constexpr FieldAccess at{
     [](const ServerOptions& options) { return read(options.*Group.*Member); },
 };
 
-}  // namespace synchrodb::net::option_field
+}  // namespace synchrodb::option_field

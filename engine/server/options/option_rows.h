@@ -7,7 +7,7 @@
 
 #include "engine/server/options/option_table.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const OptionSpec> access_option_rows();
 std::span<const OptionSpec> service_option_rows();
@@ -39,4 +39,4 @@ constexpr ValueDomain choice(std::string_view choices, std::string_view synonyms
 
 }  // namespace option_rows
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

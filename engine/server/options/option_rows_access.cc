@@ -4,7 +4,7 @@
 #include "engine/server/options/option_field.h"
 #include "engine/server/options/option_rows.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 namespace access_table {
 
@@ -288,4 +288,4 @@ std::span<const OptionSpec> access_option_rows() {
   return access_table::kRows;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

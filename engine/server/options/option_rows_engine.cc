@@ -4,7 +4,7 @@
 #include "engine/server/options/option_field.h"
 #include "engine/server/options/option_rows.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 namespace engine_table {
 
@@ -217,4 +217,4 @@ std::span<const OptionSpec> engine_option_rows() {
   return engine_table::kRows;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,7 +4,7 @@
 #include "engine/server/options/option_field.h"
 #include "engine/server/options/option_rows.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 namespace service_table {
 
@@ -194,4 +194,4 @@ std::span<const OptionSpec> service_option_rows() {
   return service_table::kRows;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -9,7 +9,7 @@
 #include "engine/base/ascii.h"
 #include "engine/server/options/option_rows.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::array kGroups{
@@ -131,4 +131,4 @@ std::string environment_name(const OptionSpec& spec) {
   return name;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

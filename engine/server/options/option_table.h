@@ -13,7 +13,7 @@
 #include "engine/server/options/option_value.h"
 #include "engine/server/options/server_options.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // In the order in which they are shown; option_groups() describes them in the same order.
 enum class OptionGroup : std::uint8_t {
@@ -86,4 +86,4 @@ OptionValue default_value(const OptionSpec& spec);
 // "SYNCHRODB_RPC_PORT" for rpc-port.
 std::string environment_name(const OptionSpec& spec);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -8,7 +8,7 @@
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
@@ -205,4 +205,4 @@ std::string describe(const ValueDomain& domain) {
   return "";
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -10,7 +10,7 @@
 
 #include "engine/base/result.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 enum class ValueKind : std::uint8_t {
   kSwitch,   // yes, no
@@ -68,4 +68,4 @@ std::optional<std::int64_t> parse_memory(std::string_view text);
 // The parts of `text` between commas and white space; empty ones are left out.
 std::vector<std::string> split_list(std::string_view text);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

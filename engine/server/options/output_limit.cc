@@ -2,7 +2,7 @@
 
 #include "engine/base/ascii.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kWordsOfAClass = 4;
@@ -43,4 +43,4 @@ Result<OptionValue> parse_output_limit(const ValueDomain& domain, std::string_vi
   return OptionValue(limit);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

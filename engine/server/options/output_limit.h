@@ -6,7 +6,7 @@
 #include "engine/server/options/option_value.h"
 #include "engine/server/options/server_options.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 inline constexpr std::string_view kOutputLimitOption = "client-output-buffer-limit";
 
@@ -17,4 +17,4 @@ inline constexpr std::string_view kOutputLimitOption = "client-output-buffer-lim
 Result<OptionValue> parse_output_limit(const ValueDomain& domain, std::string_view text,
                                        const ServerOptions& options);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/base/ascii.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
@@ -255,4 +255,4 @@ const RedisParameter* find_redis_parameter_ignoring_case(std::string_view name) 
   return nullptr;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

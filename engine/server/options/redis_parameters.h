@@ -9,7 +9,7 @@
 
 #include "engine/server/options/option_value.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct RedisParameter {
   std::string_view name;
@@ -26,4 +26,4 @@ std::span<const RedisParameter> redis_parameters();
 // Null for an unknown name.
 const RedisParameter* find_redis_parameter_ignoring_case(std::string_view name);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -11,7 +11,7 @@
 #include "engine/server/options/redis_parameters.h"
 #include "engine/server/options/validate.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kMaxPatternBytes = 1024;
@@ -166,4 +166,4 @@ void RuntimeConfig::on_change(std::string_view option, Listener listener) {
   listeners_.emplace_back(spec, std::move(listener));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

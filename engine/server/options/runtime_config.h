@@ -13,7 +13,7 @@
 
 #include "engine/server/options/server_options.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct OptionSpec;
 struct RedisParameter;
@@ -60,4 +60,4 @@ class RuntimeConfig {
   std::vector<std::pair<const OptionSpec*, Listener>> listeners_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

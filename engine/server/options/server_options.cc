@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kKiB = 1024;
@@ -160,4 +160,4 @@ bool is_loopback(std::string_view host) {
   return host.starts_with("127.") || host == "::1" || host == "localhost";
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

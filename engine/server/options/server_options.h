@@ -23,7 +23,7 @@
 #include "engine/server/host/log_level.h"
 #include "engine/server/options/host_port.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 enum class Persistence : std::uint8_t { kLog, kNone };
 enum class ReadPolicy : std::uint8_t { kLinearizable, kLease };
@@ -224,4 +224,4 @@ bool is_wildcard(std::string_view host);
 // 127.0.0.0/8, "::1" or "localhost".
 bool is_loopback(std::string_view host);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

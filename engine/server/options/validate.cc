@@ -4,7 +4,7 @@
 #include <array>
 #include <set>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kMaxPort = 65'535;
@@ -204,4 +204,4 @@ std::vector<std::string> advice(const ServerOptions& options) {
   return sentences;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/server/options/server_options.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Each option is within its own limits already. The message names the options concerned and says
 // what would be right.
@@ -15,4 +15,4 @@ Result<> validate(const ServerOptions& options);
 // What is allowed and yet rarely meant, a sentence each, for the log.
 std::vector<std::string> advice(const ServerOptions& options);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,7 +7,7 @@
 
 #include "engine/router/status.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::size_t CopyCount::known() const {
   if (parts_.meta_replica() == nullptr) return 0;
@@ -38,7 +38,7 @@ std::map<GroupId, Reply> CopyCount::ask_leaders(std::size_t enough, Instant dead
     std::map<GroupId, Reply> told;
   };
   // Shared with the callbacks, which outlive this fiber if its client leaves.
-  const auto answers = std::make_shared<Answers>(parts_.loop);
+  const auto answers = std::make_shared<Answers>(parts_.host.fibers());
   for (const Replica* replica : parts_.node.replicas()) {
     const GroupId id = replica->group();
     const NodeId leader = parts_.leader(id);
@@ -48,7 +48,7 @@ std::map<GroupId, Reply> CopyCount::ask_leaders(std::size_t enough, Instant dead
     request.group = id;
     ++answers->open;
     parts_.transport.call(leader, std::move(request),
-                          std::min(deadline, monotonic_now() + kStatusTimeout),
+                          std::min(deadline, parts_.host.now() + kStatusTimeout),
                           [answers, id, leader](Result<ClientReply> status) {
                             if (status && status.value().status == ClientReply::Status::kOk &&
                                 status.value().leader == leader) {
@@ -73,4 +73,4 @@ void CopyCount::count(Group& group, const std::vector<Reply>& indexes) const {
       static_cast<std::size_t>(std::count_if(indexes.begin() + 1, indexes.end(), has_it));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -9,7 +9,7 @@
 
 #include "engine/server/parts/server_parts.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class CopyCount {
  public:
@@ -37,4 +37,4 @@ class CopyCount {
   std::map<GroupId, Group> groups_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,9 +4,8 @@
 
 #include "engine/env/sync.h"
 #include "engine/server/parts/server_parts.h"
-#include "net/log/log.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr Duration kStartPatience = seconds(10);
@@ -22,14 +21,14 @@ Health::Health(const ServerParts& parts)
 void Health::watch() {
   while (true) {
     const bool ready = why_not_ready().empty();
-    const Instant now = monotonic_now();
+    const Instant now = parts_.host.now();
     dismiss_listeners(now);
-    sleep_until(parts_.loop, now + (ready ? seconds(1) : milliseconds(100)));
+    sleep_until(parts_.host.fibers(), now + (ready ? seconds(1) : milliseconds(100)));
   }
 }
 
 std::string Health::why_not_ready() {
-  const Instant now = monotonic_now();
+  const Instant now = parts_.host.now();
   readiness_.look(now);
   std::string why_not = find_obstacle();
   report(why_not, now);
@@ -37,7 +36,7 @@ std::string Health::why_not_ready() {
 }
 
 std::string Health::find_obstacle() const {
-  if (parts_.fence->closed()) return parts_.fence->why();
+  if (parts_.fence.closed()) return parts_.fence.why();
   if (parts_.meta_replica() == nullptr) return "recovering";
   if (!is_member()) {
     // One that joins learns of its membership from the end of the log.
@@ -67,9 +66,9 @@ std::string Health::why_leaderless() const {
 void Health::report(const std::string& why_not, Instant now) {
   const bool changed = std::exchange(was_ready_, why_not.empty()) != why_not.empty();
   if (why_not.empty()) {
-    if (changed) log_event(LogLevel::kInfo, "server", "caught up and ready");
+    if (changed) parts_.host.log(LogLevel::kInfo, "server", "caught up and ready");
   } else if (!shutting_down_ && (changed || now >= next_warning_)) {
-    log_event(LogLevel::kWarning, "server", "not ready", {{"why", why_not}});
+    parts_.host.log(LogLevel::kWarning, "server", "not ready", {{"why", why_not}});
     next_warning_ = now + kBetweenWarnings;
   }
 }
@@ -84,4 +83,4 @@ void Health::dismiss_listeners(Instant now) {
   next_dismissal_ = now + kSubscribersPatience;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/node/readiness.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct ServerParts;
 
@@ -39,4 +39,4 @@ class Health {
   Instant next_dismissal_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

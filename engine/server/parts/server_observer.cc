@@ -1,12 +1,11 @@
 #include "engine/server/parts/server_observer.h"
 
-#include <ctime>
 #include <utility>
 
 #include "engine/placement/slot_map.h"
-#include "net/log/log.h"
+#include "engine/state/data/log_time.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // "raft" in the first group, "raft/2" in the second.
@@ -17,6 +16,7 @@ std::string topic_of(const std::string& topic, GroupId group) {
 }  // namespace
 
 void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
+  next_.on_trace(group, event);
   switch (event.kind) {
     case TraceKind::kBecameCandidate:
       ++counters_.elections_started;
@@ -39,7 +39,7 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
       break;
     case TraceKind::kRollbackDetected:
       ++counters_.rollbacks;
-      return log_event(
+      return host_.log(
           LogLevel::kError, topic_of("storage", group),
           "this node has lost entries that it had acknowledged: was its data folder "
           "restored from an older copy? It neither votes nor leads until it has them again",
@@ -52,65 +52,73 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
       break;
   }
   const bool rare = event.kind != TraceKind::kCompacted && event.kind != TraceKind::kVoteGranted;
-  log_event(rare ? LogLevel::kInfo : LogLevel::kDebug, topic_of("raft", group), name_of(event.kind),
+  host_.log(rare ? LogLevel::kInfo : LogLevel::kDebug, topic_of("raft", group), name_of(event.kind),
             {{"term", event.term.value}, {"index", event.index.value}, {"peer", event.peer.value}});
 }
 
-void ServerObserver::on_appended(GroupId, const std::vector<EntryRef>& entries) {
+void ServerObserver::on_appended(GroupId group, const std::vector<EntryRef>& entries) {
+  next_.on_appended(group, entries);
   counters_.entries_appended += entries.size();
 }
 
-void ServerObserver::on_applied(GroupId, const Entry&, std::uint64_t) {
+void ServerObserver::on_applied(GroupId group, const Entry& entry, std::uint64_t state) {
+  next_.on_applied(group, entry, state);
   ++counters_.entries_applied;
 }
 
-void ServerObserver::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t) {
-  log_event(LogLevel::kInfo, topic_of("storage", group), "restored from a snapshot",
+void ServerObserver::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t state) {
+  next_.on_restored(group, meta, state);
+  host_.log(LogLevel::kInfo, topic_of("storage", group), "restored from a snapshot",
             {{"index", meta.index.value}, {"term", meta.term.value}});
 }
 
-void ServerObserver::on_read_served(GroupId, Index, Index, ReadMode) {
+void ServerObserver::on_read_served(GroupId group, Index read_index, Index applied, ReadMode mode) {
+  next_.on_read_served(group, read_index, applied, mode);
   ++counters_.reads_served;
 }
 
 void ServerObserver::on_recovered(GroupId group, const DurableState& durable) {
-  log_event(LogLevel::kInfo, topic_of("storage", group), "recovered",
+  next_.on_recovered(group, durable);
+  host_.log(LogLevel::kInfo, topic_of("storage", group), "recovered",
             {{"term", durable.hard_state.term.value},
              {"entries", durable.entries.size()},
              {"snapshot", durable.snapshot ? durable.snapshot->index.value : 0}});
 }
 
 void ServerObserver::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
+  next_.on_snapshot_taken(group, meta, bytes);
   ++counters_.snapshots_taken;
   counters_.snapshot_bytes += bytes;
-  last_snapshot_unix_ = std::time(nullptr);
-  log_event(LogLevel::kInfo, topic_of("storage", group), "snapshot taken",
+  last_snapshot_unix_ = stamp_reading(host_.clock().wall_now()).ns / seconds(1).ns;
+  host_.log(LogLevel::kInfo, topic_of("storage", group), "snapshot taken",
             {{"index", meta.index.value}, {"bytes", bytes}});
 }
 
 void ServerObserver::on_storage_fault(GroupId group, const StorageFault& fault) {
+  next_.on_storage_fault(group, fault);
   ++counters_.storage_faults;
-  log_event(LogLevel::kError, topic_of("storage", group),
+  host_.log(LogLevel::kError, topic_of("storage", group),
             "the log is damaged; this node neither votes nor leads until its peers have mended it",
             {{"intact", fault.intact.value}, {"lost", fault.lost_index.value}});
 }
 
 void ServerObserver::on_clock(GroupId group, Duration ahead, bool far) {
+  next_.on_clock(group, ahead, far);
   if (group != kMetaGroup) return;  // the others would only repeat it
   if (far) {
-    log_event(
+    host_.log(
         LogLevel::kWarning, "clock",
         "this machine's clock is far from the time that the cluster keeps for its keys' expiry",
         {{"ahead_ms", std::to_string(ahead.ns / milliseconds(1).ns)}});
   } else {
-    log_event(LogLevel::kInfo, "clock", "this machine's clock agrees with the cluster's time again",
+    host_.log(LogLevel::kInfo, "clock", "this machine's clock agrees with the cluster's time again",
               {{"ahead_ms", std::to_string(ahead.ns / milliseconds(1).ns)}});
   }
 }
 
 void ServerObserver::on_fatal(const char* why) {
-  log_event(LogLevel::kError, "node", "cannot go on", {{"why", why}});
-  on_fatal_(why);
+  host_.log(LogLevel::kError, "node", "cannot go on", {{"why", why}});
+  host_.fail(why);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

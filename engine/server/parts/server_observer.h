@@ -7,8 +7,9 @@
 #include <string>
 
 #include "engine/env/observer.h"
+#include "engine/server/host/host.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct NodeCounters {
   std::uint64_t elections_started = 0;
@@ -27,11 +28,10 @@ struct NodeCounters {
 
 class ServerObserver final : public Observer {
  public:
-  // `on_leader`: a node leads the group from now on, as far as this one knows. `on_fatal`: this
-  // node cannot go on, and why.
-  ServerObserver(std::function<void(GroupId)> on_leader,
-                 std::function<void(const std::string&)> on_fatal)
-      : on_leader_(std::move(on_leader)), on_fatal_(std::move(on_fatal)) {}
+  // `next` is told everything too, but on_fatal(), which ends the host. `on_leader`: a node leads
+  // the group from now on, as far as this one knows.
+  ServerObserver(Host& host, Observer& next, std::function<void(GroupId)> on_leader)
+      : host_(host), next_(next), on_leader_(std::move(on_leader)) {}
 
   const NodeCounters& counters() const { return counters_; }
   // Civil seconds of the last snapshot; 0: none since the start.
@@ -47,13 +47,19 @@ class ServerObserver final : public Observer {
   void on_storage_fault(GroupId, const StorageFault& fault) override;
   void on_clock(GroupId, Duration ahead, bool far) override;
   void on_fatal(const char* why) override;
+  void on_worked(GroupId group, std::size_t units) override { next_.on_worked(group, units); }
+  void on_durable(GroupId group, Index last, Term term) override {
+    next_.on_durable(group, last, term);
+  }
+  void on_mark(const char* mark) override { next_.on_mark(mark); }
 
  private:
+  Host& host_;
+  Observer& next_;
   std::function<void(GroupId)> on_leader_;
-  std::function<void(const std::string&)> on_fatal_;
   NodeCounters counters_;
   std::map<GroupId, NodeId> last_leaders_;
   std::int64_t last_snapshot_unix_ = 0;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

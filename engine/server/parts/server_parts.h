@@ -7,6 +7,7 @@
 #include <string>
 
 #include "engine/connection/gateway.h"
+#include "engine/connection/group_histories.h"
 #include "engine/connection/key_notifications.h"
 #include "engine/connection/masters.h"
 #include "engine/connection/subscriptions.h"
@@ -15,32 +16,23 @@
 #include "engine/server/bootstrap/fence.h"
 #include "engine/server/clients/resp_server.h"
 #include "engine/server/commands/server_commands.h"
+#include "engine/server/host/host.h"
 #include "engine/server/options/runtime_config.h"
 #include "engine/server/parts/health.h"
 #include "engine/server/parts/server_observer.h"
-#include "net/clock/real_clock.h"
-#include "net/disk/faulty_disk.h"
-#include "net/loop/loop.h"
-#include "net/peer/rpc_transport.h"
-#include "net/rpc/rpc_server.h"
-#include "net/tls/server_tls.h"
+#include "engine/server/peers/greeter.h"
+#include "engine/server/peers/peer_links.h"
 
-namespace synchrodb::net {
-
-// Turns of the event loop: how long everybody else was held up.
-struct TurnStatistics {
-  std::uint64_t turns = 0;
-  Duration busy;     // of all turns together
-  Duration longest;  // of one, since the start
-};
+namespace synchrodb {
 
 struct ServerParts {
-  Loop& loop;
-  RealClock& clock;
+  Host& host;
   RuntimeConfig& config;
   const ClusterIdentity& identity;
   AddressBook& book;
-  RpcTransport& transport;
+  PeerLinks& transport;
+  Greeter& greeter;
+  const Fence& fence;
   Node& node;
   Masters& masters;
   Gateway& gateway;
@@ -49,18 +41,13 @@ struct ServerParts {
   Subscriptions& subscriptions;
   KeyNotifications& notifications;
   Tracking& tracking;
+  GroupHistories& histories;
   Instant started;
-  FaultyDisk* faulty = nullptr;  // null: fault injection is not enabled
   ServerCommands* commands = nullptr;
   RespServer* resp = nullptr;
   std::function<void()> addresses_changed = {};
   // Ends the server in good order; `hand_over`: after giving leadership away.
   std::function<void(bool hand_over)> shut_down = {};
-  RpcServer* rpc = nullptr;  // null until the doors are open
-  const ServerTls* tls = nullptr;
-  TurnStatistics turns = {};
-  const Fence* fence = nullptr;  // null: none stands around the node
-  const PeerDialer* dialer = nullptr;
   Health* health = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
@@ -79,14 +66,18 @@ struct ServerParts {
     return all;
   }
   // Why this node must not take part in its cluster; empty: it may.
-  std::string kept_out() const { return fence != nullptr ? fence->why() : std::string(); }
+  std::string kept_out() const { return fence.why(); }
   // Whom this node takes for the leader; 0: nobody, or it recovers, or it is kept out.
   NodeId leader(GroupId group) const {
-    if (fence != nullptr && fence->closed()) return NodeId{};
+    if (fence.closed()) return NodeId{};
     const Replica* known = node.replica(group);
     return known != nullptr ? known->protocol().status().leader : NodeId{};
   }
   NodeId meta_leader() const { return leader(kMetaGroup); }
+  // One that begins at this node.
+  Client make_client(const ClientOptions& client) const {
+    return Client(host.clock(), host.fibers(), transport, random, client, {identity.node});
+  }
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

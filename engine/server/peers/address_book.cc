@@ -7,7 +7,7 @@
 #include "engine/server/folder/folder_id.h"
 #include "engine/server/options/host_port.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Error malformed(std::size_t line) {
@@ -97,4 +97,4 @@ Result<AddressBook> AddressBook::from_text(std::string_view text) {
   return book;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -11,7 +11,7 @@
 #include "consensus/types.h"
 #include "engine/base/result.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct NodeAddress {
   NodeId node;
@@ -50,4 +50,4 @@ class AddressBook {
   std::map<NodeId, std::string> folders_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

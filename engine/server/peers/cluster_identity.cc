@@ -7,15 +7,11 @@
 #include "engine/server/options/host_port.h"
 #include "engine/wire/frame.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // As kOtherFolder.
 constexpr std::string_view kOtherCluster = "it belongs to cluster ";
-
-capnp::Data::Reader as_data(std::string_view bytes) {
-  return {reinterpret_cast<const kj::byte*>(bytes.data()), bytes.size()};
-}
 
 Error refused(std::string why) {
   return {ErrorCode::kInvalid, std::move(why)};
@@ -26,11 +22,11 @@ std::string name_of(NodeId node) {
 }
 
 // A lost folder took along what the node had acknowledged and whom it had voted for.
-Result<> check_folder(wire::Hello::Reader hello, const AddressBook& book) {
-  const std::string said = folder_of(hello);
+Result<> check_folder(const Hello& hello, const AddressBook& book) {
+  const std::string& said = hello.folder;
   if (said.empty()) return {};
   if (said.size() != kFolderIdBytes) return refused("the data folder's id is not 16 bytes long");
-  const NodeId node{hello.getNode()};
+  const NodeId node = hello.node;
   const std::string known = book.folder_of(node);
   if (known.empty() || known == said) return {};
   return refused(name_of(node) + std::string(kOtherFolder) +
@@ -45,35 +41,31 @@ std::uint32_t level_in_use(const ClusterIdentity& self) {
   return self.feature_level_in_use ? self.feature_level_in_use() : 0;
 }
 
-Result<> check_feature_level(wire::Hello::Reader hello, const ClusterIdentity& self) {
+Result<> check_feature_level(const Hello& hello, const ClusterIdentity& self) {
   const auto lacks = [](const std::string& node, const std::string& software, std::uint32_t knows,
                         std::uint32_t used) {
     return refused(node + " runs " + software + ", which knows feature level " +
                    std::to_string(knows) + ", and its cluster uses " + std::to_string(used) +
                    ": run the release of the other nodes there");
   };
-  const std::string other = name_of(NodeId{hello.getNode()});
-  if (hello.getFeatureLevel() < level_in_use(self)) {
-    return lacks(other, hello.getSoftware(), hello.getFeatureLevel(), level_in_use(self));
+  const std::string other = name_of(hello.node);
+  if (hello.feature_level < level_in_use(self)) {
+    return lacks(other, hello.software, hello.feature_level, level_in_use(self));
   }
-  if (kFeatureLevel < hello.getFeatureLevelInUse()) {
-    return lacks(name_of(self.node), self.software, kFeatureLevel, hello.getFeatureLevelInUse());
+  if (self.feature_level < hello.feature_level_in_use) {
+    return lacks(name_of(self.node), self.software, self.feature_level, hello.feature_level_in_use);
   }
   return {};
 }
 
-Result<> check_architecture(wire::Hello::Reader hello, const ClusterIdentity& self) {
+Result<> check_architecture(const Hello& hello, const ClusterIdentity& self) {
   constexpr std::size_t kMaxShown = 32;
-  const std::string_view theirs = hello.getArchitecture().cStr();
+  const std::string_view theirs = hello.architecture;
   if (theirs == kArchitecture) return {};
-  return refused(name_of(NodeId{hello.getNode()}) + " runs on " +
-                 std::string(theirs.substr(0, kMaxShown)) + " and " + name_of(self.node) + " on " +
-                 std::string(kArchitecture) +
+  return refused(name_of(hello.node) + " runs on " + std::string(theirs.substr(0, kMaxShown)) +
+                 " and " + name_of(self.node) + " on " + std::string(kArchitecture) +
                  ", where Lua scripts can have other results: run all nodes on one architecture");
 }
-
-// More than any cluster has; a hello is hostile until it has been checked.
-constexpr unsigned kMostAddresses = 1024;
 
 }  // namespace
 
@@ -86,40 +78,31 @@ bool same_secret(std::string_view a, std::string_view b) {
   return different == 0;
 }
 
-void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId expected,
-                 const AddressBook& book) {
-  out.setProtocol(kProtocolVersion);
-  out.setCluster(as_data(self.cluster));
-  out.setNode(self.node.value);
-  out.setExpected(expected.value);
-  out.setSecret(as_data(self.secret));
-  out.setSoftware(self.software);
-  out.setFolder(as_data(self.folder));
-  out.setFeatureLevel(kFeatureLevel);
-  out.setFeatureLevelInUse(level_in_use(self));
-  out.setArchitecture(std::string(kArchitecture));
-  const std::vector<NodeAddress> known = book.all();
-  auto addresses = out.initAddresses(static_cast<unsigned>(known.size()));
-  for (unsigned i = 0; i < addresses.size(); ++i) {
-    addresses[i].setNode(known[i].node.value);
-    addresses[i].setRpc(known[i].rpc);
-    addresses[i].setResp(known[i].resp);
-    addresses[i].setVersion(known[i].version);
-    addresses[i].setTlsPort(known[i].tls_port);
-  }
+Hello make_hello(const ClusterIdentity& self, NodeId expected, const AddressBook& book) {
+  return {.protocol = kProtocolVersion,
+          .cluster = self.cluster,
+          .node = self.node,
+          .expected = expected,
+          .secret = self.secret,
+          .software = self.software,
+          .addresses = book.all(),
+          .folder = self.folder,
+          .feature_level = self.feature_level,
+          .feature_level_in_use = level_in_use(self),
+          .architecture = std::string(kArchitecture)};
 }
 
-Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, NodeId expected,
+Result<> check_hello(const Hello& hello, const ClusterIdentity& self, NodeId expected,
                      const AddressBook& book) {
-  if (hello.getProtocol() != kProtocolVersion) {
-    return refused("protocol version " + std::to_string(hello.getProtocol()) + " is not " +
+  if (hello.protocol != kProtocolVersion) {
+    return refused("protocol version " + std::to_string(hello.protocol) + " is not " +
                    std::to_string(kProtocolVersion) + ", which " + name_of(self.node) +
                    " speaks: run the same release on all nodes");
   }
-  if (!same_secret(as_view(hello.getSecret()), self.secret)) {
+  if (!same_secret(hello.secret, self.secret)) {
     return refused("the cluster secret is wrong: every node needs the same cluster-secret");
   }
-  const std::string_view cluster = as_view(hello.getCluster());
+  const std::string_view cluster = hello.cluster;
   if (!cluster.empty() && cluster.size() != 16)
     return refused("the cluster id is not 16 bytes long");
   if (!cluster.empty() && !self.cluster.empty() && cluster != self.cluster) {
@@ -127,7 +110,7 @@ Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, Nod
                    " to cluster " + to_hex(self.cluster) +
                    ": check the addresses and the data folders");
   }
-  const NodeId node{hello.getNode()};
+  const NodeId node = hello.node;
   if (!node) return refused("0 is not a node");
   if (node == self.node) {
     return refused("it calls itself " + name_of(node) + ", and so is this node: ids are unique");
@@ -136,12 +119,12 @@ Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, Nod
     return refused("it is " + name_of(node) + ", not " + name_of(expected) +
                    ": the address of one of them is wrong");
   }
-  const NodeId meant{hello.getExpected()};
+  const NodeId meant = hello.expected;
   if (meant && meant != self.node) {
     return refused("this is " + name_of(self.node) + ", not " + name_of(meant) +
                    ": the address of one of them is wrong");
   }
-  if (hello.getAddresses().size() > kMostAddresses) return refused("too many addresses");
+  if (hello.addresses.size() > Hello::kMaxAddresses) return refused("too many addresses");
   if (Result<> same = check_architecture(hello, self); !same) return same;
   if (Result<> known = check_feature_level(hello, self); !known) return known;
   return check_folder(hello, book);
@@ -155,20 +138,14 @@ bool says_other_cluster(std::string_view why) {
   return why.starts_with(kOtherCluster);
 }
 
-std::string folder_of(wire::Hello::Reader hello) {
-  return std::string(as_view(hello.getFolder()));
-}
-
-std::vector<NodeAddress> addresses_of(wire::Hello::Reader hello) {
+std::vector<NodeAddress> addresses_of(const Hello& hello) {
   std::vector<NodeAddress> out;
-  for (const auto address : hello.getAddresses()) {
-    NodeAddress one{NodeId{address.getNode()}, address.getRpc(), address.getResp(),
-                    address.getVersion(), address.getTlsPort()};
+  for (const NodeAddress& one : hello.addresses) {
     const bool sound = one.node && parse_host_port(one.rpc).ok() &&
                        (one.resp.empty() || parse_host_port(one.resp).ok());
-    if (sound) out.push_back(std::move(one));
+    if (sound) out.push_back(one);
   }
   return out;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,10 +7,11 @@
 
 #include "consensus/types.h"
 #include "engine/base/result.h"
+#include "engine/requests/feature_level.h"
 #include "engine/server/peers/address_book.h"
-#include "engine/wire/node.capnp.h"
+#include "engine/server/peers/hello.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct ClusterIdentity {
   NodeId node;
@@ -22,21 +23,17 @@ struct ClusterIdentity {
   std::string folder = {};
   // The feature level in force, as far as this node has applied it; empty: none.
   std::function<std::uint32_t()> feature_level_in_use = {};
+  std::uint32_t feature_level = kFeatureLevel;  // that its software knows
 };
 
-inline std::string_view as_view(capnp::Data::Reader data) {
-  return {reinterpret_cast<const char*>(data.begin()), data.size()};
-}
-
 // What a node says of itself and knows of others.
-void write_hello(wire::Hello::Builder out, const ClusterIdentity& self, NodeId expected,
-                 const AddressBook& book);
+Hello make_hello(const ClusterIdentity& self, NodeId expected, const AddressBook& book);
 
 // Whether whoever sent `hello` may be a peer of `self`; the error says, for the other side's log,
 // what is wrong and what to do. `expected`: whom we take it for; 0: anybody but ourselves. A node
 // that comes with another data folder than `book` knows of it is refused, and so is one of a
 // release that does not know what the cluster's log may hold, or of another architecture.
-Result<> check_hello(wire::Hello::Reader hello, const ClusterIdentity& self, NodeId expected,
+Result<> check_hello(const Hello& hello, const ClusterIdentity& self, NodeId expected,
                      const AddressBook& book);
 
 // What nodes of every version say of one whose folder they do not know; it acts on that.
@@ -46,11 +43,10 @@ inline constexpr std::string_view kOtherFolder = " has another data folder than 
 bool says_other_folder(std::string_view why, NodeId node);
 bool says_other_cluster(std::string_view why);
 
-std::vector<NodeAddress> addresses_of(wire::Hello::Reader hello);
-// Of the node that says hello; empty: not said.
-std::string folder_of(wire::Hello::Reader hello);
+// Those of the hello's addresses that are well-formed.
+std::vector<NodeAddress> addresses_of(const Hello& hello);
 
 // In time that does not depend on where the two differ.
 bool same_secret(std::string_view a, std::string_view b);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

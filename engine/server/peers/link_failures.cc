@@ -1,6 +1,6 @@
 #include "engine/server/peers/link_failures.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr Duration kAgain = seconds(60);
@@ -15,4 +15,4 @@ LogLevel LinkFailures::level(NodeId node, const std::string& why, Instant now) {
   return LogLevel::kInfo;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

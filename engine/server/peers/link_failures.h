@@ -7,7 +7,7 @@
 #include "consensus/types.h"
 #include "engine/server/host/log_level.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // A node that is down, or was removed, is dialled again and again: the same failure is told once a
 // minute.
@@ -24,4 +24,4 @@ class LinkFailures {
   std::map<NodeId, Told> told_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Each look wakes the fiber, and thousands may wait. A command that begins and ends between two
@@ -15,7 +15,7 @@ constexpr Duration kLookAtWork = milliseconds(100);
 // Either of the call and its responder may end first.
 class LocalCall {
  public:
-  explicit LocalCall(Loop& loop) : loop_(loop), caller_(loop.current()) {}
+  explicit LocalCall(Fibers& fibers) : fibers_(fibers), caller_(fibers.current()) {}
   ~LocalCall() {
     if (responder_ != nullptr) responder_->call = nullptr;
   }
@@ -39,35 +39,39 @@ class LocalCall {
     void reply(ClientReply&& answer) override {
       if (!wanted()) return;
       call->reply.emplace(std::move(answer));
-      call->loop_.wake(call->caller_);
+      call->fibers_.wake(call->caller_);
     }
     bool wanted() const override { return call != nullptr && !call->reply; }
 
     LocalCall* call = nullptr;
   };
 
-  Loop& loop_;
+  Fibers& fibers_;
   Fiber* caller_;
   ToCaller* responder_ = nullptr;
 };
 
 }  // namespace
 
-Result<ClientReply> call_handler(Loop& loop, PeerHandler& handler, ClientRequest&& request,
-                                 Instant deadline, const std::function<bool(GroupId)>& at_work) {
+Instant next_look_at_work(Instant deadline, Instant now) {
+  // Work that ends earlier does not put the deadline off.
+  const Instant matters = deadline == kNever ? kNever : deadline - kTimeAfterWork;
+  return std::min(deadline, std::max(matters, now + kLookAtWork));
+}
+
+Result<ClientReply> call_handler(Fibers& fibers, Clock& clock, Instant now, PeerHandler& handler,
+                                 ClientRequest&& request, Instant deadline,
+                                 const std::function<bool(GroupId)>& at_work) {
   const GroupId group = request.group;
-  LocalCall call(loop);
+  LocalCall call(fibers);
   handler.on_request(std::move(request), call.make_responder());
-  for (Instant now = loop.turn_began(); !call.reply;) {
-    // Work that ends earlier does not put the deadline off.
-    const Instant matters = deadline == kNever ? kNever : deadline - kTimeAfterWork;
-    const Instant look = std::min(deadline, std::max(matters, now + kLookAtWork));
-    if (loop.park(look) || call.reply) continue;
-    now = monotonic_now();
+  while (!call.reply) {
+    if (fibers.park(next_look_at_work(deadline, now)) || call.reply) continue;
+    now = clock.now();
     if (at_work && at_work(group)) deadline = std::max(deadline, now + kTimeAfterWork);
     if (now >= deadline) return Error{ErrorCode::kTimeout, "no answer in time"};
   }
   return *std::move(call.reply);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

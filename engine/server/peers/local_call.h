@@ -4,17 +4,21 @@
 
 #include <functional>
 
+#include "engine/env/clock.h"
 #include "engine/env/transport.h"
-#include "net/loop/loop.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // What waited for the end of a long command has so long to be answered.
 inline constexpr Duration kTimeAfterWork = seconds(1);
 
-// Parks until the reply is there, or fails with kTimeout at the deadline, which is put off as
-// RpcTransport::at_work says.
-Result<ClientReply> call_handler(Loop& loop, PeerHandler& handler, ClientRequest&& request,
-                                 Instant deadline, const std::function<bool(GroupId)>& at_work);
+// When a call to the node itself is next to look whether the node is at work.
+Instant next_look_at_work(Instant deadline, Instant now);
 
-}  // namespace synchrodb::net
+// Parks until the reply is there, or fails with kTimeout at the deadline, which is put off as
+// PeerLinks::at_work says. `now` may be a little old.
+Result<ClientReply> call_handler(Fibers& fibers, Clock& clock, Instant now, PeerHandler& handler,
+                                 ClientRequest&& request, Instant deadline,
+                                 const std::function<bool(GroupId)>& at_work);
+
+}  // namespace synchrodb

@@ -5,7 +5,10 @@
 
 #include "engine/base/hex.h"
 #include "engine/server/folder/folder_id.h"
+#include "net/clock/real_clock.h"
 #include "net/disk/memory_disk.h"
+#include "net/peer/rpc_greeter.h"
+#include "net/server/real_host.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {
@@ -32,12 +35,17 @@ Result<ClusterIdentity> start(Disk& disk, const ServerOptions& options = founder
   Result<ClusterIdentity> identity = ClusterIdentity{};
   on_loop([&](Loop& loop) {
     const PeerDialer dialer(loop, nullptr, "");
-    Result<Membership> membership = find_membership(loop, dialer, disk, options, kFolder);
+    RealClock clock;
+    RealHost host(loop, clock);
+    RpcGreeter greeter(loop, dialer);
+    const DataFolder folder{disk, disk, kFolder};
+    const BootstrapParts parts{host, greeter, folder, options};
+    Result<Membership> membership = find_membership(parts, kFeatureLevel);
     if (!membership) {
       identity = membership.error();
       return;
     }
-    const Result<> settled = settle(disk, options, membership.value(), kFolder);
+    const Result<> settled = settle(parts, membership.value());
     EXPECT_TRUE(settled);
     identity = membership.value().identity;
   });

@@ -1,7 +1,6 @@
 // A node whose folder was lost must not vote: who says so, whose word counts, what follows.
 #include "engine/server/bootstrap/folder_guard.h"
 
-#include <capnp/message.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -9,7 +8,9 @@
 #include <utility>
 
 #include "engine/server/peers/cluster_identity.h"
+#include "net/clock/real_clock.h"
 #include "net/disk/memory_disk.h"
+#include "net/server/real_host.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {
@@ -42,19 +43,19 @@ std::string lost(NodeId node) {
 struct Guarded {
   explicit Guarded(bool founds = false, Objections before = {})
       : guard(
-            {{kSelf, kRpc, kResp, kVersion}, founds}, std::move(before), fence,
+            host, {{kSelf, kRpc, kResp, kVersion}, founds}, std::move(before), fence,
             [this] { ++changes; }, [this](NodeId node) { asked = node; }) {}
 
   // Node 3 comes, and remembers this node as it announced itself at `version`.
   void greet(std::uint64_t version, const std::string& why = "", const char* resp = kResp) {
     AddressBook book;
     book.learn({kSelf, kRpc, resp, version});
-    capnp::MallocMessageBuilder message;
-    auto hello = message.initRoot<wire::Hello>();
-    write_hello(hello, {kOther, std::string(16, 'c'), "", "test"}, kSelf, book);
-    guard.greeted(hello.asReader(), why);
+    guard.greeted(make_hello({kOther, std::string(16, 'c'), "", "test"}, kSelf, book), why);
   }
 
+  Loop loop;
+  RealClock clock;
+  RealHost host{loop, clock};
   NoTransport transport;
   Fence fence{transport};
   int changes = 0;

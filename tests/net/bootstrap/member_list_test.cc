@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/server/options/host_port.h"
+#include "net/peer/rpc_greeter.h"
 #include "tests/net/support/disk_support.h"
 
 namespace synchrodb::net {
@@ -21,7 +22,11 @@ bool takes(const std::vector<std::pair<std::uint64_t, std::string>>& listed) {
     members.push_back({NodeId{id}, parse_host_port(address).value()});
   }
   bool taken = false;
-  testing::on_loop([&](Loop& loop) { taken = lists_members_of(loop, members, NodeId{1}, known); });
+  testing::on_loop([&](Loop& loop) {
+    const PeerDialer dialer(loop, nullptr, "");
+    RpcGreeter greeter(loop, dialer);
+    taken = lists_members_of(greeter, members, NodeId{1}, known);
+  });
   return taken;
 }
 

@@ -6,6 +6,7 @@
 #include "engine/server/folder/architecture.h"
 #include "engine/server/peers/address_book.h"
 #include "engine/server/peers/cluster_identity.h"
+#include "net/peer/hello_message.h"
 
 namespace synchrodb::net {
 namespace {
@@ -31,9 +32,9 @@ AddressBook book_with(const std::string& folder) {
 std::string answer(const AddressBook& book, const std::string& folder) {
   capnp::MallocMessageBuilder message;
   auto hello = message.initRoot<wire::Hello>();
-  write_hello(hello, identity(kPeer, folder), kSelf, AddressBook());
-  EXPECT_EQ(folder_of(hello.asReader()), folder);
-  const Result<> checked = check_hello(hello.asReader(), identity(kSelf), kPeer, book);
+  write_hello(hello, make_hello(identity(kPeer, folder), kSelf, AddressBook()));
+  EXPECT_EQ(read_hello(hello.asReader()).folder, folder);
+  const Result<> checked = check_hello(read_hello(hello.asReader()), identity(kSelf), kPeer, book);
   return checked ? "" : checked.error().message;
 }
 
@@ -60,11 +61,11 @@ TEST(Hello, OfANodeThatLostItsFolderIsRefused) {
 std::string answer_to_release(std::uint32_t level, std::uint32_t in_use) {
   capnp::MallocMessageBuilder message;
   auto hello = message.initRoot<wire::Hello>();
-  write_hello(hello, identity(kPeer), kSelf, AddressBook());
+  write_hello(hello, make_hello(identity(kPeer), kSelf, AddressBook()));
   hello.setFeatureLevel(level);
   ClusterIdentity self = identity(kSelf);
   self.feature_level_in_use = [in_use] { return in_use; };
-  const Result<> checked = check_hello(hello.asReader(), self, kPeer, AddressBook());
+  const Result<> checked = check_hello(read_hello(hello.asReader()), self, kPeer, AddressBook());
   return checked ? "" : checked.error().message;
 }
 
@@ -81,9 +82,10 @@ TEST(Hello, OfAClusterThatUsesMoreThanThisReleaseKnowsIsRefused) {
   auto hello = message.initRoot<wire::Hello>();
   ClusterIdentity later = identity(kPeer);
   later.feature_level_in_use = [] { return kFeatureLevel + 1; };
-  write_hello(hello, later, kSelf, AddressBook());
+  write_hello(hello, make_hello(later, kSelf, AddressBook()));
   hello.setFeatureLevel(kFeatureLevel + 1);
-  const Result<> checked = check_hello(hello.asReader(), identity(kSelf), kPeer, AddressBook());
+  const Result<> checked =
+      check_hello(read_hello(hello.asReader()), identity(kSelf), kPeer, AddressBook());
   ASSERT_FALSE(checked);
   EXPECT_NE(checked.error().message.find("node 1 runs test"), std::string::npos);
 }
@@ -92,9 +94,10 @@ TEST(Hello, OfAnotherArchitectureIsRefused) {
   capnp::MallocMessageBuilder message;
   auto hello = message.initRoot<wire::Hello>();
   EXPECT_EQ(hello.asReader().getArchitecture().cStr(), kDefaultArchitecture);  // of older releases
-  write_hello(hello, identity(kPeer), kSelf, AddressBook());
+  write_hello(hello, make_hello(identity(kPeer), kSelf, AddressBook()));
   hello.setArchitecture("riscv64");
-  const Result<> checked = check_hello(hello.asReader(), identity(kSelf), kPeer, AddressBook());
+  const Result<> checked =
+      check_hello(read_hello(hello.asReader()), identity(kSelf), kPeer, AddressBook());
   ASSERT_FALSE(checked);
   EXPECT_TRUE(checked.error().message.starts_with("node 2 runs on riscv64 and node 1 on " +
                                                   std::string(kArchitecture)))
@@ -146,8 +149,8 @@ TEST(Hello, TellsWhereClientsSpeakTls) {
   book.learn({kPeer, "10.0.0.2:17379", "10.0.0.2:6379", 5, 6380});
   capnp::MallocMessageBuilder message;
   auto hello = message.initRoot<wire::Hello>();
-  write_hello(hello, identity(kPeer, kFolder), kSelf, book);
-  EXPECT_EQ(addresses_of(hello.asReader()), book.all());
+  write_hello(hello, make_hello(identity(kPeer, kFolder), kSelf, book));
+  EXPECT_EQ(addresses_of(read_hello(hello.asReader())), book.all());
 }
 
 TEST(AddressBook, AFolderIsNewsOnceAndStays) {

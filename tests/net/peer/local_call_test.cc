@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "net/clock/real_clock.h"
+#include "net/loop/loop.h"
 
 namespace synchrodb::net {
 namespace {
@@ -29,6 +31,13 @@ struct Holder final : PeerHandler {
   bool at_once = false;
 };
 
+Result<ClientReply> call(Loop& loop, Holder& holder, ClientRequest request, Instant deadline,
+                         const std::function<bool(GroupId)>& at_work) {
+  RealClock clock;
+  return call_handler(loop, clock, loop.turn_began(), holder, std::move(request), deadline,
+                      at_work);
+}
+
 template <class Body>
 void with_holder(Body body) {
   Loop loop;
@@ -50,9 +59,9 @@ void after(Loop& loop, Duration delay, Action action) {
 TEST(LocalCall, IsAnsweredAtOnceOrLater) {
   with_holder([](Loop& loop, Holder& holder) {
     after(loop, milliseconds(5), [&holder] { holder.answer(); });
-    EXPECT_EQ(call_handler(loop, holder, {}, kNever, {}).value().reply, Reply::integer(7));
+    EXPECT_EQ(call(loop, holder, {}, kNever, {}).value().reply, Reply::integer(7));
     holder.at_once = true;
-    EXPECT_EQ(call_handler(loop, holder, {}, kNever, {}).value().reply, Reply::integer(7));
+    EXPECT_EQ(call(loop, holder, {}, kNever, {}).value().reply, Reply::integer(7));
   });
 }
 
@@ -60,7 +69,7 @@ TEST(LocalCall, EndsAtItsDeadlineAndWantsNoLaterReply) {
   with_holder([](Loop& loop, Holder& holder) {
     after(loop, Duration{}, [&holder] { EXPECT_TRUE(holder.responder->wanted()); });
     const Instant deadline = monotonic_now() + milliseconds(50);
-    EXPECT_EQ(call_handler(loop, holder, {}, deadline, {}).error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(call(loop, holder, {}, deadline, {}).error().code, ErrorCode::kTimeout);
     EXPECT_GE(monotonic_now(), deadline);
     EXPECT_FALSE(holder.responder->wanted());
     holder.answer();
@@ -70,13 +79,13 @@ TEST(LocalCall, EndsAtItsDeadlineAndWantsNoLaterReply) {
 TEST(LocalCall, TimesOutWhenItsResponderIsDropped) {
   with_holder([](Loop& loop, Holder& holder) {
     after(loop, Duration{}, [&holder] { holder.responder = nullptr; });
-    EXPECT_FALSE(call_handler(loop, holder, {}, monotonic_now() + milliseconds(20), {}));
+    EXPECT_FALSE(call(loop, holder, {}, monotonic_now() + milliseconds(20), {}));
   });
 }
 
 TEST(LocalCall, WantsNoReplyOnceItsFiberIsCancelled) {
   with_holder([](Loop& loop, Holder& holder) {
-    Fiber* caller = loop.spawn("caller", [&] { (void)call_handler(loop, holder, {}, kNever, {}); });
+    Fiber* caller = loop.spawn("caller", [&] { (void)call(loop, holder, {}, kNever, {}); });
     while (holder.responder == nullptr) sleep_until(loop, monotonic_now());
     loop.cancel(caller);
     while (loop.live_fibers() > 1) sleep_until(loop, monotonic_now());
@@ -94,8 +103,8 @@ TEST(LocalCall, OutlastsItsDeadlineAfterALongCommandOfItsGroup) {
     ClientRequest request;
     request.group = GroupId{3};
     const auto at_work = [&working](GroupId group) { return working && group == GroupId{3}; };
-    EXPECT_TRUE(call_handler(loop, holder, std::move(request), monotonic_now() + milliseconds(300),
-                             at_work));
+    EXPECT_TRUE(
+        call(loop, holder, std::move(request), monotonic_now() + milliseconds(300), at_work));
   });
 }
 

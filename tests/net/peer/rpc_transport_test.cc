@@ -15,6 +15,7 @@
 
 #include "engine/env/sync.h"
 #include "engine/wire/codec.h"
+#include "net/clock/real_clock.h"
 #include "net/rpc/node_service.h"
 #include "net/rpc/rpc_server.h"
 
@@ -37,15 +38,14 @@ struct TestPeer final : PeerHandler {
   TestPeer(Loop& the_loop, std::uint64_t id, TransportOptions options)
       : loop(the_loop),
         identity{NodeId{id}, std::string(16, 'c'), "", "test"},
-        transport(loop, dialer, identity, book, dice, options),
+        transport(loop, clock, dialer, identity, book, dice, options),
         server(loop, nullptr, [this](Visitor visitor) -> wire::Node::Client {
           visitor.admitted = [this, admit = visitor.admitted, frames = visitor.frames](Caller who) {
             admit(who);
             frames.lock()->send(before_hello);
           };
           return kj::heap<NodeService>(
-              identity, book, transport, [] {},
-              [this]() -> const SecuritySettings& { return security; },
+              identity, transport, [this]() -> const SecuritySettings& { return security; },
               []() -> wire::Administration::Client { return nullptr; },
               []() -> wire::Database::Client { return nullptr; }, std::move(visitor));
         }) {
@@ -110,6 +110,7 @@ struct TestPeer final : PeerHandler {
   AddressBook book;
   Dice dice;
   PeerDialer dialer{loop, nullptr, ""};
+  RealClock clock;
   RpcTransport transport;
   RpcServer server;
   std::string address;
@@ -463,7 +464,7 @@ TEST(RpcTransport, AFrameThatOvertakesTheHelloCountsOnlyIfThatPasses) {
       EXPECT_TRUE(answered);
       EXPECT_EQ(low.terms, std::vector<std::uint64_t>(passes ? 1 : 0, 7));
       low.transport.on_accepted = nullptr;
-      low.transport.on_refused = nullptr;
+      low.transport.on_refused = [](NodeId, const std::string&) {};
     });
   }
 }
@@ -474,7 +475,7 @@ TEST(RpcTransport, AFrameAfterARefusedHelloEndsTheConnection) {
     capnp::TwoPartyClient client(stream);
     auto request = client.bootstrap().castAs<wire::Node>().peerRequest();
     low.identity.secret = "wrong";
-    write_hello(request.initHello(), low.identity, high.identity.node, low.book);
+    write_hello(request.initHello(), make_hello(low.identity, high.identity.node, low.book));
     request.setReadsFrames(true);
     EXPECT_THROW(low.loop.await(request.send().ignoreResult()), kj::Exception);
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/clock/real_clock.h"
 #include "net/loop/refusal.h"
 #include "net/random/seeded_stream.h"
 
@@ -33,8 +34,7 @@ class Door {
 
   wire::Node::Client open(bool vouched_for) {
     return kj::heap<NodeService>(
-        identity, book_, transport_, [] {},
-        [this]() -> const SecuritySettings& { return security; },
+        identity, transport_, [this]() -> const SecuritySettings& { return security; },
         []() -> wire::Administration::Client { return nullptr; },
         []() -> wire::Database::Client { return nullptr; },
         Visitor{vouched_for, [this](Caller caller) { admitted.push_back(caller); }});
@@ -52,7 +52,7 @@ class Door {
   std::string peer(bool vouched_for) {
     const ClusterIdentity caller{NodeId{2}, identity.cluster, identity.secret, "test"};
     auto request = open(vouched_for).peerRequest();
-    write_hello(request.initHello(), caller, NodeId{1}, book_);
+    write_hello(request.initHello(), make_hello(caller, NodeId{1}, book_));
     return refusal_of(request.send().ignoreResult());
   }
 
@@ -74,7 +74,8 @@ class Door {
   AddressBook book_;
   SeededStream dice_;
   PeerDialer dialer_{loop_, nullptr, ""};
-  RpcTransport transport_{loop_, dialer_, identity, book_, dice_, TransportOptions{}};
+  RealClock clock_;
+  RpcTransport transport_{loop_, clock_, dialer_, identity, book_, dice_, TransportOptions{}};
 };
 
 template <class Body>

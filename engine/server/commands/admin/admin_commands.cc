@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply lastsave(Call& call) {
@@ -150,4 +150,4 @@ std::span<const ServerCommand> admin_family() {
   return admin_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply config_get(Call& call) {
@@ -81,4 +81,4 @@ std::span<const ServerCommand> config_family() {
   return config_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

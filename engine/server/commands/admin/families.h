@@ -5,10 +5,10 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> admin_family();
 std::span<const ServerCommand> config_family();
 std::span<const ServerCommand> refused_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

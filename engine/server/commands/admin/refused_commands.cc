@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply refuse_replicaof(Call& call) {
@@ -42,4 +42,4 @@ std::span<const ServerCommand> refused_family() {
   return refused_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

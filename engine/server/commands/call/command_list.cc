@@ -5,7 +5,7 @@
 
 #include "engine/base/ascii.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 bool less_ignoring_case(std::string_view a, std::string_view b) {
@@ -51,4 +51,4 @@ Reply show_help(Call& call) {
   return help_reply(*find_server_command(call.table, call[0]));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

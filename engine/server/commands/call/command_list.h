@@ -10,7 +10,7 @@
 #include "engine/commands/command_spec.h"
 #include "engine/requests/reply.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 inline constexpr std::string_view kDefaultUser = "default";
 
@@ -83,4 +83,4 @@ Reply help_reply(const ServerCommand& container);
 // The handler of every container's HELP.
 Reply show_help(Call& call);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

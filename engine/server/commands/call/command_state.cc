@@ -2,7 +2,7 @@
 
 #include "engine/base/numbers.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 CommandState::CommandState(ServerContext& context) : context_(context) {
   reload_options();
@@ -34,4 +34,4 @@ void CommandState::take_leave(ClientState& client) {
   monitors_.remove(client);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

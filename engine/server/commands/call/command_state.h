@@ -11,7 +11,7 @@
 #include "engine/server/commands/statistics/latency_monitor.h"
 #include "engine/server/commands/statistics/slow_log.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class CommandState {
  public:
@@ -42,4 +42,4 @@ class CommandState {
   CommandStatistics statistics_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

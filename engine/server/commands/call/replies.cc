@@ -8,12 +8,12 @@ namespace synchrodb {
 
 namespace errors {
 
-Reply unknown_subcommand(const net::ServerCommand& container, std::string_view name) {
+Reply unknown_subcommand(const ServerCommand& container, std::string_view name) {
   return failed("unknown subcommand '" + std::string(name.substr(0, 128)) + "'. Try " +
                 in_upper_case(container.spec.name) + " HELP.");
 }
 
-Reply unknown_subcommand_or_arity(const net::Call& call) {
+Reply unknown_subcommand_or_arity(const Call& call) {
   return failed("unknown subcommand or wrong number of arguments for '" + call[1].substr(0, 128) +
                 "'. Try " + in_upper_case(call[0]) + " HELP.");
 }
@@ -27,8 +27,6 @@ Reply failed(std::string_view message) {
 }
 
 }  // namespace errors
-
-namespace net {
 
 Number parse_number(std::string_view text) {
   if (const auto value = parse_integer(text)) return {*value, {}};
@@ -57,5 +55,4 @@ Number parse_timeout(std::string_view text) {
   return {*value, {}};
 }
 
-}  // namespace net
 }  // namespace synchrodb

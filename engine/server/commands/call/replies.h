@@ -24,15 +24,13 @@ inline Reply wrong_password() {
   return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
 }
 // `container`: CLIENT, in any case.
-Reply unknown_subcommand(const net::ServerCommand& container, std::string_view name);
+Reply unknown_subcommand(const ServerCommand& container, std::string_view name);
 // Of a subcommand that looks at the number of its arguments by itself.
-Reply unknown_subcommand_or_arity(const net::Call& call);
+Reply unknown_subcommand_or_arity(const Call& call);
 // An error from elsewhere as a reply: one line, with a code.
 Reply failed(std::string_view message);
 
 }  // namespace errors
-
-namespace net {
 
 // The Redis that clients are told they talk to.
 inline constexpr std::string_view kRedisVersion = "7.0.15";
@@ -79,5 +77,4 @@ Number parse_int32(std::string_view text);
 // Milliseconds for which to wait: not negative.
 Number parse_timeout(std::string_view text);
 
-}  // namespace net
 }  // namespace synchrodb

@@ -4,7 +4,7 @@
 
 #include "engine/command_table/command_table.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 void ClientPause::pause(PauseMode mode, Instant until, Instant now) {
   if (active_ && now < until_) {
@@ -32,4 +32,4 @@ std::optional<Instant> ClientPause::postponed(const Session& session,
   return writes ? std::optional(until_) : std::nullopt;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -8,7 +8,7 @@
 #include "consensus/types.h"
 #include "engine/connection/session.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 enum class PauseMode { kWrites, kAll };
 
@@ -31,4 +31,4 @@ class ClientPause {
   Instant until_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

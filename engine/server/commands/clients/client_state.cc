@@ -1,6 +1,6 @@
 #include "engine/server/commands/clients/client_state.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 class Line {
@@ -96,4 +96,4 @@ std::string client_line(const ClientState& client, Instant now) {
   return line.take();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -17,7 +17,7 @@
 #include "engine/connection/tracking.h"
 #include "engine/server/commands/clients/queued_commands.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Which of a connection's replies are sent: CLIENT REPLY.
 class ReplyGate {
@@ -128,4 +128,4 @@ std::string client_flags(const ClientState& client);
 // A line of CLIENT LIST, without its end, as Redis 7.0 writes it and with 7.2's lib-name, lib-ver.
 std::string client_line(const ClientState& client, Instant now);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,7 +4,7 @@
 
 #include "engine/base/quoted_words.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 void Monitors::add(ClientState& client) {
   client.monitors = true;
@@ -27,4 +27,4 @@ void Monitors::show(const ClientState& from, const std::vector<std::string>& arg
   for (const auto& [id, client] : clients_) client->push(Reply::status(line));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -8,7 +8,7 @@
 
 #include "engine/server/commands/clients/client_state.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class Monitors {
  public:
@@ -24,4 +24,4 @@ class Monitors {
   std::map<std::uint64_t, ClientState*> clients_;  // by id: in the order in which they came
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 void QueuedCommands::add(std::size_t log_commands, std::vector<std::string> argv) {
   for (const std::string& argument : argv) bytes_ += argument.size();
@@ -33,4 +33,4 @@ Reply QueuedCommands::finish(Reply answer, const Execute& execute) const {
   return Reply::array(std::move(all));
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -13,7 +13,7 @@
 
 #include "engine/requests/reply.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class QueuedCommands {
  public:
@@ -42,4 +42,4 @@ class QueuedCommands {
   std::size_t bytes_ = 0;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -13,7 +13,7 @@
 #include "engine/server/commands/cluster/cluster_names.h"
 #include "engine/server/commands/cluster/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kLastSlot = kHashSlots - 1;
@@ -469,4 +469,4 @@ std::span<const ServerCommand> cluster_family() {
   return cluster_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

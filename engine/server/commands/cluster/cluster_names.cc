@@ -4,7 +4,7 @@
 
 #include "engine/base/hex.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 std::string hex_of(std::string_view bytes, std::size_t count) {
@@ -23,4 +23,4 @@ std::string cluster_name(std::string_view cluster) {
   return hex_of(cluster, 20);
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,7 +7,7 @@
 
 #include "consensus/types.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // 24 digits of the cluster's id (its first 12 bytes, zeros if it is shorter), then 16 of the
 // node's: the same on every node and after every restart.
@@ -16,4 +16,4 @@ std::string node_name(std::string_view cluster, NodeId node);
 // 40 digits of the cluster's id alone, for INFO's master_replid.
 std::string cluster_name(std::string_view cluster);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

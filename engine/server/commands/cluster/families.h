@@ -5,8 +5,8 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> cluster_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

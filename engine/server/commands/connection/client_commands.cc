@@ -7,7 +7,7 @@
 #include "engine/server/commands/connection/client_tracking.h"
 #include "engine/server/commands/connection/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply on_off(const std::string& word, bool& flag) {
@@ -288,4 +288,4 @@ std::span<const ServerCommand> client_family() {
   return client_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

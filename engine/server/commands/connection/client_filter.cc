@@ -5,7 +5,7 @@
 #include "engine/base/numbers.h"
 #include "engine/server/commands/call/replies.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 bool valid_client_name(std::string_view name) {
   return std::all_of(name.begin(), name.end(), [](char c) { return c >= '!' && c <= '~'; });
@@ -80,4 +80,4 @@ bool ClientFilter::matches(const ClientState& client, const ClientState& caller)
   return !user || client.user == *user;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

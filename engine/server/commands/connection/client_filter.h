@@ -10,7 +10,7 @@
 #include "engine/server/commands/call/command_list.h"
 #include "engine/server/commands/clients/client_state.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Every condition that is given must hold.
 struct ClientFilter {
@@ -37,4 +37,4 @@ struct ClientFilter {
 bool valid_client_name(std::string_view name);
 Reply invalid_client_name();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Above what real use brings: each write looks for the prefixes of its keys.
@@ -174,4 +174,4 @@ Reply client_trackinginfo(Call& call) {
       .take();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

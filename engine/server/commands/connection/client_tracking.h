@@ -4,11 +4,11 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 Reply client_tracking(Call& call);
 Reply client_caching(Call& call);
 Reply client_getredir(Call& call);
 Reply client_trackinginfo(Call& call);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

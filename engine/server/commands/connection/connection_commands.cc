@@ -7,7 +7,7 @@
 #include "engine/server/commands/connection/families.h"
 #include "engine/server/commands/connection/secrets.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // There is one user. While no password is set, any will do for it.
@@ -220,4 +220,4 @@ std::span<const ServerCommand> connection_family() {
   return connection_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -5,10 +5,10 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> client_family();
 std::span<const ServerCommand> connection_family();
 std::span<const ServerCommand> pubsub_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

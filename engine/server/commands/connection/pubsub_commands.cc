@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 std::int64_t count_told(const Subscriber& subscriber, Topic topic) {
@@ -188,4 +188,4 @@ std::span<const ServerCommand> pubsub_family() {
   return pubsub_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 bool equal_secrets(std::string_view secret, std::string_view offered) {
   // Volatile, so that the compiler cannot stop the loop at the first difference.
@@ -16,4 +16,4 @@ bool equal_secrets(std::string_view secret, std::string_view offered) {
   return difference == 0;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -3,9 +3,9 @@
 
 #include <string_view>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Takes a time that depends on the length of `offered` alone.
 bool equal_secrets(std::string_view secret, std::string_view offered);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -5,10 +5,10 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> info_family();
 std::span<const ServerCommand> latency_family();
 std::span<const ServerCommand> slow_log_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

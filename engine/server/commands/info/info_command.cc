@@ -6,7 +6,7 @@
 #include "engine/server/commands/info/families.h"
 #include "engine/server/commands/info/info_sections.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 bool wanted(const InfoSection& section, const Call& call) {
@@ -45,4 +45,4 @@ std::span<const ServerCommand> info_family() {
   return info_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

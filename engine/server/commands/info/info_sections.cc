@@ -6,7 +6,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/cluster/cluster_names.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 void info_server(Call& call, InfoWriter& out) {
@@ -246,4 +246,4 @@ std::span<const InfoSection> info_sections() {
   return kSections;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -7,7 +7,7 @@
 #include "engine/server/commands/call/command_list.h"
 #include "engine/server/commands/info/info_writer.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct InfoSection {
   std::string_view name;  // as asked for
@@ -23,4 +23,4 @@ void info_command_stats(Call& call, InfoWriter& out);
 void info_error_stats(Call& call, InfoWriter& out);
 void info_latency_stats(Call& call, InfoWriter& out);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/info/info_sections.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 void info_stats(Call& call, InfoWriter& out) {
   const TrafficFacts traffic = call.context.traffic();
@@ -73,4 +73,4 @@ void info_latency_stats(Call& call, InfoWriter& out) {
   }
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 void InfoWriter::section(std::string_view title) {
   if (!text_.empty()) text_.append("\r\n");
@@ -38,4 +38,4 @@ std::string human_bytes(std::size_t bytes) {
   return {};
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

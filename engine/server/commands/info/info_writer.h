@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class InfoWriter {
  public:
@@ -31,4 +31,4 @@ std::string fixed(double value, int decimals);
 // "912.52K", as Redis writes it.
 std::string human_bytes(std::size_t bytes);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

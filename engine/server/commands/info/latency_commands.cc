@@ -5,7 +5,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/info/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply latency_latest(Call& call) {
@@ -193,4 +193,4 @@ std::span<const ServerCommand> latency_family() {
   return latency_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/info/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply entry_reply(const SlowLog::Entry& entry) {
@@ -84,4 +84,4 @@ std::span<const ServerCommand> slow_log_family() {
   return slow_log_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

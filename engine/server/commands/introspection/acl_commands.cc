@@ -6,7 +6,7 @@
 #include "engine/server/commands/introspection/command_description.h"
 #include "engine/server/commands/introspection/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply acl_whoami(Call& call) {
@@ -113,4 +113,4 @@ std::span<const ServerCommand> acl_family() {
   return acl_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

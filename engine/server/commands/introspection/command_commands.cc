@@ -8,7 +8,7 @@
 #include "engine/server/commands/introspection/command_syntax.h"
 #include "engine/server/commands/introspection/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 template <class Words>
@@ -286,4 +286,4 @@ std::span<const ServerCommand> command_family() {
   return command_subcommands::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/base/ascii.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 struct FlagWord {
@@ -164,4 +164,4 @@ std::vector<std::string_view> split(std::string_view text, std::string_view sepa
   return parts;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

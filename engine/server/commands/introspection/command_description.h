@@ -9,7 +9,7 @@
 #include "engine/command_table/command_table.h"
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // A row with its subcommands, which the two tables keep in different places.
 struct CommandDescription {
@@ -38,4 +38,4 @@ std::span<const KeySpec> reported_key_specs(const CommandDescription& command);
 
 std::vector<std::string_view> split(std::string_view text, std::string_view separator);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 
 #include "engine/base/ascii.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 using Sequence = std::vector<SyntaxNode>;
@@ -153,4 +153,4 @@ std::vector<SyntaxNode> parse_syntax(std::string_view hint) {
   return Parser(hint).parse();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

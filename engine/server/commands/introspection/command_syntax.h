@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct SyntaxNode {
   std::string name;
@@ -24,4 +24,4 @@ struct SyntaxNode {
 // "x [x ...]" for one or more.
 std::vector<SyntaxNode> parse_syntax(std::string_view hint);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

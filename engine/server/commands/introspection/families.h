@@ -5,10 +5,10 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> acl_family();
 std::span<const ServerCommand> command_family();
 std::span<const ServerCommand> module_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

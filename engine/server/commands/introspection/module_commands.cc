@@ -3,7 +3,7 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/introspection/families.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 Reply empty_array(Call&) {
@@ -34,4 +34,4 @@ std::span<const ServerCommand> module_family() {
   return module_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -10,7 +10,7 @@
 #include "engine/server/commands/keys/families.h"
 #include "engine/server/commands/keys/value_encoding.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr double kLongestSleepSeconds = 3600;
@@ -115,4 +115,4 @@ std::span<const ServerCommand> debug_family() {
   return debug_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

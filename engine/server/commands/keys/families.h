@@ -5,10 +5,10 @@
 
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 std::span<const ServerCommand> debug_family();
 std::span<const ServerCommand> memory_family();
 std::span<const ServerCommand> object_family();
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -6,7 +6,7 @@
 #include "engine/server/commands/keys/families.h"
 #include "engine/server/commands/keys/value_encoding.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Of a key in its slot's table: the record, its place in the index, and what the allocator rounds
@@ -147,4 +147,4 @@ std::span<const ServerCommand> memory_family() {
   return memory_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

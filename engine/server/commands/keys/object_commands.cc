@@ -4,7 +4,7 @@
 #include "engine/server/commands/keys/families.h"
 #include "engine/server/commands/keys/value_encoding.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 // Answers for a key that exists; nil if it does not.
@@ -88,4 +88,4 @@ std::span<const ServerCommand> object_family() {
   return object_table::kCommands;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -3,7 +3,7 @@
 #include "engine/base/numbers.h"
 #include "engine/server/commands/call/server_context.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kLongestInteger = 20;
@@ -42,4 +42,4 @@ std::optional<Reply> look_at_value(Call& call, const std::string& key, ValueFact
   return std::nullopt;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

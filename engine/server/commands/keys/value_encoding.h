@@ -8,7 +8,7 @@
 #include "engine/requests/reply.h"
 #include "engine/server/commands/call/command_list.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 struct ValueFacts {
   bool exists = false;
@@ -19,4 +19,4 @@ struct ValueFacts {
 // Reads the key, and its value only if that is a short string. May park. An error is the read's.
 std::optional<Reply> look_at_value(Call& call, const std::string& key, ValueFacts& facts);
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -4,7 +4,7 @@
 #include <bit>
 #include <cmath>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kMostErrorCodes = 128;
@@ -119,4 +119,4 @@ std::vector<const CommandStatistics::Command*> CommandStatistics::commands() con
   return used;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -14,7 +14,7 @@
 #include "consensus/types.h"
 #include "engine/command_table/command_table.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 // Latencies from a microsecond to about an hour, each kept to an eighth of itself.
 class LatencyHistogram {
@@ -76,4 +76,4 @@ class CommandStatistics {
   bool track_latency_ = true;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kMostSamples = 160;
@@ -42,4 +42,4 @@ std::size_t LatencyMonitor::reset_all() {
   return count;
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

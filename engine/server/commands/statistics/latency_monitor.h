@@ -11,7 +11,7 @@
 
 #include "consensus/types.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class LatencyMonitor {
  public:
@@ -46,4 +46,4 @@ class LatencyMonitor {
   std::map<std::string, Series, std::less<>> events_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace synchrodb::net {
+namespace synchrodb {
 namespace {
 
 constexpr std::size_t kMostArguments = 32;
@@ -39,4 +39,4 @@ void SlowLog::add(const std::vector<std::string>& argv, Duration elapsed, std::i
   if (entries_.size() > capacity_) entries_.pop_back();
 }
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

@@ -9,7 +9,7 @@
 
 #include "consensus/types.h"
 
-namespace synchrodb::net {
+namespace synchrodb {
 
 class SlowLog {
  public:
@@ -43,4 +43,4 @@ class SlowLog {
   std::deque<Entry> entries_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb

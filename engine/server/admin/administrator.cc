@@ -1,0 +1,345 @@
+#include "engine/server/admin/administrator.h"
+
+#include <utility>
+
+#include "engine/placement/shard_operation.h"
+#include "engine/server/admin/refusal.h"
+#include "engine/server/admin/standing.h"
+#include "engine/server/options/host_port.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kSettlePatience = seconds(5);
+constexpr Duration kChangePatience = seconds(15);
+constexpr Duration kLook = milliseconds(50);
+constexpr Duration kLookCloser = seconds(1);
+constexpr Duration kTransferPatience = seconds(5);
+// What the leader's and the target's word need, and an election between them.
+constexpr Duration kTransferSlack = milliseconds(500);
+constexpr Duration kStandingPatience = milliseconds(500);
+constexpr Duration kFreshnessPatience = seconds(2);
+
+template <class T, class Command>
+Result<T> result_of(Command command) {
+  try {
+    return command();
+  } catch (const CommandRefused& refused) {
+    return Error{ErrorCode::kUnavailable, refused.why};
+  }
+}
+
+}  // namespace
+
+Client Administrator::make_client(Duration patience, std::optional<Duration> of_an_attempt) const {
+  ClientOptions options;
+  options.retry.call_timeout = patience;
+  options.retry.attempt_timeout = of_an_attempt.value_or(options.retry.attempt_timeout);
+  options.retry.timeout_growth = 2;  // or a slow network fails every attempt
+  return parts_.make_client(options);
+}
+
+const Replica& Administrator::replica() const {
+  const Replica* replica = parts_.meta_replica();
+  require(replica != nullptr, "the node is recovering: try again in a moment");
+  return *replica;
+}
+
+const Configuration& Administrator::configuration() const {
+  return replica().protocol().configuration();
+}
+
+// True: this node has applied whatever was acknowledged before.
+bool Administrator::catch_up(Duration patience) const {
+  const Instant deadline = parts_.host.now() + patience;
+  const Outcome fresh = make_client(patience).read_index(kMetaGroup);
+  if (fresh.kind != Outcome::Kind::kOk) return false;
+  while (replica().state_machine().applied() < fresh.index) {
+    if (parts_.host.now() >= deadline) return false;
+    parts_.host.sleep(milliseconds(10));
+  }
+  return true;
+}
+
+// ---- Members -----------------------------------------------------------------------------------
+
+// A change must not be asked for twice, so an attempt may take as long as the call: where disks are
+// slow, it takes seconds.
+void Administrator::change(const ConfigurationChange& change, const std::string& what) const {
+  const Outcome outcome =
+      make_client(kChangePatience, kChangePatience).group(kMetaGroup).change(change);
+  switch (outcome.kind) {
+    case Outcome::Kind::kOk:
+      return;
+    case Outcome::Kind::kFailed:
+      refuse(what + " failed, and that changed nothing: " +
+             (outcome.why.empty() ? "no leader was found" : outcome.why));
+    case Outcome::Kind::kUnknown:
+      refuse("whether " + what +
+             " has taken effect, or will, is unknown: the leader has not said so in time. Look at "
+             "`cluster members`; to ask again does no harm");
+  }
+}
+
+// Brings this node up to all changes that had taken effect before, and waits for those under way:
+// what it then takes for the members, the cluster does.
+void Administrator::settle() const {
+  require(catch_up(kSettlePatience),
+          "nothing was changed: this node reaches no leader that a majority follows, or is far "
+          "behind it");
+  const Index last = replica().protocol().status().last;
+  const Instant deadline = parts_.host.now() + kSettlePatience;
+  while (replica().protocol().status().applied < last || configuration().joint()) {
+    require(parts_.host.now() < deadline,
+            "nothing was changed: an earlier change is still under way. Look at `cluster members`");
+    parts_.host.sleep(milliseconds(10));
+  }
+}
+
+// An operator who asks again has what he wants; one who wants something else is not told that he
+// has.
+void Administrator::refuse_another(NodeId voter, const std::string& rpc, bool learner) const {
+  const std::string is = "node " + std::to_string(voter.value) + " is a voter already";
+  if (learner) {
+    refuse(is + ", and a voter does not become a learner: nothing was changed");
+  }
+  const std::string known = rpc_address(voter);
+  if (known != rpc) refuse(is + ", at " + known + " and not at " + rpc + ": nothing was changed");
+  if (voter == parts_.identity.node) return;
+  const std::string never = what_keeps_it_out(parts_, voter, rpc);
+  if (never.empty()) return;
+  refuse(is + ", but the others do not let it in: " + never + ". Remove node " +
+         std::to_string(voter.value) + " as well: nothing was changed");
+}
+
+std::string Administrator::rpc_address(NodeId node) const {
+  if (node == parts_.identity.node) return to_string(advertised_rpc(parts_.options()));
+  const NodeAddress* address = parts_.book.find(node);
+  return address != nullptr ? address->rpc : "an address that this node does not know";
+}
+
+void Administrator::withdraw_learner(NodeId node) const {
+  change({{}, {}, {node}}, "removing node " + std::to_string(node.value) + ", a learner,");
+  parts_.transport.forget(node);
+}
+
+// A learner that lags would hold commits up as a voter (thesis 4.2.1).
+void Administrator::await_caught_up(NodeId node, const std::string& rpc, bool added,
+                                    Instant deadline) const {
+  const std::string name = "node " + std::to_string(node.value);
+  bool seen = false;
+  Instant look_closer = parts_.host.now() + kLookCloser;
+  while (true) {
+    const std::string lack = what_it_lacks(parts_, node);
+    const bool member = configuration().contains(node);
+    if (seen && !member) refuse(name + " was removed while it was to catch up");
+    seen = member;  // a follower hears of the learner a little later than the leader
+    if (lack.empty() && member) return;
+    if (parts_.host.now() >= look_closer && parts_.host.now() + kLookCloser < deadline) {
+      if (const std::string never = what_keeps_it_out(parts_, node, rpc); !never.empty()) {
+        if (added) withdraw_learner(node);
+        refuse(never + (added ? ": nothing was changed" : ". It stays a learner: remove it"));
+      }
+      look_closer = parts_.host.now() + kLookCloser;
+    }
+    if (parts_.host.now() >= deadline) {
+      refuse(name + " is a learner, and not as far as the leader: " +
+             (lack.empty() ? "this node is not, either" : lack) +
+             ". It stays a learner; to ask again goes on waiting for it");
+    }
+    parts_.host.sleep(kLook);
+  }
+}
+
+bool Administrator::add_member(NodeId node, const std::string& rpc, bool learner,
+                               Duration patience) const {
+  // The rest is for the answer: the operator is to read it.
+  const Instant deadline = parts_.host.now() + patience * 3 / 4;
+  settle();
+  if (configuration().is_voter(node)) {
+    refuse_another(node, rpc, learner);
+    return true;
+  }
+  const bool known = configuration().contains(node);
+  if (!known) {
+    const std::string never = what_keeps_it_out(parts_, node, rpc);
+    if (!never.empty()) refuse(never + ": nothing was changed");
+  }
+  if (parts_.transport.learn({NodeAddress{node, rpc, "", 0}})) parts_.addresses_changed();
+  const std::string name = "node " + std::to_string(node.value);
+  if (!known) change({{}, {node}, {}}, "adding " + name + " as a learner");
+  if (learner) return known;
+  await_caught_up(node, rpc, !known, deadline);
+  if (configuration().is_voter(node)) return false;  // somebody else has asked for it, too
+  change({{node}, {}, {}}, "making a voter of " + name + ", a learner,");
+  return false;
+}
+
+Result<bool> Administrator::add(NodeId node, const std::string& rpc, bool learner,
+                                Duration timeout) {
+  return result_of<bool>([&] {
+    require(static_cast<bool>(node), "0 is not a node");
+    const Result<HostPort> sound = parse_host_port(rpc);
+    if (!sound) refuse(sound.error().message);
+    const Instant deadline = parts_.host.now() + timeout * 9 / 10;
+    const bool already = add_member(node, rpc, learner, timeout);
+    await_other_groups(deadline - parts_.host.now());
+    return already;
+  });
+}
+
+Result<> Administrator::remove(NodeId node) {
+  return result_of<Unit>([&] {
+    remove_member(node);
+    return Unit();
+  });
+}
+
+void Administrator::remove_member(NodeId node) const {
+  settle();
+  const std::string name = "node " + std::to_string(node.value);
+  if (!configuration().contains(node)) {
+    refuse(name + " is not a member of the cluster: nothing was changed");
+  }
+  if (configuration().voters == std::vector<NodeId>{node}) {
+    refuse(name + " is the only voter, and a cluster needs one: nothing was changed");
+  }
+  if (node == parts_.identity.node && parts_.sharded()) {
+    refuse(name + " would not see all groups remove it: ask another node. Nothing was changed");
+  }
+  // A node whose disk is lost could never be removed afterwards.
+  const std::string needed = what_makes_it_needed(parts_, configuration().voters, node);
+  if (!needed.empty()) {
+    refuse("without " + name + " no majority would be running (" + needed +
+           "): nothing was changed. Start or remove the silent nodes first");
+  }
+  change({{}, {}, {node}}, "removing " + name);
+  await_other_groups(kChangePatience);
+  parts_.transport.forget(node);
+}
+
+void Administrator::await_other_groups(Duration patience) const {
+  if (!parts_.sharded()) return;
+  const Instant deadline = parts_.host.now() + patience;
+  // A removed leader is replaced first.
+  while (!catch_up(kFreshnessPatience) || configuration().joint()) {
+    require(parts_.host.now() < deadline,
+            "the change has taken effect in group 1; whether the other groups have followed is "
+            "unknown: see `cluster groups`");
+    parts_.host.sleep(kLook);
+  }
+  await_members_in_all_groups(parts_, deadline - parts_.host.now());
+}
+
+// ---- Leadership --------------------------------------------------------------------------------
+
+NodeId Administrator::leader() const {
+  return replica().protocol().status().leader;
+}
+
+void Administrator::ask_for_transfer(NodeId target) const {
+  if (target && catch_up(kFreshnessPatience) && !configuration().is_voter(target)) {
+    refuse("node " + std::to_string(target.value) +
+           " is not a voter, and cannot lead: nothing was changed");
+  }
+  const Outcome outcome = make_client(kTransferPatience).group(kMetaGroup).transfer(target);
+  // Unknown: whether somebody takes over will show.
+  require(outcome.kind != Outcome::Kind::kFailed,
+          "no leader was found, or it has nobody to hand over to");
+}
+
+// Why `target` does not lead, although the leader was to hand over to it; 0: to anybody.
+std::string Administrator::why_not_taken_over(NodeId target) const {
+  const NodeId now = leader();
+  if (!now) return "nobody has taken over yet: `cluster status` shows who will";
+  const std::string still = "node " + std::to_string(now.value) + " leads, and ";
+  if (!target) return still + "nobody has taken over from it";
+  const std::string lack = what_it_lacks(parts_, target);
+  return still + "node " + std::to_string(target.value) +
+         " has not taken over: " + (lack.empty() ? "it was not elected in time; ask again" : lack);
+}
+
+// A leader gives up after an election timeout, if the other has not all that it has by then.
+bool Administrator::given_up(NodeId former, NodeId target, Instant asked) const {
+  const Duration timeout = milliseconds(parts_.options().consensus.election_timeout_ms);
+  if (!target || leader() != former || parts_.host.now() < asked + timeout + kTransferSlack) {
+    return false;
+  }
+  const std::optional<Standing> standing = ask_standing(parts_, target, kStandingPatience);
+  return standing && standing->leader == former;
+}
+
+// Only the leader knows who could follow it at once: without a target, it chooses.
+NodeId Administrator::hand_over(NodeId target) const {
+  const NodeId former = leader();
+  ask_for_transfer(target);
+  const auto done = [target, former](NodeId now) {
+    return target ? now == target : now && now != former;
+  };
+  const Instant asked = parts_.host.now();
+  while (!done(leader())) {
+    const bool late = parts_.host.now() >= asked + kTransferPatience;
+    if (late || given_up(former, target, asked)) refuse(why_not_taken_over(target));
+    parts_.host.sleep(milliseconds(10));
+  }
+  return leader();
+}
+
+Result<NodeId> Administrator::transfer(NodeId target) {
+  return result_of<NodeId>([&] { return hand_over(target); });
+}
+
+// ---- Snapshots ---------------------------------------------------------------------------------
+
+// So that a snapshot holds whatever was acknowledged before it was asked for, on a follower too.
+// Without a leader, what this node has is the best there is.
+Result<Index> Administrator::take_snapshots() {
+  return result_of<Index>([&] {
+    const Replica& first = replica();
+    if (!catch_up(kFreshnessPatience)) {
+      parts_.host.log(LogLevel::kWarning, "administration",
+                      "a snapshot is taken of what this node has; the leader may have more");
+    }
+    for (Replica* hosted : std::vector(parts_.node.replicas())) take_snapshot(parts_.host, *hosted);
+    return first.snapshot_index();
+  });
+}
+
+Result<SnapshotDownload::Piece> Administrator::read_snapshot(std::uint64_t index,
+                                                             std::uint64_t offset) {
+  return result_of<SnapshotDownload::Piece>([&] { return download_.read(index, offset); });
+}
+
+// ---- Shards ------------------------------------------------------------------------------------
+
+void Administrator::change_directory(std::vector<std::string> step) const {
+  if (const Result<> asked = ask_directory(parts_, std::move(step)); !asked) {
+    refuse(asked.error().message);
+  }
+  require(catch_up(kSettlePatience),
+          "it has taken effect, but this node is behind: see `cluster groups` at another");
+}
+
+Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wish, bool dry_run) {
+  return result_of<std::vector<PlannedMove>>([&] {
+    settle();
+    const ShardPlan plan = plan_for(parts_, wish);
+    std::vector<PlannedMove> moves;
+    for (const Move& move : moves_of(parts_, plan)) {
+      moves.push_back({move, keys_in(parts_, move.source, move.slots)});
+    }
+    if (!dry_run && plan.groups > 1)
+      change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
+    return moves;
+  });
+}
+
+Result<> Administrator::cancel_moves() {
+  return result_of<Unit>([&] {
+    settle();
+    if (parts_.sharded()) change_directory(shard_command(shard_ops::Cancel{}));
+    return Unit();
+  });
+}
+
+}  // namespace synchrodb

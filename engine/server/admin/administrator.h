@@ -1,0 +1,72 @@
+// The commands by which an operator changes a cluster, whatever has carried them to this node.
+// engine/wire/administration.capnp says what each promises.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/router/client.h"
+#include "engine/server/admin/shard_administration.h"
+#include "engine/server/admin/snapshot_download.h"
+#include "engine/server/parts/server_parts.h"
+
+namespace synchrodb {
+
+struct PlannedMove {
+  Move move;
+  std::uint64_t keys = 0;
+};
+
+// One for each operator. Every command parks. An error's message tells the operator whether
+// anything was changed.
+class Administrator {
+ public:
+  // `parts` outlives this.
+  explicit Administrator(const ServerParts& parts) : parts_(parts), download_(parts) {}
+
+  // True: the node was such a member already.
+  Result<bool> add(NodeId node, const std::string& rpc, bool learner, Duration timeout);
+  Result<> remove(NodeId node);
+  // Returns the new leader. `target` 0: the leader chooses.
+  Result<NodeId> transfer(NodeId target);
+  // Of all groups. Returns the index of the first group's.
+  Result<Index> take_snapshots();
+  Result<SnapshotDownload::Piece> read_snapshot(std::uint64_t index, std::uint64_t offset);
+  Result<std::vector<PlannedMove>> plan_shards(const ShardWish& wish, bool dry_run);
+  Result<> cancel_moves();
+
+ private:
+  Client make_client(Duration patience, std::optional<Duration> of_an_attempt = {}) const;
+  const Replica& replica() const;
+  const Configuration& configuration() const;
+  NodeId leader() const;
+  std::string rpc_address(NodeId node) const;
+  bool catch_up(Duration patience) const;
+
+  void settle() const;
+  // `what`: "adding node 4", for the operator.
+  void change(const ConfigurationChange& change, const std::string& what) const;
+  // True: it was one already.
+  bool add_member(NodeId node, const std::string& rpc, bool learner, Duration patience) const;
+  void refuse_another(NodeId voter, const std::string& rpc, bool learner) const;
+  // `added`: the learner is the call's own, which takes it back where it can never be a voter.
+  void await_caught_up(NodeId node, const std::string& rpc, bool added, Instant deadline) const;
+  void withdraw_learner(NodeId node) const;
+  void remove_member(NodeId node) const;
+
+  NodeId hand_over(NodeId target) const;
+  void ask_for_transfer(NodeId target) const;
+  bool given_up(NodeId former, NodeId target, Instant asked) const;
+  std::string why_not_taken_over(NodeId target) const;
+
+  // Returns once this node has applied it.
+  void change_directory(std::vector<std::string> step) const;
+  void await_other_groups(Duration patience) const;
+
+  const ServerParts& parts_;
+  SnapshotDownload download_;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,134 @@
+#include "engine/server/offline/restoration.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "engine/node/offline.h"
+#include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/server/bootstrap/bootstrap.h"
+#include "engine/server/bootstrap/cluster_name.h"
+#include "engine/server/offline/offline_storage.h"
+#include "engine/sharding/cut.h"
+
+namespace synchrodb {
+namespace {
+
+// Reads the payload of a backup that was found whole before.
+Result<> read_again(const BackupSource& backup, const BackupHeader& header,
+                    const std::function<void(std::string_view)>& on_payload) {
+  const Result<BackupHeader> read = backup.read(on_payload);
+  if (!read) return read.error();
+  if (read.value().checksum == header.checksum) return {};
+  return Error{ErrorCode::kCorrupt, backup.name + ": was changed while it was read"};
+}
+
+Error unloadable(const BackupSource& backup, const Error& why) {
+  return {why.code, backup.name + ": the snapshot in it cannot be loaded: " + why.message};
+}
+
+// Writes the payload as the group's first state, and decodes it on the way: a snapshot that no node
+// could load is refused here, where somebody is looking. Returns the state's feature level.
+Result<std::uint32_t> lay_snapshot(Storage& storage, const BackupSource& backup,
+                                   const Restored& restored) {
+  const SnapshotMeta meta = founding_snapshot(restored.index, restored.members);
+  FirstState first(storage, kMetaGroup, meta, restored.backup.bytes);
+  SnapshotIntake intake(meta, restored.backup.bytes);
+  Result<> written;
+  const Result<> read = read_again(backup, restored.backup, [&](std::string_view piece) {
+    intake.add(piece);
+    if (written) written = first.add(piece);
+  });
+  if (!read) return read.error();
+  if (!written) return written.error();
+  if (Result<> whole = intake.finish(); !whole) return unloadable(backup, whole.error());
+  const StateMachine state = intake.take_state();
+  if (state.applied() != meta.index) {
+    return Error{ErrorCode::kCorrupt,
+                 backup.name + ": its header names another index than the snapshot"};
+  }
+  if (Result<> finished = first.finish(); !finished) return finished.error();
+  return state.feature_level();
+}
+
+// The same for a backup of several groups, which become one: their states name the old members.
+Result<std::uint32_t> lay_cut(Storage& storage, const BackupSource& backup, Restored& restored) {
+  CutIntake intake;
+  const Result<> read =
+      read_again(backup, restored.backup, [&](std::string_view piece) { intake.add(piece); });
+  if (!read) return read.error();
+  Result<StateMachine> merged = intake.finish();
+  if (!merged) return unloadable(backup, merged.error());
+  StateMachine& state = merged.value();
+  restored.groups = intake.groups();
+  restored.index = state.applied();
+  std::uint64_t bytes = 0;
+  Result<> written = write_sealed(state, [&](std::string_view piece) {
+    bytes += piece.size();
+    return Result<>();
+  });
+  FirstState first(storage, kMetaGroup, founding_snapshot(restored.index, restored.members), bytes);
+  if (written) written = write_sealed(state, [&](std::string_view one) { return first.add(one); });
+  if (written) written = first.finish();
+  if (!written) return written.error();
+  return state.feature_level();
+}
+
+Result<> found_member(const DataFolder& folder, const BackupSource& backup,
+                      const ServerOptions& options, Restored& restored) {
+  OfflineStorage offline(folder.storage, options);
+  if (const auto empty = offline.storage().recover(); !empty) return empty.error();
+  const Result<std::uint32_t> laid = restored.is_cut
+                                         ? lay_cut(offline.storage(), backup, restored)
+                                         : lay_snapshot(offline.storage(), backup, restored);
+  if (!laid) return laid.error();
+  AddressBook book;
+  for (const FoundingMember& founder : founding_members(options)) {
+    book.learn({founder.id, to_string(founder.rpc), "", 0});
+  }
+  if (Result<> saved = save_addresses(folder.identity, book); !saved) return saved;
+  // Last of all: only now the folder is a node's.
+  NodeIdentity identity;
+  identity.cluster = restored.cluster;
+  identity.node = node_id(options);
+  identity.storage_format = storage_format(laid.value());
+  identity.created_by = kSoftware;
+  identity.named = cluster_of_founders(options);
+  return write_identity(folder.identity, identity);
+}
+
+// What a failed attempt wrote into a folder that was empty.
+void clear_folder(Disk& disk) {
+  Result<std::vector<std::string>> names = disk.list();
+  if (!names) return;
+  for (const std::string& name : names.value()) {
+    if (Result<> removed = disk.remove(name); !removed) return;
+  }
+}
+
+}  // namespace
+
+Result<Restored> plan_restoration(const BackupSource& backup, const ServerOptions& options,
+                                  const ClusterId& if_alone) {
+  std::optional<bool> is_cut;
+  const Result<BackupHeader> header =
+      backup.read([&](std::string_view piece) { is_cut = is_cut.value_or(begins_cut(piece)); });
+  if (!header) return header.error();
+  return Restored{.backup = header.value(),
+                  .cluster = restored_cluster(options, header.value()).value_or(if_alone),
+                  .members = founding_configuration(options),
+                  .index = Index{header.value().index},
+                  .is_cut = is_cut.value_or(false)};
+}
+
+Result<> restore_into(const DataFolder& folder, const BackupSource& backup,
+                      const ServerOptions& options, Restored& restored) {
+  if (Result<> unused = check_unused(folder.identity, folder.name); !unused) return unused;
+  Result<> founded = found_member(folder, backup, options, restored);
+  if (founded) return {};
+  clear_folder(folder.storage);
+  clear_folder(folder.identity);
+  return founded;
+}
+
+}  // namespace synchrodb

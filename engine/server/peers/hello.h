@@ -1,0 +1,30 @@
+// What two nodes tell each other when they connect. engine/wire/node.capnp explains the fields.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/server/peers/address_book.h"
+
+namespace synchrodb {
+
+struct Hello {
+  // More than any cluster has.
+  static constexpr std::size_t kMaxAddresses = 1024;
+
+  std::uint16_t protocol = 0;
+  std::string cluster;
+  NodeId node;
+  NodeId expected;
+  std::string secret;
+  std::string software;
+  std::vector<NodeAddress> addresses;
+  std::string folder;
+  std::uint32_t feature_level = 0;
+  std::uint32_t feature_level_in_use = 0;
+  std::string architecture;
+};
+
+}  // namespace synchrodb

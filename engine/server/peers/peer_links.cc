@@ -1,0 +1,189 @@
+#include "engine/server/peers/peer_links.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "engine/server/peers/local_call.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kMaxSilence = seconds(2);
+// A look visits every call that is under way, so looks are at least this far apart.
+constexpr Duration kBetweenLooksAtCalls = milliseconds(10);
+constexpr Duration kBetweenLooksAtWaits = milliseconds(500);
+
+bool is_for_the_leader(ClientRequest::Kind kind) {
+  return kind == ClientRequest::Kind::kWrite || kind == ClientRequest::Kind::kWait ||
+         kind == ClientRequest::Kind::kRead || kind == ClientRequest::Kind::kLeaseRead;
+}
+
+}  // namespace
+
+PeerLinks::PeerLinks(Fibers& fibers, Clock& clock, ClusterIdentity& identity, AddressBook& book)
+    : fibers_(fibers), clock_(clock), identity_(identity), book_(book), earlier_look_(fibers) {}
+
+// ---- Peers -------------------------------------------------------------------------------------
+
+bool PeerLinks::learn(const std::vector<NodeAddress>& addresses) {
+  bool news = false;
+  for (const NodeAddress& address : addresses) {
+    if (address.node == self()) continue;
+    news = book_.learn(address) || news;
+    dial(address.node);
+  }
+  return news;
+}
+
+bool PeerLinks::learn(const Hello& hello) {
+  const bool news = book_.learn_folder(hello.node, hello.folder);
+  return learn(addresses_of(hello)) || news;
+}
+
+Result<Hello> PeerLinks::answer(const Hello& hello) {
+  const Result<> checked = check_hello(hello, identity_, NodeId{}, book_);
+  on_greeted(hello, checked ? "" : checked.error().message);
+  if (!checked) return checked.error();
+  if (learn(hello)) on_learned();
+  return hello_to(NodeId{});
+}
+
+Result<> PeerLinks::take_answer(NodeId node, const Hello& hello) {
+  if (Result<> checked = check_hello(hello, identity_, node, book_); !checked) return checked;
+  if (learn(hello)) on_learned();
+  on_accepted(node);
+  return {};
+}
+
+std::optional<Duration> PeerLinks::silence_of(NodeId node) const {
+  const auto heard = heard_.find(node);
+  if (heard == heard_.end()) return std::nullopt;
+  return clock_.now() - heard->second;
+}
+
+bool PeerLinks::alive(NodeId node) const {
+  return connected(node) && silence_of(node).value_or(kMaxSilence) < kMaxSilence;
+}
+
+// ---- Requests ----------------------------------------------------------------------------------
+
+class PeerLinks::LocalResponder final : public Responder {
+ public:
+  LocalResponder(PeerLinks& links, std::uint64_t call) : links_(links), call_(call) {}
+
+  void reply(ClientReply&& reply) override { links_.finish(call_, std::move(reply)); }
+  bool wanted() const override {
+    return links_.waits_.contains(call_) || links_.calls_.contains(call_);
+  }
+
+ private:
+  PeerLinks& links_;
+  std::uint64_t call_;
+};
+
+void PeerLinks::call(NodeId to, ClientRequest request, Instant deadline, Done done) {
+  const bool local = to == self();
+  if (local ? handler_ == nullptr : !connected(to)) {
+    return done(
+        Error{ErrorCode::kUnavailable, local ? "this node does not serve yet" : "not connected"});
+  }
+  const std::uint64_t id = ++last_call_;
+  const bool waits = request.kind == ClientRequest::Kind::kWait;
+  Calls& calls = waits ? waits_ : calls_;
+  const auto added = calls.emplace_hint(
+      calls.end(), id, PendingCall{std::move(done), deadline, to, request.group, request.kind});
+  const Instant look = next_look(added->second, turn_began());
+  look_by(waits ? std::max(look, next_look_at_waits_) : look);
+  if (!local) return send_request(to, std::move(request), id);
+  handler_->on_request(std::move(request), std::make_unique<LocalResponder>(*this, id));
+}
+
+Result<ClientReply> PeerLinks::call_and_wait(Fibers& fibers, NodeId to, ClientRequest&& request,
+                                             Instant deadline) {
+  if (to != self() || handler_ == nullptr) {
+    return Transport::call_and_wait(fibers, to, std::move(request), deadline);
+  }
+  return call_handler(fibers_, clock_, turn_began(), *handler_, std::move(request), deadline,
+                      at_work);
+}
+
+void PeerLinks::finish(std::uint64_t call, Result<ClientReply> result) {
+  auto ended = calls_.extract(call);
+  if (ended.empty()) ended = waits_.extract(call);
+  if (!ended.empty()) ended.mapped().done(std::move(result));
+}
+
+void PeerLinks::look_by(Instant when) {
+  if (when >= next_look_) return;
+  next_look_ = when;
+  earlier_look_.set();
+  if (std::exchange(watching_deadlines_, true)) return;
+  fibers_.spawn("call deadlines", [this] { watch_deadlines(); });
+}
+
+// One fiber for all calls. An order of their deadlines would cost each of the many calls that are
+// answered in time.
+void PeerLinks::watch_deadlines() {
+  while (true) {
+    while (earlier_look_.wait(next_look_)) {
+    }
+    const Instant now = clock_.now();
+    next_look_ = kNever;
+    look_by(std::max(give_up_overdue(calls_), now + kBetweenLooksAtCalls));
+    if (waits_.empty()) continue;
+    if (now < next_look_at_waits_) {
+      look_by(next_look_at_waits_);
+      continue;
+    }
+    next_look_at_waits_ = now + kBetweenLooksAtWaits;
+    look_by(std::max(give_up_overdue(waits_), next_look_at_waits_));
+  }
+}
+
+Instant PeerLinks::next_look(const PendingCall& call, Instant now) const {
+  return call.to == self() ? next_look_at_work(call.deadline, now) : call.deadline;
+}
+
+Instant PeerLinks::give_up_overdue(Calls& calls) {
+  const Instant now = clock_.now();
+  Instant next = kNever;
+  std::vector<std::uint64_t> overdue;
+  for (auto& [id, call] : calls) {
+    if (call.to == self() && at_work(call.group)) {
+      call.deadline = std::max(call.deadline, now + kTimeAfterWork);
+    }
+    if (call.deadline <= now) {
+      overdue.push_back(id);
+    } else {
+      next = std::min(next, next_look(call, now));
+    }
+  }
+  give_up(overdue, "no answer in time");
+  return next;
+}
+
+void PeerLinks::abandon_requests(GroupId group, NodeId leader) {
+  std::vector<std::uint64_t> in_vain;
+  for (const Calls* calls : {&calls_, &waits_}) {
+    for (const auto& [id, call] : *calls) {
+      const bool elsewhere = call.to != leader && call.to != self();
+      if (is_for_the_leader(call.kind) && elsewhere && call.group == group) in_vain.push_back(id);
+    }
+  }
+  give_up(in_vain, "another node leads by now");
+}
+
+void PeerLinks::abandon_waits(NodeId node) {
+  std::vector<std::uint64_t> in_vain;
+  for (const auto& [id, call] : waits_) {
+    if (call.to == node) in_vain.push_back(id);
+  }
+  give_up(in_vain, "the connection has ended");
+}
+
+void PeerLinks::give_up(const std::vector<std::uint64_t>& calls, const char* why) {
+  for (const std::uint64_t id : calls) finish(id, Error{ErrorCode::kTimeout, why});
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,260 @@
+#include "engine/server/server.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "engine/server/admin/group_duties.h"
+#include "engine/server/admin/move_memory.h"
+#include "engine/server/bootstrap/founding.h"
+#include "engine/server/folder/data_directory.h"
+#include "engine/server/redirect.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kDrainTimeout = seconds(3);
+
+}  // namespace
+
+ServerTuning tuning_for(const ServerOptions& options) {
+  ServerTuning tuning{node_options(options), {}};
+  // The links tell at once when a leader is out of reach, or another one leads.
+  tuning.gateway.retry.wait_renewal = seconds(15);
+  return tuning;
+}
+
+Server::Server(ServerEnv env, RuntimeConfig& config, ServerTuning tuning)
+    : env_(std::move(env)),
+      config_(config),
+      tuning_(std::move(tuning)),
+      addresses_changed_(env_.host.fibers()),
+      observer_(env_.host, env_.observer,
+                [this](GroupId group) { links_->abandon_requests(group, parts_->leader(group)); }),
+      histories_(tuning_.watch_history_bytes) {}
+
+Server::~Server() = default;
+
+// A node in memory loses its folder by its nature, and founds again.
+bool Server::founds() const {
+  return !membership_.settled && !membership_.founders.voters.empty() &&
+         options().node.persistence != Persistence::kNone;
+}
+
+Result<> Server::find_cluster() {
+  Result<Membership> found = find_membership(bootstrap(), tuning_.node.replica.feature_level);
+  if (!found) return found.error();
+  membership_ = std::move(found).value();
+  if (founds()) membership_.objections = ask_founders(bootstrap(), membership_.identity);
+  return {};
+}
+
+Result<> Server::start() {
+  if (Result<> settled = settle(bootstrap(), membership_); !settled) return settled;
+  open_links();
+  raise_guard();
+  make_node();
+  make_gateway();
+  make_parts();
+  watch_options();
+  start_duties(!membership_.settled && !membership_.founders.voters.empty());
+  return {};
+}
+
+void Server::open_links() {
+  membership_.identity.feature_level_in_use = [this] {
+    const Replica* replica = parts_ != nullptr ? parts_->meta_replica() : nullptr;
+    return replica != nullptr ? replica->state_machine().feature_level() : 0;
+  };
+  links_ = &env_.open_links(membership_.identity, membership_.book);
+  links_->on_learned = [this] { addresses_changed_.set(); };
+  links_->on_greeted = [this](const Hello& hello, const std::string& why) {
+    guard_->greeted(hello, why);
+  };
+  links_->on_accepted = [this](NodeId node) { guard_->accepted(node); };
+  links_->on_refused = [this](NodeId node, const std::string& why) {
+    guard_->refused(node, why);
+    env_.host.log(link_failures_.level(node, why, env_.host.now()), "peer", "no connection",
+                  {{"node", node.value}, {"why", why}});
+  };
+  links_->at_work = [this](GroupId group) {
+    const Replica* replica = node_->replica(group);
+    return replica != nullptr && replica->mid_command();
+  };
+  fence_ = std::make_unique<Fence>(*links_);
+}
+
+void Server::raise_guard() {
+  const NodeAddress self = *membership_.book.find(membership_.identity.node);
+  const auto ask = [this, version = self.version](NodeId node) {
+    const NodeAddress* address = membership_.book.find(node);
+    if (address == nullptr) return;
+    env_.host.fibers().spawn("founder", [this, version, node, rpc = address->rpc] {
+      Objections found;
+      const Result<> asked =
+          ask_whether_remembered(env_.greeter, {node, parse_host_port(rpc).value()},
+                                 membership_.identity, version, GreetingTimeouts(), found);
+      if (asked && !found.empty()) guard_->object(node, found.why());
+    });
+  };
+  guard_ = std::make_unique<FolderGuard>(
+      env_.host, FolderGuard::Self{self, founds()}, membership_.objections, *fence_,
+      [this] { addresses_changed_.set(); }, ask);
+}
+
+void Server::make_node() {
+  Transport& transport = env_.wrap_transport ? env_.wrap_transport(*fence_) : *fence_;
+  node_env_ = std::make_unique<Env>(Env{membership_.identity.node, env_.host.clock(),
+                                        env_.host.fibers(), transport, env_.folder.storage,
+                                        env_.random, env_.buggify, observer_});
+  NodeOptions node = tuning_.node;
+  node.before_feature_level = [this](std::uint32_t level) {
+    return raise_storage_format(env_.folder.identity, env_.folder.name, level, kSoftware);
+  };
+  node.changes_of_others = [this](GroupId group) {
+    ChangeListener& listener = listeners_.try_emplace(group, audience_, group).first->second;
+    return env_.wrap_listener ? &env_.wrap_listener(group, listener) : &listener;
+  };
+  const GroupOptions first{kMetaGroup, membership_.founders, node.changes_of_others(kMetaGroup)};
+  node_ = std::make_unique<Node>(*node_env_, std::move(node), std::vector{first});
+  masters_ = std::make_unique<Masters>(*node_, membership_.identity.node);
+}
+
+void Server::make_gateway() {
+  GatewayOptions gateway = tuning_.gateway;
+  gateway.key_news = &key_news_;
+  gateway.routes = &node_->routes();
+  gateway.leader_of = [this](GroupId group) { return parts_->leader(group); };
+  gateway.state = [this]() -> const StateMachine* {
+    const Replica* replica = parts_->meta_replica();
+    return replica != nullptr ? &replica->state_machine() : nullptr;
+  };
+  gateway_ = std::make_unique<Gateway>(
+      env_.host.clock(), env_.host.fibers(), *links_, env_.random, membership_.identity.node,
+      [this] { return parts_->meta_leader(); }, gateway);
+}
+
+void Server::make_parts() {
+  parts_ = std::make_unique<ServerParts>(
+      ServerParts{env_.host, config_, membership_.identity, membership_.book, *links_, env_.greeter,
+                  *fence_, *node_, *masters_, *gateway_, observer_, env_.random, subscriptions_,
+                  notifications_, tracking_, histories_, env_.host.now()});
+  parts_->addresses_changed = [this] { addresses_changed_.set(); };
+  parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
+  context_ = std::make_unique<CommandContext>(*parts_);
+  commands_ = std::make_unique<ServerCommands>(*context_);
+  resp_ = std::make_unique<RespServer>(env_.host, *gateway_, *commands_, options(),
+                                       make_redirect(*parts_));
+  health_ = std::make_unique<Health>(*parts_);
+  parts_->health = health_.get();
+  parts_->commands = commands_.get();
+  parts_->resp = resp_.get();
+  commands_->reload_options();
+}
+
+void Server::watch_options() {
+  const auto limit_commands = [this](const ServerOptions& now) {
+    const Duration timeout = milliseconds(now.requests.command_timeout_ms);
+    // The links end a call by themselves when its connection breaks or another node leads.
+    gateway_->set_timeouts(timeout, timeout * 4 / 5);
+  };
+  limit_commands(options());
+  config_.on_change("command-timeout-ms", limit_commands);
+  config_.on_change("maxmemory", [this](const ServerOptions&) { share_out_memory(*parts_); });
+  watch_news_options();
+  for (const char* name :
+       {"slowlog-log-slower-than", "slowlog-max-len", "latency-monitor-threshold"}) {
+    config_.on_change(name, [this](const ServerOptions&) { commands_->reload_options(); });
+  }
+}
+
+// What clients hear of keys without asking.
+void Server::watch_news_options() {
+  const auto choose_events = [this](const ServerOptions& now) {
+    notifications_.choose(now.requests.notify_keyspace_events);
+  };
+  const auto limit_tracking = [this](const ServerOptions& now) {
+    tracking_.set_most_keys(static_cast<std::size_t>(now.limits.tracking_table_max_keys));
+  };
+  choose_events(options());
+  limit_tracking(options());
+  config_.on_change("notify-keyspace-events", choose_events);
+  config_.on_change("tracking-table-max-keys", limit_tracking);
+}
+
+void Server::start_duties(bool is_founder) {
+  Fibers& fibers = env_.host.fibers();
+  fibers.spawn("node", [this] { node_->run(); });
+  fibers.spawn("addresses", [this] { keep_addresses(); });
+  fibers.spawn("house", [this] { keep_house(); });
+  fibers.spawn("health", [this] { health_->watch(); });
+  fibers.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
+  fibers.spawn("rebalance", [this] { keep_slots_even(*parts_); });
+  fibers.spawn("move memory", [this] { share_out_memory_during_moves(*parts_); });
+  links_->learn(membership_.book.all());
+  if (!membership_.settled) return;
+  fibers.spawn("moved peers", [this] {
+    ask_for_addresses(bootstrap(), membership_, [this] {
+      links_->learn(membership_.book.all());
+      addresses_changed_.set();
+    });
+  });
+}
+
+void Server::keep_addresses() {
+  Disk& disk = env_.folder.identity;
+  while (true) {
+    addresses_changed_.wait();
+    if (const Result<> saved = save_addresses(disk, membership_.book); !saved) {
+      env_.host.log(LogLevel::kWarning, "peer", "the addresses were not saved",
+                    {{"why", saved.error().message}});
+    }
+    if (const Result<> saved = save_objections(disk, guard_->objections()); !saved) {
+      env_.host.log(LogLevel::kWarning, "peer", "the objections were not saved",
+                    {{"why", saved.error().message}});
+    }
+  }
+}
+
+void Server::keep_house() {
+  while (true) {
+    env_.host.sleep(seconds(1));
+    context_->sample_rates();
+    share_out_memory(*parts_);  // of a node that has recovered since the option was set
+    note_silence();
+  }
+}
+
+// A node that is cut off applies nothing, and would let its clients trust for ever what they keep.
+// A mere election is over by the second look. Each group counts by itself: while one is silent,
+// clients go on caching the keys of the others.
+void Server::note_silence() {
+  looks_without_leader_.resize(std::max<std::size_t>(node_->replicas().size(), 1));
+  for (std::size_t i = 0; i < looks_without_leader_.size(); ++i) {
+    const NodeId leader = i == 0 ? parts_->meta_leader() : node_->summary(i).leader;
+    looks_without_leader_[i] = leader ? 0 : looks_without_leader_[i] + 1;
+  }
+  if (std::ranges::count(looks_without_leader_, 2) > 0) tracking_.on_silence();
+}
+
+void Server::shut_down(bool hand_over) {
+  if (std::exchange(shutting_down_, true)) return;
+  Host& host = env_.host;
+  if (parts_ == nullptr) return host.stop();
+  health_->on_shutdown();
+  host.fibers().spawn("shutdown", [this, &host, hand_over] {
+    resp_->stop_accepting();
+    on_shutdown();
+    if (hand_over) hand_groups_over(*parts_);
+    const Instant deadline = host.now() + kDrainTimeout;
+    while (resp_->busy() && host.now() < deadline) {
+      resp_->end_waits();
+      host.sleep(milliseconds(5));
+    }
+    // A group may have come back meanwhile.
+    if (hand_over && parts_->sharded()) hand_groups_over(*parts_);
+    host.stop();
+  });
+}
+
+}  // namespace synchrodb
