@@ -161,7 +161,7 @@ kj::Promise<void> AdministrationService::transferLeader(TransferLeaderContext co
 
 kj::Promise<void> AdministrationService::takeSnapshot(TakeSnapshotContext context) {
   return in_fiber([this, context]() mutable {
-    context.getResults().setIndex(granted(administrator_.take_snapshots()).value);
+    context.getResults().setIndex(granted(administrator_.take_snapshots()).index.value);
   });
 }
 

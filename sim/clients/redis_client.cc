@@ -6,6 +6,7 @@
 #include "engine/env/sync.h"
 #include "engine/requests/errors.h"
 #include "sim/base/marks.h"
+#include "sim/host/addresses.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -21,86 +22,120 @@ bool refused(const Reply& reply) {
          reply.text().find(error_text(InternalError::kOutOfMemory)) != std::string::npos;
 }
 
-}  // namespace
-
-RedisClient::RedisClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
-                         const ClientOptions& options, std::vector<NodeId> nodes)
-    : clock_(clock),
-      fibers_(fibers),
-      transport_(transport),
-      random_(random),
-      options_(options),
-      nodes_(std::move(nodes)) {}
-
-RedisClient::~RedisClient() = default;
-
-void RedisClient::connect() {
-  node_ = nodes_[random_.below(nodes_.size())];
-  GatewayOptions options;
-  options.retry.call_timeout = options_.retry.call_timeout;
-  options.retry.attempt_timeout = options_.retry.attempt_timeout;
-  options.max_forwarded_elements = options_.max_forwarded_elements;
-  connection_.reset();
-  // The node knows whom to ask: it answers with the leader's name.
-  const NodeId leader = read_shortcut_ ? node_ : NodeId{};
-  options.leader_of = [leader](GroupId) { return leader; };
-  gateway_ = std::make_unique<Gateway>(
-      clock_, fibers_, transport_, random_, node_, [leader] { return leader; }, options);
-  session_.reset();
-  connection_ = std::make_unique<Connection>(
-      *gateway_, session_, clock_,
-      [this](const std::vector<std::string>&, Duration, Reply&) { reached_leader_ = true; });
+// The node that a reply sends its client to; 0: none.
+NodeId redirection(const Reply& reply) {
+  if (!reply.has_error_code("MOVED")) return {};
+  return node_at(std::string_view(reply.text()).substr(reply.text().rfind(' ') + 1));
 }
 
+std::vector<Reply> not_sent(std::size_t commands) {
+  return std::vector<Reply>(commands,
+                            Reply::error("CLUSTERDOWN no connection; nothing was executed"));
+}
+
+constexpr int kMaxAttempts = 8;
+// Beyond the servers' timeout: for blocking commands, for pauses, and for pipelines, of which each
+// part may take that timeout.
+constexpr Duration kSocketTimeout = seconds(10);
+
+}  // namespace
+
+RedisClient::RedisClient(const ClientMachine& machine, RedisClientOptions options,
+                         std::vector<NodeId> nodes)
+    : machine_(machine), options_(options), nodes_(std::move(nodes)) {}
+
 void RedisClient::pause(Duration length) {
-  sleep_until(fibers_, clock_.now() + length);
+  sleep_until(machine_.fibers, machine_.clock.now() + length);
+}
+
+NodeId RedisClient::awaited() const {
+  return awaiting_ && !connection_->socket().in_transit() ? connection_->socket().peer() : NodeId{};
+}
+
+std::vector<Reply> RedisClient::send(const Commands& commands) {
+  return converse(commands, std::nullopt);
 }
 
 std::vector<Reply> RedisClient::send_and_leave(std::vector<std::string> command, Duration after) {
-  if (connection_ == nullptr) connect();
-  const Instant leaves = clock_.now() + after;
-  connection_->set_wait_options({{}, [this, leaves] { return clock_.now() < leaves; }, after});
-  leaving_ = true;
-  std::vector<Reply> replies = send({std::move(command)});
-  leaving_ = false;
-  left_ = clock_.now() >= leaves;
-  if (left_) connection_.reset();
-  if (connection_ != nullptr) connection_->set_wait_options({});
-  return replies;
+  return converse({std::move(command)}, machine_.clock.now() + after);
 }
 
-std::vector<Reply> RedisClient::send(std::vector<std::vector<std::string>> commands,
-                                     ReadConsistency consistency) {
-  if (connection_ == nullptr) connect();
-  connection_->set_consistency(consistency);
-  connection_->set_pipeline_order(order_);
-  sending_ = true;
+std::vector<Reply> RedisClient::converse(const Commands& commands, std::optional<Instant> leaves) {
   left_ = false;
-  reached_leader_ = false;
-  std::vector<Reply> replies = exchange(std::move(commands));
-  sending_ = false;
-  refused_by_ = std::any_of(replies.begin(), replies.end(), refused) ? node_ : NodeId{};
-  answered_ = connection_ != nullptr && !refused_by_;
+  std::vector<Reply> replies = ask_until_accepted(commands, leaves);
+  const bool whole = replies.size() == commands.size();
+  SOMETIMES(!whole, "a client lost its connection amid a command");
+  const bool served = whole && std::ranges::none_of(replies, unserved);
+  refused_by_ =
+      served && std::ranges::any_of(replies, refused) ? connection_->socket().peer() : NodeId{};
+  answered_ = served && !refused_by_;
+  reached_leader_ = whole && !replies.back().is_error();
+  for (const std::vector<std::string>& command : commands) {
+    const std::string& name = command.front();
+    watching_ =
+        name == "WATCH" || (watching_ && name != "EXEC" && name != "DISCARD" && name != "UNWATCH");
+  }
+  if (served && !left_) return replies;
+  connection_.reset();
+  watching_ = false;
   return replies;
 }
 
-// Drops the connection unless the node has served all of them.
-std::vector<Reply> RedisClient::exchange(std::vector<std::vector<std::string>> commands) {
-  // At a node that is down, each part of a long pipeline would take a timeout of its own.
-  const Instant gives_up = clock_.now() + seconds(10);
-  for (std::vector<std::string>& argv : commands) {
-    if (clock_.now() > gives_up) {
-      connection_.reset();
-      return {};
-    }
-    connection_->add(std::move(argv));
-  }
-  connection_->finish();
-  std::vector<Reply> replies = connection_->take_replies();
-  SOMETIMES(connection_->lost(), "a client lost its connection amid a command");
-  if (connection_->lost() || std::any_of(replies.begin(), replies.end(), unserved)) {
+std::uint16_t RedisClient::port_for(const Commands& commands) const {
+  const bool alone = commands.size() == 1 && commands.front().front() != "WATCH" && !watching_;
+  return options_.redirected && !alone ? kForwardPort : kRespPort;
+}
+
+void RedisClient::connect(NodeId node, std::uint16_t port) {
+  const bool resp3 = options_.needs_resp3 || machine_.random.chance(1, 2);
+  connection_ = std::make_unique<ClientConnection>(machine_, node, port,
+                                                   resp3 ? RespVersion::k3 : RespVersion::k2);
+}
+
+// A connection that was refused, and a redirection, have executed nothing.
+std::vector<Reply> RedisClient::ask_until_accepted(const Commands& commands,
+                                                   std::optional<Instant> leaves) {
+  const std::uint16_t port = port_for(commands);
+  if (connection_ != nullptr && connection_->socket().over()) {
+    if (watching_) return not_sent(commands.size());
     connection_.reset();
   }
+  if (connection_ != nullptr && connection_->socket().port() != port) {
+    connect(connection_->socket().peer(), port);
+  }
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    if (connection_ == nullptr) connect(nodes_[machine_.random.below(nodes_.size())], port);
+    std::vector<Reply> replies = exchange(commands, leaves);
+    if (connection_->socket().state() == Socket::State::kRefused) {
+      connection_.reset();
+      continue;
+    }
+    const NodeId elsewhere = replies.empty() ? NodeId{} : redirection(replies.front());
+    if (!elsewhere) return replies;
+    SOMETIMES(true, "a client followed -MOVED");
+    connect(elsewhere, port);
+  }
+  return not_sent(commands.size());
+}
+
+std::vector<Reply> RedisClient::exchange(const Commands& commands, std::optional<Instant> leaves) {
+  const Instant deadline = machine_.clock.now() + options_.command_timeout + kSocketTimeout;
+  connection_->send(commands);
+  awaiting_ = !leaves;
+  std::vector<Reply> replies;
+  while (replies.size() < commands.size()) {
+    std::optional<Reply> reply = connection_->receive(leaves.value_or(deadline));
+    if (!reply && leaves && !connection_->socket().over()) {
+      left_ = true;
+      connection_->socket().end();
+      reply = connection_->receive(deadline);
+      if (!reply && connection_->socket().state() == Socket::State::kEnded)
+        reply = Reply::nil_array();
+    }
+    if (!reply) break;
+    replies.push_back(std::move(*reply));
+  }
+  awaiting_ = false;
   return replies;
 }
 

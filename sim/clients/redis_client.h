@@ -1,76 +1,72 @@
-// A Redis client that is connected to one node: its commands go through the session layer that
-// serves real connections (engine/connection/).
+// A Redis client library: it is connected to one node at a time, and speaks RESP over a simulated
+// socket. When its connection is lost, or its node cannot serve it, it connects to another node.
 //
-// The node's end of the connection stands at the client's place, so that faults strike the way from
-// there on. A client whose connection is lost, or whose node cannot serve it, connects to another.
+// It follows -MOVED with a single command. Where followers redirect, it takes transactions and
+// pipelines to the forward port, for their keys may have several leaders.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "engine/connection/connection.h"
-#include "engine/connection/gateway.h"
-#include "engine/connection/session.h"
+#include "sim/clients/client_connection.h"
 
 namespace synchrodb::sim {
 
+struct RedisClientOptions {
+  Duration command_timeout = seconds(5);  // the servers'
+  bool redirected = false;                // the servers have follower-mode moved
+  bool needs_resp3 = false;               // otherwise each connection draws its version
+};
+
 class RedisClient {
  public:
-  // References outlive the client. `options`: how long it waits.
-  RedisClient(Clock& clock, Fibers& fibers, Transport& transport, RandomStream& random,
-              const ClientOptions& options, std::vector<NodeId> nodes);
-  ~RedisClient();
+  RedisClient(const ClientMachine& machine, RedisClientOptions options, std::vector<NodeId> nodes);
 
   // Sends all commands at once and parks until they are answered. One reply a command, in order; of
   // those that are missing at the end nobody knows what became, and the next commands begin a new
   // connection.
-  std::vector<Reply> send(std::vector<std::vector<std::string>> commands,
-                          ReadConsistency consistency = ReadConsistency::kLinearizable);
+  std::vector<Reply> send(const ClientConnection::Commands& commands);
 
-  // A command that may wait, as BLPOP does, by a client that leaves after so long: nil if it has
-  // had no answer by then.
+  // A command that may wait, as BLPOP does, by a client that leaves after so long: nil if the
+  // server has closed the connection without a reply. The client ends only its own side, because a
+  // reply that crosses a close is lost in Redis too.
   std::vector<Reply> send_and_leave(std::vector<std::string> command, Duration after);
 
   // Does nothing for so long; the connection stays.
   void pause(Duration length);
 
   void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
-  void set_pipeline_order(PipelineOrder order) { order_ = order; }
-  // The node takes itself for the leader of every group, rightly or not: see Gateway::read.
-  void set_read_shortcut(bool on) { read_shortcut_ = on; }
 
   // The node whose replies it awaits now; 0: none. A client that waits until it leaves is owed
-  // none.
-  NodeId awaited() const { return sending_ && !leaving_ ? node_ : NodeId{}; }
+  // none, and neither is one whose bytes are on their way.
+  NodeId awaited() const;
   // Whether it left during the last command, which was then neither served nor refused.
   bool left() const { return left_; }
   // Whether all of the last commands had a reply, and none said that its node cannot serve.
   bool answered() const { return answered_; }
-  // Whether one of the last commands went to a leader: a node answers some by itself.
+  // Whether the last command went to a leader: a node refuses some by itself.
   bool reached_leader() const { return reached_leader_; }
   // The node that refused one of the last commands for want of memory; 0: none.
   NodeId refused_by() const { return refused_by_; }
 
  private:
-  void connect();
-  std::vector<Reply> exchange(std::vector<std::vector<std::string>> commands);
+  using Commands = ClientConnection::Commands;
 
-  Clock& clock_;
-  Fibers& fibers_;
-  Transport& transport_;
-  RandomStream& random_;
-  ClientOptions options_;
+  std::vector<Reply> converse(const Commands& commands, std::optional<Instant> leaves);
+  std::vector<Reply> ask_until_accepted(const Commands& commands, std::optional<Instant> leaves);
+  std::vector<Reply> exchange(const Commands& commands, std::optional<Instant> leaves);
+  std::uint16_t port_for(const Commands& commands) const;
+  void connect(NodeId node, std::uint16_t port);
+
+  ClientMachine machine_;
+  RedisClientOptions options_;
   std::vector<NodeId> nodes_;
-  std::unique_ptr<Gateway> gateway_;  // of the node that it is connected to
-  Session session_;
-  std::unique_ptr<Connection> connection_;  // null: to be made
-  PipelineOrder order_ = PipelineOrder::kStrict;
-  NodeId node_;
+  std::unique_ptr<ClientConnection> connection_;  // null: to be made
   NodeId refused_by_;
-  bool read_shortcut_ = false;
-  bool sending_ = false;
-  bool leaving_ = false;
+  bool watching_ = false;  // the next commands need this very connection
+  bool awaiting_ = false;
   bool left_ = false;
   bool answered_ = false;
   bool reached_leader_ = false;

@@ -207,9 +207,8 @@ Transactions::End Transactions::perform(RedisClient& client, RandomStream& rando
     case Kind::kWatch:
       return watch(client, random, process);
     case Kind::kTogether:
-      return together(client, random, process, ReadConsistency::kLinearizable);
     case Kind::kByLease:
-      return together(client, random, process, ReadConsistency::kLease);
+      return together(client, random, process);
     case Kind::kPipelined:
       return pipelined(client, random, process);
     case Kind::kScripted:
@@ -267,11 +266,11 @@ Transactions::End Transactions::watch(RedisClient& client, RandomStream& random,
 }
 
 Transactions::End Transactions::together(RedisClient& client, RandomStream& random,
-                                         std::int32_t process, ReadConsistency consistency) {
+                                         std::int32_t process) {
   Commands commands;
   add_reads(choose_several(random), commands);
   const check::TransactionId id = history_.invoke(process, now_());
-  std::vector<Reply> replies = client.send(commands.argv, consistency);
+  std::vector<Reply> replies = client.send(commands.argv);
   const bool ok = replies.size() == 1 && !replies.front().is_error();
   return complete(id, commands.pieces, Answers{ok ? End::kOk : End::kFailed, std::move(replies)});
 }

@@ -24,7 +24,7 @@ class Transactions {
     kMulti,      // MULTI … EXEC
     kWatch,      // WATCH and GET, then MULTI … EXEC on the strength of what was read
     kTogether,   // MGET of several keys
-    kByLease,    // the same, from a leader that trusts its lease
+    kByLease,    // the same; a plan that has it makes the servers read by lease
     kPipelined,  // commands on their own, sent together
     kScripted,   // commands that a Lua script calls
   };
@@ -90,8 +90,7 @@ class Transactions {
 
   End multi(RedisClient& client, RandomStream& random, std::int32_t process);
   End watch(RedisClient& client, RandomStream& random, std::int32_t process);
-  End together(RedisClient& client, RandomStream& random, std::int32_t process,
-               ReadConsistency consistency);
+  End together(RedisClient& client, RandomStream& random, std::int32_t process);
   End pipelined(RedisClient& client, RandomStream& random, std::int32_t process);
   End scripted(RedisClient& client, RandomStream& random, std::int32_t process);
   // All commands from `from` on as one transaction, which is discarded instead if `discard`.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/cluster/server_setup.h"
 #include "sim/plan/options.h"
 
 namespace synchrodb::sim {
@@ -23,14 +24,19 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
     : world_(world),
       founders_(plan.nodes),
       older_(world.behaviour != nullptr ? 0 : older_founders(plan)),
+      by_operator_(option_value(plan, "rolling-restart-ms") > 0),
       faulty_time_(plan.faulty_time),
       last_id_(plan.nodes + kSpares) {
   Configuration founding;
   for (std::uint32_t i = 0; i < founders_; ++i) founding.voters.push_back(NodeId{i + 1});
   for (std::uint32_t i = 0; i < founders_ + kSpares; ++i) {
-    processes_.push_back(std::make_unique<Process>(world_, i, NodeId{i + 1}, node_options(plan),
+    processes_.push_back(std::make_unique<Process>(world_, i, NodeId{i + 1}, server_tuning(plan),
                                                    i < founders_ ? founding : Configuration{},
                                                    disk));
+    processes_.back()->members_to_join = [this] { return ids(); };
+    processes_.back()->is_member = [this](NodeId id) {
+      return configuration(kMetaGroup).contains(id);
+    };
     processes_.back()->on_ended_itself = [this](Process& process) {
       if (restarting_) restart(process, kSupervisorDelay);
     };
@@ -40,7 +46,9 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
 void Cluster::start_all() {
   for (std::uint32_t i = 0; i < older_; ++i) {
     processes_[i]->options().replica.feature_level = 0;
-    const Duration at = faulty_time_ / (older_ + 1) * (i + 1);
+    // An operator who upgrades by readiness has until the end of the faults.
+    const Duration at =
+        by_operator_ ? faulty_time_ * 99 / 100 : faulty_time_ / (older_ + 1) * (i + 1);
     world_.kernel.after(at, [this, i] { upgrade(*processes_[i]); });
   }
   for (std::uint32_t i = 0; i < founders_; ++i) processes_[i]->start();
@@ -73,8 +81,9 @@ std::vector<std::int64_t> Cluster::take_clock_errors() {
 }
 
 void Cluster::upgrade(Process& process) {
-  process.options().replica.feature_level = kFeatureLevel;
-  if (!process.running()) return;
+  const std::uint32_t before =
+      std::exchange(process.options().replica.feature_level, kFeatureLevel);
+  if (before == kFeatureLevel || !process.running()) return;
   process.crash(false);
   restart(process, kUpgradeTakes);
 }

@@ -61,6 +61,7 @@ class Cluster {
   const Surroundings& world_;
   std::uint32_t founders_;
   std::uint32_t older_;  // so many of them begin as the first release
+  bool by_operator_;     // who upgrades them
   Duration faulty_time_;
   std::uint64_t last_id_;
   bool restarting_ = true;

@@ -8,21 +8,29 @@
 #include "sim/rules/checked_raft.h"
 
 namespace synchrodb::sim {
+namespace {
 
-Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, NodeOptions options,
+// Keys their random streams, apart from those of the machines' other disks.
+constexpr std::uint64_t kIdentityDisks = 1'000;
+
+}  // namespace
+
+Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, ServerTuning tuning,
                  Configuration founders, DiskOptions disk)
     : world_(world),
       index_(index),
       id_(id),
-      options_(options),
+      tuning_(std::move(tuning)),
       founders_(std::move(founders)),
       owner_(world.kernel.add_owner("node")),
       clock_(world.kernel, owner_, index, world.counters),
       disk_(world.kernel, world.streams, index, world.counters, disk),
+      identity_disk_(world.kernel, world.streams, kIdentityDisks + index, uncounted_, disk),
       fibers_(world.kernel, owner_, clock_),
       buggify_(world.buggify, world.streams, index, world.counters),
       work_(world.kernel, owner_, world.work),
       random_(world.streams.stream("raft", index)),
+      noise_(world.streams.stream("server", index)),
       broken_([this](const std::string& what) {
         world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
       }),
@@ -34,16 +42,16 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
     });
     durability_.emplace_back(broken_in_.back());
   }
-  options_.wrap_raft = [this](GroupId group, std::unique_ptr<Raft> raft, Instant now) {
+  options().wrap_raft = [this](GroupId group, std::unique_ptr<Raft> raft, Instant now) {
     const std::size_t at = group.value - 1;
     return make_checked_raft(std::move(raft), now, durability_.at(at), broken_in_.at(at));
   };
   if (world.audited_bytes_per_second > 0 && world.behaviour == nullptr) {
-    audit_.emplace(options_, durability_, broken_, world.streams.stream("audit", index),
+    audit_.emplace(options(), durability_, broken_, world.streams.stream("audit", index),
                    world.audited_bytes_per_second);
   }
   disk_.before_sync = [this] {
-    if (node_ != nullptr && disk_.write_failed()) broken_("goes on after a write has failed");
+    if (server_ != nullptr && disk_.write_failed()) broken_("goes on after a write has failed");
     if (!audit_) return;
     audit_->before_sync(disk_, world_.oracles.first().disk_struck(index_), id_,
                         world_.kernel.now());
@@ -55,6 +63,7 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Node
     for (Oracle& oracle : world_.oracles.all()) note_disk_fault(oracle, kind);
   };
   disk_.detach();
+  identity_disk_.detach();
 }
 
 // A fault excuses something once an operation has met with it, and not before.
@@ -81,43 +90,87 @@ void Process::start() {
   started_ = world_.kernel.now();
   routes_ = {};
   disk_.boot();
+  identity_disk_.boot();
   transport_->open();
   for (Oracle& oracle : world_.oracles.all()) oracle.on_start(index_, id_);
   record("started", "", {}, {}, {}, ++life_);
   if (world_.behaviour != nullptr) return start_guest();
-  if (world_.history_bytes > 0) histories_ = std::make_unique<GroupHistories>(world_.history_bytes);
-  options_.changes_of_others = [this](GroupId group) { return make_listener(group); };
-  ChangeListener* listener = make_listener(kMetaGroup);
-  watched_ =
-      std::make_unique<WatchedTransport>(*transport_, world_.oracles, work_, broken_in_, index_);
-  watched_->on_snapshot_piece = [this] {
-    if (on_event) on_event(*this, "snapshot-piece");
+  start_server();
+}
+
+ServerOptions Process::server_options() const {
+  ServerOptions options = options_of_node(world_.server, id_, founders_.voters, members_to_join());
+  options.consensus.election_timeout_ms =
+      tuning_.node.raft.election_timeout.ns / milliseconds(1).ns;
+  return options;
+}
+
+void Process::start_server() {
+  SimServer::Hooks hooks;
+  hooks.stopped = [this] {
+    judge_shutdown();
+    end_soon();
   };
-  env_ =
-      std::make_unique<Env>(Env{id_, clock_, fibers_, *watched_, disk_, random_, buggify_, *this});
-  node_ = std::make_unique<Node>(
-      *env_, options_, std::vector<GroupOptions>{GroupOptions{kMetaGroup, founders_, listener}});
-  masters_ = std::make_unique<Masters>(*node_, id_);
-  world_.kernel.spawn(owner_, "node", [node = node_.get()] { node->run(); });
-}
-
-ChangeListener* Process::make_listener(GroupId group) {
-  ChangeListener* history = histories_ == nullptr ? nullptr : &histories_->of(group);
-  if (world_.audience == nullptr) return history;
-  return subscribers_[group] = &world_.audience->emplace_back(id_, group, history);
-}
-
-void Process::spawn_in_node(const char* name, std::function<void(Node&)> work) {
-  world_.kernel.spawn(owner_, name, [node = node_.get(), work = std::move(work)] { work(*node); });
+  hooks.wrap_transport = [this](Transport& transport) -> Transport& {
+    watched_ =
+        std::make_unique<WatchedTransport>(transport, world_.oracles, work_, broken_in_, index_);
+    watched_->on_snapshot_piece = [this] {
+      if (on_event) on_event(*this, "snapshot-piece");
+    };
+    return *watched_;
+  };
+  if (world_.audience != nullptr) {
+    hooks.wrap_listener = [this](GroupId group, ChangeListener& next) -> ChangeListener& {
+      return *(subscribers_[group] = &world_.audience->emplace_back(id_, group, &next));
+    };
+  }
+  const DataFolder folder{identity_disk_, disk_, "/data"};
+  server_ = std::make_unique<SimServer>(Machine{id_, clock_, fibers_, *world_.sockets, *transport_,
+                                                folder, random_, noise_, buggify_, *this},
+                                        server_options(), tuning_, std::move(hooks));
 }
 
 // The oracle knows the engine's promises alone.
 void Process::start_guest() {
-  env_ = std::make_unique<Env>(
+  guest_env_ = std::make_unique<Env>(
       Env{id_, clock_, fibers_, *transport_, disk_, random_, buggify_, *this});
-  guest_ = std::make_unique<ProtocolNode>(world_.kernel, owner_, *env_, *world_.behaviour,
+  guest_ = std::make_unique<ProtocolNode>(world_.kernel, owner_, *guest_env_, *world_.behaviour,
                                           world_.streams, index_, life_);
   world_.kernel.spawn(owner_, "node", [guest = guest_.get()] { guest->run(); });
+}
+
+void Process::shut_down(std::function<void()> stopped) {
+  if (!running()) return;
+  if (!shutting_down()) sigterm_ = world_.kernel.now();
+  on_stopped_.push_back(std::move(stopped));
+  if (server_ == nullptr) return crash(false);
+  SOMETIMES(leads(kMetaGroup), "a leader was shut down");
+  record("sigterm");
+  server_->shut_down();
+}
+
+// Only where nothing has been in its way.
+void Process::judge_shutdown() const {
+  constexpr Duration kSettled = seconds(3);
+  if (!shutting_down() || world_.calm_since() > sigterm_ + kSettled * -1) return;
+  const auto contradict = [this](const std::string& what) {
+    world_.contradicted(
+        {"graceful-shutdown", host_of(id_) + " got SIGTERM in a calm cluster, and " + what});
+  };
+  for (const Replica* replica : replicas()) {
+    if (!leads(replica->group()) || replica->protocol().configuration().voters.size() < 2) continue;
+    return contradict("ended as the leader of group " + std::to_string(replica->group().value));
+  }
+  if (parts()->resp->busy()) contradict("ended with a client's command under way");
+}
+
+// A process cannot be ended from one of its own fibers.
+void Process::end_soon() {
+  world_.kernel.after(Duration{}, [this, life = life_] {
+    if (life != life_ || !running()) return;
+    crash(false);
+    if (fatal_ && on_ended_itself) on_ended_itself(*this);
+  });
 }
 
 // The Env dies first, the fibers unwind after: whoever touches the disk or the network while
@@ -129,24 +182,27 @@ void Process::crash(bool power) {
             "a process was killed soon after its start");
   if (power) {
     const CrashReport report = disk_.crash(crash_mode_, tear_);
+    identity_disk_.crash();
     record("power-lost", "", {}, {}, {}, report.lost);
     SOMETIMES(report.lost > 0, "a crash lost unsynced writes");
     SOMETIMES(report.torn_writes > 0, "a crash tore a write");
     SOMETIMES(report.lost_names > 0, "a crash undid a directory operation");
   } else {
     disk_.detach();
+    identity_disk_.detach();
     record("killed");
   }
   transport_->close();
+  world_.sockets->kill(id_, power);
   world_.kernel.kill_owner(owner_);
-  masters_.reset();
-  node_.reset();
+  server_.reset();
   guest_.reset();
-  env_.reset();
+  guest_env_.reset();
   paused_ = false;
   transferring_.clear();
   if (clock_.stopped()) clock_.start();
   for (Oracle& oracle : world_.oracles.all()) oracle.on_stop(index_);
+  for (const auto& stopped : std::exchange(on_stopped_, {})) stopped();
 }
 
 void Process::wipe(NodeId id) {
@@ -158,6 +214,7 @@ void Process::wipe(NodeId id) {
   record("wiped", "", {}, {}, id);
   founders_ = Configuration{};
   if (id == id_) return;
+  identity_disk_.wipe();
   id_ = id;
   transport_ = world_.network.attach(id, owner_, clock_);
 }
@@ -191,19 +248,20 @@ void Process::resume() {
 }
 
 Replica* Process::replica(GroupId group) {
-  return node_ == nullptr ? nullptr : node_->replica(group);
+  return parts() == nullptr ? nullptr : parts()->node.replica(group);
 }
 
 const Replica* Process::replica(GroupId group) const {
-  return node_ == nullptr ? nullptr : std::as_const(*node_).replica(group);
+  return parts() == nullptr ? nullptr : parts()->node.replica(group);
 }
 
 std::vector<Replica*> Process::replicas() const {
-  return node_ == nullptr ? std::vector<Replica*>{} : node_->replicas();
+  return parts() == nullptr ? std::vector<Replica*>{} : parts()->node.replicas();
 }
 
 bool Process::recovering() const {
-  return node_ != nullptr && std::ranges::any_of(node_->replicas(), [](const Replica* hosted) {
+  return parts() != nullptr &&
+         std::ranges::any_of(parts()->node.replicas(), [](const Replica* hosted) {
            return hosted->protocol().status().recovering;
          });
 }
@@ -294,7 +352,7 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
 
 // Cluster clients are sent where the node's map says.
 void Process::check_routes() {
-  const SlotMap& now = node_->routes().map;
+  const SlotMap& now = parts()->node.routes().map;
   if (now == routes_) return;
   const std::optional<std::uint16_t> slot = routes_.first_newer_slot(now);
   routes_ = now;
@@ -348,15 +406,11 @@ void Process::on_fatal(const char* why) {
   reason_ = why;
   record("ended-itself");
   if (replica(kMetaGroup) == nullptr) judge_failed_start();
-  // An older release stops at what it does not know.
-  if (options().replica.feature_level == kFeatureLevel)
-    world_.oracles.first().on_ended_itself(index_, why);
-  world_.kernel.after(Duration{}, [this, life = life_] {
-    if (life == life_ && running()) {
-      crash(false);
-      if (on_ended_itself) on_ended_itself(*this);
-    }
-  });
+  // An older release stops at an entry that it does not know. The cluster writes none while that
+  // node is a member.
+  const bool left_behind = options().replica.feature_level < kFeatureLevel && !is_member(id_);
+  if (!left_behind) world_.oracles.first().on_ended_itself(index_, why);
+  end_soon();
 }
 
 // A leader can repair any damage but the loss of both copies of the hard state. One start may fail
@@ -367,7 +421,7 @@ void Process::judge_failed_start() {
   const bool failing = disk.read_error_ppm + disk.sync_failure_ppm + disk.misdirect_ppm > 0 ||
                        disk.capacity != DiskOptions{}.capacity;
   const bool excused = failing || reason_.starts_with("hard state lost") ||
-                       options_.replica.feature_level < kFeatureLevel;
+                       (options().replica.feature_level < kFeatureLevel && !is_member(id_));
   failed_starts_ = excused ? 0 : failed_starts_ + 1;
   if (failed_starts_ == kMaxFailedStarts)
     broken_("cannot start, although its disk works: " + reason_);

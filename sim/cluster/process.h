@@ -1,4 +1,4 @@
-// One simulated machine: a node's process, its clocks, its disk and its place on the network.
+// One simulated machine: a server's process, its clocks, its disk and its place on the network.
 //
 // The machine outlives the process: a crash ends the process, a restart makes a new one on the same
 // disk. What happens in the process is reported to the oracle and the trace.
@@ -14,14 +14,12 @@
 #include <string>
 #include <vector>
 
-#include "engine/connection/group_histories.h"
-#include "engine/connection/masters.h"
-#include "engine/node/node.h"
 #include "sim/clock/sim_clock.h"
 #include "sim/cluster/protocol_node.h"
 #include "sim/cluster/watched_transport.h"
 #include "sim/cluster/work.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/host/sim_server.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/sim_buggify.h"
 #include "sim/kernel/sim_fibers.h"
@@ -51,13 +49,18 @@ struct Surroundings {
   std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
   // Told of each breach of sim/rules/, in words that begin with the node's name.
   std::function<void(std::string)> broken_rule = {};
-  std::size_t history_bytes = 0;  // that a node keeps for watches; 0: nobody watches
+  // Told when a property of sim/plan/property_table.h does not hold.
+  std::function<void(const Violation&)> contradicted = {};
+  // Conditions::calm_since().
+  std::function<TrueTime()> calm_since = {};
+  Sockets* sockets = nullptr;
+  ServerOptions server = {};  // of every node
 };
 
 class Process final : public Observer {
  public:
   // `index`: the machine's, from 0. `founders` is empty for a machine that joins later.
-  Process(const Surroundings& world, std::uint32_t index, NodeId id, NodeOptions options,
+  Process(const Surroundings& world, std::uint32_t index, NodeId id, ServerTuning tuning,
           Configuration founders, DiskOptions disk);
   ~Process() override;
 
@@ -66,16 +69,20 @@ class Process final : public Observer {
   void start();
   // The process dies where it is. `power`: its unsynced writes are at the disk's mercy too.
   void crash(bool power);
-  // A crash, and the disk is emptied: the machine comes back as `id`.
+  // SIGTERM. `stopped` is called once the process has ended, in good order or not.
+  void shut_down(std::function<void()> stopped);
+  // A crash, and the disk is emptied: the machine comes back as `id`. Under its old id it keeps the
+  // files that identify it, so that no other node can tell.
   void wipe(NodeId id);
   // A crash, and the disk is as it was when `copy` was taken.
   void roll_back(DiskImage& copy);
   void pause(bool clock_stops);
   void resume();
-  // Stopped for good: start() does nothing any more.
-  void retire() { retired_ = true; }
+  // start() does nothing until this is taken back.
+  void retire(bool retired = true) { retired_ = retired; }
 
-  bool running() const { return env_ != nullptr; }
+  bool running() const { return server_ != nullptr || guest_ != nullptr; }
+  bool shutting_down() const { return !on_stopped_.empty(); }
   bool paused() const { return paused_; }
   bool amid_long_command() const { return work_.amid_long_command(); }
   // For how long its monotonic clock has stood still while its node led some group, in all.
@@ -94,8 +101,15 @@ class Process final : public Observer {
   SimClock& clock() { return clock_; }
   const SimClock& clock() const { return clock_; }
   SimDisk& disk() { return disk_; }
+  // With the files that identify the node. Only a loss of power strikes it.
+  SimDisk& identity_disk() { return identity_disk_; }
+  NodeTransport& transport() { return *transport_; }
   SimBuggify& buggify() { return buggify_; }
-  NodeOptions& options() { return options_; }
+  NodeOptions& options() { return tuning_.node; }
+  // What its server is started with.
+  ServerOptions server_options() const;
+  // Null while down, and until the server has found its cluster.
+  const ServerParts* parts() const { return server_ != nullptr ? server_->parts() : nullptr; }
   // Null while down or recovering.
   Replica* replica(GroupId group);
   const Replica* replica(GroupId group) const;
@@ -106,17 +120,14 @@ class Process final : public Observer {
   bool recovering() const;
   // What the node of a protocol has in its storage; null as above, and for the engine's node.
   const ProtocolContents* contents() const;
-  // Of the process's latest life; null if nobody watches.
-  GroupHistories* histories() { return histories_.get(); }
-  // What its node tells cluster clients. Null while down or recovering.
-  Masters* masters() { return replica(kMetaGroup) != nullptr ? masters_.get() : nullptr; }
   // Of a running node.
-  const SlotMap& slot_map() const { return node_->routes().map; }
+  GroupHistories* histories() { return &parts()->histories; }
+  // What its node tells cluster clients. Null while down or recovering.
+  Masters* masters() { return replica(kMetaGroup) != nullptr ? &parts()->masters : nullptr; }
+  // Of a running node.
+  const SlotMap& slot_map() const { return parts()->node.routes().map; }
   bool leads(GroupId group) const;
   bool leads_any() const;
-
-  // A fiber of the running node, which ends with the process.
-  void spawn_in_node(const char* name, std::function<void(Node&)> work);
 
   // What the next loss of power does to unsynced writes; nothing: drawn.
   void set_crash_mode(std::optional<CrashMode> mode, std::uint32_t tear) {
@@ -126,6 +137,9 @@ class Process final : public Observer {
 
   // Called by whatever made the node a group's leader.
   std::function<void(Process&, GroupId)> on_leader;
+  // The nodes that a machine asks when it joins.
+  std::function<std::vector<NodeId>()> members_to_join;
+  std::function<bool(NodeId)> is_member;
   // Called on the event loop.
   std::function<void(Process&)> on_ended_itself;
   // Called with each event, as the trace names it, by whatever caused it. Empty costs nothing.
@@ -145,9 +159,10 @@ class Process final : public Observer {
   void on_fatal(const char* why) override;
   void on_mark(const char* mark) override;
 
+  void start_server();
   void start_guest();
-  // Who hears of a group's entries in this life; may be null.
-  ChangeListener* make_listener(GroupId group);
+  void end_soon();
+  void judge_shutdown() const;
   void check_routes();
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
@@ -161,15 +176,18 @@ class Process final : public Observer {
   const Surroundings& world_;
   std::uint32_t index_;
   NodeId id_;
-  NodeOptions options_;
+  ServerTuning tuning_;
   Configuration founders_;
   Owner owner_;
   SimClock clock_;
   SimDisk disk_;
+  FaultCounters uncounted_;
+  SimDisk identity_disk_;
   SimFibers fibers_;
   SimBuggify buggify_;
   Work work_;
   Stream random_;
+  Stream noise_;
   BrokenRule broken_;
   std::deque<BrokenRule> broken_in_;  // these two by group, from the first
   std::deque<DurabilityRules> durability_;
@@ -177,12 +195,11 @@ class Process final : public Observer {
   unsigned failed_starts_ = 0;  // in a row, that nothing excuses
   std::unique_ptr<NodeTransport> transport_;
   std::unique_ptr<WatchedTransport> watched_;
-  std::unique_ptr<Env> env_;
-  std::unique_ptr<GroupHistories> histories_;
-  std::unique_ptr<Node> node_;           // one of the two while the process runs
-  std::unique_ptr<ProtocolNode> guest_;  // …
-  std::unique_ptr<Masters> masters_;     // of node_
-  SlotMap routes_;                       // the node's, at the last look
+  std::unique_ptr<SimServer> server_;  // this or guest_, while the process runs
+  std::unique_ptr<Env> guest_env_;
+  std::unique_ptr<ProtocolNode> guest_;
+  std::vector<std::function<void()>> on_stopped_;
+  SlotMap routes_;  // the node's, at the last look
   std::map<GroupId, NodeSubscriber*> subscribers_;
   std::optional<CrashMode> crash_mode_;
   std::uint32_t tear_ = 512;
@@ -195,6 +212,7 @@ class Process final : public Observer {
   bool leading_ = false;
   bool paused_ = false;
   TrueTime paused_since_;
+  TrueTime sigterm_;
   Duration slept_leading_;
   std::set<GroupId> transferring_;
   TrueTime handed_over_;

@@ -41,6 +41,7 @@ constexpr std::array kPhrases{
     Phrase{"recovered", "has read its disk: term %t, log up to index %i"},
     Phrase{"restored", "restores a snapshot up to index %i"},
     Phrase{"killed", "is killed"},
+    Phrase{"sigterm", "gets SIGTERM"},
     Phrase{"power-lost", "loses its power; unsynced writes lost: %x"},
     Phrase{"wiped", "loses its disk"},
     Phrase{"ended-itself", "ends itself: its disk failed"},

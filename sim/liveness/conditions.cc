@@ -1,5 +1,6 @@
 #include "sim/liveness/conditions.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace synchrodb::sim {
@@ -12,6 +13,20 @@ Conditions::Conditions(Cluster& cluster, Network& network, const Nemesis& nemesi
 void Conditions::look(TrueTime now) {
   look_at_machines(now);
   look_at_links(now);
+}
+
+TrueTime Conditions::calm_since() const {
+  std::vector<std::uint32_t> members;
+  TrueTime since;
+  for (const NodeId id : cluster_.configuration(kMetaGroup).members()) {
+    const Process* process = cluster_.find(id);
+    if (process == nullptr || process->protocol(kMetaGroup) == nullptr) return kEndOfTime;
+    since = std::max(since, well_since(process->index()));
+    for (const std::uint32_t other : members)
+      since = std::max(since, linked_since(process->index(), other));
+    members.push_back(process->index());
+  }
+  return since;
 }
 
 void Conditions::look_at_machines(TrueTime now) {

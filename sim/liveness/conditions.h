@@ -30,6 +30,9 @@ class Conditions {
   TrueTime linked_since(std::uint32_t one, std::uint32_t other) const {
     return machines_[one].linked_since[other];
   }
+  // Since when every member has been well and has reached every other: no fault excuses anything.
+  // kEndOfTime while a member is down.
+  TrueTime calm_since() const;
 
  private:
   struct Machine {

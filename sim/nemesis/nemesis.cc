@@ -38,6 +38,8 @@ Reach reach_of(FaultKind kind) {
     case FaultKind::kBitFlip:
     case FaultKind::kBandwidth:
     case FaultKind::kOneWayLoss:
+    case FaultKind::kConnectionReset:
+    case FaultKind::kConnectionStall:
     case FaultKind::kDiskLatency:
     case FaultKind::kDiskStall:
     case FaultKind::kDiskHang:
@@ -181,6 +183,7 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
   trace(begun, "fault-begins");
   SOMETIMES(active_.size() > 3, "four faults were under way at once");
   begin_network(begun);
+  begin_connection(begun);
   begin_clock(begun);
   begin_disk(begun);
   begin_process(begun);
@@ -205,6 +208,7 @@ void Nemesis::end(std::uint64_t serial) {
   trace(over, "fault-ends");
   for (const std::uint32_t victim : over.victims) striking_[{over.kind, victim}].erase(serial);
   end_network(over);
+  end_connection(over);
   end_clock(over);
   end_disk(over);
   end_process(over);
@@ -231,6 +235,7 @@ void Nemesis::heal() {
     process.disk().stall_until(world_.kernel.now());
     process.set_crash_mode(std::nullopt, 512);
     process.resume();
+    if (process.shutting_down()) process.crash(false);
   }
   world_.trace.record(TraceLine{world_.kernel.now().ns, -1, "faulty-phase-ends", "", 0, 0, 0, 0});
 }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/cluster/bare_server.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/process.h"
 #include "sim/operators/admin.h"
@@ -69,6 +70,7 @@ class Nemesis {
     std::vector<PartitionId> partitions;
     std::vector<std::pair<NodeId, NodeId>> clogged;
     std::map<std::uint32_t, DiskImage> copies;  // of the victims' disks
+    std::unique_ptr<BareServer> impostor;       // runs in the place of a victim
     std::uint64_t serial = 0;
   };
 
@@ -96,11 +98,13 @@ class Nemesis {
 
   // One file for each family.
   void begin_network(Active& active);
+  void begin_connection(Active& active);
   void begin_clock(Active& active);
   void begin_disk(Active& active);
   void begin_process(Active& active);
   void begin_cluster(Active& active);
   void end_network(Active& active);
+  void end_connection(Active& active);
   void end_clock(Active& active);
   void end_disk(Active& active);
   void end_process(Active& active);
@@ -115,6 +119,11 @@ class Nemesis {
   void refresh_links_soon();
   void refresh_links();
   LinkOptions link_options(NodeId from, NodeId to, std::uint32_t victim, bool towards_victim);
+  void refresh_connections(std::uint32_t victim);
+  void restart_in_good_order(Process& process, Duration down);
+  void unmount(Active& active, Process& process);
+  bool has_impostor() const;
+  void watch_impostor(std::uint64_t serial);
   void refresh_disk(Process& process);
   void refresh_crash_mode(Process& process);
   void crash_and_restart(Process& process, bool power, Duration down, FaultKind kind);

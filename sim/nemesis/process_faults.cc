@@ -34,7 +34,11 @@ void Nemesis::begin_process(Active& active) {
         break;
       case FaultKind::kRestart:
         world_.counters.offer(active.kind);
-        crash_and_restart(process, false, down(), active.kind);
+        restart_in_good_order(process, down());
+        break;
+      case FaultKind::kUnmountedDisk:
+        world_.counters.offer(active.kind);
+        unmount(active, process);
         break;
       case FaultKind::kPauseClockRunning:
       case FaultKind::kPauseClockStopped:
@@ -76,6 +80,10 @@ void Nemesis::begin_process(Active& active) {
 }
 
 void Nemesis::end_process(Active& active) {
+  if (active.impostor != nullptr) {
+    active.impostor->stop();
+    active.impostor->machine().start();
+  }
   for (const std::uint32_t victim : active.victims) {
     Process& process = cluster_[victim];
     if (active.kind == FaultKind::kPauseClockRunning ||
@@ -96,6 +104,13 @@ void Nemesis::roll_back(Process& process, DiskImage& copy, Duration down) {
   damaged_ = true;
   process.roll_back(copy);
   cluster_.restart(process, down);
+}
+
+void Nemesis::restart_in_good_order(Process& process, Duration down) {
+  if (!process.running()) return;
+  world_.counters.apply(FaultKind::kRestart);
+  world_.counters.strike(FaultKind::kRestart);
+  process.shut_down([this, &process, down] { cluster_.restart(process, down); });
 }
 
 void Nemesis::crash_and_restart(Process& process, bool power, Duration down, FaultKind kind) {
@@ -154,7 +169,7 @@ bool Nemesis::must_spare_disks() const {
 void Nemesis::replace(Process& process, Duration down) {
   const Configuration members = cluster_.configuration(kMetaGroup);
   const NodeId old = process.id();
-  if (!members.is_voter(old) || must_spare_disks()) return;
+  if (!members.is_voter(old) || must_spare_disks() || has_impostor()) return;
   const NodeId fresh = cluster_.fresh_id();
   world_.counters.apply(FaultKind::kWipeAndRejoin);
   damaged_ = true;
@@ -169,7 +184,9 @@ void Nemesis::replace(Process& process, Duration down) {
   ConfigurationChange remove;
   remove.remove = {old};
   std::vector<ConfigurationChange> steps{remove, learn, promote};
-  if (joint_mode()) {
+  if (admin_.by_commands()) {
+    steps = {remove, promote};  // as docs/operating.md says
+  } else if (joint_mode()) {
     promote.remove = {old};
     steps = {learn, promote};
   }

@@ -32,6 +32,9 @@ namespace synchrodb::sim {
 
 class NodeTransport;
 
+// TCP's shortest retransmission timeout.
+inline constexpr Duration kRetransmission = milliseconds(200);
+
 // Bytes of a packet, for damage and for `always_encode`. Usually engine/wire/codec.h.
 struct NetworkCodec {
   std::function<std::string(const PeerMessage&)> encode_message;
@@ -122,6 +125,15 @@ class Network {
   // Messages of one type (name_of(Message): "append-request", "heartbeat") to one of `to` (empty:
   // to anyone) are lost with `ppm`.
   RuleId lose_type(std::string_view type, std::uint64_t ppm, std::vector<NodeId> to = {});
+
+  // ---- For connections (socket.h), which deliver their segments themselves.
+  // How long one takes, with the retransmissions that the link's losses cost.
+  Duration segment_delay(NodeId from, NodeId to, std::size_t bytes, Stream& random);
+  // Whether nothing passes now.
+  bool blocks(NodeId from, NodeId to);
+  // Tells onlookers that a request or reply is sent. Returns its number on the link.
+  std::uint64_t show_sent(NodeId from, NodeId to, PacketKind kind);
+  void show_arrived(NodeId from, NodeId to, PacketKind kind, std::uint64_t number, bool delivered);
 
   // ---- Knowledge.
   std::uint64_t sent() const { return sent_; }

@@ -4,12 +4,16 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "engine/server/admin/administrator.h"
 #include "sim/base/marks.h"
 
 namespace synchrodb::sim {
 
-Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint)
-    : world_(world), cluster_(cluster), machine_(world, endpoint, "operator") {}
+Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint, bool by_commands)
+    : world_(world),
+      cluster_(cluster),
+      machine_(world, endpoint, "operator"),
+      by_commands_(by_commands) {}
 
 Client Admin::make_client(NodeId preferred) {
   ClientOptions options;
@@ -49,13 +53,79 @@ bool Admin::change_step(const ConfigurationChange& step, std::size_t fewest) {
   return done;
 }
 
+bool Admin::ask_once(const ConfigurationChange& step) {
+  if (!by_commands_ || step.add_voters.size() + step.add_learners.size() + step.remove.size() > 1) {
+    const Outcome outcome = make_client().group(kMetaGroup).change(step);
+    SOMETIMES(outcome.kind == Outcome::Kind::kUnknown, "a membership change's outcome was unknown");
+    doubts_ = doubts_ || outcome.kind != Outcome::Kind::kOk;
+    return outcome.kind == Outcome::Kind::kOk;
+  }
+  const std::vector<NodeId> voters = cluster_.configuration(kMetaGroup).voters;
+  const NodeId asked = voters[machine_.random.below(voters.size())];
+  const TrueTime begun = world_.kernel.now();
+  const std::uint64_t others = under_way_ > 1 ? 0 : changes_begun_;
+  const std::optional<Result<>> answer =
+      machine_.call(asked, [step](const ServerParts& parts) -> Result<> {
+        Administrator administrator(parts);
+        if (!step.remove.empty()) return administrator.remove(step.remove.front());
+        const bool learner = step.add_voters.empty();
+        const NodeId node = (learner ? step.add_learners : step.add_voters).front();
+        const Result<bool> added =
+            administrator.add(node, to_string(rpc_address_of(node)), learner, seconds(8));
+        return added ? Result<>() : added.error();
+      });
+  SOMETIMES(answer && !*answer, "a node refused an operator's change of the members");
+  doubts_ = doubts_ || !answer || others != changes_begun_;
+  if (!doubts_) judge_command(step, asked, begun, *answer);
+  return answer && *answer;
+}
+
+// Of a command beside which no other change can have been under way.
+void Admin::judge_command(const ConfigurationChange& step, NodeId asked, TrueTime begun,
+                          const Result<>& answer) {
+  const bool removes = !step.remove.empty();
+  const NodeId node = (removes                   ? step.remove
+                       : step.add_voters.empty() ? step.add_learners
+                                                 : step.add_voters)
+                          .front();
+  const auto contradict = [&](const std::string& what) {
+    world_.contradicted({"operator-command", host_of(asked) + " was asked to " +
+                                                 (removes ? "remove " : "add ") + host_of(node) +
+                                                 ", and " + what});
+  };
+  const Process* leader = cluster_.leader(kMetaGroup);
+  if (leader == nullptr || world_.calm_since() == kEndOfTime) {
+    doubts_ = !answer;
+    return;
+  }
+  const Configuration& members = leader->protocol(kMetaGroup)->configuration();
+  const bool done = removes ? std::ranges::count(members.voters, node) +
+                                      std::ranges::count(members.learners, node) ==
+                                  0
+                    : step.add_voters.empty() ? members.contains(node)
+                                              : members.is_voter(node);
+  if (answer) {
+    if (!done) contradict("said so, but the leader's members are otherwise");
+    return;
+  }
+  const std::string& why = answer.error().message;
+  const bool unchanged = why.find("othing was changed") != std::string::npos;
+  doubts_ = !unchanged;
+  if (unchanged && done) return contradict("did so, but said: " + why);
+  Process* target = cluster_.find(node);
+  const bool possible = removes ? node != asked && members.voters.size() > 1
+                                : target != nullptr && target->parts() != nullptr &&
+                                      target->options().replica.feature_level == kFeatureLevel;
+  if (unchanged && possible && world_.calm_since() < begun + seconds(-5)) {
+    contradict("refused in a calm cluster: " + why);
+  }
+}
+
 bool Admin::ask_until_done(const ConfigurationChange& step, std::size_t fewest) {
   while (!stopped_) {
     if (already(step)) return true;
     if (!leaves_enough(step, fewest)) return false;
-    const Outcome outcome = make_client().group(kMetaGroup).change(step);
-    if (outcome.kind == Outcome::Kind::kOk) return true;
-    SOMETIMES(outcome.kind == Outcome::Kind::kUnknown, "a membership change's outcome was unknown");
+    if (ask_once(step)) return true;
     sleep_until(machine_.fibers, machine_.clock.now() + milliseconds(500));
   }
   return false;
@@ -79,16 +149,31 @@ void Admin::ask(NodeId node, const ConfigurationChange& change, std::function<vo
   machine_.fibers.spawn("ask", [this, node, change, done = std::move(done)] {
     const Outcome outcome = make_client(node).group(kMetaGroup).change(change);
     --under_way_;
+    doubts_ = doubts_ || outcome.kind != Outcome::Kind::kOk;
     if (outcome.kind == Outcome::Kind::kOk) done();
   });
 }
 
+bool Admin::transfer_by_command(NodeId target) {
+  const std::vector<NodeId> voters = cluster_.configuration(kMetaGroup).voters;
+  const NodeId asked = voters[machine_.random.below(voters.size())];
+  const auto leader = machine_.call(
+      asked, [target](const ServerParts& parts) { return Administrator(parts).transfer(target); });
+  if (!leader || !*leader) return false;
+  if (leader->value() != target) {
+    world_.contradicted({"operator-command", "the leadership was to go to " + host_of(target) +
+                                                 ", and " + host_of(asked) + " reported " +
+                                                 host_of(leader->value())});
+  }
+  return true;
+}
+
 void Admin::transfer(GroupId group, NodeId target) {
   machine_.fibers.spawn("transfer", [this, group, target] {
-    const Outcome outcome = make_client().group(group).transfer(target);
-    if (outcome.kind == Outcome::Kind::kOk) {
-      world_.counters.strike(FaultKind::kLeadershipTransfer);
-    }
+    const bool done = by_commands_ && group == kMetaGroup
+                          ? transfer_by_command(target)
+                          : make_client().group(group).transfer(target).kind == Outcome::Kind::kOk;
+    if (done) world_.counters.strike(FaultKind::kLeadershipTransfer);
   });
 }
 

@@ -1,5 +1,4 @@
-// The operator: membership changes and leadership transfers, asked for as an operator would,
-// through the client library.
+// The operator: membership changes and leadership transfers.
 #pragma once
 
 #include <functional>
@@ -14,7 +13,9 @@ namespace synchrodb::sim {
 
 class Admin {
  public:
-  Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint);
+  // `by_commands`: a change of one member is asked of a node's Administrator, as `synchrodb-cli
+  // cluster add` and `remove` do, and not of Raft.
+  Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint, bool by_commands);
 
   // Each starts a fiber and returns at once. Steps that fail are tried again until stop().
   // `done`: what to do when the change is committed, on the operator's fiber.
@@ -27,6 +28,7 @@ class Admin {
   void ask(NodeId node, const ConfigurationChange& change, std::function<void()> done);
   void stop() { stopped_ = true; }
 
+  bool by_commands() const { return by_commands_; }
   // Whether no change is under way.
   bool idle() const { return under_way_ == 0; }
   // Changes asked for so far.
@@ -35,6 +37,10 @@ class Admin {
  private:
   bool change_step(const ConfigurationChange& step, std::size_t fewest);
   bool ask_until_done(const ConfigurationChange& step, std::size_t fewest);
+  bool ask_once(const ConfigurationChange& step);
+  void judge_command(const ConfigurationChange& step, NodeId asked, TrueTime begun,
+                     const Result<>& answer);
+  bool transfer_by_command(NodeId target);
   bool leaves_enough(const ConfigurationChange& step, std::size_t fewest) const;
   bool already(const ConfigurationChange& step) const;
   Client make_client(NodeId preferred = {});
@@ -42,7 +48,9 @@ class Admin {
   Surroundings world_;
   Cluster& cluster_;
   OperatorMachine machine_;
+  bool by_commands_;
   bool stopped_ = false;
+  bool doubts_ = false;  // some change may still take effect unasked
   std::uint64_t changes_begun_ = 0;
   std::uint64_t under_way_ = 0;
   std::multiset<NodeId> leaving_;  // by changes under way

@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "engine/base/numbers.h"
-#include "engine/sharding/cut.h"
+#include "engine/node/offline.h"
+#include "engine/server/offline/offline_storage.h"
 #include "sim/base/marks.h"
 
 namespace synchrodb::sim {
@@ -19,7 +20,46 @@ std::int64_t counter_in(const StateMachine& state, const char* name) {
   return record == nullptr ? 0 : parse_integer(record->value.text()).value_or(-1);
 }
 
+// What a node would start with.
+Result<MergedGroups> restore_and_load(const Backup& backup) {
+  const ServerOptions options;
+  DiskImage disk;
+  const Result<Restored> restored = restore_backup(backup, {disk, disk, "/restored"}, options);
+  if (!restored) return restored.error();
+  OfflineStorage offline(disk, options);
+  const auto groups = offline.storage().recover();
+  if (!groups) return groups.error();
+  return salvage(offline.storage(), groups.value());
+}
+
 }  // namespace
+
+BackupDrill::BackupDrill(const Surroundings& world, Cluster& cluster, NodeId endpoint,
+                         Duration interval)
+    : world_(world), cluster_(cluster), machine_(world, endpoint, "backups"), interval_(interval) {}
+
+void BackupDrill::start() {
+  counting_ = true;
+  machine_.fibers.spawn("counters", [this] { keep_counting(); });
+}
+
+void BackupDrill::keep_counting() {
+  Client client = machine_.make_client({}, cluster_.ids());
+  while (!stopped_) {
+    const std::vector<NodeId> nodes = cluster_.ids();
+    client.set_nodes(nodes);
+    increment(client);
+    if (!std::exchange(backing_up_, true)) {
+      machine_.fibers.spawn("backup", [this, node = nodes[machine_.random.below(nodes.size())]] {
+        back_up(node);
+        backing_up_ = false;
+      });
+    }
+    for (int i = 0; i < 3 && !stopped_; ++i) increment(client);
+    machine_.sleep(machine_.random.between(interval_ / 2, interval_ * 3 / 2));
+  }
+  counting_ = false;
+}
 
 void BackupDrill::increment(Client& client) {
   Request request;
@@ -32,30 +72,18 @@ void BackupDrill::increment(Client& client) {
   acknowledged_ = outcome.reply.elements().front().number();
 }
 
-void BackupDrill::begin_backup(Process& process) {
-  if (process.replica(kMetaGroup) == nullptr || !under_way_.expired()) return;
-  const auto token = std::make_shared<const bool>();
-  under_way_ = token;
-  process.spawn_in_node("backup", [this, token](Node& node) { back_up(node); });
-}
-
-void BackupDrill::back_up(Node& node) {
+void BackupDrill::back_up(NodeId node) {
   const std::int64_t least = acknowledged_;
-  if (!node.routes().sharded) return;
-  const Result<std::unique_ptr<SnapshotReader>> cut = node.take_cut();
-  if (!cut) return;
-  CutIntake intake;
-  // Pieces grow, so that they end within the head, and large backups are quick.
-  for (std::uint64_t offset = 0; offset < cut.value()->size();) {
-    const Result<std::string> piece = cut.value()->read(offset, offset + 7);
-    if (!piece) return;
-    intake.add(piece.value());
-    offset += piece.value().size();
+  const Result<Backup> backup = take_backup(machine_, node, machine_.clock.now() + seconds(10));
+  if (!backup) return;
+  const Result<MergedGroups> restored = restore_and_load(backup.value());
+  if (!restored) {
+    return world_.contradicted(
+        {"wrong-answer", "a backup cannot be restored: " + restored.error().message});
   }
-  const Result<StateMachine> restored = intake.finish();
-  if (!restored) return wrong_("a backup cannot be restored: " + restored.error().message);
-  SOMETIMES(least > 0, "a backup of several groups was restored");
-  judge(restored.value(), least);
+  SOMETIMES(least > 0 && cluster_.groups() > 1, "a backup of several groups was restored");
+  SOMETIMES(backup.value().stale, "a node without a leader gave a backup");
+  judge(restored.value().state, backup.value().stale ? 0 : least);
 }
 
 void BackupDrill::judge(const StateMachine& restored, std::int64_t least) const {
@@ -68,8 +96,9 @@ void BackupDrill::judge(const StateMachine& restored, std::int64_t least) const 
     equal = equal && count == first;
   }
   if (equal && first >= least && first <= sent_) return;
-  wrong_("a backup has the counters" + all + ", which were incremented together " +
-         std::to_string(least) + " to " + std::to_string(sent_) + " times");
+  world_.contradicted(
+      {"wrong-answer", "a backup has the counters" + all + ", which were incremented together " +
+                           std::to_string(least) + " to " + std::to_string(sent_) + " times"});
 }
 
 }  // namespace synchrodb::sim

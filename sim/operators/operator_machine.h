@@ -1,7 +1,10 @@
-// A machine outside of the cluster, from which an operator uses the client library.
+// A machine outside of the cluster, from which an operator works.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -13,7 +16,10 @@ namespace synchrodb::sim {
 struct OperatorMachine {
   // `stream`: the name of its random stream.
   OperatorMachine(const Surroundings& world, NodeId endpoint, const char* stream)
-      : owner(world.kernel.add_owner("operator")),
+      : kernel(world.kernel),
+        id(endpoint),
+        sockets(*world.sockets),
+        owner(world.kernel.add_owner("operator")),
         clock(world.kernel, owner, endpoint.value, world.counters),
         fibers(world.kernel, owner, clock),
         random(world.streams.stream(stream)),
@@ -25,6 +31,33 @@ struct OperatorMachine {
     return Client(clock, fibers, *transport, random, options, std::move(nodes));
   }
 
+  // As call_at().
+  template <class Work>
+  auto call(NodeId node, Work work, Instant deadline = kNever) {
+    return call_at(sockets, fibers, id, node, deadline, std::move(work));
+  }
+
+  // Parks until `work` has run on the event loop, where processes are started and ended.
+  void on_event_loop(const std::function<void()>& work) {
+    Event done(fibers);
+    kernel.after(Duration{}, [&work, &done] {
+      work();
+      done.set();
+    });
+    done.wait();
+  }
+
+  void sleep(Duration length) { sleep_until(fibers, clock.now() + length); }
+
+  // Asks /readyz. Nothing: the node did not answer in time.
+  std::optional<std::string> why_not_ready(NodeId node) {
+    const auto ask = [](const ServerParts& parts) { return parts.health->why_not_ready(); };
+    return call_at(sockets, fibers, id, node, clock.now() + seconds(1), ask);
+  }
+
+  Kernel& kernel;
+  NodeId id;
+  Sockets& sockets;
   Owner owner;
   SimClock clock;
   SimFibers fibers;

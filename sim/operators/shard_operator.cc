@@ -5,7 +5,9 @@
 
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_operation.h"
+#include "engine/server/admin/administrator.h"
 #include "sim/base/marks.h"
+#include "sim/operators/backup_drill.h"
 #include "sim/plan/options.h"
 
 namespace synchrodb::sim {
@@ -23,7 +25,6 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
       plan_(plan),
       wrong_(std::move(wrong)),
       machine_(world, endpoint, "shard-operator"),
-      drill_(wrong_),
       sessions_(machine_.random, wrong_,
                 option_value(plan, "max-sessions") <
                     static_cast<std::int64_t>(StateMachineOptions{}.max_sessions)),
@@ -32,7 +33,6 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
 void ShardOperator::start() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
-  if (option_value(plan_, "backup-ms") > 0) spawn("backups", &ShardOperator::count_and_back_up);
   if (option_value(plan_, "typed-ms") == 0) return;
   spawn("named writes", &ShardOperator::write_in_session);
   spawn("repeated writes", &ShardOperator::repeat_writes);
@@ -58,6 +58,7 @@ void ShardOperator::pause(Duration mean) {
 
 void ShardOperator::found_and_move(Client& client) {
   const std::uint64_t groups = world_.oracles.groups();
+  if (option_value(plan_, "founded-split") != 0) await_founding();
   pause(milliseconds(option_value(plan_, "split-after-ms")));
   for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
     ask(client, {groups, cluster_.configuration(kMetaGroup).voters, spread_evenly({}, groups)});
@@ -67,6 +68,32 @@ void ShardOperator::found_and_move(Client& client) {
     world_.counters.offer(FaultKind::kSlotMove);
     ask_to_move(client, draw_move());
   }
+}
+
+// The first leader founds the groups once it has heard from every member. Faults may keep it from
+// that.
+void ShardOperator::await_founding() {
+  const Duration timeout = seconds(2) + raft_options(plan_).election_timeout * 6;
+  while (!stopped_ && cluster_.groups() == 1 && world_.kernel.now().ns < timeout.ns)
+    pause(milliseconds(50));
+  const bool calm = world_.calm_since() < TrueTime{milliseconds(500).ns};
+  if (stopped_ || cluster_.groups() > 1 || !calm || option_value(plan_, "older-nodes") > 0) return;
+  world_.contradicted({"operator-command", "the servers' option `groups` has founded no group"});
+}
+
+// As `synchrodb-cli cluster move-slots`, and now and then `cancel-moves` behind it.
+bool ShardOperator::move_by_command(const Assignment& move) {
+  const bool cancels = machine_.random.chance(1, 10);
+  const auto command = [move, cancels](const ServerParts& parts) {
+    Administrator administrator(parts);
+    const bool planned = administrator.plan_shards({.moves = {move}}, false).ok();
+    const bool cancelled = planned && cancels && administrator.cancel_moves().ok();
+    SOMETIMES(cancelled, "an operator cancelled the moves");
+    return planned;
+  };
+  const std::vector<NodeId> voters = cluster_.configuration(kMetaGroup).voters;
+  const NodeId asked = voters[machine_.random.below(voters.size())];
+  return machine_.call(asked, command, machine_.clock.now() + seconds(5)).value_or(false);
 }
 
 void ShardOperator::order(const FaultAction& move) {
@@ -95,7 +122,8 @@ bool ShardOperator::ask_to_move(Client& client, const Assignment& move) {
   const bool all_there = leader != nullptr &&
                          leader->slot_map().owner(move.slots.first) == move.target &&
                          leader->slot_map().owned_from(move.slots.first).contains(move.slots.last);
-  if (!ask(client, {0, {}, {move}})) return false;
+  const bool by_command = option_value(plan_, "operator-commands") != 0;
+  if (!(by_command ? move_by_command(move) : ask(client, {0, {}, {move}}))) return false;
   world_.counters.apply(FaultKind::kSlotMove);
   if (!all_there) world_.counters.strike(FaultKind::kSlotMove);
   return true;
@@ -152,16 +180,6 @@ void ShardOperator::fill_and_flush(Client& client) {
 }
 
 // A backup begins amid some increments.
-void ShardOperator::count_and_back_up(Client& client) {
-  for (const Duration mean = milliseconds(option_value(plan_, "backup-ms")); !stopped_;
-       pause(mean)) {
-    client.set_nodes(cluster_.ids());
-    drill_.increment(client);
-    drill_.begin_backup(some_process());
-    for (int i = 0; i < 3 && !stopped_; ++i) drill_.increment(client);
-  }
-}
-
 void ShardOperator::write_in_session(Client& client) {
   for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")); !stopped_;
        pause(mean)) {

@@ -1,6 +1,6 @@
 // The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
 // as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
-// own, takes backups, and uses sessions and watches as the typed API does.
+// own, and uses sessions and watches as the typed API does.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,6 @@
 #include "engine/env/sync.h"
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/backup_drill.h"
 #include "sim/operators/operator_machine.h"
 #include "sim/operators/session_drill.h"
 #include "sim/operators/watch_drill.h"
@@ -39,6 +38,8 @@ class ShardOperator {
   void spawn(const char* name, void (ShardOperator::*work)(Client&));
   void pause(Duration mean);
   void found_and_move(Client& client);
+  void await_founding();
+  bool move_by_command(const Assignment& move);
   void carry_out_orders(Client& client);
   // Whether the first group has accepted it.
   bool ask(Client& client, const ShardPlan& wanted);
@@ -47,7 +48,6 @@ class ShardOperator {
   Assignment move_of(const FaultAction& order);
   std::optional<std::uint16_t> slot_of_some_key();
   void fill_and_flush(Client& client);
-  void count_and_back_up(Client& client);
   void write_in_session(Client& client);
   void repeat_writes(Client& client);
   // By an option that is a percentage; 0 draws nothing.
@@ -63,7 +63,6 @@ class ShardOperator {
   const Plan& plan_;
   std::function<void(std::string)> wrong_;
   OperatorMachine machine_;
-  BackupDrill drill_;
   SessionDrill sessions_;
   Event write_begins_{machine_.fibers};
   WatchDrill watch_;

@@ -42,6 +42,10 @@ constexpr std::array kClockStrobeParameters{FaultParameter{"step-ms", 200, -86'4
                                             FaultParameter{"period-ms", 100, 1, 60'000}};
 constexpr std::array kDiskLatencyParameters{FaultParameter{"sync-min-us", 200, 0, 10'000'000},
                                             FaultParameter{"sync-max-us", 1'000, 0, 10'000'000}};
+constexpr std::array kConnectionResetParameters{FaultParameter{"ppm", 20'000, 0, 1'000'000},
+                                                FaultParameter{"peers", 0, 0, 1}};
+constexpr std::array kConnectionStallParameters{FaultParameter{"ppm", 50'000, 0, 1'000'000},
+                                                FaultParameter{"stall-ms", 1'000, 1, 600'000}};
 constexpr std::array kDiskStallParameters{FaultParameter{"ppm", 100'000, 0, 1'000'000},
                                           FaultParameter{"stall-ms", 800, 1, 600'000}};
 constexpr std::array kLostWritesParameters{FaultParameter{"ppm", 500'000, 0, 1'000'000}};
@@ -178,6 +182,17 @@ constexpr std::array kFaults{
         "each directed link is cut with the given probability",
         "Alquraan et al. (OSDI 2018): 136 failures from network partitions, many of them partial",
         kPartitionRandomParameters},
+    FaultSpec{
+        FaultKind::kConnectionReset, "connection-reset", "connection",
+        "the victims' connections with clients are reset, with peers 1 also those with nodes; "
+        "while it lasts, a share of their replies is lost to a reset",
+        "redis-py#261: a command that was sent again after a reset ran twice",
+        kConnectionResetParameters},
+    FaultSpec{FaultKind::kConnectionStall, "connection-stall", "connection",
+              "a share of what the victims and their clients send each other hangs for up to the "
+              "given time",
+              "redis-py#2624: a late reply went to the connection's next user",
+              kConnectionStallParameters},
     FaultSpec{FaultKind::kClockOffset, "clock-offset", "clock",
               "a node's wall clock is off, and the interval that it claims is as wide",
               "the US Naval Observatory's time servers, 19 November 2012: off by twelve years",
@@ -278,6 +293,14 @@ constexpr std::array kFaults{
               "a process whose log in memory outgrows so many bytes is killed",
               "Linux's out-of-memory killer, which every operator of a busy cluster has met",
               kMemoryLimitParameters},
+    FaultSpec{
+        FaultKind::kUnmountedDisk,
+        "unmounted-disk",
+        "process",
+        "the machine starts with an empty folder under its old id, and gets its own back when "
+        "the fault ends; the other nodes must keep it out meanwhile",
+        "a volume that was not mounted when its container started",
+        {}},
     FaultSpec{FaultKind::kMembershipChange, "membership-change", "cluster",
               "members are added, removed or promoted (1, 2, 3; 0: drawn when the fault strikes), "
               "or several voters replaced in one change (4), never below min-voters",

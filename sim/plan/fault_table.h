@@ -32,6 +32,9 @@ enum class FaultKind : std::uint8_t {
   kPartitionBridge,
   kPartitionRing,
   kPartitionRandom,
+  // connection
+  kConnectionReset,
+  kConnectionStall,
   // clock
   kClockOffset,
   kClockDrift,
@@ -58,6 +61,7 @@ enum class FaultKind : std::uint8_t {
   kSlowNode,
   kWipeAndRejoin,
   kMemoryLimit,
+  kUnmountedDisk,
   // cluster
   kMembershipChange,
   kLeadershipTransfer,

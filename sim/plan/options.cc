@@ -137,8 +137,7 @@ constexpr std::array kOptions{
         "with several groups, the operator fills a database of its own, counts its keys, and "
         "empties it about so often; 0: never"},
     OptionSpec{"backup-ms", "ms", 0, 0, 600'000,
-               "with several groups, the operator takes a backup about so often, restores it and "
-               "checks it; 0: never"},
+               "the operator takes a backup about so often, restores it and checks it; 0: never"},
     OptionSpec{"typed-ms", "ms", 0, 0, 600'000,
                "with several groups, the operator writes in a session of its own about so often, "
                "through two gateways, and watches those keys, as users of the typed API do; 0: "
@@ -156,9 +155,31 @@ constexpr std::array kOptions{
     OptionSpec{"pipeline-order", "", 0, 0, 1,
                "with several groups, which commands of a pipeline keep their order: 0 all, 1 "
                "those of one slot"},
-    OptionSpec{"read-shortcut", "", 0, 0, 1,
-               "the node of a Redis connection takes itself for the leader, so each read tries a "
-               "leader's shortcut first"},
+    OptionSpec{"read-shortcut", "", 0, 0, 1, "has no effect: a leader always takes the shortcut"},
+    OptionSpec{"follower-mode", "", 0, 0, 1,
+               "a node that does not lead 0 forwards a command, 1 answers -MOVED; transactions and "
+               "pipelines then go to the forward port"},
+    OptionSpec{"split-percent", "%", 0, 0, 100, "so many writes to a socket arrive in pieces"},
+    OptionSpec{"socket-buffer-bytes", "bytes", 256 * kKiB, 1, 64 * kMiB,
+               "a server waits once so many bytes are on their way to a client, or unread"},
+    OptionSpec{"watch-history-bytes", "bytes", 256 * kKiB, 256, 64 * kMiB,
+               "so much of the latest changes a node keeps for the watches of the typed API"},
+    OptionSpec{
+        "operator-commands", "", 0, 0, 1,
+        "members are added and removed 0 by Raft's own request, 1 by the operator's commands, "
+        "with their checks"},
+    OptionSpec{
+        "rolling-restart-ms", "ms", 0, 0, 600'000'000,
+        "from then on the operator restarts and upgrades the members, each once the one before "
+        "is ready; 0: never"},
+    OptionSpec{
+        "disaster", "", 0, 0, 3,
+        "at the end the cluster is lost, and the operator 1 restores a backup, 2 recovers one "
+        "node in place, 3 restores what that node has; 0: it is not"},
+    OptionSpec{"founded-split", "", 0, 0, 1,
+               "the servers found the groups themselves, by their option `groups`"},
+    OptionSpec{"auto-rebalance", "", 0, 0, 1,
+               "the servers even out the groups' slots by themselves"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{
@@ -176,7 +197,8 @@ constexpr std::array kOptions{
     OptionSpec{
         "client-attempt-growth", "times", 1, 1, 4,
         "each further attempt of a call waits so many times as long; servers forward with 2"},
-    OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000, "a client's call gives up after this"},
+    OptionSpec{"client-timeout-ms", "ms", 5'000, 1, 600'000,
+               "a client's call gives up after this; it is the servers' command-timeout-ms too"},
     OptionSpec{"client-backoff-min-ms", "ms", 5, 1, 60'000, "first pause before a retry"},
     OptionSpec{"client-backoff-max-ms", "ms", 100, 1, 60'000, "longest pause before a retry"},
 };

@@ -50,9 +50,8 @@ constexpr std::array kProperties{
                  "recovery finds every entry that was on the disk, unless a fault struck the disk"},
     PropertySpec{"unexplained-damage",
                  "recovery calls a log damaged only where a fault struck the disk"},
-    PropertySpec{
-        "unexplained-end",
-        "no node ends itself unless a fault struck its disk, or it is of an older release"},
+    PropertySpec{"unexplained-end",
+                 "no member ends itself unless a fault struck its disk, whatever its release"},
     PropertySpec{"stale-read", "a read sees all that was committed when it was invoked"},
     PropertySpec{"acknowledged-write-lost",
                  "an acknowledged write is, and stays, in the committed log"},
@@ -77,6 +76,22 @@ constexpr std::array kProperties{
         "cluster-map",
         "a node's CLUSTER SLOTS has each slot once, ascending and merged, and shows the "
         "master that its -MOVED names; that it becomes right at rest is a part of liveness"},
+    PropertySpec{"lost-folder-served",
+                 "a node that has lost its data folder is kept out: it neither votes nor follows"},
+    PropertySpec{
+        "graceful-shutdown",
+        "in a calm cluster, a node that gets SIGTERM hands over its groups and answers the "
+        "commands under way before it ends"},
+    PropertySpec{
+        "readiness",
+        "a node that says it is ready is a member, has a leader and keeps up with it; every "
+        "member of a calm cluster becomes ready"},
+    PropertySpec{"operator-command",
+                 "what an operator's command reports is true, and a calm cluster carries it out"},
+    PropertySpec{
+        "disaster-recovery",
+        "a cluster that is restored from a backup, or recovered from one node, has the old "
+        "one's keys, serves, takes new members and refuses the old ones"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

@@ -28,7 +28,11 @@ std::string unsuitable(const FaultAction& action) {
     case FaultKind::kReconfiguredRestart:
     case FaultKind::kSlotMove:
     case FaultKind::kMemoryLimit:
+    case FaultKind::kUnmountedDisk:
       return "it is of the engine's members and log, which a protocol does not have";
+    case FaultKind::kConnectionReset:
+    case FaultKind::kConnectionStall:
+      return "a protocol has no connections";
     default:
       return "";
   }

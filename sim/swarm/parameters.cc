@@ -29,6 +29,8 @@ constexpr std::array kProfiles{
     Profile{FaultKind::kPartitionBridge, 2, 200, 6'000, 0, Victims::kCluster},
     Profile{FaultKind::kPartitionRing, 2, 200, 6'000, 0, Victims::kCluster},
     Profile{FaultKind::kPartitionRandom, 2, 200, 4'000, 0, Victims::kCluster},
+    Profile{FaultKind::kConnectionReset, 3, 100, 4'000, 10, Victims::kSome},
+    Profile{FaultKind::kConnectionStall, 2, 500, 6'000, 10, Victims::kSome},
     Profile{FaultKind::kClockOffset, 2, 1'000, 10'000, 30, Victims::kSome},
     Profile{FaultKind::kClockDrift, 2, 2'000, 20'000, 70, Victims::kSome},
     Profile{FaultKind::kClockStep, 2, 500, 10'000, 0, Victims::kSome},
@@ -52,6 +54,7 @@ constexpr std::array kProfiles{
     Profile{FaultKind::kSlowNode, 2, 500, 6'000, 0, Victims::kOne},
     Profile{FaultKind::kWipeAndRejoin, 1, 0, 0, 0, Victims::kDamaged},
     Profile{FaultKind::kMemoryLimit, 1, 500, 6'000, 0, Victims::kSome},
+    Profile{FaultKind::kUnmountedDisk, 2, 1'000, 6'000, 0, Victims::kOne},
     Profile{FaultKind::kMembershipChange, 6, 200, 8'000, 0, Victims::kCluster},
     Profile{FaultKind::kLeadershipTransfer, 3, 0, 0, 0, Victims::kCluster},
     Profile{FaultKind::kSnapshotNow, 3, 0, 0, 0, Victims::kSome},
@@ -163,6 +166,10 @@ Parameters process_parameters(FaultKind kind, const Plan& plan, Draw& draw) {
     case FaultKind::kWipeAndRejoin:
     case FaultKind::kWipedUnderOldName:
       return {{"down-ms", draw.doubling(50, 3'000)}};
+    case FaultKind::kConnectionReset:
+      return {{"ppm", draw.doubling(2'000, 200'000)}, {"peers", draw.pick({0, 0, 1})}};
+    case FaultKind::kConnectionStall:
+      return {{"ppm", draw.doubling(10'000, 300'000)}, {"stall-ms", draw.doubling(20, 2'000)}};
     case FaultKind::kMemoryLimit:
       return {{"bytes", draw.doubling(2'048, 65'536)}};
     case FaultKind::kMembershipChange:

@@ -77,6 +77,8 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("lock-patience-ms", draw.pick<std::int64_t>({0, 0, 0, 100}));
   const std::int64_t late = draw.between(0, plan.faulty_time.ns / 2'000'000);
   set("split-after-ms", draw.chance(1, 4) ? late : 0);
+  set("founded-split", option_value(plan, "split-after-ms") == 0 ? 1 : 0);
+  set("auto-rebalance", Draw(seed, "auto-rebalance").chance(1, 6) ? 1 : 0);
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   // Otherwise few entries would meet a lock when they are applied.
   if (Draw(seed, "lock-queue").chance(1, 4)) plan.buggify["replica.skips-lock-queue"] = 500'000;

@@ -5,8 +5,8 @@
 namespace synchrodb::sim {
 
 ClientFiber::ClientFiber(const Surroundings& world, Workload& workload,
-                         const ClientOptions& options, std::uint32_t number, NodeId endpoint,
-                         std::vector<NodeId> nodes)
+                         const ClientOptions& options, RedisClientOptions redis,
+                         std::uint32_t number, NodeId endpoint, std::vector<NodeId> nodes)
     : world_(world),
       workload_(workload),
       owner_(world.kernel.add_owner("client")),
@@ -16,7 +16,8 @@ ClientFiber::ClientFiber(const Surroundings& world, Workload& workload,
       library_random_(world.streams.stream("client", number)),
       transport_(world.network.attach(endpoint, owner_, clock_)),
       client_(clock_, fibers_, *transport_, library_random_, options, nodes),
-      connection_(clock_, fibers_, *transport_, library_random_, options, std::move(nodes)),
+      connection_({endpoint, clock_, fibers_, *world.sockets, library_random_}, redis,
+                  std::move(nodes)),
       process_(static_cast<std::int32_t>(number)),
       only_reads_(static_cast<bool>(options.preferred)) {
   transport_->open();

@@ -22,7 +22,8 @@ class ClientFiber {
  public:
   // `number`: from 0; Jepsen's first process of this client. `endpoint`: its id on the network.
   ClientFiber(const Surroundings& world, Workload& workload, const ClientOptions& options,
-              std::uint32_t number, NodeId endpoint, std::vector<NodeId> nodes);
+              RedisClientOptions redis, std::uint32_t number, NodeId endpoint,
+              std::vector<NodeId> nodes);
 
   // Operations at this mean interval from `from` to `until`, each drawn from the client's own
   // stream. `silence`: asks for so long, then not for as long, together with all others; 0: always
@@ -40,8 +41,6 @@ class ClientFiber {
   void stop() { stopped_ = true; }
 
   bool finished() const { return finished_; }
-  void set_pipeline_order(PipelineOrder order) { connection_.set_pipeline_order(order); }
-  void set_read_shortcut(bool on) { connection_.set_read_shortcut(on); }
   void set_nodes(const std::vector<NodeId>& nodes) {
     client_.set_nodes(nodes);
     connection_.set_nodes(nodes);

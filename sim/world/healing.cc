@@ -11,6 +11,7 @@ void World::start_healing() {
   healed_at_ = kernel_.now();
   ok_when_healed_ = count().ok;
   if (script_ != nullptr) calls_when_healed_ = script_->calls();
+  if (rolling_restart_ != nullptr) rolling_restart_->stop();
   nemesis_->heal();
   surroundings_.work.long_command = {};
   if (option_value(plan_, "end-in-outage") != 0) lose_power();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/cluster/cluster_maps.h"
+#include "sim/plan/options.h"
 #include "sim/world/world.h"
 
 namespace synchrodb::sim {
@@ -28,6 +29,7 @@ TrueTime end_of_echoes(const Plan& plan) {
 void World::start_quiet_phase() {
   if (script_ != nullptr) script_->stop();
   if (shard_operator_ != nullptr) shard_operator_->stop();
+  if (backups_ != nullptr) backups_->stop();
   if (!clients_idle()) {
     kernel_.after(kConvergenceLook, [this] { start_quiet_phase(); });
     return;
@@ -65,7 +67,8 @@ void World::await_convergence(TrueTime deadline) {
   std::string open = unsettled();
   if (open.empty()) {
     compare_contents();
-    return finish();
+    if (disaster_ == nullptr || violation_) return finish();
+    return disaster_->start([this] { finish(); });
   }
   if (kernel_.now() > deadline) {
     // The last operations need not have met the group that is lost, or may have come before the
@@ -76,12 +79,26 @@ void World::await_convergence(TrueTime deadline) {
 }
 
 std::string World::unsettled() {
-  if (shard_operator_ != nullptr && !shard_operator_->idle())
+  if ((shard_operator_ != nullptr && !shard_operator_->idle()) ||
+      (backups_ != nullptr && !backups_->idle()))
     return "the operator was not answered";
   for (GroupId group = kMetaGroup; group.value <= cluster_->groups(); group = group.next()) {
     if (std::string open = unsettled(group); !open.empty()) return open;
   }
+  if (std::string left = duties_left(); !left.empty()) return left;
   return cluster_->groups() > 1 ? outdated_cluster_map(*cluster_).value_or("") : "";
+}
+
+std::string World::duties_left() {
+  if (calm_since() == kEndOfTime) return "";
+  if (std::string unready = readiness_->unready_member(); !unready.empty()) return unready;
+  const StateMachine& first = cluster_->leader(kMetaGroup)->replica(kMetaGroup)->state_machine();
+  if (first.feature_level() < kFeatureLevel && !last_struck_)
+    return "every member is upgraded, and the feature level has not risen";
+  const bool evens_out = option_value(plan_, "auto-rebalance") != 0 && cluster_->groups() > 1;
+  if (evens_out && !spread_evenly(first.shards().map, cluster_->groups()).empty())
+    return "the slots were not rebalanced";
+  return "";
 }
 
 std::string World::unsettled(GroupId group) {

@@ -7,6 +7,7 @@
 #include "engine/wire/codec.h"
 #include "sim/base/marks.h"
 #include "sim/cluster/cluster_maps.h"
+#include "sim/cluster/server_setup.h"
 #include "sim/liveness/waiting.h"
 #include "sim/plan/options.h"
 #include "sim/plan/property_table.h"
@@ -21,6 +22,9 @@ namespace {
 constexpr std::uint64_t kFirstClient = 1'001;
 constexpr std::uint64_t kOperator = 1'000;
 constexpr std::uint64_t kShardOperator = 999;
+constexpr std::uint64_t kBackupOperator = 998;
+constexpr std::uint64_t kUpgradeOperator = 997;
+constexpr std::uint64_t kDisasterOperator = 996;
 // One client in so many.
 constexpr std::uint32_t kFaithful = 3;
 // A run of a broken engine must end too.
@@ -67,6 +71,12 @@ Duration excused_by_long_commands(const Plan& plan) {
   return work_costs(plan).long_command * 4;
 }
 
+RedisClientOptions redis_client_options(const Plan& plan) {
+  return {.command_timeout = client_options(plan).retry.call_timeout,
+          .redirected = option_value(plan, "follower-mode") != 0,
+          .needs_resp3 = plan.workload.name == "streams"};
+}
+
 std::vector<NodeId> client_endpoints(const Plan& plan) {
   std::vector<NodeId> ids;
   for (std::uint32_t i = 0; i < plan.workload.clients; ++i) {
@@ -84,6 +94,7 @@ World::World(const Plan& plan, const RunOptions& options)
       kernel_(make_strategy(plan.strategy, streams_.plain())),
       buggify_(plan.buggify),
       network_(kernel_, streams_, counters_, network_options(plan, options.behaviour != nullptr)),
+      sockets_(kernel_, network_, streams_, counters_, socket_options(plan)),
       trace_(options.trace, options.trace_lines),
       oracles_(static_cast<std::uint64_t>(option_value(plan, "groups")),
                [this](const Violation& v) { contradicted(v); }),
@@ -102,20 +113,16 @@ World::World(const Plan& plan, const RunOptions& options)
   kernel_.digest().checkpoint_every(options.checkpoint_every);
   observe_messages();
   if (plan_.workload.name == "pubsub") surroundings_.audience = &audience_;
-  if (oracles_.groups() > 1 && option_value(plan_, "typed-ms") > 0) {
-    surroundings_.history_bytes = std::size_t{256} << 10;  // which some runs exceed
-  }
+  surroundings_.calm_since = [this] { return calm_since(); };
+  surroundings_.sockets = &sockets_;
+  surroundings_.server = server_options(plan_);
+  surroundings_.contradicted = [this](const Violation& violation) { contradicted(violation); };
   if (!plan_.beyond_budget)
     surroundings_.audited_bytes_per_second = option_value(plan_, "audit-bytes-per-second");
   surroundings_.broken_rule = [this](std::string what) { note_broken_rule(std::move(what)); };
   cluster_ = std::make_unique<Cluster>(surroundings_, plan_, Nemesis::nature_of_disks(plan_));
-  admin_ = std::make_unique<Admin>(surroundings_, *cluster_, NodeId{kOperator});
-  if (oracles_.groups() > 1) {
-    shard_operator_ = std::make_unique<ShardOperator>(
-        surroundings_, *cluster_, plan_, NodeId{kShardOperator}, [this](std::string what) {
-          violate({"wrong-answer", std::move(what)});
-        });
-  }
+  hire_operators();
+  readiness_ = std::make_unique<ReadinessWatch>(*cluster_, network_);
   const std::vector<NodeId> endpoints = client_endpoints(plan_);
   nemesis_ = std::make_unique<Nemesis>(surroundings_, *cluster_, *admin_, plan_, endpoints);
   if (shard_operator_ != nullptr) {
@@ -134,11 +141,9 @@ World::World(const Plan& plan, const RunOptions& options)
       script_->add_client(
           std::make_unique<ScriptClient>(surroundings_, client, i, endpoints[i], cluster_->ids()));
     } else {
-      clients_.push_back(std::make_unique<ClientFiber>(surroundings_, workload_, client, i,
-                                                       endpoints[i], cluster_->ids()));
-      clients_.back()->set_pipeline_order(
-          static_cast<PipelineOrder>(option_value(plan_, "pipeline-order")));
-      clients_.back()->set_read_shortcut(option_value(plan_, "read-shortcut") != 0);
+      clients_.push_back(std::make_unique<ClientFiber>(surroundings_, workload_, client,
+                                                       redis_client_options(plan_), i, endpoints[i],
+                                                       cluster_->ids()));
     }
   }
   conditions_ = std::make_unique<Conditions>(*cluster_, network_, *nemesis_);
@@ -160,6 +165,37 @@ World::World(const Plan& plan, const RunOptions& options)
 }
 
 World::~World() = default;
+
+void World::hire_operators() {
+  admin_ = std::make_unique<Admin>(surroundings_, *cluster_, NodeId{kOperator},
+                                   option_value(plan_, "operator-commands") != 0);
+  if (oracles_.groups() > 1) {
+    shard_operator_ = std::make_unique<ShardOperator>(
+        surroundings_, *cluster_, plan_, NodeId{kShardOperator}, [this](std::string what) {
+          violate({"wrong-answer", std::move(what)});
+        });
+  }
+  if (options_.behaviour != nullptr) return;
+  if (const std::int64_t ms = option_value(plan_, "backup-ms"); ms > 0) {
+    backups_ = std::make_unique<BackupDrill>(surroundings_, *cluster_, NodeId{kBackupOperator},
+                                             milliseconds(ms));
+  }
+  if (option_value(plan_, "rolling-restart-ms") > 0) {
+    rolling_restart_ =
+        std::make_unique<RollingRestart>(surroundings_, *cluster_, NodeId{kUpgradeOperator});
+  }
+  if (const std::int64_t way = option_value(plan_, "disaster"); way > 0 && !plan_.beyond_budget) {
+    disaster_ = std::make_unique<DisasterDrill>(surroundings_, *cluster_, NodeId{kDisasterOperator},
+                                                static_cast<DisasterDrill::Way>(way));
+  }
+}
+
+// Rare paths and long commands disturb every node for as long as the faults last.
+TrueTime World::calm_since() const {
+  const bool disturbed = !plan_.buggify.empty() || work_costs(plan_).long_command > Duration{};
+  if (plan_.beyond_budget || (disturbed && !nemesis_->healed())) return kEndOfTime;
+  return std::max(conditions_->calm_since(), disturbed ? healed_at_ : TrueTime{});
+}
 
 Workload::Witnesses World::witnesses() {
   const bool one_log = oracles_.groups() == 1;
@@ -217,6 +253,10 @@ void World::start() {
   cluster_->start_all();
   nemesis_->start();
   if (shard_operator_ != nullptr) shard_operator_->start();
+  if (backups_ != nullptr) backups_->start();
+  if (rolling_restart_ != nullptr) {
+    rolling_restart_->start(TrueTime{milliseconds(option_value(plan_, "rolling-restart-ms")).ns});
+  }
   watch_leadership();
   if (script_ != nullptr) return script_->start();
   const auto clients = static_cast<std::int64_t>(plan_.workload.clients);
@@ -305,6 +345,8 @@ void World::watch_followers(GroupId group) {
 
 // While faults last: afterwards watch_liveness() does.
 void World::watch_service() {
+  if (std::optional<std::string> wrong = readiness_->look(kernel_.now()))
+    contradicted({"readiness", std::move(*wrong)});
   if (service_ == nullptr || nemesis_->healed()) return;
   if (std::optional<std::string> outage = service_->look(kernel_.now())) {
     contradicted({"majority-not-served", std::move(*outage)});
@@ -338,8 +380,9 @@ void World::play() {
   });
   // A patient client may wait for a dead node twice: with its last operation, and at the end.
   const Duration patience = std::max(seconds(30), client_options(plan_).retry.call_timeout * 3);
-  const TrueTime limit =
-      TrueTime{plan_.time.ns} + liveness_budget() + time_to_find_leaders(plan_.nodes) + patience;
+  const TrueTime limit = TrueTime{plan_.time.ns} + liveness_budget() +
+                         time_to_find_leaders(plan_.nodes) + patience +
+                         (disaster_ != nullptr ? DisasterDrill::kLongest : Duration{});
   const auto max_events =
       kMaxEventsPerSecond * static_cast<std::uint64_t>(limit.ns / 1'000'000'000 + 1);
   start_watching();

@@ -23,10 +23,14 @@
 
 #include "sim/cluster/cluster.h"
 #include "sim/liveness/conditions.h"
+#include "sim/liveness/readiness_watch.h"
 #include "sim/liveness/service_watch.h"
 #include "sim/liveness/standstill_watch.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operators/admin.h"
+#include "sim/operators/backup_drill.h"
+#include "sim/operators/disaster_drill.h"
+#include "sim/operators/rolling_restart.h"
 #include "sim/operators/shard_operator.h"
 #include "sim/script/script_runner.h"
 #include "sim/workload/workload.h"
@@ -45,6 +49,8 @@ class World {
 
  private:
   TrueTime clients_stop() const { return TrueTime{plan_.time.ns / 10 * 9}; }
+  void hire_operators();
+  TrueTime calm_since() const;
   void play();
   void start();
   // Runs the kernel, in slices if somebody wants to be asked in between.
@@ -80,6 +86,8 @@ class World {
   // What is not at rest yet; empty: all is.
   std::string unsettled();
   std::string unsettled(GroupId group);
+  // What the servers should have done by themselves once the cluster is calm; empty: nothing.
+  std::string duties_left();
   void compare_contents();
   void judge(RunResult& result);
   void judge_history();
@@ -109,6 +117,7 @@ class World {
   BuggifyPlan buggify_;
   std::set<std::string> message_names_;  // of a protocol, for onlookers
   Network network_;
+  Sockets sockets_;
   Trace trace_;
   Oracles oracles_;
   Audience audience_;
@@ -117,7 +126,11 @@ class World {
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<ShardOperator> shard_operator_;  // null with one group
+  std::unique_ptr<BackupDrill> backups_;           // these three are null unless the plan has them
+  std::unique_ptr<RollingRestart> rolling_restart_;
+  std::unique_ptr<DisasterDrill> disaster_;
   std::unique_ptr<Nemesis> nemesis_;
+  std::unique_ptr<ReadinessWatch> readiness_;
   std::unique_ptr<Conditions> conditions_;
   std::unique_ptr<ServiceWatch> service_;    // of the plan's own workload
   std::vector<StandstillWatch> standstill_;  // by group, from the first

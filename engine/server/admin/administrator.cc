@@ -293,15 +293,16 @@ Result<NodeId> Administrator::transfer(NodeId target) {
 
 // So that a snapshot holds whatever was acknowledged before it was asked for, on a follower too.
 // Without a leader, what this node has is the best there is.
-Result<Index> Administrator::take_snapshots() {
-  return result_of<Index>([&] {
+Result<TakenSnapshots> Administrator::take_snapshots() {
+  return result_of<TakenSnapshots>([&] {
     const Replica& first = replica();
-    if (!catch_up(kFreshnessPatience)) {
+    const bool stale = !catch_up(kFreshnessPatience);
+    if (stale) {
       parts_.host.log(LogLevel::kWarning, "administration",
                       "a snapshot is taken of what this node has; the leader may have more");
     }
     for (Replica* hosted : std::vector(parts_.node.replicas())) take_snapshot(parts_.host, *hosted);
-    return first.snapshot_index();
+    return TakenSnapshots{first.snapshot_index(), stale};
   });
 }
 

@@ -19,6 +19,11 @@ struct PlannedMove {
   std::uint64_t keys = 0;
 };
 
+struct TakenSnapshots {
+  Index index;         // of the first group's
+  bool stale = false;  // no leader has confirmed that it holds every acknowledged write
+};
+
 // One for each operator. Every command parks. An error's message tells the operator whether
 // anything was changed.
 class Administrator {
@@ -31,8 +36,7 @@ class Administrator {
   Result<> remove(NodeId node);
   // Returns the new leader. `target` 0: the leader chooses.
   Result<NodeId> transfer(NodeId target);
-  // Of all groups. Returns the index of the first group's.
-  Result<Index> take_snapshots();
+  Result<TakenSnapshots> take_snapshots();
   Result<SnapshotDownload::Piece> read_snapshot(std::uint64_t index, std::uint64_t offset);
   Result<std::vector<PlannedMove>> plan_shards(const ShardWish& wish, bool dry_run);
   Result<> cancel_moves();

@@ -114,7 +114,7 @@ Reply ServerCommands::refuse(ClientState& client, const std::vector<std::string>
 Reply ServerCommands::run(ClientState& client, const ServerCommand& command,
                           const std::vector<std::string>& argv, bool in_transaction) {
   ++client.commands;
-  Call call{*this, context_, client, argv, in_transaction, server_commands()};
+  ServerCall call{*this, context_, client, argv, in_transaction, server_commands()};
   const Instant before = context_.now();
   Reply reply =
       command.handler == nullptr ? errors::wrong_arity(command.spec.name) : command.handler(call);

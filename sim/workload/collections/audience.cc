@@ -7,8 +7,8 @@
 
 namespace synchrodb::sim {
 
-NodeSubscriber::NodeSubscriber(NodeId node, GroupId group, ChangeListener* history)
-    : node_(node), group_(group), history_(history) {
+NodeSubscriber::NodeSubscriber(NodeId node, GroupId group, ChangeListener* next)
+    : node_(node), group_(group), next_(next) {
   subscriptions_.add(*this, Topic::kPattern, "c*");
   subscriptions_.add(*this, Topic::kChannel, "other");
 }
@@ -20,11 +20,28 @@ void NodeSubscriber::on_applied(Index index) {
 }
 
 void NodeSubscriber::on_changes(const EntryChanges& changes) {
-  if (history_ != nullptr) history_->on_changes(changes);
+  if (next_ != nullptr) next_->on_changes(changes);
+}
+
+void NodeSubscriber::on_published(const PublishedRef& message) {
+  subscriptions_.deliver(message);
+  if (next_ != nullptr) next_->on_published(message);
+}
+
+void NodeSubscriber::on_event(const KeyEvent& event) {
+  if (next_ != nullptr) next_->on_event(event);
+}
+
+EventMask NodeSubscriber::wanted_events() const {
+  return next_ != nullptr ? next_->wanted_events() : ChangeListener::wanted_events();
+}
+
+std::size_t NodeSubscriber::most_keys() const {
+  return next_ != nullptr ? next_->most_keys() : ChangeListener::most_keys();
 }
 
 void NodeSubscriber::on_replaced(Index applied) {
-  if (history_ != nullptr) history_->on_replaced(applied);
+  if (next_ != nullptr) next_->on_replaced(applied);
   subscriptions_.tell_gap();
 }
 

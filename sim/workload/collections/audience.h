@@ -16,8 +16,8 @@ namespace synchrodb::sim {
 // Subscribed to one group, for one life of a node's process.
 class NodeSubscriber final : public ChangeListener, private Subscriber {
  public:
-  // `history`: is told of changes in its turn, while the process lives; null: nobody is.
-  explicit NodeSubscriber(NodeId node, GroupId group, ChangeListener* history = nullptr);
+  // `next` is told everything too, while the process lives; null: nobody is.
+  explicit NodeSubscriber(NodeId node, GroupId group, ChangeListener* next = nullptr);
   NodeSubscriber(const NodeSubscriber&) = delete;
   NodeSubscriber& operator=(const NodeSubscriber&) = delete;
 
@@ -38,13 +38,16 @@ class NodeSubscriber final : public ChangeListener, private Subscriber {
 
   void on_changes(const EntryChanges& changes) override;
   void on_replaced(Index applied) override;
-  void on_published(const PublishedRef& message) override { subscriptions_.deliver(message); }
+  void on_published(const PublishedRef& message) override;
+  void on_event(const KeyEvent& event) override;
+  EventMask wanted_events() const override;
+  std::size_t most_keys() const override;
   void on_delivery(Delivery delivery) override;
   void on_gap() override;
 
   NodeId node_;
   GroupId group_;
-  ChangeListener* history_;
+  ChangeListener* next_;
   Subscriptions subscriptions_;
   std::vector<Stretch> stretches_{1};
 };

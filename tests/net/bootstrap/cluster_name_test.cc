@@ -2,6 +2,7 @@
 #include "engine/server/bootstrap/cluster_name.h"
 
 #include <gtest/gtest.h>
+#include "net/offline/folder_work.h"
 
 namespace synchrodb::net {
 namespace {
@@ -28,7 +29,7 @@ TEST(ClusterName, OfANodeAloneIsItsOwnChoice) {
   EXPECT_FALSE(cluster_of_founders(founders({kFirst})));
   EXPECT_FALSE(cluster_of_founders(ServerOptions{}));
   EXPECT_FALSE(restored_cluster(founders({kFirst}), BackupHeader{}));
-  EXPECT_NE(random_cluster().value(), random_cluster().value());
+  EXPECT_NE(draw_cluster_id().value(), draw_cluster_id().value());
 }
 
 TEST(ClusterName, OfARestoredClusterIsAnother) {

@@ -6,16 +6,16 @@
 namespace synchrodb {
 namespace {
 
-Reply lastsave(Call& call) {
+Reply lastsave(ServerCall& call) {
   return Reply::integer(call.context.replica().last_snapshot_unix);
 }
 
-Reply save(Call& call) {
+Reply save(ServerCall& call) {
   const Result<> done = call.context.save_snapshot();
   return done ? Reply::ok() : errors::failed(done.error().message);
 }
 
-Reply bgsave(Call& call) {
+Reply bgsave(ServerCall& call) {
   if (call.size() > 2 || (call.size() == 2 && !is(call[1], "SCHEDULE"))) return errors::syntax();
   if (call.context.replica().snapshot_in_progress) {
     return Reply::error("ERR Background save already in progress");
@@ -26,7 +26,7 @@ Reply bgsave(Call& call) {
 }
 
 // The log is compacted by a snapshot.
-Reply bgrewriteaof(Call& call) {
+Reply bgrewriteaof(ServerCall& call) {
   if (call.context.replica().snapshot_in_progress) {
     return Reply::error("ERR Background append only file rewriting already in progress");
   }
@@ -35,7 +35,7 @@ Reply bgrewriteaof(Call& call) {
   return Reply::status("Background append only file rewriting started");
 }
 
-Reply shutdown(Call& call) {
+Reply shutdown(ServerCall& call) {
   ShutdownRequest request;
   bool save_asked = false, abort = false;
   for (std::size_t i = 1; i < call.size(); ++i) {
@@ -67,7 +67,7 @@ Reply shutdown(Call& call) {
   return Reply::ok();
 }
 
-Reply role(Call& call) {
+Reply role(ServerCall& call) {
   const ClusterFacts cluster = call.context.cluster();
   const auto applied = static_cast<std::int64_t>(call.context.replica().applied.value);
   if (!cluster.leads()) {
@@ -89,7 +89,7 @@ Reply role(Call& call) {
 
 // How many members beside the leader hold the connection's last write. An acknowledged write is on
 // a majority already.
-Reply wait(Call& call) {
+Reply wait(ServerCall& call) {
   const Number enough = parse_number(call[1]);
   if (enough.error) return *enough.error;
   const Number timeout = parse_timeout(call[2]);
@@ -103,7 +103,7 @@ Reply wait(Call& call) {
 }
 
 // The client is shown what others ask from here on.
-Reply monitor(Call& call) {
+Reply monitor(ServerCall& call) {
   call.commands.monitors().add(call.client);
   return Reply::ok();
 }

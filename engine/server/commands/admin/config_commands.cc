@@ -6,7 +6,7 @@
 namespace synchrodb {
 namespace {
 
-Reply config_get(Call& call) {
+Reply config_get(ServerCall& call) {
   MapReply reply;
   for (const auto& [name, value] :
        call.context.config_get({call.argv.begin() + 2, call.argv.end()})) {
@@ -15,7 +15,7 @@ Reply config_get(Call& call) {
   return reply.take();
 }
 
-Reply config_set(Call& call) {
+Reply config_set(ServerCall& call) {
   if (call.size() % 2 != 0) return errors::syntax();
   std::vector<std::pair<std::string, std::string>> pairs;
   for (std::size_t i = 2; i < call.size(); i += 2) pairs.emplace_back(call[i], call[i + 1]);
@@ -25,12 +25,12 @@ Reply config_set(Call& call) {
   return Reply::ok();
 }
 
-Reply config_rewrite(Call& call) {
+Reply config_rewrite(ServerCall& call) {
   const Result<> done = call.context.config_rewrite();
   return done ? Reply::ok() : errors::failed(done.error().message);
 }
 
-Reply config_resetstat(Call& call) {
+Reply config_resetstat(ServerCall& call) {
   call.commands.statistics().reset();
   call.context.reset_statistics();
   return Reply::ok();

@@ -6,13 +6,13 @@
 namespace synchrodb {
 namespace {
 
-Reply refuse_replicaof(Call& call) {
+Reply refuse_replicaof(ServerCall& call) {
   return errors::failed(in_upper_case(call[0]) +
                         " is not supported: members replicate by consensus; use synchrodb-cli "
                         "cluster add, remove or transfer-leader");
 }
 
-Reply failover(Call&) {
+Reply failover(ServerCall&) {
   return errors::failed("FAILOVER is not supported: use synchrodb-cli cluster transfer-leader");
 }
 

@@ -47,7 +47,7 @@ Reply help_reply(const ServerCommand& container) {
   return Reply::array(std::move(lines));
 }
 
-Reply show_help(Call& call) {
+Reply show_help(ServerCall& call) {
   return help_reply(*find_server_command(call.table, call[0]));
 }
 

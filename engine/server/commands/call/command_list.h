@@ -23,7 +23,7 @@ struct ServerCommand;
 using ServerCommandTable = std::span<const ServerCommand* const>;
 
 // One call of one command. argv[0] is the name, as the client wrote it.
-struct Call {
+struct ServerCall {
   CommandState& commands;
   ServerContext& context;
   ClientState& client;
@@ -36,7 +36,7 @@ struct Call {
 };
 
 struct ServerCommand {
-  using Handler = Reply (*)(Call&);
+  using Handler = Reply (*)(ServerCall&);
 
   CommandSpec spec;           // its `read` and `write` are null
   Handler handler = nullptr;  // null: a container of subcommands
@@ -81,6 +81,6 @@ const ServerCommand* find_subcommand(const ServerCommand& container, std::string
 // "CLIENT <subcommand> ..." and so on.
 Reply help_reply(const ServerCommand& container);
 // The handler of every container's HELP.
-Reply show_help(Call& call);
+Reply show_help(ServerCall& call);
 
 }  // namespace synchrodb

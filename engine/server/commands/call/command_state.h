@@ -1,5 +1,5 @@
 // What the server's commands keep between calls, for all connections. Handlers reach it through
-// Call::commands.
+// ServerCall::commands.
 #pragma once
 
 #include "engine/server/commands/call/command_list.h"

@@ -13,7 +13,7 @@ Reply unknown_subcommand(const ServerCommand& container, std::string_view name) 
                 in_upper_case(container.spec.name) + " HELP.");
 }
 
-Reply unknown_subcommand_or_arity(const Call& call) {
+Reply unknown_subcommand_or_arity(const ServerCall& call) {
   return failed("unknown subcommand or wrong number of arguments for '" + call[1].substr(0, 128) +
                 "'. Try " + in_upper_case(call[0]) + " HELP.");
 }

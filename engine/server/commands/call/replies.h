@@ -26,7 +26,7 @@ inline Reply wrong_password() {
 // `container`: CLIENT, in any case.
 Reply unknown_subcommand(const ServerCommand& container, std::string_view name);
 // Of a subcommand that looks at the number of its arguments by itself.
-Reply unknown_subcommand_or_arity(const Call& call);
+Reply unknown_subcommand_or_arity(const ServerCall& call);
 // An error from elsewhere as a reply: one line, with a code.
 Reply failed(std::string_view message);
 

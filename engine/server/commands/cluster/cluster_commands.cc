@@ -24,7 +24,7 @@ std::vector<MasterRange> ranges_of(const ClusterFacts& cluster) {
 
 // A node that forwards answers SCAN, KEYS and DBSIZE for all slots. Cluster clients ask each master
 // and add up, so they are shown only one.
-ClusterFacts map_shown(Call& call) {
+ClusterFacts map_shown(ServerCall& call) {
   ClusterFacts cluster = call.context.cluster();
   if (!cluster.redirects && !cluster.ranges.empty()) cluster.ranges = {{{}, cluster.master()}};
   return cluster;
@@ -81,7 +81,7 @@ std::optional<Reply> refuse_partial_map(const ClusterFacts& cluster) {
   return Reply::error("LOADING this node does not know the master of every slot yet");
 }
 
-Reply cluster_info(Call& call) {
+Reply cluster_info(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   const ReplicaFacts replica = call.context.replica();
   const bool serves = cluster.serves();
@@ -106,20 +106,20 @@ Reply cluster_info(Call& call) {
   return text_reply(text);
 }
 
-Reply cluster_myid(Call& call) {
+Reply cluster_myid(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   return bulk(node_name(cluster.id, cluster.self));
 }
 
 // A shard is a master with its replicas, and has the master's name.
-Reply cluster_myshardid(Call& call) {
+Reply cluster_myshardid(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   const NodeId master = master_of(cluster, cluster.self);
   return bulk(node_name(cluster.id, master ? master : cluster.self));
 }
 
 // A line of CLUSTER NODES: id, address, flags, master, pings, pongs, epoch, link, slots.
-std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts& member,
+std::string node_line(ServerCall& call, const ClusterFacts& cluster, const MemberFacts& member,
                       Term term) {
   const NodeId followed = master_of(cluster, member.node);
   const bool leads = member.node == followed;
@@ -145,7 +145,7 @@ std::string node_line(Call& call, const ClusterFacts& cluster, const MemberFacts
   return line;
 }
 
-Reply cluster_nodes(Call& call) {
+Reply cluster_nodes(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const Term term = call.context.replica().term;
@@ -156,7 +156,7 @@ Reply cluster_nodes(Call& call) {
   return text_reply(lines);
 }
 
-Reply cluster_replicas(Call& call) {
+Reply cluster_replicas(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   const Term term = call.context.replica().term;
   std::vector<Reply> lines;
@@ -176,7 +176,7 @@ Reply cluster_replicas(Call& call) {
   return Reply::array(std::move(lines));
 }
 
-Reply cluster_count_failure_reports(Call& call) {
+Reply cluster_count_failure_reports(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   for (const MemberFacts& member : cluster.members) {
     if (node_name(cluster.id, member.node) == call[2]) return Reply::integer(0);
@@ -185,7 +185,7 @@ Reply cluster_count_failure_reports(Call& call) {
 }
 
 // What follows a range of this master in the reply to CLUSTER SLOTS.
-std::vector<Reply> servers_of(const Call& call, const ClusterFacts& cluster, NodeId master) {
+std::vector<Reply> servers_of(const ServerCall& call, const ClusterFacts& cluster, NodeId master) {
   std::vector<Reply> servers;
   for (const MemberFacts* member : shard_of(cluster, master)) {
     // Clients read from whom they find here: a learner may still lack most of the keys.
@@ -198,7 +198,7 @@ std::vector<Reply> servers_of(const Call& call, const ClusterFacts& cluster, Nod
   return servers;
 }
 
-Reply cluster_slots(Call& call) {
+Reply cluster_slots(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   if (cluster.ranges.empty() && cluster.find(cluster.master()) == nullptr) return Reply::array({});
@@ -241,7 +241,7 @@ Reply describe_shard(const ClusterFacts& cluster, const ReplicaFacts& replica, N
       .take();
 }
 
-Reply cluster_shards(Call& call) {
+Reply cluster_shards(ServerCall& call) {
   const ClusterFacts cluster = map_shown(call);
   if (std::optional<Reply> refusal = refuse_partial_map(cluster)) return *refusal;
   const ReplicaFacts replica = call.context.replica();
@@ -252,18 +252,18 @@ Reply cluster_shards(Call& call) {
   return Reply::array(std::move(shards));
 }
 
-Reply cluster_links(Call&) {
+Reply cluster_links(ServerCall&) {
   return Reply::array({});  // the peers' links are not of Redis' kind
 }
 
-Reply cluster_keyslot(Call& call) {
+Reply cluster_keyslot(ServerCall& call) {
   return Reply::integer(hash_slot(call[2]));
 }
 
 // ---- Keys of a slot in the selected database: SCAN goes by slots, so it can start there.
 
 // redis-cli takes every master that lists keys of a slot for its owner.
-bool is_of_another_shard(Call& call, std::int64_t slot) {
+bool is_of_another_shard(ServerCall& call, std::int64_t slot) {
   const ClusterFacts cluster = call.context.cluster();
   if (!cluster.redirects || call.client.forwarded) return false;
   const NodeId own = master_of(cluster, cluster.self);
@@ -275,7 +275,7 @@ bool is_of_another_shard(Call& call, std::int64_t slot) {
 
 // Calls `visit` with each key of the slot, as long as it returns true. An error if the read fails.
 template <class Visit>
-std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
+std::optional<Reply> scan_slot(ServerCall& call, std::int64_t slot, Visit&& visit) {
   if (is_of_another_shard(call, slot)) return std::nullopt;
   // A cursor is a slot above 49 bits of hash (engine/keyspace/keyspace.h); zero is the start.
   std::string cursor = std::to_string(slot << 49);
@@ -293,7 +293,7 @@ std::optional<Reply> scan_slot(Call& call, std::int64_t slot, Visit&& visit) {
   return std::nullopt;
 }
 
-Reply cluster_countkeysinslot(Call& call) {
+Reply cluster_countkeysinslot(ServerCall& call) {
   const Number slot = parse_number(call[2]);
   if (slot.error) return *slot.error;
   if (slot.value < 0 || slot.value > kLastSlot) return Reply::error("ERR Invalid slot");
@@ -305,7 +305,7 @@ Reply cluster_countkeysinslot(Call& call) {
   return error ? *error : Reply::integer(count);
 }
 
-Reply cluster_getkeysinslot(Call& call) {
+Reply cluster_getkeysinslot(ServerCall& call) {
   const Number slot = parse_number(call[2]);
   if (slot.error) return *slot.error;
   const Number most = parse_number(call[3]);
@@ -326,7 +326,7 @@ Reply cluster_getkeysinslot(Call& call) {
 // For `redis-cli --cluster reshard` and `rebalance`. They mark a slot, copy the keys that its
 // source lists, and name its new master. Here the source lists none, and the last step moves the
 // slot.
-Reply cluster_setslot(Call& call) {
+Reply cluster_setslot(ServerCall& call) {
   const ClusterFacts cluster = call.context.cluster();
   if (cluster.ranges.empty()) {
     return errors::failed("the cluster has one group: see synchrodb-cli cluster split");
@@ -354,7 +354,7 @@ Reply cluster_setslot(Call& call) {
   return given ? Reply::ok() : errors::failed(given.error().message);
 }
 
-Reply refuse_change(Call& call) {
+Reply refuse_change(ServerCall& call) {
   return errors::failed("CLUSTER " + in_upper_case(call[1]) +
                         " is not supported: membership and leadership are changed by "
                         "synchrodb-cli cluster add, remove and transfer-leader");

@@ -16,21 +16,21 @@ Reply on_off(const std::string& word, bool& flag) {
   return Reply::ok();
 }
 
-Reply client_id(Call& call) {
+Reply client_id(ServerCall& call) {
   return Reply::integer(static_cast<std::int64_t>(call.client.id));
 }
 
-Reply client_getname(Call& call) {
+Reply client_getname(ServerCall& call) {
   return call.client.name.empty() ? Reply::nil() : bulk(call.client.name);
 }
 
-Reply client_setname(Call& call) {
+Reply client_setname(ServerCall& call) {
   if (!valid_client_name(call[2])) return invalid_client_name();
   call.client.name = call[2];
   return Reply::ok();
 }
 
-Reply client_setinfo(Call& call) {
+Reply client_setinfo(ServerCall& call) {
   const bool name = is(call[2], "LIB-NAME");
   if (!name && !is(call[2], "LIB-VER")) {
     return errors::failed("Unrecognized option '" + call[2] + "'");
@@ -43,12 +43,12 @@ Reply client_setinfo(Call& call) {
   return Reply::ok();
 }
 
-Reply client_info(Call& call) {
+Reply client_info(ServerCall& call) {
   return text_reply(client_line(call.client, call.context.now()) + "\n");
 }
 
 // CLIENT LIST ID shows them in the order in which they are named, and as often.
-std::vector<ClientState*> named_clients(Call& call, const std::vector<std::uint64_t>& ids) {
+std::vector<ClientState*> named_clients(ServerCall& call, const std::vector<std::uint64_t>& ids) {
   std::vector<ClientState*> all = call.context.clients();
   if (ids.empty()) return all;
   std::vector<ClientState*> named;
@@ -61,7 +61,7 @@ std::vector<ClientState*> named_clients(Call& call, const std::vector<std::uint6
   return named;
 }
 
-Reply client_list(Call& call) {
+Reply client_list(ServerCall& call) {
   ClientFilter filter;
   filter.skip_me = false;
   if (auto error = filter.parse_list(call)) return *error;
@@ -73,7 +73,7 @@ Reply client_list(Call& call) {
   return text_reply(lines);
 }
 
-std::int64_t kill_all(Call& call, const ClientFilter& filter) {
+std::int64_t kill_all(ServerCall& call, const ClientFilter& filter) {
   std::int64_t killed = 0;
   for (ClientState* client : call.context.clients()) {
     if (!filter.matches(*client, call.client)) continue;
@@ -85,7 +85,7 @@ std::int64_t kill_all(Call& call, const ClientFilter& filter) {
   return killed;
 }
 
-Reply client_kill(Call& call) {
+Reply client_kill(ServerCall& call) {
   ClientFilter filter;
   if (call.size() == 3) {
     filter.address = call[2];
@@ -96,7 +96,7 @@ Reply client_kill(Call& call) {
   return Reply::integer(kill_all(call, filter));
 }
 
-Reply client_unblock(Call& call) {
+Reply client_unblock(ServerCall& call) {
   bool with_error = false;
   if (call.size() == 4) {
     if (!is(call[3], "TIMEOUT") && !is(call[3], "ERROR")) {
@@ -115,7 +115,7 @@ Reply client_unblock(Call& call) {
   return Reply::integer(0);
 }
 
-Reply client_pause(Call& call) {
+Reply client_pause(ServerCall& call) {
   PauseMode mode = PauseMode::kAll;
   if (call.size() == 4) {
     if (!is(call[3], "WRITE") && !is(call[3], "ALL")) {
@@ -133,13 +133,13 @@ Reply client_pause(Call& call) {
   return Reply::ok();
 }
 
-Reply client_unpause(Call& call) {
+Reply client_unpause(ServerCall& call) {
   call.commands.pause().end();
   call.context.pause_changed();
   return Reply::ok();
 }
 
-Reply client_reply(Call& call) {
+Reply client_reply(ServerCall& call) {
   if (is(call[2], "ON")) {
     call.client.replies.on();
   } else if (is(call[2], "OFF")) {
@@ -152,11 +152,11 @@ Reply client_reply(Call& call) {
   return Reply::ok();  // not sent, but after ON
 }
 
-Reply client_no_evict(Call& call) {
+Reply client_no_evict(ServerCall& call) {
   return on_off(call[2], call.client.no_evict);
 }
 
-Reply client_no_touch(Call& call) {
+Reply client_no_touch(ServerCall& call) {
   return on_off(call[2], call.client.no_touch);
 }
 

@@ -33,7 +33,7 @@ bool ClientFilter::matches_type(const ClientState& client) const {
   return type != Type::kReplica && is_subscribed(client) == (type == Type::kPubSub);
 }
 
-std::optional<Reply> ClientFilter::parse_list(const Call& call) {
+std::optional<Reply> ClientFilter::parse_list(const ServerCall& call) {
   if (call.size() == 2) return std::nullopt;
   if (call.size() == 4 && is(call[2], "TYPE")) return take_type(call[3]);
   if (call.size() < 4 || !is(call[2], "ID")) return errors::syntax();
@@ -45,7 +45,7 @@ std::optional<Reply> ClientFilter::parse_list(const Call& call) {
   return std::nullopt;
 }
 
-std::optional<Reply> ClientFilter::parse_kill(const Call& call) {
+std::optional<Reply> ClientFilter::parse_kill(const ServerCall& call) {
   for (std::size_t i = 2; i < call.size(); i += 2) {
     if (i + 1 == call.size()) return errors::syntax();
     const std::string& option = call[i];

@@ -23,8 +23,8 @@ struct ClientFilter {
   bool skip_me = true;  // not the caller
 
   // The options of CLIENT LIST and of CLIENT KILL's new form; the error to answer with, if any.
-  std::optional<Reply> parse_list(const Call& call);
-  std::optional<Reply> parse_kill(const Call& call);
+  std::optional<Reply> parse_list(const ServerCall& call);
+  std::optional<Reply> parse_kill(const ServerCall& call);
 
   bool matches(const ClientState& client, const ClientState& caller) const;
 

@@ -18,7 +18,8 @@ struct TrackingOptions {
   std::vector<std::string> prefixes;
 };
 
-std::optional<Reply> parse_redirect(Call& call, const std::string& text, TrackingOptions& options) {
+std::optional<Reply> parse_redirect(ServerCall& call, const std::string& text,
+                                    TrackingOptions& options) {
   if (options.redirect != 0) {
     return Reply::error("ERR A client can only redirect to a single other client");
   }
@@ -33,7 +34,7 @@ std::optional<Reply> parse_redirect(Call& call, const std::string& text, Trackin
   return Reply::error("ERR The client ID you want redirect to does not exist");
 }
 
-std::optional<Reply> parse_tracking(Call& call, TrackingOptions& options) {
+std::optional<Reply> parse_tracking(ServerCall& call, TrackingOptions& options) {
   for (std::size_t i = 3; i < call.size(); ++i) {
     const bool more = i + 1 < call.size();
     if (is(call[i], "REDIRECT") && more) {
@@ -112,7 +113,7 @@ std::optional<Reply> overlapping(const std::set<std::string>& known,
 
 }  // namespace
 
-Reply client_tracking(Call& call) {
+Reply client_tracking(ServerCall& call) {
   TrackingOptions options;
   if (auto error = parse_tracking(call, options)) return *std::move(error);
   TrackingClient& client = *call.client.tracking;
@@ -129,7 +130,7 @@ Reply client_tracking(Call& call) {
   return Reply::ok();
 }
 
-Reply client_caching(Call& call) {
+Reply client_caching(ServerCall& call) {
   TrackingClient& client = *call.client.tracking;
   if (!client.on()) {
     return Reply::error(
@@ -150,11 +151,11 @@ Reply client_caching(Call& call) {
   return Reply::ok();
 }
 
-Reply client_getredir(Call& call) {
+Reply client_getredir(ServerCall& call) {
   return Reply::integer(redirect_of(call.client));
 }
 
-Reply client_trackinginfo(Call& call) {
+Reply client_trackinginfo(ServerCall& call) {
   const TrackingClient& client = *call.client.tracking;
   const TrackingMode& mode = client.mode();
   std::vector<Reply> flags{bulk(client.on() ? "on" : "off")};

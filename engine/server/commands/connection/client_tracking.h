@@ -6,9 +6,9 @@
 
 namespace synchrodb {
 
-Reply client_tracking(Call& call);
-Reply client_caching(Call& call);
-Reply client_getredir(Call& call);
-Reply client_trackinginfo(Call& call);
+Reply client_tracking(ServerCall& call);
+Reply client_caching(ServerCall& call);
+Reply client_getredir(ServerCall& call);
+Reply client_trackinginfo(ServerCall& call);
 
 }  // namespace synchrodb

@@ -11,7 +11,7 @@ namespace synchrodb {
 namespace {
 
 // There is one user. While no password is set, any will do for it.
-bool authenticate(Call& call, std::string_view user, std::string_view password) {
+bool authenticate(ServerCall& call, std::string_view user, std::string_view password) {
   const std::string secret = call.context.password();
   const bool known = user == kDefaultUser;
   const bool right = secret.empty() || equal_secrets(secret, password);
@@ -21,7 +21,7 @@ bool authenticate(Call& call, std::string_view user, std::string_view password) 
   return true;
 }
 
-Reply auth(Call& call) {
+Reply auth(ServerCall& call) {
   if (call.size() > 3) return errors::syntax();
   if (call.size() == 3) {
     return authenticate(call, call[1], call[2]) ? Reply::ok() : errors::wrong_password();
@@ -41,7 +41,7 @@ struct HelloOptions {
   const std::string* name = nullptr;
 };
 
-std::optional<Reply> parse_hello(const Call& call, HelloOptions& options) {
+std::optional<Reply> parse_hello(const ServerCall& call, HelloOptions& options) {
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t left = call.size() - 1 - i;
     if (is(call[i], "AUTH") && left >= 2) {
@@ -57,7 +57,7 @@ std::optional<Reply> parse_hello(const Call& call, HelloOptions& options) {
   return std::nullopt;
 }
 
-Reply greeting(Call& call) {
+Reply greeting(ServerCall& call) {
   const bool replica = !call.context.cluster().leads();
   return MapReply()
       .put("server", "redis")  // what clients look for
@@ -70,7 +70,7 @@ Reply greeting(Call& call) {
       .take();
 }
 
-Reply hello(Call& call) {
+Reply hello(ServerCall& call) {
   int version = call.client.resp;
   HelloOptions options;
   if (call.size() > 1) {
@@ -99,7 +99,7 @@ Reply hello(Call& call) {
   return greeting(call);
 }
 
-Reply select(Call& call) {
+Reply select(ServerCall& call) {
   const Number index = parse_int32(call[1]);
   if (index.error) return *index.error;
   if (index.value < 0 || index.value >= static_cast<std::int64_t>(kDatabases)) {
@@ -115,12 +115,12 @@ Reply select(Call& call) {
   return Reply::ok();
 }
 
-Reply quit(Call& call) {
+Reply quit(ServerCall& call) {
   call.client.close_after_reply = true;
   return Reply::ok();
 }
 
-Reply reset(Call& call) {
+Reply reset(ServerCall& call) {
   ClientState& client = call.client;
   call.commands.take_leave(client);
   client.session.reset();
@@ -135,27 +135,27 @@ Reply reset(Call& call) {
   return Reply::status("RESET");
 }
 
-Reply readonly(Call& call) {
+Reply readonly(ServerCall& call) {
   call.client.readonly = true;
   return Reply::ok();
 }
 
-Reply readwrite(Call& call) {
+Reply readwrite(ServerCall& call) {
   call.client.readonly = false;
   return Reply::ok();
 }
 
-Reply asking(Call& call) {
+Reply asking(ServerCall& call) {
   call.client.asking = true;
   return Reply::ok();
 }
 
-Reply time(Call& call) {
+Reply time(ServerCall& call) {
   const std::int64_t us = call.context.wall_us();
   return Reply::array({bulk(std::to_string(us / 1'000'000)), bulk(std::to_string(us % 1'000'000))});
 }
 
-Reply lolwut(Call& call) {
+Reply lolwut(ServerCall& call) {
   if (call.size() > 2 && is(call[1], "VERSION")) {
     const Number version = parse_number(call[2]);
     if (version.error) return *version.error;

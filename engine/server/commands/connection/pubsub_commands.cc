@@ -17,7 +17,7 @@ std::int64_t count_told(const Subscriber& subscriber, Topic topic) {
 // One confirmation for each name; the first of them is the reply.
 class Confirmations {
  public:
-  Confirmations(Call& call, std::string_view verb, Topic topic)
+  Confirmations(ServerCall& call, std::string_view verb, Topic topic)
       : call_(call), verb_(verb), topic_(topic) {}
 
   void add(Reply name) {
@@ -32,14 +32,14 @@ class Confirmations {
   Reply take() { return std::move(*first_); }
 
  private:
-  Call& call_;
+  ServerCall& call_;
   std::string_view verb_;
   Topic topic_;
   std::optional<Reply> first_;
 };
 
 template <Topic topic>
-Reply subscribe(Call& call) {
+Reply subscribe(ServerCall& call) {
   constexpr std::string_view kVerbs[] = {"subscribe", "psubscribe", "ssubscribe"};
   const ClusterFacts cluster = call.context.cluster();
   if (!cluster.members.empty() && cluster.find(cluster.self) == nullptr) {
@@ -67,7 +67,7 @@ Reply subscribe(Call& call) {
 }
 
 template <Topic topic>
-Reply unsubscribe(Call& call) {
+Reply unsubscribe(ServerCall& call) {
   constexpr std::string_view kVerbs[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
   call.context.await_messages();
   Subscriber& subscriber = *call.client.subscriber;
@@ -84,7 +84,7 @@ Reply unsubscribe(Call& call) {
 }
 
 template <Topic topic>
-Reply active(Call& call) {
+Reply active(ServerCall& call) {
   if (call.size() > 3) return errors::unknown_subcommand_or_arity(call);
   std::vector<Reply> names;
   for (const std::string& name :
@@ -96,7 +96,7 @@ Reply active(Call& call) {
 
 // Redis answers with an array in RESP3 as well.
 template <Topic topic>
-Reply counts(Call& call) {
+Reply counts(ServerCall& call) {
   std::vector<Reply> found;
   for (std::size_t i = 2; i < call.size(); ++i) {
     found.push_back(bulk(call[i]));
@@ -106,7 +106,7 @@ Reply counts(Call& call) {
   return Reply::array(std::move(found));
 }
 
-Reply patterns(Call& call) {
+Reply patterns(ServerCall& call) {
   return Reply::integer(
       static_cast<std::int64_t>(call.context.subscriptions().name_count(Topic::kPattern)));
 }

@@ -9,7 +9,7 @@
 namespace synchrodb {
 namespace {
 
-bool wanted(const InfoSection& section, const Call& call) {
+bool wanted(const InfoSection& section, const ServerCall& call) {
   if (call.size() == 1) return section.by_default;
   return std::any_of(call.argv.begin() + 1, call.argv.end(), [&](const std::string& argument) {
     if (is(argument, "all") || is(argument, "everything")) return true;
@@ -19,7 +19,7 @@ bool wanted(const InfoSection& section, const Call& call) {
 }
 
 // Names that no section has are ignored, as in Redis.
-Reply info(Call& call) {
+Reply info(ServerCall& call) {
   InfoWriter out;
   for (const InfoSection& section : info_sections()) {
     if (wanted(section, call)) section.write(call, out);

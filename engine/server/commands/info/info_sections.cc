@@ -9,7 +9,7 @@
 namespace synchrodb {
 namespace {
 
-void info_server(Call& call, InfoWriter& out) {
+void info_server(ServerCall& call, InfoWriter& out) {
   const ServerFacts& server = call.context.server();
   const std::int64_t uptime = (call.context.now() - server.started).ns / seconds(1).ns;
   out.section("Server");
@@ -37,7 +37,7 @@ void info_server(Call& call, InfoWriter& out) {
   out.put("io_threads_active", 0);
 }
 
-void info_clients(Call& call, InfoWriter& out) {
+void info_clients(ServerCall& call, InfoWriter& out) {
   const auto clients = call.context.clients();
   std::size_t input = 0, output = 0;
   std::uint64_t blocked = 0;
@@ -57,7 +57,7 @@ void info_clients(Call& call, InfoWriter& out) {
   out.put("clients_in_timeout_table", 0);
 }
 
-void info_memory(Call& call, InfoWriter& out) {
+void info_memory(ServerCall& call, InfoWriter& out) {
   const ProcessFacts process = call.context.process();
   const ReplicaFacts replica = call.context.replica();
   const auto ratio = [](std::size_t part, std::size_t whole) {
@@ -94,7 +94,7 @@ void info_memory(Call& call, InfoWriter& out) {
   out.put("lazyfree_pending_objects", 0);
 }
 
-void info_persistence(Call& call, InfoWriter& out) {
+void info_persistence(ServerCall& call, InfoWriter& out) {
   const ReplicaFacts replica = call.context.replica();
   out.section("Persistence");
   // Clients (ioredis) wait while this says 1: nothing is served as long as nobody leads.
@@ -151,7 +151,7 @@ void put_followers(const ClientState& client, const ClusterFacts& cluster, InfoW
   }
 }
 
-void info_replication(Call& call, InfoWriter& out) {
+void info_replication(ServerCall& call, InfoWriter& out) {
   const ClusterFacts cluster = call.context.cluster();
   const ReplicaFacts replica = call.context.replica();
   out.section("Replication");
@@ -177,7 +177,7 @@ void info_replication(Call& call, InfoWriter& out) {
   out.put("synchrodb_clock_ahead_ms", replica.clock_ahead.ns / milliseconds(1).ns);
 }
 
-void info_cpu(Call& call, InfoWriter& out) {
+void info_cpu(ServerCall& call, InfoWriter& out) {
   const ProcessFacts process = call.context.process();
   out.section("CPU");
   out.put_fixed("used_cpu_sys", process.system_seconds, 6);
@@ -186,17 +186,17 @@ void info_cpu(Call& call, InfoWriter& out) {
   out.put_fixed("used_cpu_user_children", 0, 6);
 }
 
-void info_modules(Call&, InfoWriter& out) {
+void info_modules(ServerCall&, InfoWriter& out) {
   out.section("Modules");
 }
 
-void info_cluster(Call&, InfoWriter& out) {
+void info_cluster(ServerCall&, InfoWriter& out) {
   out.section("Cluster");
   out.put("cluster_enabled", 1);
 }
 
 // Not by default: clients ask INFO when they connect, and there may be a thousand groups.
-void info_groups(Call& call, InfoWriter& out) {
+void info_groups(ServerCall& call, InfoWriter& out) {
   const std::vector<GroupFacts> groups = call.context.groups();
   const NodeId self = call.context.cluster().self;
   out.section("Groups");
@@ -213,7 +213,7 @@ void info_groups(Call& call, InfoWriter& out) {
   }
 }
 
-void info_keyspace(Call& call, InfoWriter& out) {
+void info_keyspace(ServerCall& call, InfoWriter& out) {
   const ReplicaFacts replica = call.context.replica();
   out.section("Keyspace");
   for (const StateMachine::DatabaseFacts& one : replica.databases) {

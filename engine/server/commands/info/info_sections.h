@@ -12,15 +12,15 @@ namespace synchrodb {
 struct InfoSection {
   std::string_view name;  // as asked for
   bool by_default;        // part of INFO without arguments; else of "all" and "everything"
-  void (*write)(Call&, InfoWriter&);
+  void (*write)(ServerCall&, InfoWriter&);
 };
 
 std::span<const InfoSection> info_sections();
 
 // info_statistics.cc
-void info_stats(Call& call, InfoWriter& out);
-void info_command_stats(Call& call, InfoWriter& out);
-void info_error_stats(Call& call, InfoWriter& out);
-void info_latency_stats(Call& call, InfoWriter& out);
+void info_stats(ServerCall& call, InfoWriter& out);
+void info_command_stats(ServerCall& call, InfoWriter& out);
+void info_error_stats(ServerCall& call, InfoWriter& out);
+void info_latency_stats(ServerCall& call, InfoWriter& out);
 
 }  // namespace synchrodb

@@ -4,7 +4,7 @@
 
 namespace synchrodb {
 
-void info_stats(Call& call, InfoWriter& out) {
+void info_stats(ServerCall& call, InfoWriter& out) {
   const TrafficFacts traffic = call.context.traffic();
   const CommandStatistics& statistics = call.commands.statistics();
   out.section("Stats");
@@ -37,7 +37,7 @@ void info_stats(Call& call, InfoWriter& out) {
   out.put("total_writes_processed", traffic.socket_writes);
 }
 
-void info_command_stats(Call& call, InfoWriter& out) {
+void info_command_stats(ServerCall& call, InfoWriter& out) {
   out.section("Commandstats");
   for (const CommandStatistics::Command* command : call.commands.statistics().commands()) {
     const std::int64_t us = command->elapsed_ns / 1'000;
@@ -52,14 +52,14 @@ void info_command_stats(Call& call, InfoWriter& out) {
   }
 }
 
-void info_error_stats(Call& call, InfoWriter& out) {
+void info_error_stats(ServerCall& call, InfoWriter& out) {
   out.section("Errorstats");
   for (const auto& [code, count] : call.commands.statistics().errors()) {
     out.put("errorstat_" + code, "count=" + std::to_string(count));
   }
 }
 
-void info_latency_stats(Call& call, InfoWriter& out) {
+void info_latency_stats(ServerCall& call, InfoWriter& out) {
   out.section("Latencystats");
   for (const CommandStatistics::Command* command : call.commands.statistics().commands()) {
     if (command->latency == nullptr) continue;

@@ -8,7 +8,7 @@
 namespace synchrodb {
 namespace {
 
-Reply latency_latest(Call& call) {
+Reply latency_latest(ServerCall& call) {
   std::vector<Reply> all;
   for (const auto& [event, series] : call.commands.latency_monitor().events()) {
     const LatencyMonitor::Sample& latest = series.samples.back();
@@ -18,7 +18,7 @@ Reply latency_latest(Call& call) {
   return Reply::array(std::move(all));
 }
 
-Reply latency_history(Call& call) {
+Reply latency_history(ServerCall& call) {
   std::vector<Reply> all;
   if (const auto* series = call.commands.latency_monitor().find(call[2])) {
     for (const LatencyMonitor::Sample& sample : series->samples) {
@@ -28,7 +28,7 @@ Reply latency_history(Call& call) {
   return Reply::array(std::move(all));
 }
 
-Reply latency_reset(Call& call) {
+Reply latency_reset(ServerCall& call) {
   LatencyMonitor& monitor = call.commands.latency_monitor();
   if (call.size() == 2) return Reply::integer(static_cast<std::int64_t>(monitor.reset_all()));
   std::int64_t count = 0;
@@ -70,7 +70,7 @@ std::string sketch(const LatencyMonitor::Series& series, std::int64_t now) {
   return picture;
 }
 
-Reply latency_graph(Call& call) {
+Reply latency_graph(ServerCall& call) {
   const auto* series = call.commands.latency_monitor().find(call[2]);
   if (series == nullptr) {
     return errors::failed("No samples available for event '" + call[2] + "'");
@@ -87,7 +87,7 @@ Reply latency_graph(Call& call) {
                     sketch(*series, call.context.wall_us() / 1'000'000));
 }
 
-Reply latency_doctor(Call& call) {
+Reply latency_doctor(ServerCall& call) {
   const LatencyMonitor& monitor = call.commands.latency_monitor();
   if (monitor.threshold_ms() <= 0) {
     return text_reply(
@@ -110,7 +110,7 @@ Reply latency_doctor(Call& call) {
   return text_reply(report);
 }
 
-Reply latency_histogram(Call& call) {
+Reply latency_histogram(ServerCall& call) {
   MapReply all;
   for (const CommandStatistics::Command* command : call.commands.statistics().commands()) {
     // A container's name stands for its subcommands as well.

@@ -15,7 +15,7 @@ Reply entry_reply(const SlowLog::Entry& entry) {
                        bulk(entry.client_name)});
 }
 
-Reply slowlog_get(Call& call) {
+Reply slowlog_get(ServerCall& call) {
   std::int64_t count = 10;
   if (call.size() > 3) return errors::unknown_subcommand_or_arity(call);
   if (call.size() == 3) {
@@ -33,11 +33,11 @@ Reply slowlog_get(Call& call) {
   return Reply::array(std::move(entries));
 }
 
-Reply slowlog_len(Call& call) {
+Reply slowlog_len(ServerCall& call) {
   return Reply::integer(static_cast<std::int64_t>(call.commands.slow_log().entries().size()));
 }
 
-Reply slowlog_reset(Call& call) {
+Reply slowlog_reset(ServerCall& call) {
   call.commands.slow_log().reset();
   return Reply::ok();
 }

@@ -9,22 +9,22 @@
 namespace synchrodb {
 namespace {
 
-Reply acl_whoami(Call& call) {
+Reply acl_whoami(ServerCall& call) {
   return bulk(call.client.user);
 }
 
-Reply acl_users(Call&) {
+Reply acl_users(ServerCall&) {
   return Reply::array({bulk(kDefaultUser)});
 }
 
 // The password is never shown, not even as a hash.
-Reply acl_list(Call& call) {
+Reply acl_list(ServerCall& call) {
   const bool open = call.context.password().empty();
   return Reply::array(
       {bulk(std::string("user default on ") + (open ? "nopass " : "") + "~* &* +@all")});
 }
 
-Reply acl_getuser(Call& call) {
+Reply acl_getuser(ServerCall& call) {
   if (call[2] != kDefaultUser) return Reply::nil();
   std::vector<Reply> flags = {bulk("on")};
   if (call.context.password().empty()) flags.push_back(bulk("nopass"));
@@ -38,7 +38,7 @@ Reply acl_getuser(Call& call) {
       .take();
 }
 
-Reply acl_cat(Call& call) {
+Reply acl_cat(ServerCall& call) {
   if (call.size() > 3) return errors::unknown_subcommand_or_arity(call);
   std::vector<Reply> names;
   const auto all = all_categories();

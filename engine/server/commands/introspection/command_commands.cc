@@ -120,7 +120,7 @@ Reply docs_of(const CommandDescription& command) {
   return map.take();
 }
 
-Reply command_info(Call& call) {
+Reply command_info(ServerCall& call) {
   std::vector<Reply> all;
   if (call.size() <= 2) {
     for (const CommandDescription& command : all_descriptions(call.table))
@@ -133,7 +133,7 @@ Reply command_info(Call& call) {
   return Reply::array(std::move(all));
 }
 
-Reply command_docs(Call& call) {
+Reply command_docs(ServerCall& call) {
   MapReply all;
   if (call.size() <= 2) {
     for (const CommandDescription& command : all_descriptions(call.table)) {
@@ -147,11 +147,11 @@ Reply command_docs(Call& call) {
   return all.take();
 }
 
-Reply command_count(Call& call) {
+Reply command_count(ServerCall& call) {
   return Reply::integer(static_cast<std::int64_t>(all_descriptions(call.table).size()));
 }
 
-Reply command_list(Call& call) {
+Reply command_list(ServerCall& call) {
   std::string kind, value;
   if (call.size() != 2) {
     if (call.size() != 5 || !is(call[2], "FILTERBY")) return errors::syntax();
@@ -181,7 +181,7 @@ Reply command_list(Call& call) {
 // ---- Keys of a full command.
 
 // The keys of the command behind COMMAND GETKEYS, or the error to answer with.
-std::optional<Reply> parse_full(const Call& call, std::vector<KeyUse>& keys) {
+std::optional<Reply> parse_full(const ServerCall& call, std::vector<KeyUse>& keys) {
   // "client|id" is a name only where a name is asked for.
   auto command =
       call[2].find('|') == std::string::npos ? find_description(call.table, call[2]) : std::nullopt;
@@ -205,7 +205,7 @@ std::optional<Reply> parse_full(const Call& call, std::vector<KeyUse>& keys) {
 }
 
 template <bool WithFlags>
-Reply command_getkeys(Call& call) {
+Reply command_getkeys(ServerCall& call) {
   std::vector<KeyUse> uses;
   if (auto error = parse_full(call, uses)) return *error;
   std::vector<Reply> keys;

@@ -6,7 +6,7 @@
 namespace synchrodb {
 namespace {
 
-Reply empty_array(Call&) {
+Reply empty_array(ServerCall&) {
   return Reply::array({});
 }
 

@@ -16,14 +16,14 @@ namespace {
 constexpr double kLongestSleepSeconds = 3600;
 
 // Only this connection sleeps. What is not a number is zero, as strtod has it.
-Reply sleep(Call& call) {
+Reply sleep(ServerCall& call) {
   const double asked = static_cast<double>(parse_long_double(call[2]).value_or(0));
   const double bounded = std::isfinite(asked) ? std::clamp(asked, 0.0, kLongestSleepSeconds) : 0;
   call.context.sleep(call.client, nanoseconds(std::llround(bounded * 1e9)));
   return Reply::ok();
 }
 
-Reply object(Call& call) {
+Reply object(ServerCall& call) {
   ValueFacts facts;
   if (auto error = look_at_value(call, call[2], facts)) return *error;
   if (!facts.exists) return errors::no_such_key();
@@ -33,13 +33,13 @@ Reply object(Call& call) {
 }
 
 // All that is in memory is on disk already; so nothing is read back.
-Reply reload(Call& call) {
+Reply reload(ServerCall& call) {
   const Result<> saved = call.context.save_snapshot();
   return saved ? Reply::ok() : errors::failed(saved.error().message);
 }
 
 // One digest for each key: the same for what DUMP gives the same bytes.
-Reply digest_values(Call& call) {
+Reply digest_values(ServerCall& call) {
   constexpr std::size_t kFooterBytes = 10;
   std::vector<Reply> digests;
   for (std::size_t i = 2; i < call.size(); ++i) {
@@ -53,7 +53,7 @@ Reply digest_values(Call& call) {
   return Reply::array(std::move(digests));
 }
 
-Reply debug(Call& call) {
+Reply debug(ServerCall& call) {
   const std::string& what = call[1];
   if (call.size() == 2 && is(what, "HELP")) return show_help(call);
   if (call.size() == 3 && is(what, "SLEEP")) return sleep(call);

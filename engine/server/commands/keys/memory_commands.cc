@@ -13,7 +13,7 @@ namespace {
 // up.
 constexpr std::size_t kRecordBytes = 88;
 
-Reply memory_usage(Call& call) {
+Reply memory_usage(ServerCall& call) {
   for (std::size_t i = 3; i < call.size(); i += 2) {
     if (!is(call[i], "SAMPLES") || i + 1 == call.size()) return errors::syntax();
     const Number samples = parse_number(call[i + 1]);
@@ -26,7 +26,7 @@ Reply memory_usage(Call& call) {
   return Reply::integer(static_cast<std::int64_t>(kRecordBytes + call[2].size() + facts.bytes));
 }
 
-Reply memory_stats(Call& call) {
+Reply memory_stats(ServerCall& call) {
   const ProcessFacts process = call.context.process();
   const ReplicaFacts replica = call.context.replica();
   const auto count = [](std::size_t bytes) { return static_cast<std::int64_t>(bytes); };
@@ -60,7 +60,7 @@ Reply memory_stats(Call& call) {
       .take();
 }
 
-Reply memory_doctor(Call& call) {
+Reply memory_doctor(ServerCall& call) {
   const ProcessFacts process = call.context.process();
   constexpr std::size_t kLittle = 5u << 20;
   if (process.heap_bytes < kLittle) {
@@ -86,12 +86,12 @@ Reply memory_doctor(Call& call) {
   return text_reply("Memory issues found in this instance:\n\n" + report);
 }
 
-Reply memory_purge(Call& call) {
+Reply memory_purge(ServerCall& call) {
   call.context.release_memory();
   return Reply::ok();
 }
 
-Reply memory_malloc_stats(Call&) {
+Reply memory_malloc_stats(ServerCall&) {
   return text_reply("Stats not supported for the current allocator");
 }
 

@@ -9,26 +9,26 @@ namespace {
 
 // Answers for a key that exists; nil if it does not.
 template <class Answer>
-Reply about(Call& call, Answer&& answer) {
+Reply about(ServerCall& call, Answer&& answer) {
   ValueFacts facts;
   if (auto error = look_at_value(call, call[2], facts)) return *error;
   return facts.exists ? answer(facts) : Reply::nil();
 }
 
-Reply object_encoding(Call& call) {
+Reply object_encoding(ServerCall& call) {
   return about(call, [](const ValueFacts& facts) { return bulk(facts.encoding); });
 }
 
-Reply object_refcount(Call& call) {
+Reply object_refcount(ServerCall& call) {
   return about(call, [](const ValueFacts&) { return Reply::integer(1); });
 }
 
 // Reads leave no trace here.
-Reply object_idletime(Call& call) {
+Reply object_idletime(ServerCall& call) {
   return about(call, [](const ValueFacts&) { return Reply::integer(0); });
 }
 
-Reply object_freq(Call& call) {
+Reply object_freq(ServerCall& call) {
   return about(call, [](const ValueFacts&) {
     return Reply::error(
         "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note "

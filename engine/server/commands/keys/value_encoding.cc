@@ -9,7 +9,8 @@ namespace {
 constexpr std::size_t kLongestInteger = 20;
 constexpr std::size_t kLongestEmbedded = 44;
 
-std::optional<Reply> look_at_collection(Call& call, const std::string& key, ValueFacts& facts) {
+std::optional<Reply> look_at_collection(ServerCall& call, const std::string& key,
+                                        ValueFacts& facts) {
   const Reply value = call.context.read({"SYNCHRODB.VALUE", key}, call.client.session.database());
   if (value.is_error()) return value;
   facts.exists = value.kind() == Reply::Kind::kArray && value.elements().size() == 4;
@@ -21,7 +22,7 @@ std::optional<Reply> look_at_collection(Call& call, const std::string& key, Valu
 
 }  // namespace
 
-std::optional<Reply> look_at_value(Call& call, const std::string& key, ValueFacts& facts) {
+std::optional<Reply> look_at_value(ServerCall& call, const std::string& key, ValueFacts& facts) {
   const std::uint8_t database = call.client.session.database();
   const Reply length = call.context.read({"STRLEN", key}, database);
   if (length.has_error_code("WRONGTYPE")) return look_at_collection(call, key, facts);

@@ -17,6 +17,6 @@ struct ValueFacts {
 };
 
 // Reads the key, and its value only if that is a short string. May park. An error is the read's.
-std::optional<Reply> look_at_value(Call& call, const std::string& key, ValueFacts& facts);
+std::optional<Reply> look_at_value(ServerCall& call, const std::string& key, ValueFacts& facts);
 
 }  // namespace synchrodb

@@ -1,0 +1,65 @@
+#include "sim/cluster/bare_server.h"
+
+#include <utility>
+
+namespace synchrodb::sim {
+namespace {
+
+// Keys the random streams of clocks and disks, apart from those of machines and clients.
+std::uint64_t device_of(std::uint64_t number, std::uint64_t which) {
+  return 1'000'000 + 2 * number + which;
+}
+
+}  // namespace
+
+BareServer::BareServer(const Surroundings& world, Process& machine, std::uint64_t number)
+    : world_(world),
+      machine_(machine),
+      owner_(world.kernel.add_owner("bare node")),
+      clock_(world.kernel, owner_, device_of(number, 0), uncounted_),
+      fibers_(world.kernel, owner_, clock_),
+      disk_(world.kernel, world.streams, device_of(number, 0), uncounted_),
+      identity_disk_(world.kernel, world.streams, device_of(number, 1), uncounted_),
+      random_(world.streams.stream("bare server", number)) {
+  machine_.crash(false);
+  machine_.retire();
+}
+
+void BareServer::copy_folder() {
+  for (const auto& [from, to] : {std::pair(&machine_.disk(), &disk_),
+                                 std::pair(&machine_.identity_disk(), &identity_disk_)}) {
+    DiskImage image = from->image_after_crash(random_);
+    to->detach();
+    to->restore(image);
+    to->boot();
+  }
+}
+
+void BareServer::start(ServerOptions options) {
+  ServerTuning tuning = tuning_for(options);
+  tuning.node = machine_.options();
+  tuning.node.wrap_raft = nullptr;
+  machine_.transport().open();
+  server_ = std::make_unique<SimServer>(
+      Machine{machine_.id(), clock_, fibers_, *world_.sockets, machine_.transport(), folder(),
+              random_, random_, *this, *this},
+      std::move(options), std::move(tuning), SimServer::Hooks{});
+}
+
+void BareServer::stop() {
+  if (server_ != nullptr) {
+    machine_.transport().close();
+    world_.sockets->kill(machine_.id(), false);
+    world_.kernel.kill_owner(owner_);
+    server_.reset();
+  }
+  machine_.retire(false);
+}
+
+void BareServer::on_trace(GroupId, const TraceEvent& event) {
+  const bool follows = event.kind == TraceKind::kBecameFollower && event.peer;
+  const bool votes = event.kind == TraceKind::kVoteGranted && event.peer != machine_.id();
+  took_part_ = took_part_ || follows || votes || event.kind == TraceKind::kBecameLeader;
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,56 @@
+// A server in the place of a machine's own process, on disks of its own that no fault strikes. The
+// oracles know nothing of it: it is what runs on an empty, restored or recovered folder.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "sim/cluster/process.h"
+
+namespace synchrodb::sim {
+
+class BareServer final : private Observer, private Buggify {
+ public:
+  // Event loop only. Stops the machine's process, which cannot be started until stop(). `number`
+  // keys the random streams. Both outlive this.
+  BareServer(const Surroundings& world, Process& machine, std::uint64_t number);
+
+  // To be filled before start(); from a fiber, or at no cost of time from the event loop.
+  DataFolder folder() { return {identity_disk_, disk_, "/data"}; }
+  // Both disks become copies of the machine's own.
+  void copy_folder();
+
+  void start(ServerOptions options);
+  // Event loop only. Must be called before the kernel goes on without this object.
+  void stop();
+
+  Process& machine() const { return machine_; }
+  // Null while down, and until the server has found its cluster.
+  const ServerParts* parts() const { return server_ != nullptr ? server_->parts() : nullptr; }
+  // Why the server has ended itself; empty: it has not.
+  const std::string& failure() const { return failure_; }
+  // Whether its node has voted, followed a leader or led.
+  bool took_part() const { return took_part_; }
+
+ private:
+  bool buggify(const char*) override { return false; }
+  void on_trace(GroupId group, const TraceEvent& event) override;
+  void on_fatal(const char* why) override { failure_ = why; }
+
+  const Surroundings& world_;
+  Process& machine_;
+  Owner owner_;
+  FaultCounters uncounted_;
+  SimClock clock_;
+  SimFibers fibers_;
+  SimDisk disk_;
+  SimDisk identity_disk_;
+  Stream random_;
+  std::unique_ptr<SimServer> server_;
+  std::string failure_;
+  bool took_part_ = false;
+};
+
+}  // namespace synchrodb::sim

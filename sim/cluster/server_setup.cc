@@ -1,0 +1,43 @@
+#include "sim/cluster/server_setup.h"
+
+#include <algorithm>
+
+#include "sim/plan/options.h"
+
+namespace synchrodb::sim {
+
+ServerOptions server_options(const Plan& plan) {
+  const auto trusts_leases = [](const auto& kind) {
+    return kind.first.starts_with("lease-") && kind.second > 0;
+  };
+  ServerOptions options;
+  RequestSettings& requests = options.requests;
+  // A Redis client cannot choose for each read.
+  if (std::ranges::any_of(plan.workload.mix, trusts_leases)) requests.reads = ReadPolicy::kLease;
+  requests.follower_mode = static_cast<FollowerMode>(option_value(plan, "follower-mode"));
+  requests.pipeline_order = static_cast<PipelineOrder>(option_value(plan, "pipeline-order"));
+  requests.command_timeout_ms = option_value(plan, "client-timeout-ms");
+  if (option_value(plan, "founded-split") != 0)
+    options.cluster.groups = option_value(plan, "groups");
+  options.cluster.auto_rebalance = option_value(plan, "auto-rebalance") != 0;
+  return options;
+}
+
+ServerTuning server_tuning(const Plan& plan) {
+  ServerTuning tuning = tuning_for(server_options(plan));
+  tuning.node = node_options(plan);
+  const ClientOptions client = client_options(plan);
+  if (plan.options.contains("client-attempt-ms")) {
+    tuning.gateway.retry.attempt_timeout = client.retry.attempt_timeout;
+  }
+  tuning.gateway.max_forwarded_elements = client.max_forwarded_elements;
+  tuning.watch_history_bytes = static_cast<std::size_t>(option_value(plan, "watch-history-bytes"));
+  return tuning;
+}
+
+SocketOptions socket_options(const Plan& plan) {
+  return {static_cast<std::uint64_t>(option_value(plan, "split-percent")) * 10'000,
+          static_cast<std::size_t>(option_value(plan, "socket-buffer-bytes"))};
+}
+
+}  // namespace synchrodb::sim

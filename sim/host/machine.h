@@ -1,0 +1,26 @@
+// What a simulated server's process runs on.
+#pragma once
+
+#include "engine/env/buggify.h"
+#include "engine/env/clock.h"
+#include "engine/env/observer.h"
+#include "engine/server/folder/data_folder.h"
+#include "sim/network/sockets.h"
+
+namespace synchrodb::sim {
+
+// All outlive the process.
+struct Machine {
+  NodeId id;
+  Clock& clock;
+  Fibers& fibers;
+  Sockets& sockets;
+  Transport& packets;  // open; for the messages of consensus, and for library clients
+  DataFolder folder;
+  RandomStream& random;  // of consensus
+  RandomStream& noise;   // of ids, and of pauses between attempts to connect
+  Buggify& buggify;
+  Observer& observer;  // its on_fatal() is told when the server fails
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,38 @@
+// The nemesis' connection family: resets and stalls of TCP connections.
+#include "sim/nemesis/nemesis.h"
+
+namespace synchrodb::sim {
+
+void Nemesis::begin_connection(Active& active) {
+  if (spec_of(active.kind).family != "connection") return;
+  for (const std::uint32_t victim : active.victims) {
+    refresh_connections(victim);
+    if (active.kind != FaultKind::kConnectionReset) continue;
+    world_.counters.offer(active.kind);
+    world_.counters.apply(active.kind);
+    const bool peers = parameter(active, "peers") != 0;
+    if (world_.sockets->reset_connections(cluster_[victim].id(), peers) > 0) {
+      world_.counters.strike(active.kind);
+    }
+  }
+}
+
+void Nemesis::end_connection(Active& active) {
+  if (spec_of(active.kind).family != "connection") return;
+  for (const std::uint32_t victim : active.victims) refresh_connections(victim);
+}
+
+void Nemesis::refresh_connections(std::uint32_t victim) {
+  ConnectionFaults faults;
+  const Active* reset = latest(FaultKind::kConnectionReset, victim);
+  if (reset != nullptr && reset->action->lasting > Duration{}) {
+    faults.reset_ppm = static_cast<std::uint64_t>(parameter(*reset, "ppm"));
+  }
+  if (const Active* stall = latest(FaultKind::kConnectionStall, victim)) {
+    faults.stall_ppm = static_cast<std::uint64_t>(parameter(*stall, "ppm"));
+    faults.stall = milliseconds(parameter(*stall, "stall-ms"));
+  }
+  world_.sockets->set_faults(cluster_[victim].id(), faults);
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,67 @@
+// A node that starts with an empty folder under its old id: the other nodes must keep it out.
+#include <algorithm>
+
+#include "engine/server/bootstrap/bootstrap.h"
+#include "sim/base/marks.h"
+#include "sim/nemesis/nemesis.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr Duration kBetweenLooksAtImpostor = milliseconds(200);
+
+bool changes_members(const FaultAction& action) {
+  return action.fault == spec_of(FaultKind::kMembershipChange).name ||
+         action.fault == spec_of(FaultKind::kWipeAndRejoin).name;
+}
+
+// Even after a loss of power.
+bool remembers_folder(Process& process, NodeId node, RandomStream& random) {
+  if (process.identity_disk().unsynced() > 0) return false;
+  DiskImage image = process.identity_disk().image_after_crash(random);
+  const Result<AddressBook> book = load_addresses(image);
+  return book && !book.value().folder_of(node).empty();
+}
+
+}  // namespace
+
+bool Nemesis::has_impostor() const {
+  return std::ranges::any_of(active_,
+                             [](const auto& one) { return one.second->impostor != nullptr; });
+}
+
+// Only a node that has met the folder can tell another from it. So every node must have, and none
+// may join later.
+void Nemesis::unmount(Active& active, Process& process) {
+  if (cluster_.founders() < 2 || has_impostor() || admin_.changes_begun() > 0 ||
+      std::ranges::any_of(plan_.faults, changes_members) || process.parts() == nullptr) {
+    return;
+  }
+  for (std::uint32_t i = 0; i < cluster_.founders(); ++i) {
+    if (i != process.index() && !remembers_folder(cluster_[i], process.id(), random_)) return;
+  }
+  world_.counters.apply(active.kind);
+  world_.counters.strike(active.kind);
+  active.impostor = std::make_unique<BareServer>(world_, process, active.serial);
+  active.impostor->start(process.server_options());
+  watch_impostor(active.serial);
+}
+
+void Nemesis::watch_impostor(std::uint64_t serial) {
+  const Active* active = find(serial);
+  if (active == nullptr) return;
+  const BareServer& impostor = *active->impostor;
+  const std::string name = host_of(impostor.machine().id()) + " has lost its folder, and ";
+  if (impostor.took_part()) return world_.contradicted({"lost-folder-served", name + "takes part"});
+  if (const ServerParts* parts = impostor.parts()) {
+    SOMETIMES(parts->fence.closed(), "a node with an empty folder was kept out");
+    const bool met = std::ranges::any_of(parts->book.all(), [&](const NodeAddress& other) {
+      return parts->transport.connected(other.node);
+    });
+    if (met)
+      return world_.contradicted({"lost-folder-served", name + "another node has let it in"});
+  }
+  world_.kernel.after(kBetweenLooksAtImpostor, [this, serial] { watch_impostor(serial); });
+}
+
+}  // namespace synchrodb::sim

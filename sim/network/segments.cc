@@ -1,0 +1,61 @@
+// What links do to the segments of connections.
+#include <algorithm>
+
+#include "sim/network/network.h"
+#include "sim/network/packet.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr std::uint64_t kAlwaysPpm = 1'000'000;
+constexpr int kMaxRetransmissions = 15;
+
+}  // namespace
+
+Duration Network::segment_delay(NodeId from, NodeId to, std::size_t bytes, Stream& random) {
+  const Link& link = link_between(endpoint_of(from), endpoint_of(to));
+  const LinkOptions& options = link.options;
+  Duration delay = options.delay_min + random.exponential(options.delay_mean);
+  if (link.plain) return delay;
+  delay = delay + options.bias;
+  if (random.bernoulli(options.bimodal_ppm))
+    delay = delay + random.exponential(options.bimodal_mean);
+  if (random.bernoulli(options.reorder_ppm))
+    delay = delay + random.exponential(options.reorder_mean);
+  if (options.bytes_per_second > 0) {
+    delay = delay +
+            Duration{static_cast<std::int64_t>(bytes * 1'000'000'000 / options.bytes_per_second)};
+  }
+  // A link that loses everything holds the segment for as long as it does: see blocks().
+  const std::uint64_t loss =
+      std::max({options.loss_ppm, options.one_way_loss_ppm, options.flip_ppm});
+  for (int i = 0; i < kMaxRetransmissions && loss < kAlwaysPpm && random.bernoulli(loss); ++i) {
+    delay = delay + kRetransmission;
+  }
+  return delay;
+}
+
+bool Network::blocks(NodeId from, NodeId to) {
+  const Link& link = link_between(endpoint_of(from), endpoint_of(to));
+  if (link.plain) return false;
+  return link.cut() || link.clogged ||
+         std::max(link.options.loss_ppm, link.options.one_way_loss_ppm) >= kAlwaysPpm;
+}
+
+std::uint64_t Network::show_sent(NodeId from, NodeId to, PacketKind kind) {
+  const std::uint64_t number = link_between(endpoint_of(from), endpoint_of(to)).next_number++;
+  if (observer_)
+    observer_({PacketEvent::Kind::kSent, {from, to, kind, nullptr, nullptr}, number, ""});
+  return number;
+}
+
+void Network::show_arrived(NodeId from, NodeId to, PacketKind kind, std::uint64_t number,
+                           bool delivered) {
+  if (!observer_) return;
+  observer_({delivered ? PacketEvent::Kind::kDelivered : PacketEvent::Kind::kDropped,
+             {from, to, kind, nullptr, nullptr},
+             number,
+             delivered ? "" : "down"});
+}
+
+}  // namespace synchrodb::sim

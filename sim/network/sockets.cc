@@ -1,0 +1,39 @@
+#include "sim/network/sockets.h"
+
+#include "sim/network/wire.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// Until a keepalive probe, or the machine that has started again, ends the connection.
+constexpr Duration kLongestSilence = seconds(3);
+
+}  // namespace
+
+std::shared_ptr<Socket> Sockets::connect(NodeId from, NodeId to, std::uint16_t port,
+                                         bool is_client) {
+  const auto wire = std::make_shared<Socket::Wire>(*this, from, to, port, is_client);
+  std::shared_ptr<Socket> socket(new Socket(wire, 0, Socket::State::kConnecting));
+  wire->send(0, {Socket::Wire::Segment::Kind::kDial});
+  return socket;
+}
+
+void Sockets::kill(NodeId endpoint, bool power_lost) {
+  std::erase_if(listeners_, [endpoint](const auto& one) { return one.first.first == endpoint; });
+  for (const auto& [serial, socket] : open_[endpoint]) {
+    socket->die(power_lost ? socket->wire_->random.between(Duration{}, kLongestSilence)
+                           : Duration{});
+  }
+}
+
+std::size_t Sockets::reset_connections(NodeId node, bool peers) {
+  std::size_t count = 0;
+  for (const auto& [serial, socket] : open_[node]) {
+    if (socket->broken() || !(peers || socket->wire_->is_client)) continue;
+    socket->reset();
+    ++count;
+  }
+  return count;
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,72 @@
+// The simulated machines' ports and connections, and the faults that strike connections.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "sim/network/socket.h"
+
+namespace synchrodb::sim {
+
+struct SocketOptions {
+  std::uint64_t split_ppm = 0;                        // so many writes arrive in pieces
+  std::size_t buffer_bytes = std::size_t{256} << 10;  // each way
+};
+
+// Of the connections that a node has accepted from clients.
+struct ConnectionFaults {
+  std::uint64_t reset_ppm = 0;  // so many replies are lost to a reset
+  std::uint64_t stall_ppm = 0;  // so many segments hang ...
+  Duration stall;               // ... for up to this long
+};
+
+class Sockets {
+ public:
+  // Called on the event loop.
+  using Accept = std::function<void(std::shared_ptr<Socket>)>;
+
+  // All outlive this, and this outlives its sockets.
+  Sockets(Kernel& kernel, Network& network, const Streams& streams, FaultCounters& counters,
+          SocketOptions options = {})
+      : kernel_(kernel),
+        network_(network),
+        streams_(streams),
+        counters_(counters),
+        options_(options) {}
+
+  // Until kill().
+  void listen(NodeId node, std::uint16_t port, Accept accept) {
+    listeners_[{node, port}] = std::move(accept);
+  }
+  // Both are endpoints of the network. `is_client`: not a node, so ConnectionFaults apply.
+  std::shared_ptr<Socket> connect(NodeId from, NodeId to, std::uint16_t port,
+                                  bool is_client = true);
+  // The endpoint's process has died with its ports and sockets. Without power its machine resets
+  // nothing, so the other ends find out seconds later.
+  void kill(NodeId endpoint, bool power_lost);
+
+  void set_faults(NodeId node, const ConnectionFaults& faults) { faults_[node] = faults; }
+  // Resets the node's connections with clients, or with `peers` those with other nodes too. Returns
+  // how many.
+  std::size_t reset_connections(NodeId node, bool peers);
+
+ private:
+  friend class Socket;
+
+  Kernel& kernel_;
+  Network& network_;
+  const Streams& streams_;
+  FaultCounters& counters_;
+  SocketOptions options_;
+  std::map<std::pair<NodeId, std::uint16_t>, Accept> listeners_;
+  std::map<NodeId, std::map<std::uint64_t, Socket*>> open_;  // by endpoint and serial
+  std::map<NodeId, std::uint64_t> dialled_;
+  std::map<NodeId, ConnectionFaults> faults_;
+  std::uint64_t last_serial_ = 0;
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,29 @@
+// A backup in memory, taken as `synchrodb-cli cluster backup` takes it.
+#pragma once
+
+#include <string>
+
+#include "engine/server/offline/restoration.h"
+#include "sim/operators/operator_machine.h"
+
+namespace synchrodb::sim {
+
+struct Backup {
+  BackupHeader header;
+  std::string payload;
+  bool stale = false;  // the operator was warned that it may lack acknowledged writes
+
+  // Sets the header's length and checksum.
+  void seal();
+  // For as long as the backup lives.
+  BackupSource source() const;
+};
+
+// Parks.
+Result<Backup> take_backup(OperatorMachine& machine, NodeId node, Instant deadline);
+
+// As `synchrodb-server restore`.
+Result<Restored> restore_backup(const Backup& backup, const DataFolder& folder,
+                                const ServerOptions& options);
+
+}  // namespace synchrodb::sim

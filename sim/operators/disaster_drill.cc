@@ -1,0 +1,221 @@
+#include "sim/operators/disaster_drill.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/keyspace/databases.h"
+#include "engine/keyspace/snapshot_format.h"
+#include "engine/server/admin/administrator.h"
+#include "engine/server/offline/quorum_loss.h"
+#include "sim/base/marks.h"
+#include "sim/clients/client_connection.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr Duration kStepTimeout = seconds(20);
+constexpr const char* kDrillKey = "after the disaster";
+
+Error wrong(std::string what) {
+  return {ErrorCode::kInvalid, std::move(what)};
+}
+
+// Keys that expire are left out.
+void add_lasting_keys(const Replica& replica, std::map<std::string, std::string>& keys) {
+  const ShardState& shards = replica.state_machine().shards();
+  replica.state_machine().keys().for_each([&](std::size_t database, const Keyspace& space) {
+    space.scan({}, [&](const Record& record) {
+      const bool served = shards.map.owner(hash_slot(record.key())) == replica.group();
+      if (served && record.expiry_ms == 0)
+        put_record(record, keys[name_in(database, record.key())]);
+      return true;
+    });
+  });
+}
+
+}  // namespace
+
+void DisasterDrill::start(std::function<void()> done) {
+  machine_.fibers.spawn("disaster", [this, done = std::move(done)] {
+    const Result<> ended = run();
+    if (!ended) world_.contradicted({"disaster-recovery", ended.error().message});
+    done();
+  });
+}
+
+Result<> DisasterDrill::run() {
+  old_members_ = cluster_.configuration(kMetaGroup);
+  Keys before;
+  for (GroupId id = kMetaGroup; id.value <= cluster_.groups(); id = id.next()) {
+    add_lasting_keys(*cluster_.leader(id)->replica(id), before);
+  }
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) unused_.push_back(&cluster_[i]);
+  machine_.random.shuffle(unused_);
+  Process& witness = *unused_machine(true);
+  Result<Backup> backup = Backup{};
+  if (way_ == Way::kRestore)
+    backup = take_backup(machine_, witness.id(), machine_.clock.now() + kStepTimeout);
+  const bool in_place =
+      way_ == Way::kRecoverInPlace && cluster_.groups() == 1 && old_members_.voters.size() > 1;
+  if (way_ != Way::kRestore)
+    machine_.sleep(seconds(1));  // for what it has applied to reach its disk
+  machine_.on_event_loop([this] {
+    for (Process* process : unused_) {
+      process->crash(false);
+      process->retire();
+    }
+  });
+  if (way_ != Way::kRestore && !in_place) backup = recover_to_backup(take(witness, true));
+  // A snapshot that a fault has damaged is refused, rightly.
+  if (!backup) {
+    if (world_.oracles.first().disk_struck(witness.index())) return {};
+    return wrong(host_of(witness.id()) + " gave no backup: " + backup.error().message);
+  }
+  if (in_place && world_.oracles.first().disk_struck(witness.index())) return {};
+  const Result<> founded =
+      in_place ? recover_in_place(take(witness, true)) : restore(backup.value());
+  return founded ? judge(before) : founded;
+}
+
+Process* DisasterDrill::unused_machine(bool member) {
+  const auto found = std::ranges::find_if(unused_, [&](const Process* process) {
+    return !member || (old_members_.contains(process->id()) && process->running());
+  });
+  return found != unused_.end() ? *found : nullptr;
+}
+
+BareServer& DisasterDrill::take(Process& machine, bool with_its_folder) {
+  std::erase(unused_, &machine);
+  machine_.on_event_loop([&] {
+    servers_.emplace_back(world_, machine, kMaxFaultActions + servers_.size());
+    if (with_its_folder) servers_.back().copy_folder();
+  });
+  return servers_.back();
+}
+
+Result<> DisasterDrill::restore(const Backup& backup) {
+  // A machine is left over for a new member.
+  const std::size_t count = unused_.size() > 3 && machine_.random.chance(2, 3) ? 3 : 1;
+  std::vector<NodeId> voters;
+  while (members_.size() < count) {
+    members_.push_back(&take(*unused_machine(false), false));
+    voters.push_back(members_.back()->machine().id());
+  }
+  for (BareServer* member : members_) {
+    const ServerOptions options = options_of_node({}, member->machine().id(), voters);
+    const Result<Restored> restored = restore_backup(backup, member->folder(), options);
+    if (!restored) return wrong("the backup cannot be restored: " + restored.error().message);
+    member->start(options);
+  }
+  SOMETIMES(true, "a cluster was started from a backup");
+  return {};
+}
+
+Result<> DisasterDrill::recover_in_place(BareServer& survivor) {
+  ServerOptions options = survivor.machine().server_options();
+  options.cluster.join.clear();
+  const ClusterId cluster{{'r', 'e', 'c', 'o', 'v', 'e', 'r', 'e', 'd'}};
+  const Result<Recovered> recovered = take_over(survivor.folder(), options, cluster,
+                                                machine_.clock.wall_now(), [](const Survivor&) {});
+  if (!recovered) return wrong("the last node cannot be recovered: " + recovered.error().message);
+  survivor.start(options);
+  members_.push_back(&survivor);
+  SOMETIMES(true, "a node was made a cluster of one");
+  return {};
+}
+
+Result<Backup> DisasterDrill::recover_to_backup(BareServer& survivor) {
+  Backup backup;
+  const Result<Salvaged> salvaged = salvage_folder(
+      survivor.folder(), survivor.machine().server_options(), [&](std::string_view piece) {
+        backup.payload += piece;
+        return Result<>();
+      });
+  if (!salvaged) return salvaged.error();
+  backup.header = salvaged.value().header;
+  backup.seal();
+  return backup;
+}
+
+Result<> DisasterDrill::judge(const Keys& before) {
+  for (const BareServer* member : members_) {
+    if (Result<> ready = await_ready(*member); !ready) return ready;
+  }
+  if (Result<> refused = bring_back_old_member(); !refused) return refused;
+  if (Result<> added = add_member(); !added) return added;
+  for (const BareServer* member : members_) {
+    Keys after;
+    add_lasting_keys(*member->parts()->meta_replica(), after);
+    const auto [lost, found] = std::ranges::mismatch(before, after);
+    if (lost == before.end() && found == after.end()) continue;
+    return wrong(host_of(member->machine().id()) + " of the new cluster has " +
+                 std::to_string(after.size()) + " keys, the old one had " +
+                 std::to_string(before.size()) + ", and they differ at " +
+                 (lost != before.end() ? lost : found)->first);
+  }
+  return write_and_read(*members_.back());
+}
+
+Result<> DisasterDrill::await_ready(const BareServer& server) {
+  const NodeId node = server.machine().id();
+  for (const Instant deadline = machine_.clock.now() + kStepTimeout;;
+       machine_.sleep(milliseconds(200))) {
+    const std::string why_not =
+        machine_.why_not_ready(node).value_or(server.failure() + "; it does not answer");
+    if (why_not.empty()) return {};
+    if (machine_.clock.now() > deadline)
+      return wrong(host_of(node) + " of the new cluster is not ready: " + why_not);
+  }
+}
+
+Result<> DisasterDrill::bring_back_old_member() {
+  const auto old = std::ranges::find_if(unused_, [this](const Process* process) {
+    return old_members_.contains(process->id()) &&
+           !world_.oracles.first().disk_struck(process->index());
+  });
+  if (old == unused_.end() || unused_.size() < 2) return {};
+  BareServer& server = take(**old, true);
+  server.start(server.machine().server_options());
+  machine_.sleep(seconds(1));
+  const NodeId node = server.machine().id();
+  const bool let_in = std::ranges::any_of(members_, [node](const BareServer* member) {
+    return member->parts()->transport.connected(node);
+  });
+  machine_.on_event_loop([&] {
+    server.stop();
+    server.machine().retire();
+  });
+  return let_in ? wrong("the new cluster has let in " + host_of(node) + " of the old one")
+                : Result<>();
+}
+
+Result<> DisasterDrill::add_member() {
+  const NodeId asked = members_.front()->machine().id();
+  BareServer& newcomer = take(*unused_machine(false), false);
+  const NodeId node = newcomer.machine().id();
+  newcomer.start(options_of_node({}, node, {}, {asked}));
+  const auto added = machine_.call(asked, [node](const ServerParts& parts) {
+    return Administrator(parts).add(node, to_string(rpc_address_of(node)), false, kStepTimeout);
+  });
+  if (!added || !*added) {
+    return wrong("the new cluster does not take " + host_of(node) + ": " +
+                 (added ? added->error().message : "no answer"));
+  }
+  members_.push_back(&newcomer);
+  return await_ready(newcomer);
+}
+
+Result<> DisasterDrill::write_and_read(const BareServer& server) {
+  const ClientMachine client{machine_.id, machine_.clock, machine_.fibers, machine_.sockets,
+                             machine_.random};
+  ClientConnection connection(client, server.machine().id(), kRespPort, RespVersion::k2);
+  connection.send({{"INCR", kDrillKey}, {"GET", kDrillKey}});
+  for (const Reply& expected : {Reply::integer(1), Reply::bulk("1")}) {
+    const std::optional<Reply> reply = connection.receive(machine_.clock.now() + kStepTimeout);
+    if (reply != expected)
+      return wrong("the new cluster answers " + (reply ? to_string(*reply) : "nothing"));
+  }
+  return {};
+}
+
+}  // namespace synchrodb::sim

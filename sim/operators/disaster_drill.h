@@ -1,0 +1,62 @@
+// At the end of a run the cluster is lost, and the operator brings it back as docs/operating.md
+// says.
+//
+// The new cluster must have the keys of the old one, become ready, serve Redis clients, take a new
+// member, and refuse a member of the old one.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/bare_server.h"
+#include "sim/cluster/cluster.h"
+#include "sim/operators/backup.h"
+
+namespace synchrodb::sim {
+
+class DisasterDrill {
+ public:
+  // As the option `disaster`.
+  enum class Way : std::uint8_t { kRestore = 1, kRecoverInPlace, kRecoverToBackup };
+  static constexpr Duration kLongest = seconds(90);
+
+  // Both outlive this.
+  DisasterDrill(const Surroundings& world, Cluster& cluster, NodeId endpoint, Way way)
+      : world_(world), cluster_(cluster), machine_(world, endpoint, "disaster"), way_(way) {}
+
+  // The cluster must be at rest. `done` is called unless a property has failed.
+  void start(std::function<void()> done);
+
+ private:
+  using Keys = std::map<std::string, std::string>;
+
+  // Each returns what went wrong, and parks.
+  Result<> run();
+  Result<> restore(const Backup& backup);
+  Result<> recover_in_place(BareServer& survivor);
+  Result<Backup> recover_to_backup(BareServer& survivor);
+  Result<> judge(const Keys& before);
+  Result<> await_ready(const BareServer& server);
+  Result<> write_and_read(const BareServer& server);
+  Result<> add_member();
+  Result<> bring_back_old_member();
+
+  // Of a machine that no server of the drill runs on yet.
+  BareServer& take(Process& machine, bool with_its_folder);
+  Process* unused_machine(bool member);
+
+  const Surroundings& world_;
+  Cluster& cluster_;
+  OperatorMachine machine_;
+  Way way_;
+  Configuration old_members_;
+  std::vector<Process*> unused_;
+  std::deque<BareServer> servers_;
+  std::vector<BareServer*> members_;  // of the new cluster
+};
+
+}  // namespace synchrodb::sim
