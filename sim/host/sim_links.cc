@@ -16,6 +16,9 @@ constexpr Duration kLongestRedial = seconds(1);
 constexpr Duration kBetweenProbes = seconds(1);
 constexpr int kMaxBlockedProbes = 5;
 
+// From the node that has dialled: it has checked the answer to its hello.
+struct LetIn {};
+
 struct Question {
   std::uint64_t call;
   ClientRequest request;
@@ -124,6 +127,7 @@ Result<> SimLinks::connect(NodeId node, Link& link) {
   if (!answer) return answer.error();
   if (Result<> taken = take_answer(node, answer.value()); !taken) return taken;
   link.admitted = true;
+  socket->send_value(LetIn{});
   converse(node, std::move(socket), link.dialled);
   return {};
 }
@@ -134,6 +138,7 @@ void SimLinks::serve_peer(const PeerGreeting& greeting, const std::shared_ptr<So
   socket->send_value(own);
   const auto link = links_.find(greeting.hello.node);
   if (!own || !greeting.stays || link == links_.end()) return;
+  if (!socket->receive(machine_.fibers).has_value()) return;
   link->second.admitted = true;
   converse(link->first, socket, link->second.accepted);
 }

@@ -1,5 +1,6 @@
 // The nemesis' cluster family: what operators do to a cluster, at the wrong moment.
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/marks.h"
 #include "sim/nemesis/nemesis.h"
@@ -101,7 +102,10 @@ void Nemesis::change_membership(Active& active) {
                 [this] { world_.counters.strike(FaultKind::kMembershipChange); });
 }
 
+// A node of an older release may have missed a rise of the feature level while it was no member.
 void Nemesis::bring_up(Process& newcomer) {
+  if (std::exchange(newcomer.options().replica.feature_level, kFeatureLevel) < kFeatureLevel)
+    newcomer.crash(false);
   newcomer.start();
   if (cluster_.on_ids_changed) cluster_.on_ids_changed();
   refresh_links();
@@ -138,8 +142,7 @@ void Nemesis::change_membership_at(Process& leader, const Active& active) {
   if (members.voters.size() > fewest && !damaged_ && random_.bernoulli(500'000)) {
     change.remove = {members.voters[random_.uniform(members.voters.size())]};
   } else if (Process* newcomer = joiner(members)) {
-    newcomer->start();
-    if (cluster_.on_ids_changed) cluster_.on_ids_changed();
+    bring_up(*newcomer);
     change.add_voters = {newcomer->id()};
   } else {
     return;

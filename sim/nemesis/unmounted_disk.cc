@@ -56,7 +56,7 @@ void Nemesis::watch_impostor(std::uint64_t serial) {
   if (const ServerParts* parts = impostor.parts()) {
     SOMETIMES(parts->fence.closed(), "a node with an empty folder was kept out");
     const bool met = std::ranges::any_of(parts->book.all(), [&](const NodeAddress& other) {
-      return parts->transport.connected(other.node);
+      return parts->transport.silence_of(other.node).has_value();
     });
     if (met)
       return world_.contradicted({"lost-folder-served", name + "another node has let it in"});
