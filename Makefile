@@ -173,7 +173,7 @@ tuned-server: build ## A profile-guided build of the server; TUNED=1 gives it to
 	@.ci/tuned server $(JOBS)
 
 .PHONY: defects
-defects: defects-sim-build ## Table: each deliberate defect, and the seed that finds it
+defects: defects-sim-build ## Table: each deliberate defect, and the seeds and CPU seconds to detect it
 	@tests/defects/defects.py table --defects $(SIM_DEFECTS) --jobs $(JOBS)
 
 .PHONY: small-worlds

@@ -151,6 +151,12 @@ enum class Defect : std::uint8_t {
   kStalledLeaderStays,
   kRollbackUnnoticed,
   kRepeatedPopCalledFailed,
+  // The server around the node.
+  kStaysReady,
+  kShutdownKeepsLeadership,
+  kLostFolderLetIn,
+  kRemovalMiscounts,
+  kRestoreKeepsClusterId,
   kCount,
 };
 

@@ -53,12 +53,18 @@ Result<Backup> take_backup(OperatorMachine& machine, NodeId node, Instant deadli
   return machine.call(node, download, deadline).value_or(Error{ErrorCode::kTimeout, "no answer"});
 }
 
+ServerOptions with_small_segments(ServerOptions options) {
+  options.storage.wal_segment_mb = 1;
+  return options;
+}
+
 Result<Restored> restore_backup(const Backup& backup, const DataFolder& folder,
                                 const ServerOptions& options) {
   const ClusterId if_alone{{'r', 'e', 's', 't', 'o', 'r', 'e', 'd'}};
   Result<Restored> restored = plan_restoration(backup.source(), options, if_alone);
   if (!restored) return restored;
-  const Result<> done = restore_into(folder, backup.source(), options, restored.value());
+  const Result<> done =
+      restore_into(folder, backup.source(), with_small_segments(options), restored.value());
   return done ? restored : done.error();
 }
 

@@ -22,6 +22,9 @@ struct Backup {
 // Parks.
 Result<Backup> take_backup(OperatorMachine& machine, NodeId node, Instant deadline);
 
+// Of offline work. A simulated disk holds all of a log segment in memory, so they are small.
+ServerOptions with_small_segments(ServerOptions options);
+
 // As `synchrodb-server restore`.
 Result<Restored> restore_backup(const Backup& backup, const DataFolder& folder,
                                 const ServerOptions& options);

@@ -22,7 +22,7 @@ std::int64_t counter_in(const StateMachine& state, const char* name) {
 
 // What a node would start with.
 Result<MergedGroups> restore_and_load(const Backup& backup) {
-  const ServerOptions options;
+  const ServerOptions options = with_small_segments({});
   DiskImage disk;
   const Result<Restored> restored = restore_backup(backup, {disk, disk, "/restored"}, options);
   if (!restored) return restored.error();

@@ -112,7 +112,7 @@ Result<> DisasterDrill::restore(const Backup& backup) {
 }
 
 Result<> DisasterDrill::recover_in_place(BareServer& survivor) {
-  ServerOptions options = survivor.machine().server_options();
+  ServerOptions options = with_small_segments(survivor.machine().server_options());
   options.cluster.join.clear();
   const ClusterId cluster{{'r', 'e', 'c', 'o', 'v', 'e', 'r', 'e', 'd'}};
   const Result<Recovered> recovered = take_over(survivor.folder(), options, cluster,
@@ -126,11 +126,12 @@ Result<> DisasterDrill::recover_in_place(BareServer& survivor) {
 
 Result<Backup> DisasterDrill::recover_to_backup(BareServer& survivor) {
   Backup backup;
-  const Result<Salvaged> salvaged = salvage_folder(
-      survivor.folder(), survivor.machine().server_options(), [&](std::string_view piece) {
-        backup.payload += piece;
-        return Result<>();
-      });
+  const Result<Salvaged> salvaged =
+      salvage_folder(survivor.folder(), with_small_segments(survivor.machine().server_options()),
+                     [&](std::string_view piece) {
+                       backup.payload += piece;
+                       return Result<>();
+                     });
   if (!salvaged) return salvaged.error();
   backup.header = salvaged.value().header;
   backup.seal();

@@ -326,6 +326,19 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kRepeatedPopCalledFailed, "repeated-pop-called-failed",
                "a repeated pop whose session has expired is reported as not executed",
                "none known"},
+    DefectName{Defect::kStaysReady, "stays-ready",
+               "a node that has once been ready says so when it is cut off or removed",
+               "none known"},
+    DefectName{Defect::kShutdownKeepsLeadership, "shutdown-keeps-leadership",
+               "a leader that gets SIGTERM ends without handing over", "none known"},
+    DefectName{Defect::kLostFolderLetIn, "lost-folder-let-in",
+               "nodes let in a member that comes back with an empty folder", "none known"},
+    DefectName{Defect::kRemovalMiscounts, "removal-miscounts",
+               "`cluster remove` takes a majority that answers for one that does not",
+               "none known"},
+    DefectName{Defect::kRestoreKeepsClusterId, "restore-keeps-cluster-id",
+               "a restored cluster has the id of the old one, whose nodes then talk to it",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

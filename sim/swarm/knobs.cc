@@ -72,18 +72,6 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
   if (lease == 0) options["lease"] = 0;
   if (lease == 1) options["lease"] = 2;
   if (stream(seed, "end-in-outage").chance(1, 3)) options["end-in-outage"] = 1;
-  if (stream(seed, "follower-mode").chance(1, 3)) options["follower-mode"] = 1;
-  if (stream(seed, "operator-commands").coin()) options["operator-commands"] = 1;
-  Draw backups = stream(seed, "backups");
-  if (backups.chance(1, 6)) options["backup-ms"] = backups.pick<std::int64_t>({1'000, 3'000});
-  Draw rolling = stream(seed, "rolling-restart");
-  if (rolling.chance(1, 5)) options["rolling-restart-ms"] = rolling.doubling(2'000, 8'000);
-  Draw disaster = stream(seed, "disaster");
-  if (disaster.chance(1, 4)) options["disaster"] = disaster.between(1, 3);
-  Draw sockets = stream(seed, "sockets");
-  if (sockets.coin()) options["split-percent"] = sockets.pick<std::int64_t>({5, 30});
-  if (sockets.chance(1, 4))
-    options["socket-buffer-bytes"] = sockets.pick<std::int64_t>({64, 1'024});
   if (stream(seed, "audit").chance(1, 4)) options["audit-bytes-per-second"] = 200'000;
   Draw values = stream(seed, "value-bytes");
   if (values.chance(1, 4)) options["value-bytes"] = values.pick<std::int64_t>({300, 700, 1'500});
@@ -128,6 +116,24 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
   if (older.chance(1, 4)) options["older-nodes"] = older.between(1, 5);
   // The classical lease needs followers that refuse to vote while they hear a leader.
   if (lease != 1 && stream(seed, "check-quorum").chance(1, 3)) options["check-quorum"] = 0;
+}
+
+void draw_server_features(std::uint64_t seed, Duration faulty_time, OptionMap& options) {
+  if (stream(seed, "follower-mode").chance(1, 3)) options["follower-mode"] = 1;
+  if (stream(seed, "operator-commands").coin()) options["operator-commands"] = 1;
+  Draw backups = stream(seed, "backups");
+  if (backups.chance(1, 8)) options["backup-ms"] = backups.pick<std::int64_t>({1'000, 3'000});
+  Draw rolling = stream(seed, "rolling-restart");
+  if (rolling.chance(1, 8)) {
+    options["rolling-restart-ms"] =
+        rolling.between(1, std::max<std::int64_t>(faulty_time.ns / 1'500'000, 2));
+  }
+  Draw disaster = stream(seed, "disaster");
+  if (disaster.chance(1, 8)) options["disaster"] = disaster.between(1, 3);
+  Draw sockets = stream(seed, "sockets");
+  if (sockets.coin()) options["split-percent"] = sockets.pick<std::int64_t>({5, 30});
+  if (sockets.chance(1, 4))
+    options["socket-buffer-bytes"] = sockets.pick<std::int64_t>({64, 1'024});
 }
 
 void draw_knobs(std::uint64_t seed, OptionMap& options) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include "consensus/types.h"
 
 namespace synchrodb::sim {
 
@@ -23,5 +24,8 @@ void draw_knobs(std::uint64_t seed, OptionMap& options);
 // removed server may then depose every leader before a lease that long is over (thesis 4.2.3), and
 // its removal is never committed. To be called last; `fixed` are the options that nobody draws.
 void draw_lease_duration(std::uint64_t seed, const OptionMap& fixed, OptionMap& options);
+
+// What clients and operators do with the servers. Any situation bears these.
+void draw_server_features(std::uint64_t seed, Duration faulty_time, OptionMap& options);
 
 }  // namespace synchrodb::sim

@@ -37,7 +37,8 @@ bool names_moves(const PlanShape& shape) {
 
 bool has_defect_of_shards(const PlanShape& shape) {
   const auto named = std::ranges::find(defect_table(), shape.defect, &DefectName::name);
-  return named != defect_table().end() && named->defect >= Defect::kReadIgnoresOwnership;
+  return named != defect_table().end() && named->defect >= Defect::kReadIgnoresOwnership &&
+         named->defect <= Defect::kReadOverGroupsNotValidated;
 }
 
 bool allows_moves(const PlanShape& shape) {
@@ -56,6 +57,10 @@ PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape) {
   Draw groups(seed, "groups");
   if (has_defect_of_shards(shape)) shape.options.try_emplace("groups", groups.between(2, 4));
   if (names_moves(shape)) shape.options.try_emplace("groups", groups.between(2, 8));
+  Draw open(seed, "groups/open");
+  if (shape.draw_nodes && shape.faults.empty() && !shape.beyond_budget && open.chance(1, 5)) {
+    shape.options.try_emplace("groups", open.pick<std::int64_t>({2, 2, 3, 3, 3, 4, 4, 8}));
+  }
   return shape;
 }
 

@@ -14,7 +14,7 @@ namespace synchrodb::sim {
 namespace {
 
 // In the order of Situation: of so many runs, so many.
-constexpr std::uint64_t kRuns = 40;
+constexpr std::uint64_t kRuns = 48;
 constexpr std::array<std::uint64_t, 14> kShares{0, 2, 3, 2, 2, 1, 3, 2, 2, 2, 2, 3, 1, 2};
 
 // Nothing odd but what the situation itself asks for.

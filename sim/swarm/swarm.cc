@@ -14,6 +14,7 @@
 #include "sim/swarm/schedule.h"
 #include "sim/swarm/shards.h"
 #include "sim/swarm/situations.h"
+#include "sim/swarm/sizes.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -150,27 +151,6 @@ void settle_stopped_clocks(std::uint64_t seed, const PlanShape& shape, std::set<
   }
 }
 
-// Half of the runs have each of the usual sizes, the others anything from a moment with one client
-// to minutes with dozens. What plays a situation needs room for it, and has the usual ones.
-void draw_size(std::uint64_t seed, const PlanShape& shape, bool usual, Plan& plan) {
-  plan.nodes = shape.nodes;
-  plan.time = shape.time;
-  plan.workload.milli_rate = shape.milli_rate;
-  if (usual) return;
-  Draw nodes(seed, "size/nodes");
-  if (shape.draw_nodes && nodes.coin()) {
-    plan.nodes = nodes.pick<std::uint32_t>({1, 2, 3, 3, 3, 4, 6, 7});
-  }
-  Draw time(seed, "size/time");
-  if (shape.draw_time && time.coin()) plan.time = seconds(time.doubling(2, 120));
-  Draw rate(seed, "size/rate");
-  if (shape.draw_rate && rate.coin()) plan.workload.milli_rate = rate.doubling(1'000, 300'000);
-  Draw clients(seed, "size/clients");
-  if (shape.draw_rate && shape.clients == 0 && clients.chance(1, 3)) {
-    plan.workload.clients = static_cast<std::uint32_t>(clients.doubling(1, 300));
-  }
-}
-
 // What is not promised with these options (sim/liveness/service_watch.h) is counted and no verdict.
 void tolerate_what_options_allow(Plan& plan) {
   if (option_value(plan, "pre-vote") != 0 && option_value(plan, "check-quorum") != 0) return;
@@ -223,7 +203,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
       shape.faults.empty() ? swarm_faults(seed, shape) : asked_faults(seed, shape);
   const Situation situation = draw_situation(seed, shape);
   draw_workload(seed, shape, plan.workload);
-  draw_size(seed, shape, situation != Situation::kNone, plan);
+  draw_size(seed, shape, situation, plan);
   plan.faulty_time = Duration{plan.time.ns / 100 * Draw(seed, "faulty-time").between(60, 70)};
   draw_options(seed, shape, enabled, plan);
   // Under a high rate, a session would be forgotten before its first command.
@@ -231,6 +211,11 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
     plan.options.erase("max-sessions");
   }
   set_scene(situation, seed, shape, enabled, plan);
+  if (may_swarm(shape, FaultKind::kKnobs)) {
+    OptionMap features;
+    draw_server_features(seed, plan.faulty_time, features);
+    plan.options.merge(features);
+  }
   settle_stopped_clocks(seed, shape, enabled, plan);
   if (enabled.contains(FaultKind::kBuggify)) draw_buggify(seed, plan);
   // A write within one sector cannot be torn.

@@ -1,24 +1,29 @@
 #!/usr/bin/python3
 """Tests the tester: each deliberate defect must be found, and nothing else be found guilty.
 
-usage: defects.py table  --defects SIM_WITH_DEFECTS [--from SEED] [--seeds N] [--jobs N] [NAME...]
+usage: defects.py table  --defects SIM_WITH_DEFECTS [--from SEED] [--seeds N] [--jobs N]
+                         [--shape="--time 60s"] [NAME...]
        defects.py replay --clean SIM --defects SIM_WITH_DEFECTS [NAME...]
        defects.py record --clean SIM --defects SIM_WITH_DEFECTS [--seeds N] [--jobs N] NAME...
        defects.py names  --defects SIM_WITH_DEFECTS [NAME...]
 
-`table` prints how many seeds of the ordinary campaign each defect survives; `replay` runs the plan
+`table` prints how many seeds and CPU seconds the default campaign needs to detect each defect, or a
+campaign with the flags of --shape; `replay` runs the plan
 that is stored for each in plans/, with the defect and without; `record` searches, shrinks and stores
 such a plan; `names` compares the given names with those that the binary knows. Exit code 0: all as
 it must be; 1: not so; 2: usage.
 """
 
 import argparse
+import concurrent.futures
 import json
+import os
 import pathlib
+import statistics
 import subprocess
 import sys
 
-SEEDS = 2000
+SEEDS = 5000
 PLANS = pathlib.Path(__file__).parent / "plans"
 # A change of the engine shifts the timing of a run, and a plan's few faults may then miss their
 # moment by a little: the same plan with other noise is as good.
@@ -71,17 +76,48 @@ def names_of(binary):
     return [entry["name"] for entry in json.loads(listed)]
 
 
+def cpu_seconds(session):
+    """That the processes of a session have used so far, their ended children included."""
+    ticks = 0
+    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        try:
+            fields = stat.read_text().rpartition(")")[2].split()
+        except OSError:
+            continue
+        if int(fields[3]) == session:
+            ticks += sum(map(int, fields[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def detect(options, name):
+    """The first row of a campaign on one core that detects the defect, or None; and its CPU seconds."""
+    command = [options.defects, "campaign", "--json", "--quiet", "--jobs", "1", "--defect", name,
+               "--seeds", f"{options.first}..{options.first + options.seeds}", *options.shape.split()]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True,
+                          start_new_session=True) as process:
+        try:
+            rows_so_far = map(json.loads, process.stdout)
+            row = next((row for row in rows_so_far if row.get("verdict") == "violation"), None)
+            return row, max(cpu_seconds(process.pid), 0.01)
+        finally:
+            process.terminate()
+
+
 def table(options):
     names = options.names or names_of(options.defects)
     width = max(map(len, names))
-    found = 0
-    print(f"{'defect':<{width}}  seeds  violated property", flush=True)
-    for name in names:
-        row = first_violation(options.defects, name, options.first, options.jobs, options.seeds)
-        found += row is not None
-        count = row["seed"] - options.first + 1 if row else f">{options.seeds}"
-        print(f"{name:<{width}}  {count:>5}  {row['violated'] if row else ''}".rstrip(), flush=True)
-    print(f"{found} of {len(names)} defects found within {options.seeds} seeds")
+    costs = []
+    print(f"{'defect':<{width}}  seeds  CPU s  violated property", flush=True)
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+        for name, (row, cpu) in zip(names, pool.map(lambda name: detect(options, name), names)):
+            count = row["seed"] - options.first + 1 if row else f">{options.seeds}"
+            costs += [cpu] if row else []
+            print(f"{name:<{width}}  {count:>5}  {cpu:5.1f}  {row['violated'] if row else ''}".rstrip(),
+                  flush=True)
+    print(f"{len(costs)} of {len(names)} defects found within {options.seeds} seeds")
+    if costs:
+        print(f"CPU seconds to detect one: geometric mean {statistics.geometric_mean(costs):.2f}, "
+              f"most {max(costs):.1f}")
     return 0
 
 
@@ -163,6 +199,7 @@ def main():
     parser.add_argument("--from", dest="first", type=int, default=0)
     parser.add_argument("--seeds", type=int, default=SEEDS)
     parser.add_argument("--jobs", type=int, default=1)
+    parser.add_argument("--shape", default="")
     parser.add_argument("names", nargs="*")
     options = parser.parse_intermixed_args()
     modes = {"table": table, "replay": replay, "record": record, "names": names}

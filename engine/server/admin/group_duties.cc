@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "engine/env/sync.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
@@ -135,6 +136,7 @@ void share_out_memory(const ServerParts& parts) {
 }
 
 void hand_groups_over(const ServerParts& parts) {
+  if (defect(Defect::kShutdownKeepsLeadership)) return;
   const Instant deadline = parts.host.now() + kHandOverPatience;
   for (bool begun = true; begun;) {
     begun = false;

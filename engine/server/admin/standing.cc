@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "engine/router/status.h"
 
 namespace synchrodb {
@@ -90,7 +91,7 @@ std::string what_makes_it_needed(const ServerParts& parts, std::vector<NodeId> v
   for (const NodeId voter : voters) {
     if (!takes_part(voter)) {
       silent += (silent.empty() ? "node " : ", node ") + std::to_string(voter.value);
-    } else if (++answering * 2 > voters.size()) {
+    } else if (++answering * 2 > voters.size() && !defect(Defect::kRemovalMiscounts)) {
       return "";
     }
   }

@@ -4,19 +4,9 @@
 #include <utility>
 
 namespace synchrodb {
-namespace {
-
-// Filler makes a server's syncs quicker, and would only slow this down.
-StorageOptions without_filler(StorageOptions options) {
-  options.fill_ahead_bytes = 0;
-  return options;
-}
-
-}  // namespace
 
 OfflineStorage::OfflineStorage(Disk& disk, const ServerOptions& options)
-    : storage_(
-          make_storage(disk, buggify_, observer_, without_filler(node_options(options).storage))) {}
+    : storage_(make_storage(disk, buggify_, observer_, node_options(options).storage)) {}
 
 Result<DurableState> OfflineStorage::recover() {
   Result<std::map<GroupId, DurableState>> recovered = storage_->recover();

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "consensus/defects.h"
 #include "engine/node/offline.h"
 #include "engine/replica/snapshots/snapshot_intake.h"
 #include "engine/server/bootstrap/bootstrap.h"
@@ -90,6 +91,7 @@ Result<> found_member(const DataFolder& folder, const BackupSource& backup,
   // Last of all: only now the folder is a node's.
   NodeIdentity identity;
   identity.cluster = restored.cluster;
+  if (defect(Defect::kRestoreKeepsClusterId)) identity.cluster.bytes = restored.backup.cluster;
   identity.node = node_id(options);
   identity.storage_format = storage_format(laid.value());
   identity.created_by = kSoftware;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/env/sync.h"
 #include "engine/server/parts/server_parts.h"
 
@@ -30,6 +31,7 @@ void Health::watch() {
 std::string Health::why_not_ready() {
   const Instant now = parts_.host.now();
   readiness_.look(now);
+  if (defect(Defect::kStaysReady) && was_ready_) return "";
   std::string why_not = find_obstacle();
   report(why_not, now);
   return why_not;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/server/peers/local_call.h"
 
 namespace synchrodb {
@@ -17,6 +18,12 @@ constexpr Duration kBetweenLooksAtWaits = milliseconds(500);
 bool is_for_the_leader(ClientRequest::Kind kind) {
   return kind == ClientRequest::Kind::kWrite || kind == ClientRequest::Kind::kWait ||
          kind == ClientRequest::Kind::kRead || kind == ClientRequest::Kind::kLeaseRead;
+}
+
+Result<> check_peer(const Hello& hello, const ClusterIdentity& self, NodeId expected,
+                    const AddressBook& book) {
+  if (defect(Defect::kLostFolderLetIn)) return check_hello(hello, self, expected, {});
+  return check_hello(hello, self, expected, book);
 }
 
 }  // namespace
@@ -42,7 +49,7 @@ bool PeerLinks::learn(const Hello& hello) {
 }
 
 Result<Hello> PeerLinks::answer(const Hello& hello) {
-  const Result<> checked = check_hello(hello, identity_, NodeId{}, book_);
+  const Result<> checked = check_peer(hello, identity_, NodeId{}, book_);
   on_greeted(hello, checked ? "" : checked.error().message);
   if (!checked) return checked.error();
   if (learn(hello)) on_learned();
@@ -50,7 +57,7 @@ Result<Hello> PeerLinks::answer(const Hello& hello) {
 }
 
 Result<> PeerLinks::take_answer(NodeId node, const Hello& hello) {
-  if (Result<> checked = check_hello(hello, identity_, node, book_); !checked) return checked;
+  if (Result<> checked = check_peer(hello, identity_, node, book_); !checked) return checked;
   if (learn(hello)) on_learned();
   on_accepted(node);
   return {};

@@ -1,0 +1,67 @@
+#include "sim/swarm/sizes.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "sim/swarm/draw.h"
+#include "sim/swarm/shards.h"
+
+namespace synchrodb::sim {
+namespace {
+
+struct Share {
+  std::int64_t value;
+  std::uint64_t percent;
+};
+
+constexpr std::array<Share, 5> kSeconds{{{4, 15}, {8, 55}, {16, 20}, {40, 8}, {90, 2}}};
+constexpr std::array<Share, 9> kNodes{
+    {{1, 3}, {2, 4}, {3, 50}, {4, 6}, {5, 28}, {6, 2}, {7, 3}, {9, 2}, {15, 2}}};
+
+// The first leader is elected, and a play has time for a few rounds.
+constexpr Duration kShortestPlay = seconds(8);
+// Service is overdue only after ten seconds of faults.
+constexpr Duration kShortestLongPartition = seconds(30);
+constexpr std::int64_t kLightMilliRate = 25'000;
+
+std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
+  std::uint64_t left = draw.below(100);
+  for (const Share& share : shares) {
+    if (left < share.percent) return share.value;
+    left -= share.percent;
+  }
+  return shares.back().value;
+}
+
+Duration draw_time(std::uint64_t seed, Situation situation, const PlanShape& shape,
+                   const Plan& plan) {
+  Duration time = seconds(draw_share(Draw(seed, "size/time"), kSeconds));
+  if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(40));
+  if (situation == Situation::kLongPartition) return std::max(time, kShortestLongPartition);
+  return situation == Situation::kNone ? time : std::max(time, kShortestPlay);
+}
+
+}  // namespace
+
+// A situation is written for the usual number of nodes and clients.
+void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, Plan& plan) {
+  const bool open = situation == Situation::kNone;
+  plan.nodes = shape.nodes;
+  if (shape.draw_nodes && open)
+    plan.nodes = static_cast<std::uint32_t>(draw_share(Draw(seed, "size/nodes"), kNodes));
+  plan.time = shape.draw_time ? draw_time(seed, situation, shape, plan) : shape.time;
+  plan.workload.milli_rate = shape.milli_rate;
+  if (!shape.draw_rate) return;
+  Draw rate(seed, "size/rate");
+  if (open && rate.coin()) plan.workload.milli_rate = rate.doubling(1'000, 300'000);
+  if (plan.time >= kShortestLongPartition && rate.coin()) {
+    plan.workload.milli_rate = std::min(plan.workload.milli_rate, kLightMilliRate);
+  }
+  Draw clients(seed, "size/clients");
+  if (open && shape.clients == 0 && clients.chance(1, 4)) {
+    plan.workload.clients = static_cast<std::uint32_t>(clients.doubling(1, 300));
+  }
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,18 @@
+// How large a run is, as far as the command line leaves that open.
+//
+// Most errors need the right options and faults rather than much time, so many small runs detect
+// more in a CPU minute than a few large ones. Some need a long log or a long outage, so a few runs
+// are long.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/plan/plan.h"
+#include "sim/swarm/situations.h"
+
+namespace synchrodb::sim {
+
+// Nodes, time, rate and clients.
+void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, Plan& plan);
+
+}  // namespace synchrodb::sim
