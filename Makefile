@@ -176,6 +176,11 @@ tuned-server: build ## A profile-guided build of the server; TUNED=1 gives it to
 defects: defects-sim-build ## Table: each deliberate defect, and the seeds and CPU seconds to detect it
 	@tests/defects/defects.py table --defects $(SIM_DEFECTS) --jobs $(JOBS)
 
+.PHONY: sim-coverage
+sim-coverage: setup-build ## Table: the lines of consensus/ and engine/ that 2,000 default seeds execute [ARGS=--help]
+	$(call built,coverage,synchrodb-sim)
+	@tests/coverage/sim_coverage.py build/coverage --jobs $(JOBS) $(ARGS)
+
 .PHONY: small-worlds
 small-worlds: setup ## Every state of three nodes with a few entries: make small-worlds [ENTRIES=2]
 	$(call built,release,test_consensus)
