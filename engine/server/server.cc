@@ -222,6 +222,15 @@ void Server::keep_house() {
     context_->sample_rates();
     share_out_memory(*parts_);  // of a node that has recovered since the option was set
     note_silence();
+    dial_members();
+  }
+}
+
+// A node that has removed a member stops dialling it, and another node may add it again.
+void Server::dial_members() {
+  if (parts_->meta_replica() == nullptr) return;
+  for (const NodeId member : parts_->meta_replica()->protocol().configuration().members()) {
+    if (const NodeAddress* address = membership_.book.find(member)) links_->learn({*address});
   }
 }
 

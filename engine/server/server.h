@@ -75,6 +75,7 @@ class Server {
   void start_duties(bool is_founder);
   void keep_addresses();
   void keep_house();
+  void dial_members();
   void note_silence();
 
   ServerEnv env_;
