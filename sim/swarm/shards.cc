@@ -59,7 +59,7 @@ PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape) {
   if (names_moves(shape)) shape.options.try_emplace("groups", groups.between(2, 8));
   Draw open(seed, "groups/open");
   if (shape.draw_nodes && shape.faults.empty() && !shape.beyond_budget && open.chance(1, 5)) {
-    shape.options.try_emplace("groups", open.pick<std::int64_t>({2, 2, 3, 3, 3, 4, 4, 8}));
+    shape.options.try_emplace("groups", open.pick<std::int64_t>({2, 2, 2, 2, 3, 3, 3, 4, 4, 6}));
   }
   return shape;
 }
@@ -75,9 +75,12 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const auto set = [&](const char* name, std::int64_t value) {
     if (value > 0) set_unless_fixed(shape, plan, name, value);
   };
-  const auto move_ms = draw.pick<std::int64_t>({50, 50, 200, 1'000});
+  // A long run is there for its faults. It has no more moves and drills than a short one.
+  const std::int64_t stretch =
+      shape.draw_time ? std::max<std::int64_t>(plan.time.ns / seconds(8).ns, 1) : 1;
+  const auto move_ms = stretch * draw.pick<std::int64_t>({50, 50, 200, 1'000});
   if (allows_moves(shape)) set("slot-move-ms", move_ms);
-  set("flush-ms", draw.pick<std::int64_t>({0, 0, 300, 3'000}));
+  set("flush-ms", stretch * draw.pick<std::int64_t>({0, 0, 300, 3'000}));
   set("parcel-bytes", draw.pick<std::int64_t>({0, 0, 64, 1'024}));
   set("lock-patience-ms", draw.pick<std::int64_t>({0, 0, 0, 100}));
   const std::int64_t late = draw.between(0, plan.faulty_time.ns / 2'000'000);
@@ -87,7 +90,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   // Otherwise few entries would meet a lock when they are applied.
   if (Draw(seed, "lock-queue").chance(1, 4)) plan.buggify["replica.skips-lock-queue"] = 500'000;
-  set("backup-ms", draw.pick<std::int64_t>({0, 0, 500, 3'000}));
+  set("backup-ms", stretch * draw.pick<std::int64_t>({0, 0, 500, 3'000}));
   set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
   if (option_value(plan, "typed-ms") > 0) {
     Draw typed(seed, "typed");

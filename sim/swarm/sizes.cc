@@ -37,7 +37,7 @@ std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
 Duration draw_time(std::uint64_t seed, Situation situation, const PlanShape& shape,
                    const Plan& plan) {
   Duration time = seconds(draw_share(Draw(seed, "size/time"), kSeconds));
-  if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(40));
+  if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(16));
   if (situation == Situation::kLongPartition) return std::max(time, kShortestLongPartition);
   return situation == Situation::kNone ? time : std::max(time, kShortestPlay);
 }
