@@ -120,7 +120,7 @@ picture: setup-notebooks defects-build ## Draw the README's picture of a run aga
 	@PYTHONPATH=build/defects/python /usr/bin/python3 -B docs/found_bug.py
 
 .PHONY: figures
-figures: setup-notebooks build picture ## Refresh the notebooks' outputs, the experiments' figures and the README's picture
+figures: setup-notebooks setup-experiments build picture ## Refresh the notebooks' outputs, the experiments' figures and the README's picture
 	@tests/notebooks/refresh.py $(NOTEBOOKS)
 	@PYTHONPATH=build/release/python /usr/bin/python3 -B experiments/figures/redraw.py --jobs $(JOBS)
 
@@ -186,8 +186,12 @@ small-worlds: setup ## Every state of three nodes with a few entries: make small
 	$(call built,release,test_consensus)
 	@SYNCHRODB_SMALL_WORLD_ENTRIES=$(ENTRIES) build/release/bin/test_consensus --gtest_filter='SmallWorld*'
 
+.PHONY: setup-experiments
+setup-experiments:
+	@.ci/setup experiments
+
 .PHONY: experiments
-experiments: build defects-sim-build ## Questions and answers, minutes: make experiments [ARGS=--quick] (results in build/experiments/)
+experiments: setup-experiments build defects-sim-build ## Questions and answers, minutes: make experiments [ARGS=--quick] (results in build/experiments/)
 	@for file in $(filter-out experiments/common.py experiments/figure16.py,$(wildcard experiments/*.py)); do \
 	  echo "== $$file"; PYTHONPATH=build/release/python /usr/bin/python3 -B $$file --jobs $(JOBS) \
 	    --out build/experiments $(ARGS) || exit; done
