@@ -77,11 +77,15 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from .runs.shrinking import shrink
     from .runs.travel import likelihood
     from .servers import cluster
+    from .servers.base import Cluster
     from .servers.cluster import ClusterError, LocalCluster
     from .simulation.interactive import SimulatedCluster
     from .simulation.repeats import NotRepeatable
     from .simulation.scripted import invariant, live_nemesis
     from .store import Store
+    from .systems.etcd import Etcd
+    from .systems.redis_cluster import RedisCluster
+    from .systems.redis_sentinel import RedisSentinel
     from .test import Test
 
 
@@ -98,7 +102,9 @@ _aliases.install()
 _LAZY = {
     "Campaign": "exploration.campaigns",
     "Client": "client",
+    "Cluster": "servers.base",
     "ClusterError": "servers.cluster",
+    "Etcd": "systems.etcd",
     "Explanation": "runs.explaining",
     "History": "histories.history",
     "LocalCluster": "servers.cluster",
@@ -106,6 +112,8 @@ _LAZY = {
     "NotRepeatable": "simulation.repeats",
     "Protocol": "protocol",
     "Rate": "analysis.statistics",
+    "RedisCluster": "systems.redis_cluster",
+    "RedisSentinel": "systems.redis_sentinel",
     "Run": "runs.run",
     "SimulatedCluster": "simulation.interactive",
     "Store": "store",
@@ -133,6 +141,7 @@ __all__ = [
     "SimulatedCluster", "Store", "Table", "Test", "campaign", "check", "explain", "invariant",
     "likelihood", "live_nemesis", "shrink", "simulate", "checkers", "client", "cluster", "examples", "generators", "nemesis",
     "protocol", "store", "strategies", "workloads",
+    "Cluster", "Etcd", "RedisCluster", "RedisSentinel",
 ]
 
 

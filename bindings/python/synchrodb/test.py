@@ -210,8 +210,8 @@ class Test:
            sample_every: float | str = 0.25, unsupported: Literal["refuse", "skip"] = "refuse",
            progress: Callable[[float, str], None] | None = None,
            own_keys: bool | None = None) -> Run:
-        """Runs it on real servers, such as `synchrodb.LocalCluster(5)`, in real time. What the
-        arguments mean: see `synchrodb.servers.real.run_on`.
+        """Runs it on a `synchrodb.Cluster`, such as `LocalCluster(5)` or `Etcd(3)`, in real time.
+        What the arguments mean: see `synchrodb.servers.real.run_on`.
 
         >>> import synchrodb as sdb
         >>> test = Test(nodes=1, time_limit=1)

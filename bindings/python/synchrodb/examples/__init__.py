@@ -1,1 +1,1 @@
-"""Protocols written in Python, as examples: one that the checkers convict, one that they do not."""
+"""Examples: two protocols written in Python, one of them flawed, and a cluster of one's own."""

@@ -15,30 +15,23 @@ with data and logs, when something did not.
 
 from __future__ import annotations
 
-import atexit
-import numbers
+import itertools
 import os
-import shutil
-import signal
-import sys
-import tempfile
-import weakref
-from collections.abc import Callable, Iterable, Mapping
-from pathlib import Path
+import urllib.parse
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .. import _core
 from ..client import Client
-from .processes import Process, is_taken, wait_until
-from .server import PROBE, ClusterError, Node, find_server
+from .base import START_SECONDS, Cluster, check_integers
+from .processes import Process, is_taken
+from .processes import wait_until as wait_until
+from .real_faults import SUPPORTED
+from .resp import Session
+from .server import PROBE, ClusterError, Node, find_server, named
 
-#: Patience, not a measure: a busy machine is no failure.
-START_SECONDS = 60.0
 
-_open: weakref.WeakSet[LocalCluster] = weakref.WeakSet()
-
-
-class LocalCluster:
+class LocalCluster(Cluster):
     """A cluster of server processes on this machine; see the module's head.
 
     `nodes`: how many founding members; without it 3, or as many as the test has that starts the
@@ -100,36 +93,21 @@ class LocalCluster:
 
     #: What its nodes are.
     node_class = Node
+    nodes: dict[int, Node]
+    gone: dict[int, Node]
+    speaks_redis = True
 
     def __init__(self, nodes: int | None = None, binary: str | os.PathLike | None = None,
                  directory: str | os.PathLike | None = None,
                  options: Mapping[str, Any] | None = None, *, fault_injection: bool = True,
                  port: int | None = None):
-        #: Whether `nodes` was left open: a test that starts the cluster says how many.
-        self.adaptable = nodes is None
-        nodes = 3 if nodes is None else nodes
-        _check_integers(nodes=nodes)
-        if not 1 <= nodes <= 15:
-            raise _core.InvalidInput(f"nodes: {nodes} is outside 1 to 15")
-        if options is not None and not isinstance(options, Mapping):
-            raise TypeError(f"options: must be a dict, not {type(options).__name__}")
-        if port is not None and not 1 <= port <= 65535 - nodes:
-            raise _core.InvalidInput(f"port: {port} is not a port of node 1 of {nodes}")
-        self.binary = find_server(binary)
+        super().__init__(nodes, binary, directory, options, port=port)
         self.fault_injection = fault_injection
-        #: Of every server.
-        self.options: dict[str, Any] = dict(options or {})
         if fault_injection:
             self.options["enable-fault-injection"] = True
-        self._kept = directory is not None
-        self.folder = _folder(directory)
-        self._port = port
-        self.nodes: dict[int, Node] = {}
-        #: Nodes that left for good.
-        self.gone: dict[int, Node] = {}
-        #: Whether it was started and not closed.
-        self.started = False
-        self._found(nodes)
+
+    def _find(self, binary: str | os.PathLike | None) -> str:
+        return find_server(binary)
 
     def _found(self, nodes: int) -> None:
         """Makes the founding members; none of them runs yet."""
@@ -140,58 +118,44 @@ class LocalCluster:
         for node in self.nodes.values():
             node.arguments = ["--initial-cluster", founders]
 
-    def adapt_to(self, nodes: int) -> None:
-        """Gives a cluster whose number of nodes was left open this many, before its first start.
+    # ---- What every `Cluster` defines.
 
-        >>> cluster = LocalCluster()
-        >>> cluster.adapt_to(5)
-        >>> len(cluster.nodes)
-        5
+    def command(self, node: Node) -> list[str]:
+        """How a node is started, in its folder."""
+        return node.command()
+
+    def ready(self, node: Node) -> bool:
+        """Whether a write through this node is acknowledged."""
+        return node.acknowledges()
+
+    def leader_seen_by(self, node: Node) -> int | None:
+        """The leader of group 1, as this node knows it."""
+        return node.status(timeout=1)["leader"] or None
+
+    def settled(self) -> bool:
+        """Always: a node that serves reads what was committed."""
+        return True
+
+    def redis_url(self, node_id: int | None = None) -> str:
+        """A URL by which a Redis client reaches a node; default: the leader.
+
+        >>> with LocalCluster(1, options={"requirepass": "a b"}) as cluster:
+        ...     cluster.redis_url()
+        'redis://:a%20b@127.0.0.1:...'
         """
-        fresh = self.adaptable and not self.started and not any(self.folder.iterdir())
-        if fresh and len(self.nodes) != nodes:
-            self._found(nodes)
+        url = super().redis_url(node_id)
+        password = urllib.parse.quote(str(named(self.options).get("requirepass", "")), safe="")
+        return url.replace("//", f"//:{password}@") if password else url
 
     # ---- Life and death.
 
-    def __enter__(self) -> LocalCluster:
-        self.start()
-        return self
-
-    def __exit__(self, kind: Any, value: Any, traceback: Any) -> None:
-        self.close(keep=kind is not None)
-
-    def start(self) -> None:
-        """Starts all nodes and waits until each serves, and the option `groups` is carried out."""
-        if self.started:
-            raise ClusterError("the cluster was started already")
-        _open.add(self)
-        self.started = True
-        founds_groups = self._groups_option() > 1 and not any(self.folder.iterdir())
-        try:
-            for node_id in self.nodes:
-                self.launch(node_id)
-            self.wait_until_serving(*self.nodes)
-            if founds_groups:
-                self.wait_for_slots()
-        except BaseException:
-            self.close(keep=True)
-            raise
-
-    def close(self, keep: bool = False) -> None:
-        """Ends all processes at once; removes the folder unless it is to be kept."""
-        for node in self.nodes.values():
-            node.process.kill()
-        _open.discard(self)
-        if keep and self.started:
-            print(f"\nlogs and data are kept in {self.folder}", file=sys.stderr)
-        elif not self._kept and not keep:
-            shutil.rmtree(self.folder, ignore_errors=True)
-        self.started = False
-
-    def launch(self, node_id: int) -> None:
-        """Starts a node's process and does not wait."""
-        self._launch(self._node(node_id))
+    def _start(self, new: bool) -> None:
+        """Waits until each node serves, and the option `groups` is carried out."""
+        for node_id in self.nodes:
+            self.launch(node_id)
+        self.wait_until_serving(*self.nodes)
+        if new and self._groups_option() > 1:
+            self.wait_for_slots()
 
     def _launch(self, node: Node) -> None:
         if node.alive:
@@ -206,38 +170,6 @@ class LocalCluster:
                     "free ports")
         node.process = Process(node.command(), node.folder)
         node.process.start()
-        node.paused = False
-
-    def kill(self, *node_ids: int) -> None:
-        """kill -9, of all of them before any is waited for."""
-        for node_id in node_ids:
-            self._node(node_id).process.send(signal.SIGKILL)
-        for node_id in node_ids:
-            self._node(node_id).process.kill()
-
-    def terminate(self, *node_ids: int) -> None:
-        """SIGTERM, to all of them before any is waited for."""
-        for node_id in node_ids:
-            self._node(node_id).process.send(signal.SIGTERM)
-        for node_id in node_ids:
-            self._node(node_id).process.wait(START_SECONDS)
-
-    def restart(self, *node_ids: int) -> None:
-        """Starts them again and waits until each serves."""
-        for node_id in node_ids:
-            self.launch(node_id)
-        self.wait_until_serving(*node_ids)
-
-    def pause(self, node_id: int) -> None:
-        """Stops it where it stands (SIGSTOP); its clocks go on."""
-        node = self._node(node_id)
-        node.paused = True
-        node.process.send(signal.SIGSTOP)
-
-    def resume(self, node_id: int) -> None:
-        """Lets it go on (SIGCONT)."""
-        node = self._node(node_id)
-        node.process.send(signal.SIGCONT)
         node.paused = False
 
     # ---- Membership.
@@ -285,7 +217,7 @@ class LocalCluster:
 
     def rebalance(self, groups: int = 0, *, wait: bool = True, via: int | None = None) -> None:
         """Founds groups until there are `groups`, and gives all the same number of slots."""
-        _check_integers(groups=groups)
+        check_integers(groups=groups)
         if not 0 <= groups <= 1024:
             raise _core.InvalidInput(f"groups: {groups} is outside 1 to 1024: nothing was changed")
         self._operator(via).rebalance(groups)
@@ -295,7 +227,7 @@ class LocalCluster:
     def move_slots(self, first: int, last: int, group: int, *, wait: bool = True,
                    via: int | None = None) -> None:
         """Moves the slots from `first` to `last`. Refused while others are moving."""
-        _check_integers(first=first, last=last, group=group)
+        check_integers(first=first, last=last, group=group)
         if not 0 <= first <= last <= 16383:
             raise _core.InvalidInput("slots are 0 to 16383, the lower one first: nothing was changed")
         if group < 1:
@@ -328,10 +260,6 @@ class LocalCluster:
 
     # ---- What they say.
 
-    def running(self) -> list[Node]:
-        """The nodes that are started, not ended, not stopped."""
-        return [node for node in list(self.nodes.values()) if node.running]
-
     def leader_or_none(self) -> int | None:
         """Whom a majority takes for the leader (of group 1), if that node runs."""
         return self.leader_of(1)
@@ -343,51 +271,7 @@ class LocalCluster:
         ...     print(cluster.leader_of(2), cluster.leader_of(3))
         1 None
         """
-        votes: dict[int, int] = {}
-        for node in self.running():
-            try:
-                named = _in_group(node.status(timeout=1), group).get("leader", 0)
-            except _core.Error:
-                continue
-            votes[named] = votes.get(named, 0) + 1
-        votes.pop(0, None)
-        if not votes:
-            return None
-        best = max(votes, key=lambda named: votes[named])
-        believed = 2 * votes[best] > len(self.nodes)
-        return best if believed and best in self.nodes and self.nodes[best].running else None
-
-    def leader(self, seconds: float = START_SECONDS) -> int:
-        """The leader's id, once there is one."""
-        return self.wait(self.leader_or_none, "there is a leader", seconds)
-
-    def followers(self) -> list[int]:
-        """The ids of the other nodes that run."""
-        leader = self.leader()
-        return [node.id for node in self.running() if node.id != leader]
-
-    def status(self) -> list[dict[str, Any]]:
-        """What each node says of itself, with `node` (id), `alive` and `paused`; without more where
-        it says nothing."""
-        said = []
-        for node in list(self.nodes.values()):
-            row: dict[str, Any] = {"node": node.id, "alive": node.alive, "paused": node.paused}
-            if node.running:
-                try:
-                    row.update(node.status(timeout=1))
-                except _core.Error as error:
-                    row["error"] = str(error)
-            said.append(row)
-        return said
-
-    def serves(self, node_id: int) -> bool:
-        """Whether a write through this node is acknowledged; ClusterError if it has ended."""
-        node = self._node(node_id)
-        if not node.alive:
-            raise ClusterError(f"node {node_id} ended with {node.exit_code}: "
-                               f"{' '.join(node.process.command)}\nits last words:\n"
-                               f"{node.log()[-2000:]}")
-        return node.acknowledges()
+        return self._elected(lambda node: _in_group(node.status(timeout=1), group).get("leader", 0))
 
     def wait_until_serving(self, *node_ids: int, seconds: float = START_SECONDS) -> None:
         """Until a write through each of these nodes (default: all that run) is acknowledged."""
@@ -407,53 +291,7 @@ class LocalCluster:
             self.wait(lambda: _in_group(node.status(), group).get("applied", -1) >= goal,  # noqa: B023
                       f"node {node.id} has applied entry {goal} of group {group}", seconds)
 
-    def wait(self, condition: Callable[[], Any], what: str,
-             seconds: float = START_SECONDS) -> Any:
-        """Polls; ClusterError with the logs' last lines if it does not come to be."""
-        try:
-            return wait_until(condition, seconds, what)
-        except TimeoutError as error:
-            raise ClusterError(f"{error}\n{self.tails()}") from None
-
-    def tails(self, lines: int = 12) -> str:
-        """The last lines of every log."""
-        return "\n".join(
-            f"-- node {node.id} ({'alive' if node.alive else node.exit_code}):\n"
-            + "\n".join(node.log().splitlines()[-lines:]) for node in self.nodes.values())
-
-    def logs(self) -> dict[str, str]:
-        """All that the nodes wrote: `{"node-1": …}`."""
-        return {f"node-{node.id}": node.log() for node in self.nodes.values()}
-
     # ---- Faults; refused by servers without fault injection.
-
-    def link(self, source: int, target: int, *, drop: bool = False, delay_ms: int = 0,
-             loss: float = 0.0) -> None:
-        """What becomes of the messages from `source` to `target`, this way only: dropped, later by
-        so much, lost with this probability. Nothing of it: healed."""
-        if not 0 <= loss <= 1:
-            raise _core.InvalidInput(f"loss: {loss} is not a probability")
-        self._node(source).administration().set_link(target, drop, delay_ms, round(loss * 1e6))
-
-    def cut(self, source: int, target: int) -> None:
-        """One way: nothing that `source` sends reaches `target`."""
-        self.link(source, target, drop=True)
-
-    def isolate(self, node_id: int) -> None:
-        """Both ways, from everyone."""
-        for other in self.running():
-            if other.id != node_id:
-                self.cut(other.id, node_id)
-                self.cut(node_id, other.id)
-
-    def heal(self) -> None:
-        """All links of the running nodes are as they were."""
-        for node in self.running():
-            node.administration().set_link(0, False, 0, 0)
-
-    def clock(self, node_id: int, offset: float = 0.0) -> None:
-        """Moves its wall clock by so many seconds from the true time; its monotonic clock stays."""
-        self._node(node_id).administration().set_clock_offset(round(offset * 1e9))
 
     def disk(self, node_id: int, *, sync_delay_ms: int = 0, full: bool = False,
              fail_syncs: bool = False, lie: bool = False) -> None:
@@ -488,49 +326,41 @@ class LocalCluster:
 
         return self.wait(answer, "a node lists the keys")[0]
 
-    def run(self, test: Any, seed: int = 0, **how: Any) -> Any:
-        """Runs a `Test` here, in real time: what `test.on(cluster)` does; see `real.py`."""
-        from .real import run_on
+    def _refusal(self, action: Any) -> str:
+        return "" if action.fault in SUPPORTED else "needs the simulator"
 
-        return run_on(self, test, seed, **how)
+    def _accept(self, test: Any, plan: _core.Plan) -> None:
+        from .real import server_options
 
-    def _node(self, node_id: int) -> Node:
-        if node_id not in self.nodes:
-            known = ", ".join(map(str, self.nodes))
-            raise _core.InvalidInput(f"node: there is no node {node_id!r}, but {known}")
-        return self.nodes[node_id]
+        wanted = server_options(dict(plan.options))
+        there = named(self.options)
+        missing = {name: value for name, value in wanted.items() if there.get(name) != value}
+        if self.started and missing:
+            raise _core.InvalidInput(f"options: the cluster was started without {missing}; give "
+                                     "them to LocalCluster, or let the test start it")
+        if plan.faults and not self.fault_injection:
+            raise _core.InvalidInput("nemesis: the cluster has fault_injection=False")
+        if not self.started:
+            self.options = {**there, **wanted}
 
-    def __repr__(self) -> str:
-        how = "started" if self.started else "not started"
-        return f"<LocalCluster of {len(self.nodes)} nodes, {how}, in {self.folder}>"
+    def _session(self, number: int, timeout: float) -> Session:
+        """One node after the other, each client beginning elsewhere; dead ones too: clients do not
+        know. Members may come and go meanwhile."""
+        turn = itertools.count(number)
+
+        def choose() -> str:
+            nodes = list(self.nodes.values())
+            return nodes[next(turn) % len(nodes)].address
+
+        return Session(choose, timeout)
+
+    def _expression(self, nodes: int) -> str:
+        return f"synchrodb.LocalCluster({nodes})"
 
 
 def _in_group(status: dict[str, Any], group: int) -> dict[str, Any]:
     """Empty if the node does not run that group yet."""
     return next((each for each in status["groups"] if each["group"] == group), {})
-
-
-def _check_integers(**arguments: object) -> None:
-    for name, value in arguments.items():
-        if isinstance(value, bool) or not isinstance(value, numbers.Integral):
-            raise TypeError(f"{name}: must be an integer, not {type(value).__name__}")
-
-
-def _folder(directory: str | os.PathLike | None) -> Path:
-    if directory is None:
-        return Path(tempfile.mkdtemp(prefix="synchrodb-cluster-"))
-    folder = Path(directory).resolve()
-    if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
-        raise _core.InvalidInput(f"directory: {folder} exists, and is not an empty folder")
-    folder.mkdir(parents=True, exist_ok=True)
-    return folder
-
-
-@atexit.register
-def _close_all() -> None:
-    """What nobody closed: its processes end, and its files stay."""
-    for cluster in list(_open):
-        cluster.close(keep=True)
 
 
 def addresses(nodes: Iterable[Node]) -> list[str]:

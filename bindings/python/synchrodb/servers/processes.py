@@ -112,7 +112,7 @@ def quiet_cluster_port(nodes: int) -> int:
             return first
 
 
-def is_taken(port: int) -> bool:
+def is_taken(port: int, host: str = "127.0.0.1") -> bool:
     """Whether some program listens at this port of the loopback.
 
     >>> with socket.socket() as other:
@@ -125,7 +125,7 @@ def is_taken(port: int) -> bool:
         # As servers do: connections that a process before left behind do not count.
         candidate.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
-            candidate.bind(("127.0.0.1", port))
+            candidate.bind((host, port))
         except OSError as error:
             return error.errno == errno.EADDRINUSE
     return False

@@ -3,21 +3,19 @@
 The same objects as in the simulator: the workload's generator and `invoke`, the nemesis' plan of
 faults, the checker. Each client is a thread with a connection of its own; what it does not know
 ("unknown") makes it a new process, as in Jepsen. The faults strike in the first two thirds of the
-time, then all heals; clients go on until the last tenth; then come the final reads.
+time, then all heals; clients go on until the last tenth; the final reads come once the cluster
+has settled.
 """
 
 from __future__ import annotations
 
 import contextlib
-import functools
-import itertools
 import queue
 import random as _random
-import secrets
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
@@ -31,11 +29,13 @@ from .keyspace import Keyspace
 from .real_faults import check_supported, unsupported
 from .real_nemesis import RealNemesis
 from .real_recording import Recorder, Sampler
-from .resp import Session
-from .server import ClusterError, named
+from .resp import Session as Session
+from .roaming import NodeClient
+from .server import ClusterError
+from .server import named as named
 
 if TYPE_CHECKING:
-    from .cluster import LocalCluster
+    from .base import Cluster
 
 _FINAL_PATIENCE = 60.0
 _LOOK = 0.2
@@ -77,7 +77,7 @@ def server_options(options: dict[str, int]) -> dict[str, Any]:
 class _Client(threading.Thread):
     """A client of the workload: performs the calls that it is given, one at a time."""
 
-    def __init__(self, number: int, session: Session, results: queue.SimpleQueue):
+    def __init__(self, number: int, session: NodeClient, results: queue.SimpleQueue):
         super().__init__(name=f"client {number}", daemon=True)
         self._number = number
         self._session = session
@@ -97,7 +97,7 @@ class _Client(threading.Thread):
 class _Driver:
     """One run: the interpreter here, its clients in threads, and who strikes and watches."""
 
-    def __init__(self, cluster: LocalCluster, test: Any, plan: _core.Plan, *, timeout: float,
+    def __init__(self, cluster: Cluster, test: Any, plan: _core.Plan, *, timeout: float,
                  sample_every: float, progress: Callable[[float, str], None] | None,
                  stays: bool, keyspace: Keyspace | None):
         self._stays = stays  # whether the cluster goes on after the run
@@ -111,18 +111,11 @@ class _Driver:
         self.interpreter = Interpreter(workload, workload.clients, draw, test.generator)
         self.results: queue.SimpleQueue = queue.SimpleQueue()
         self.clients = [
-            _Client(number, Session(functools.partial(self._choose, itertools.count(number)),
-                                    timeout), self.results)
+            _Client(number, cluster._session(number, timeout), self.results)
             for number in range(workload.clients)]
         self.open = 0
         self._progress = progress
         self._next_look = 0.0
-
-    def _choose(self, turn: Iterator[int]) -> str:
-        """One node after the other, each client beginning elsewhere; dead ones too: clients do not
-        know."""
-        nodes = list(self.cluster.nodes.values())
-        return nodes[next(turn) % len(nodes)].address
 
     # ---- The phases.
 
@@ -140,6 +133,7 @@ class _Driver:
             self._drive(time_limit * 0.9)
             self._finish()
             self.cluster.wait_until_serving()
+            self.cluster.wait_until_settled()
             self.interpreter.final_phase(self.recorder.now())
             self._drive(self._seconds() + _FINAL_PATIENCE, quiet_end=True)
             self._finish()
@@ -245,7 +239,7 @@ class _Driver:
                            f"{len(events):,} events")
 
 
-def run_on(cluster: LocalCluster, test: Any, seed: int = 0, *, timeout: float | str = 5.0,
+def run_on(cluster: Cluster, test: Any, seed: int = 0, *, timeout: float | str = 5.0,
            sample_every: float | str = 0.25, unsupported: str = "refuse",
            progress: Callable[[float, str], None] | None = None,
            own_keys: bool | None = None) -> Run:
@@ -260,17 +254,18 @@ def run_on(cluster: LocalCluster, test: Any, seed: int = 0, *, timeout: float | 
     """
     from ..client import seconds
 
-    plan = _checked(cluster, test, seed, unsupported)
     patience = seconds(timeout, "timeout")
     interval = seconds(sample_every, "sample_every")
+    plan = _checked(cluster, test, seed, unsupported)
     ours = not cluster.started
     if ours:
-        cluster.options = {**named(cluster.options), **server_options(dict(plan.options))}
         cluster.start()
     run = None
     driver = None
     try:
-        keyspace = _keyspace(cluster, own_keys)
+        if unsupported == "refuse":
+            check_supported(plan, cluster)  # only running servers show if clocks can be shifted
+        keyspace = cluster._keyspace(own_keys)
         driver = _Driver(cluster, test, plan, timeout=patience, sample_every=interval,
                          progress=progress, stays=not ours, keyspace=keyspace)
         driver.run()
@@ -286,24 +281,7 @@ def run_on(cluster: LocalCluster, test: Any, seed: int = 0, *, timeout: float | 
             cluster.close(keep=run is None or run.verdict != "ok")
 
 
-def _keyspace(cluster: LocalCluster, wanted: bool | None) -> Keyspace | None:
-    """The keys of this run; None: as the workload names them."""
-    if wanted is False or (wanted is None and not cluster.holds_data()):
-        return None
-    described = cluster.wait(lambda: _described(cluster), "a node describes its commands")
-    return Keyspace(f"run-{secrets.token_hex(4)}:", described)
-
-
-def _described(cluster: LocalCluster) -> list[Any] | None:
-    for node in cluster.running():
-        with contextlib.suppress(_core.Error):
-            told = node.call("COMMAND")
-            if isinstance(told, list):
-                return told
-    return None
-
-
-def _checked(cluster: LocalCluster, test: Any, seed: int, what_of_others: str) -> _core.Plan:
+def _checked(cluster: Cluster, test: Any, seed: int, what_of_others: str) -> _core.Plan:
     """The plan, unless this test cannot run on this cluster."""
     from ..workloads.base import Workload
 
@@ -325,19 +303,12 @@ def _checked(cluster: LocalCluster, test: Any, seed: int, what_of_others: str) -
                                  f"{len(cluster.nodes)}")
     plan = test.plan(seed)
     if what_of_others == "refuse":
-        check_supported(plan)
-    wanted = server_options(dict(plan.options))
-    there = named(cluster.options)
-    missing = {name: value for name, value in wanted.items() if there.get(name) != value}
-    if cluster.started and missing:
-        raise _core.InvalidInput(f"options: the cluster was started without {missing}; give them "
-                                 "to LocalCluster, or let the test start it")
-    if plan.faults and not cluster.fault_injection:
-        raise _core.InvalidInput("nemesis: the cluster has fault_injection=False")
+        check_supported(plan, cluster)
+    cluster._accept(test, plan)
     return plan
 
 
-def _run_of(driver: _Driver, test: Any, cluster: LocalCluster, seed: int) -> Run:
+def _run_of(driver: _Driver, test: Any, cluster: Cluster, seed: int) -> Run:
     history = History.from_events(driver.interpreter.history, order="lines")
     checker = test.workload.checker() if test.checker is None else test.checker
     told: Verdict | None = None if checker is None else verdict_of(checker, history)
@@ -350,7 +321,10 @@ def _run_of(driver: _Driver, test: Any, cluster: LocalCluster, seed: int) -> Run
     answers = stats().check(history)  # here every workload is one in Python
     if verdict != "violation" and answers.valid is None and answers.detail != detail:
         verdict, detail = "unknown", "\n".join(filter(None, [detail, answers.detail]))
-    left_out = unsupported(driver.plan)
+    doubt = cluster._doubt(driver.nemesis.counts)
+    if verdict != "violation" and doubt:
+        verdict, detail = "unknown", "\n".join(filter(None, [detail, doubt]))
+    left_out = unsupported(driver.plan, cluster)
     if left_out:
         detail = "\n".join(filter(None, [detail, f"left out: {', '.join(left_out)}"]))
     how = ', unsupported="skip"' if left_out else ""
@@ -358,10 +332,10 @@ def _run_of(driver: _Driver, test: Any, cluster: LocalCluster, seed: int) -> Run
                plan=driver.plan, test=test, checked=told, world="real", logs=logs,
                faults=driver.nemesis.counts, script=test.workload.name if test.scripted else "",
                recorded={"trace": driver.recorder.trace(), "samples": driver.recorder.sampled()},
-               reproduce=f"test.on(synchrodb.LocalCluster({test.nodes}), seed={seed}{how})")
+               reproduce=f"test.on({cluster._expression(test.nodes)}, seed={seed}{how})")
 
 
-def _keep_history(cluster: LocalCluster, events: list[dict]) -> None:
+def _keep_history(cluster: Cluster, events: list[dict]) -> None:
     """Beside the data and the logs."""
     import json
 

@@ -75,8 +75,8 @@ def is_nature(action: Any) -> bool:
     return action.fault in ("delay", "disk-latency") and action.at == action.lasting == 0
 
 
-def unsupported(plan: _core.Plan) -> dict[str, str]:
-    """What of a plan cannot be had on real servers, and why.
+def unsupported(plan: _core.Plan, cluster: Any = None) -> dict[str, str]:
+    """What of a plan cannot be had on a cluster (default: SynchroDB's servers), and why.
 
     >>> from synchrodb import nemesis, Test
     >>> unsupported(Test(nodes=3, nemesis=nemesis.flip_bits() + nemesis.crash(at=1)).plan(0))
@@ -84,6 +84,9 @@ def unsupported(plan: _core.Plan) -> dict[str, str]:
     """
     wrong = {action.fault: "needs the simulator" for action in plan.faults
              if action.fault not in SUPPORTED}
+    if cluster is not None:
+        wrong.update({action.fault: why for action in plan.faults
+                      if (why := cluster._refusal(action))})
     if plan.buggify:
         wrong["buggify"] = "its sites are switched on in the simulator alone"
     if plan.defect:
@@ -154,14 +157,17 @@ def partition(kind: str, ids: list[int], draw: _random.Random, *, one: int = 0,
                      if i != j and min((j - i) % count, (i - j) % count) > reach)
 
 
-def check_supported(plan: _core.Plan) -> None:
+def check_supported(plan: _core.Plan, cluster: Any = None) -> None:
     """Raises `Unsupported`, naming what of a plan cannot be had on real servers."""
-    wrong = unsupported(plan)
+    wrong = unsupported(plan, cluster)
     if wrong:
         named = "; ".join(f"{name}: {why}" for name, why in wrong.items())
+        servers = "real servers" if cluster is None else f"real servers of {type(cluster).__name__}"
+        possible = [name for name in SUPPORTED
+                    if cluster is None or not cluster._refusal(_core.FaultAction(fault=name))]
         raise _core.Unsupported(
-            f"nemesis: real servers cannot do this: {named}. They can do "
-            f"{', '.join(SUPPORTED)}. unsupported=\"skip\" leaves the others out")
+            f"nemesis: {servers} cannot do this: {named}. They can do "
+            f"{', '.join(possible)}. unsupported=\"skip\" leaves the others out")
 
 
 # ---- What several at once come to.

@@ -22,7 +22,6 @@ from ..nemesis import MOMENTARY
 from ..workloads.base import ErrorReply
 from .real_faults import (
     DEADLY,
-    SUPPORTED,
     Disk,
     Link,
     Stroke,
@@ -32,10 +31,11 @@ from .real_faults import (
     wanted_disk,
     wanted_link,
 )
+from .real_faults import SUPPORTED as SUPPORTED
 from .server import named
 
 if TYPE_CHECKING:
-    from .cluster import LocalCluster
+    from .base import Cluster
 
 
 class RealNemesis:
@@ -44,9 +44,9 @@ class RealNemesis:
     `note(event, subject, node, …)` is told what happens. `failure` is what went wrong with itself.
     """
 
-    def __init__(self, cluster: LocalCluster, plan: _core.Plan,
+    def __init__(self, cluster: Cluster, plan: _core.Plan,
                  note: Callable[..., None]):
-        self._cluster = cluster
+        self._cluster: Any = cluster  # some faults use methods that only a LocalCluster has
         self._note = note
         self._draw = _random.Random(f"{plan.seed}/real")
         self._founders = sorted(cluster.nodes)
@@ -80,7 +80,7 @@ class RealNemesis:
         self._wiped: set[int] = set()  # and came back under their old ids
         # What describes the world rather than a fault of it: it stays when all else heals.
         self._nature = [Stroke(action, self._founders, 0) for action in plan.faults
-                        if is_nature(action)]
+                        if is_nature(action) and not cluster._refusal(action)]
         for action in plan.faults:
             if not is_nature(action):
                 self._at(action.at, lambda action=action: self._begin(action))
@@ -163,7 +163,7 @@ class RealNemesis:
             self.counts.setdefault(fault, {"offered": 0, "applied": 0, "effective": 0})[what] += 1
 
     def _begin(self, action: Any) -> None:
-        if self._healing or action.fault not in SUPPORTED:
+        if self._healing or self._cluster._refusal(action):
             return
         self._serial += 1
         stroke = Stroke(action, self._victims(action), self._serial)
@@ -461,7 +461,10 @@ class RealNemesis:
     # ---- What each link, clock and disk should suffer, and does.
 
     def _forget_state_of(self, node_id: int) -> None:
-        """A process that has just started suffers nothing."""
+        """A process that has just started suffers nothing, unless its faults are kept outside."""
+        node = self._cluster.nodes.get(node_id)
+        if node is not None and node.keeps_faults:
+            return
         self._links = {pair: link for pair, link in self._links.items() if pair[0] != node_id}
         self._clocks.pop(node_id, None)
         self._disks.pop(node_id, None)
@@ -471,7 +474,7 @@ class RealNemesis:
         to and fro."""
         level = not any(each.action.fault == "clock-strobe" for each in self._active)
         with self._lock:
-            for node in self._cluster.running():
+            for node in self._cluster._injectable():
                 try:
                     self._reconcile_node(node)
                 except (_core.Error, OSError):
@@ -484,7 +487,7 @@ class RealNemesis:
 
         def told():
             nonlocal administration
-            administration = administration or node.administration(1)
+            administration = administration or node.injector(1)
             return administration
 
         for target in list(self._cluster.nodes):

@@ -17,7 +17,7 @@ from .real_nemesis import RealNemesis
 from .server import Node
 
 if TYPE_CHECKING:
-    from .cluster import LocalCluster
+    from .base import Cluster
 
 
 class Recorder:
@@ -66,7 +66,7 @@ def _table(rows: list[tuple], names: tuple[str, ...], words: tuple[str, ...]) ->
 class Sampler(threading.Thread):
     """Asks every node now and then how it is."""
 
-    def __init__(self, cluster: LocalCluster, nemesis: RealNemesis, recorder: Recorder,
+    def __init__(self, cluster: Cluster, nemesis: RealNemesis, recorder: Recorder,
                  every: float) -> None:
         super().__init__(name="sampler", daemon=True)
         self._cluster, self._nemesis, self._recorder = cluster, nemesis, recorder
@@ -96,7 +96,7 @@ class Sampler(threading.Thread):
             sum(status["keys"] for status in groups)))
         if groups and self._leads_directory(said):
             with contextlib.suppress(_core.Error):
-                self._note_slots(node.administration(0.5).shards()["groups"])
+                self._note_slots(node.slots(0.5))
 
     def _note_role(self, node: Node, status: dict[str, Any]) -> None:
         group, role, term = status["group"], status["role"], status["term"]

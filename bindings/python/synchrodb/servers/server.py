@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from .. import _core
 from ..client import tls_options
 from ..nemesis.arguments import hyphenated
+from .node import BaseNode
 from .processes import Process, quiet_ports
 
 if TYPE_CHECKING:
@@ -80,26 +81,18 @@ def _ports(port: int | None) -> list[int]:
     return fixed + quiet_ports(3 - len(fixed))
 
 
-class Node:
+class Node(BaseNode):
     """One server process and its folder."""
 
     def __init__(self, cluster: LocalCluster, node_id: int, arguments: list[str],
                  port: int | None = None):
-        self.cluster = cluster
-        #: From 1.
-        self.id = node_id
+        super().__init__(cluster, node_id)
         #: For Redis clients, for RPC and for HTTP.
         self.port, self.rpc_port, self.http_port = _ports(port)
         self.arguments = arguments
         #: Options of this node alone, instead of the cluster's.
         self.own_options: dict[str, Any] = {}
-        self.paused = False
         self.process = Process(["true"], self.folder)
-
-    @property
-    def index(self) -> int:
-        """As plans and traces count: from 0."""
-        return self.id - 1
 
     @property
     def address(self) -> str:
@@ -110,36 +103,6 @@ class Node:
     def rpc(self) -> str:
         """host:port of the RPC port, for `synchrodb.Client`, operators and other nodes."""
         return f"127.0.0.1:{self.rpc_port}"
-
-    @property
-    def folder(self) -> Path:
-        """What is its own: `data/` and `log.txt`."""
-        return self.cluster.folder / f"node-{self.id}"
-
-    @property
-    def data(self) -> Path:
-        """The server's data folder."""
-        return self.folder / "data"
-
-    @property
-    def alive(self) -> bool:
-        """Started, and not ended."""
-        return self.process.running
-
-    @property
-    def running(self) -> bool:
-        """Started, not ended, not stopped."""
-        return self.alive and not self.paused
-
-    @property
-    def exit_code(self) -> int | None:
-        """None while it runs; -9 after kill -9."""
-        return self.process.exit_code
-
-    def log(self) -> str:
-        """All that it wrote."""
-        path = self.folder / "log.txt"
-        return path.read_text(errors="replace") if path.exists() else ""
 
     def command(self) -> list[str]:
         """How it is started, in its folder."""
@@ -194,6 +157,10 @@ class Node:
         `groups` lists these fields for each group that it runs."""
         return self.administration(timeout).status()
 
-    def __repr__(self) -> str:
-        how = "paused" if self.paused and self.alive else "running" if self.alive else "down"
-        return f"<node {self.id} at {self.address}: {how}>"
+    def slots(self, timeout: float = 5) -> list[dict[str, Any]]:
+        """The Raft groups with their slots."""
+        return self.administration(timeout).shards()["groups"]
+
+    def injector(self, timeout: float = 5) -> Any:
+        """What injects its faults: the server itself."""
+        return self.administration(timeout)

@@ -1,0 +1,614 @@
+"""`Cluster`: server processes on this machine that a test can start, harm and stop.
+
+SynchroDB's `LocalCluster`, the clusters of `synchrodb.systems` and a user's own are subclasses.
+"""
+
+from __future__ import annotations
+
+import atexit
+import numbers
+import os
+import secrets
+import shutil
+import signal
+import sys
+import tempfile
+import weakref
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any, ClassVar, TypeVar
+
+from .. import _core
+from ..workloads.base import read
+from . import clock_shift
+from .external_faults import ExternalFaults
+from .keyspace import Keyspace
+from .node import ProxiedNode
+from .processes import is_taken, quiet_ports, wait_until
+from .proxy import Proxy
+from .resp import Session
+from .roaming import NodeClient, RoamingClient
+from .server import ClusterError
+from .supervisor import Supervised
+
+#: A timeout, not a measure: a busy machine is no failure.
+START_SECONDS = 60.0
+_MAX_NODES = 15
+#: With `port`, each further port of a node is this much higher.
+_PORT_STEP = 100
+#: What asking a server raises when it is down or slow, or its reply is malformed.
+_NO_ANSWER = (OSError, _core.Unavailable, _core.Timeout, _core.InvalidInput)
+
+_Self = TypeVar("_Self", bound="Cluster")
+_open: weakref.WeakSet[Cluster] = weakref.WeakSet()
+
+
+class Cluster:
+    """Servers on this machine, for `Test.on`. Subclass it to test a system of your own.
+
+    `nodes`: how many; without it, as many as the test has that starts the cluster. `binary`: the
+    server, instead of `program`. `directory`: for data and logs, empty or not there yet, and kept;
+    None: a temporary one. `options`: for the subclass to pass to its servers. `port`: the first
+    port of node 1. Node 2 has the next one, and a node's further ports are 100 higher each; None:
+    free ports. `timeout`: seconds for the cluster to start, and to settle after a test.
+
+    A subclass must define `command`, and may define `ready`, `form`, `client`, `leader_seen_by`,
+    `settled` and `environment`. Nodes are named by their ids, from 1. No process outlives the
+    program, however that ends.
+
+    >>> import sys
+    >>> class Web(Cluster):
+    ...     def command(self, node):
+    ...         return [sys.executable, "-m", "http.server", node.port, "--bind", node.host]
+    ...     def environment(self, node):
+    ...         return {"PYTHONUNBUFFERED": "1"}
+    ...     def ready(self, node):
+    ...         return "Serving HTTP" in node.log()
+    ...     def form(self):
+    ...         print("formed")
+    >>> with Web(1) as cluster:
+    ...     cluster.wait_until_settled()
+    ...     print(cluster.settled(), cluster.leader_seen_by(cluster.nodes[1]))
+    formed
+    True None
+    """
+
+    #: The default of `binary`: a name in PATH, or a path.
+    program: ClassVar[str] = ""
+    #: The names of each node's TCP ports. The first is for clients.
+    ports: ClassVar[tuple[str, ...]] = ("client",)
+    #: Whether the servers read the wall clock through the C library, so that it can be shifted.
+    shiftable_clock: ClassVar[bool] = False
+    #: Whether Redis clients can connect to the first port.
+    speaks_redis: ClassVar[bool] = False
+
+    _how_to_install: ClassVar[str] = "install it"
+
+    def __init__(self, nodes: int | None = None, binary: str | os.PathLike[str] | None = None,
+                 directory: str | os.PathLike[str] | None = None,
+                 options: Mapping[str, Any] | None = None, *, port: int | None = None,
+                 timeout: float = START_SECONDS) -> None:
+        #: Whether `nodes` was left open: a test that starts the cluster says how many.
+        self.adaptable = nodes is None
+        nodes = 3 if nodes is None else nodes
+        check_integers(nodes=nodes)
+        self._check_size(nodes)
+        if options is not None and not isinstance(options, Mapping):
+            raise TypeError(f"options: must be a dict, not {type(options).__name__}")
+        if port is not None and not 1 <= port <= 65535 - nodes - _PORT_STEP * (len(self.ports) - 1):
+            raise _core.InvalidInput(f"port: {port} is not a port of node 1 of {nodes}")
+        if not timeout > 0:
+            raise _core.InvalidInput(f"timeout: {timeout} is not a positive number of seconds")
+        self.timeout = timeout
+        self.binary = self._find(binary)
+        #: Of every server.
+        self.options: dict[str, Any] = dict(options or {})
+        self._check_options()
+        #: The arguments that a reproduction needs.
+        self._arguments: dict[str, Any] = {"binary": binary and os.fspath(binary),
+                                           "options": options}
+        self._kept = directory is not None
+        self.folder = _folder(directory)
+        self._port = port
+        self.nodes: dict[int, Any] = {}
+        #: Nodes that left for good.
+        self.gone: dict[int, Any] = {}
+        #: Whether it was started and not closed.
+        self.started = False
+        self._starting = False
+        self._tested = False
+        self._proxy: Proxy | None = None
+        self._clock_library: Path | None = None
+        self._faults = ExternalFaults(self.shiftable_clock, self._has_leader())
+        self._found(nodes)
+
+    # ---- What a subclass defines.
+
+    def command(self, node: Any) -> Sequence[Any]:
+        """The words that start a node's server in the foreground, or a list of such commands.
+
+        It runs in `node.folder`. It must listen at `node.listening(name)`, and reach each other
+        node at `other.advertised(name)`. This is called before every start of the node.
+        """
+        raise NotImplementedError(f"{type(self).__name__} must define command(node)")
+
+    def environment(self, node: Any) -> Mapping[str, str]:
+        """More environment variables for a node's server."""
+        return {}
+
+    def form(self) -> None:
+        """Joins new servers into a cluster. Called once, when all their ports are open."""
+
+    def ready(self, node: Any) -> bool:
+        """Whether a node serves clients. An `OSError` means no. Default: its ports are open."""
+        return bool(node.accepts())
+
+    def client(self, node: Any, timeout: float) -> NodeClient:
+        """A client of one node, with `outcome(call)` and `close()`. Default: a Redis client.
+
+        `timeout` is in seconds, for each call. After an outcome other than "ok", the test closes
+        the client and asks for one of the next node.
+        """
+        return Session(lambda: node.address, timeout)
+
+    def leader_seen_by(self, node: Any) -> int | None:
+        """The id of the node that this one takes for the leader, if any. It must answer or raise
+        `OSError` within about a second. Without it, faults cannot aim at a leader."""
+        return None
+
+    def settled(self) -> bool:
+        """Whether the cluster has recovered, so that final reads show what it will keep. An
+        `OSError` means no. Default: all running nodes name the same running leader."""
+        if not self._has_leader():
+            return True
+        seen = {self.leader_seen_by(node) for node in self.running()}
+        return len(seen) == 1 and seen <= {node.id for node in self.running()}
+
+    def holds_data(self) -> bool:
+        """Whether a test needs keys of its own. Default: another test has run here."""
+        return self._tested
+
+    # ---- Making the nodes.
+
+    def _check_size(self, nodes: int) -> None:
+        if not 1 <= nodes <= _MAX_NODES:
+            raise _core.InvalidInput(f"nodes: {nodes} is outside 1 to {_MAX_NODES}")
+
+    def _check_options(self) -> None:
+        """Refuses options before anything is made."""
+
+    def _has_leader(self) -> bool:
+        return type(self).leader_seen_by is not Cluster.leader_seen_by
+
+    def _find(self, binary: str | os.PathLike[str] | None) -> str:
+        wanted = os.fspath(binary or self.program)
+        found = shutil.which(wanted)
+        if wanted and found is None:
+            raise _core.NotFound(f"binary: {wanted!r} is not a program; {self._how_to_install}, "
+                                 "or give its path as `binary`")
+        # Links stay: Debian's redis-server is one, and acts by the name under which it is called.
+        return os.path.abspath(found) if found else ""
+
+    def _found(self, nodes: int) -> None:
+        """Makes the nodes; none of them runs yet."""
+        count = len(self.ports)
+        self.nodes = {}
+        for index in range(nodes):
+            ports = quiet_ports(count) if self._port is None else [
+                self._port + index + _PORT_STEP * each for each in range(count)]
+            self.nodes[index + 1] = ProxiedNode(self, index + 1, dict(zip(self.ports, ports)))
+
+    def adapt_to(self, nodes: int) -> None:
+        """Gives a cluster whose number of nodes was left open this many, before its first start.
+
+        >>> cluster = Cluster()
+        >>> cluster.adapt_to(5)
+        >>> len(cluster.nodes)
+        5
+        >>> cluster.close()
+        """
+        if self.adaptable and not self.started and self._is_new() and len(self.nodes) != nodes:
+            self._check_size(nodes)
+            self._found(nodes)
+
+    def _is_new(self) -> bool:
+        return not self.folder.exists() or not any(self.folder.iterdir())
+
+    # ---- Starting and stopping.
+
+    def __enter__(self: _Self) -> _Self:
+        self.start()
+        return self
+
+    def __exit__(self, kind: Any, value: Any, traceback: Any) -> None:
+        self.close(keep=kind is not None)
+
+    def start(self) -> None:
+        """Starts all nodes, and waits until the cluster serves."""
+        if self.started:
+            raise ClusterError("the cluster was started already")
+        _open.add(self)
+        self.started = self._starting = True
+        try:
+            self._start(self._is_new())
+        except BaseException:
+            self.close(keep=True)
+            raise
+        finally:
+            self._starting = False
+
+    def _start(self, new: bool) -> None:
+        self.folder.mkdir(parents=True, exist_ok=True)
+        self._open_proxy()
+        if self.shiftable_clock:
+            try:
+                self._clock_library = clock_shift.build(self.folder)
+            except _core.Unsupported as error:
+                self._faults.no_clock = str(error)
+        for node_id in self.nodes:
+            self.launch(node_id)
+        for node in self.nodes.values():
+            self._wait_alive(node.accepts, f"node {node.id} listens at "
+                             + " and ".join(map(node.listening, self.ports)))
+        if new:
+            try:
+                self.form()
+            except _NO_ANSWER as error:
+                raise ClusterError(f"the cluster did not form: {error}\n{self.tails()}") from error
+        self.wait_until_serving(*self.nodes)
+        self.wait_until_settled()
+        if self._clock_library and not all(
+                clock_shift.is_loaded(node.process.pids) for node in self.nodes.values()):
+            self._faults.no_clock = "its servers did not load the library that shifts clocks"
+
+    def _open_proxy(self) -> None:
+        self._proxy = Proxy(lambda: {node.id: node.process.pids for node in self.nodes.values()})
+        for node in self.nodes.values():
+            for name, port in node.ports.items():
+                try:
+                    self._proxy.listen(node.id, port)
+                except OSError as error:
+                    raise _port_error(node, name, os.strerror(error.errno)) from None
+
+    def close(self, keep: bool = False) -> None:
+        """Ends all processes at once; removes the folder unless it is to be kept."""
+        for node in self.nodes.values():
+            node.process.kill()
+        if self._proxy is not None:
+            self._proxy.close()
+            self._proxy = None
+        _open.discard(self)
+        if keep and self.started:
+            print(f"\nlogs and data are kept in {self.folder}", file=sys.stderr)
+        elif not self._kept and not keep:
+            shutil.rmtree(self.folder, ignore_errors=True)
+        self.started = False
+
+    def launch(self, node_id: int) -> None:
+        """Starts a node's process and does not wait."""
+        self._launch(self._node(node_id))
+
+    def _launch(self, node: Any) -> None:
+        if node.alive:
+            raise ClusterError(f"node {node.id} runs already")
+        self._network()
+        for name, port in node.ports.items():
+            if is_taken(port, node.host):  # the other program would answer for the node
+                raise _port_error(node, name, "Address already in use")
+        node.data.mkdir(mode=0o700, parents=True, exist_ok=True)
+        environment = dict(self.environment(node))
+        if self._clock_library is not None:
+            environment.update(clock_shift.environment(self._clock_library, node.folder))
+        # Assigned before it starts: the proxy must know the sender of its first connection.
+        node.process = Supervised(self._commands(node), node.folder, environment)
+        try:
+            node.process.start()
+        except OSError as error:
+            raise ClusterError(f"node {node.id} cannot start: {error}") from None
+        node.paused = False
+
+    def _commands(self, node: Any) -> Sequence[Sequence[Any]]:
+        words = self.command(node)
+        if not isinstance(words, (list, tuple)) or not words:
+            raise TypeError(f"{type(self).__name__}.command returned {words!r}; it must return a "
+                            "list of words, or a list of such lists")
+        return words if isinstance(words[0], (list, tuple)) else [words]
+
+    def kill(self, *node_ids: int) -> None:
+        """kill -9, of all of them before any is waited for."""
+        for node_id in node_ids:
+            self._node(node_id).process.send(signal.SIGKILL)
+        for node_id in node_ids:
+            self._node(node_id).process.kill()
+
+    def terminate(self, *node_ids: int) -> None:
+        """SIGTERM, to all of them before any is waited for."""
+        for node_id in node_ids:
+            self._node(node_id).process.send(signal.SIGTERM)
+        for node_id in node_ids:
+            self._node(node_id).process.wait(self.timeout)
+
+    def restart(self, *node_ids: int) -> None:
+        """Starts them again and waits until each serves."""
+        for node_id in node_ids:
+            self.launch(node_id)
+        self.wait_until_serving(*node_ids)
+
+    def pause(self, node_id: int) -> None:
+        """Stops it where it stands (SIGSTOP); its clocks go on."""
+        node = self._node(node_id)
+        node.paused = True
+        node.process.send(signal.SIGSTOP)
+
+    def resume(self, node_id: int) -> None:
+        """Lets it go on (SIGCONT)."""
+        node = self._node(node_id)
+        node.process.send(signal.SIGCONT)
+        node.paused = False
+
+    # ---- What the nodes say.
+
+    def running(self) -> list[Any]:
+        """The nodes that are started, not ended, not stopped."""
+        return [node for node in list(self.nodes.values()) if node.running]
+
+    def leader_or_none(self) -> int | None:
+        """The node that a majority takes for the leader, if it runs."""
+        return self._elected(lambda node: node.status(timeout=1)["leader"])
+
+    def _elected(self, ask: Callable[[Any], int]) -> int | None:
+        votes = []
+        for node in self.running():
+            try:
+                votes.append(ask(node))
+            except _core.Error:
+                continue
+        return next((node.id for node in self.running()
+                     if 2 * votes.count(node.id) > len(self.nodes)), None)
+
+    def leader(self, seconds: float | None = None) -> int:
+        """The leader's id, once there is one."""
+        return int(self.wait(self.leader_or_none, "there is a leader", seconds))
+
+    def followers(self) -> list[int]:
+        """The ids of the other nodes that run."""
+        leader = self.leader()
+        return [node.id for node in self.running() if node.id != leader]
+
+    def status(self) -> list[dict[str, Any]]:
+        """What each node says of itself, with `node` (id), `alive` and `paused`; without more where
+        it says nothing."""
+        said = []
+        for node in list(self.nodes.values()):
+            row: dict[str, Any] = {"node": node.id, "alive": node.alive, "paused": node.paused}
+            if node.running:
+                try:
+                    row.update(node.status(timeout=1))
+                except _core.Error as error:
+                    row["error"] = str(error)
+            said.append(row)
+        return said
+
+    def redis_url(self, node_id: int | None = None) -> str:
+        """A URL by which a Redis client in any process of this machine reaches a node; default:
+        the leader. `Unsupported` if the system does not speak Redis' protocol."""
+        if not self.speaks_redis:
+            raise _core.Unsupported(f"redis_url: {type(self).__name__} does not speak Redis' "
+                                    "protocol")
+        if node_id is None:
+            node_id = self.leader() if self._has_leader() else min(self.nodes)
+        return f"redis://{self._node(node_id).address}"
+
+    def serves(self, node_id: int) -> bool:
+        """Whether this node is `ready`; ClusterError if it has ended."""
+        node = self._node(node_id)
+        _check_alive(node)
+        try:
+            return self.ready(node)
+        except _NO_ANSWER:
+            return False
+
+    def wait_until_serving(self, *node_ids: int, seconds: float | None = None) -> None:
+        """Until each of these nodes (default: all that run) is `ready`."""
+        for node in [self._node(node_id) for node_id in node_ids] or self.running():
+            _check_alive(node)
+            self._wait_alive(lambda: self.ready(node), f"node {node.id} is ready", seconds)
+
+    def wait_until_settled(self, seconds: float | None = None) -> None:
+        """Until the cluster is `settled`."""
+        self._wait_alive(self.settled, "the cluster has settled", seconds)
+
+    def _wait_alive(self, condition: Callable[[], Any], what: str,
+                    seconds: float | None = None) -> Any:
+        """Like `wait`, for a condition that asks nodes. Gives up as soon as any node ends."""
+        nodes = [node for node in self.nodes.values() if node.alive or self._starting]
+        last_error = ""
+
+        def holds() -> Any:
+            nonlocal last_error
+            for node in nodes:
+                _check_alive(node)
+            try:
+                return condition()
+            except _NO_ANSWER as error:
+                last_error = f"; the last error: {error}"
+                return False
+
+        try:
+            return wait_until(holds, self.timeout if seconds is None else seconds, what)
+        except TimeoutError as error:
+            raise ClusterError(f"{error}{last_error}\n{self.tails()}") from None
+
+    def wait(self, condition: Callable[[], Any], what: str, seconds: float | None = None) -> Any:
+        """Polls; ClusterError with the logs' last lines if it does not come to be."""
+        try:
+            return wait_until(condition, self.timeout if seconds is None else seconds, what)
+        except TimeoutError as error:
+            raise ClusterError(f"{error}\n{self.tails()}") from None
+
+    def tails(self, lines: int = 12) -> str:
+        """The last lines of every log."""
+        return "\n".join(
+            f"-- node {node.id} ({'alive' if node.alive else node.exit_code}):\n"
+            + "\n".join(line[:1000] for line in node.log().splitlines()[-lines:])
+            for node in self.nodes.values())
+
+    def logs(self) -> dict[str, str]:
+        """What the nodes wrote: `{"node-1": …}`."""
+        return {f"node-{node.id}": node.log() for node in self.nodes.values()}
+
+    # ---- Faults.
+
+    def link(self, source: int, target: int, *, drop: bool = False, delay_ms: int = 0,
+             loss: float = 0.0) -> None:
+        """What becomes of the messages from `source` to `target`, this way only: dropped, later by
+        so much, lost with this probability. Nothing of it: healed."""
+        if not 0 <= loss <= 1:
+            raise _core.InvalidInput(f"loss: {loss} is not a probability")
+        self._node(source).injector().set_link(target, drop, delay_ms, round(loss * 1e6))
+
+    def cut(self, source: int, target: int) -> None:
+        """One way: nothing that `source` sends reaches `target`."""
+        self.link(source, target, drop=True)
+
+    def isolate(self, node_id: int) -> None:
+        """Both ways, from all other nodes."""
+        for other in self._injectable():
+            if other.id != node_id:
+                self.cut(other.id, node_id)
+                self.cut(node_id, other.id)
+
+    def heal(self) -> None:
+        """Restores all links."""
+        for node in self._injectable():
+            node.injector().set_link(0, False, 0, 0)
+
+    def clock(self, node_id: int, offset: float = 0.0) -> None:
+        """Moves its wall clock by so many seconds from the true time; its monotonic clock stays."""
+        self._node(node_id).injector().set_clock_offset(round(offset * 1e9))
+
+    def _injectable(self) -> list[Any]:
+        """The nodes whose faults can be changed at this moment."""
+        return [node for node in list(self.nodes.values()) if node.keeps_faults or node.running]
+
+    def _network(self) -> Proxy:
+        if self._proxy is None:
+            raise ClusterError("the cluster is not started")
+        return self._proxy
+
+    def _require(self, fault: str) -> None:
+        self._network()
+        if why := self._refusal(_core.FaultAction(fault=fault)):
+            raise _core.Unsupported(f"{type(self).__name__} cannot have {fault}: {why}")
+
+    # ---- Tests. `real.py` uses the private methods.
+
+    def run(self, test: Any, seed: int = 0, **how: Any) -> Any:
+        """Runs a `Test` here, in real time: what `test.on(cluster)` does; see `real.py`."""
+        from .real import run_on
+
+        return run_on(self, test, seed, **how)
+
+    def _refusal(self, action: Any) -> str:
+        """Why this system cannot have a fault of a plan; empty if it can."""
+        return self._faults.refusal(action)
+
+    def _accept(self, test: Any, plan: _core.Plan) -> None:
+        """Takes a test's options, or refuses them."""
+        if test.options:
+            raise _core.Unsupported(f"options: {', '.join(test.options)} of the test are "
+                                    f"SynchroDB's; give {type(self).__name__} its own options")
+
+    def _session(self, number: int, timeout: float) -> NodeClient:
+        """The workload's client of this number."""
+        return RoamingClient(lambda node: self.client(node, timeout), list(self.nodes.values()),
+                             number)
+
+    def _keyspace(self, wanted: bool | None) -> Keyspace | None:
+        """The keys of a run that begins; None: as the workload names them."""
+        needed = self.holds_data() if wanted is None else wanted
+        self._tested = True
+        return Keyspace(f"run-{secrets.token_hex(4)}:", self._described()) if needed else None
+
+    def _described(self) -> list[Any]:
+        """The reply to COMMAND, which says which words are keys."""
+        session = self._session(0, 5)
+
+        def replies() -> list[Any]:
+            outcome = session.outcome(read("COMMAND"))
+            return [outcome.reply] if outcome.kind == "ok" else []
+
+        try:
+            reply = self.wait(replies, "a node describes its commands")[0]
+        except _core.Unsupported:
+            reply = None
+        finally:
+            session.close()
+        if not isinstance(reply, list):
+            raise _core.Unsupported(
+                f"own_keys: {type(self).__name__} does not answer COMMAND, so a run cannot have "
+                "keys of its own; use a new cluster for each test, or own_keys=False")
+        return reply
+
+    def _doubt(self, faults: Mapping[str, Mapping[str, int]]) -> str:
+        """Why a run with these fault counts proves nothing; empty if it does."""
+        bypassed = self._proxy is not None and not self._proxy.used and len(self.nodes) > 1
+        if bypassed and any(count["applied"] and self._faults.needs_proxy(name)
+                            for name, count in faults.items()):
+            return ("no node connected to another's advertised address, so the network faults "
+                    "had no effect")
+        return ""
+
+    def _expression(self, nodes: int) -> str:
+        """Python code that makes such a cluster."""
+        kind = type(self)
+        ours = kind.__module__.startswith("synchrodb.systems.")
+        given = [f"{name}={value!r}" for name, value in self._arguments.items()
+                 if value is not None]
+        return f"{'synchrodb.' if ours else ''}{kind.__name__}({', '.join([str(nodes), *given])})"
+
+    def _node(self, node_id: int) -> Any:
+        if node_id not in self.nodes:
+            known = ", ".join(map(str, self.nodes))
+            raise _core.InvalidInput(f"node: there is no node {node_id!r}, but {known}")
+        return self.nodes[node_id]
+
+    def __repr__(self) -> str:
+        how = "started" if self.started else "not started"
+        return f"<{type(self).__name__} of {len(self.nodes)} nodes, {how}, in {self.folder}>"
+
+
+def check_integers(**arguments: object) -> None:
+    """`TypeError` names an argument that is no integer."""
+    for name, value in arguments.items():
+        if isinstance(value, bool) or not isinstance(value, numbers.Integral):
+            raise TypeError(f"{name}: must be an integer, not {type(value).__name__}")
+
+
+def _check_alive(node: Any) -> None:
+    if not node.alive:
+        raise ClusterError(f"node {node.id} ended with {node.exit_code}: "
+                           f"{' '.join(node.process.command)}\nits last words:\n"
+                           f"{node.log()[-2000:]}")
+
+
+def _port_error(node: Any, name: str, why: str) -> ClusterError:
+    return ClusterError(f"port: node {node.id} cannot have {name} port {node.ports[name]}: {why}; "
+                        "choose another `port`, or leave it out for free ports")
+
+
+def _folder(directory: str | os.PathLike[str] | None) -> Path:
+    if directory is None:
+        return Path(tempfile.mkdtemp(prefix="synchrodb-cluster-"))
+    folder = Path(directory).resolve()
+    if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
+        raise _core.InvalidInput(f"directory: {folder} exists, and is not an empty folder")
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
+
+
+@atexit.register
+def _close_all() -> None:
+    """Clusters that were not closed: their processes end, and their files stay."""
+    for cluster in list(_open):
+        cluster.close(keep=True)

@@ -1,0 +1,168 @@
+"""The nodes of a `Cluster`: what all have in common, and those behind the proxy."""
+
+from __future__ import annotations
+
+import socket
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from .. import _core
+from . import clock_shift
+from .proxy import ADVERTISED_HOST, LISTEN_HOST
+from .real_faults import Link
+from .supervisor import LOG, OLDER_LOG, Supervised
+
+if TYPE_CHECKING:
+    from .base import Cluster
+
+_MAX_OFFSET_YEARS = 100
+
+
+class BaseNode:
+    """One machine of a cluster: its processes and its folder."""
+
+    #: Whether the faults of its links and its clock are kept outside its processes.
+    keeps_faults = False
+    #: A `Process`, or a `Supervised`.
+    process: Any
+
+    def __init__(self, cluster: Any, node_id: int) -> None:
+        self.cluster = cluster
+        #: From 1.
+        self.id = node_id
+        self.paused = False
+
+    @property
+    def address(self) -> str:
+        """host:port for clients."""
+        raise NotImplementedError
+
+    @property
+    def index(self) -> int:
+        """As plans and traces count: from 0."""
+        return self.id - 1
+
+    @property
+    def folder(self) -> Path:
+        """Its working directory, with `data/` and `log.txt`."""
+        return Path(self.cluster.folder, f"node-{self.id}")
+
+    @property
+    def data(self) -> Path:
+        """The server's data folder."""
+        return self.folder / "data"
+
+    @property
+    def alive(self) -> bool:
+        """Started, and not ended."""
+        return bool(self.process.running)
+
+    @property
+    def running(self) -> bool:
+        """Started, not ended, not stopped."""
+        return self.alive and not self.paused
+
+    @property
+    def exit_code(self) -> int | None:
+        """None while it runs; -9 after kill -9."""
+        return self.process.exit_code
+
+    def log(self) -> str:
+        """What it wrote."""
+        return _text(self.folder / OLDER_LOG) + _text(self.folder / LOG)
+
+    def __repr__(self) -> str:
+        how = "paused" if self.paused and self.alive else "running" if self.alive else "down"
+        return f"<node {self.id} at {self.address}: {how}>"
+
+
+def _text(path: Path) -> str:
+    try:
+        return path.read_text(errors="replace")
+    except FileNotFoundError:
+        return ""
+
+
+class ProxiedNode(BaseNode):
+    """A node of another system. It listens at `host`, and its peers dial `advertised_host`."""
+
+    keeps_faults = True
+    host, advertised_host = LISTEN_HOST, ADVERTISED_HOST
+
+    def __init__(self, cluster: Cluster, node_id: int, ports: dict[str, int]) -> None:
+        super().__init__(cluster, node_id)
+        #: By the names in the cluster's `ports`.
+        self.ports = ports
+        #: The first of them, which is for clients.
+        self.port = next(iter(ports.values()))
+        self.process = Supervised([], self.folder)
+
+    @property
+    def address(self) -> str:
+        """host:port for clients; it bypasses the proxy."""
+        return f"{self.host}:{self.port}"
+
+    def listening(self, name: str) -> str:
+        """host:port at which the server must listen."""
+        return f"{self.host}:{self.ports[name]}"
+
+    def advertised(self, name: str) -> str:
+        """host:port at which other nodes must reach it."""
+        return f"{self.advertised_host}:{self.ports[name]}"
+
+    def accepts(self) -> bool:
+        """Whether all its ports accept connections."""
+        try:
+            for port in self.ports.values():
+                socket.create_connection((self.host, port), timeout=1).close()
+        except OSError:
+            return False
+        return True
+
+    def call(self, *words: Any, timeout: float = 5) -> Any:
+        """One Redis command on a connection of its own; an error is an `ErrorReply`."""
+        from .resp import Connection
+
+        with Connection(self.address, timeout=timeout) as connection:
+            return connection.call(words)
+
+    def status(self, timeout: float = 5) -> dict[str, Any]:
+        """Its role and its leader, in the fields of SynchroDB's status. The cluster's
+        `leader_seen_by` has a timeout of its own."""
+        try:
+            leader = self.cluster.leader_seen_by(self) or 0
+        except OSError as error:
+            raise _core.Unavailable(f"node {self.id}: {error}") from error
+        role = "leader" if leader == self.id else "follower" if leader else "running"
+        said = {"role": role, "leader": leader, "term": 0}
+        return {**said, "groups": [{**said, "group": 1, "keys": 0}]}
+
+    def slots(self, timeout: float = 5) -> list[dict[str, Any]]:
+        """Only SynchroDB's Raft groups are recorded with their slots."""
+        return []
+
+    # ---- Faults, with the methods of a SynchroDB node's `administration`.
+
+    def injector(self, timeout: float = 5) -> ProxiedNode:
+        """What injects its faults."""
+        return self
+
+    def set_link(self, target: int, drop: bool, delay_ms: int, loss_ppm: int) -> None:
+        """Sets what its messages to `target` suffer; 0: to every node."""
+        if 0 < loss_ppm < 1_000_000:
+            self.cluster._require("loss")
+        if delay_ms < 0:
+            raise _core.InvalidInput(f"delay_ms: {delay_ms} is negative")
+        link = Link(drop or loss_ppm > 0, delay_ms)
+        if link != Link():
+            self.cluster._require("partition-halves" if link.drop else "delay")
+        for other in [self.cluster._node(target).id] if target else self.cluster.nodes:
+            if other != self.id:
+                self.cluster._network().set_link(self.id, other, link)
+
+    def set_clock_offset(self, nanoseconds: int) -> None:
+        """Shifts its wall clock from the true time."""
+        self.cluster._require("clock-offset")
+        if abs(nanoseconds) > _MAX_OFFSET_YEARS * 365 * 86_400 * 10**9:
+            raise _core.InvalidInput(f"offset: more than {_MAX_OFFSET_YEARS} years")
+        clock_shift.set_offset(self.folder, nanoseconds)

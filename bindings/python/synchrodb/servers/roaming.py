@@ -1,0 +1,64 @@
+"""A workload's client on a cluster: it stays with one node until a call goes wrong there."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Sequence
+from typing import Any, Protocol
+
+from ..workloads.base import Call, Outcome
+
+
+class NodeClient(Protocol):
+    """What `Cluster.client` returns. One thread uses it."""
+
+    def outcome(self, call: Call) -> Outcome:
+        """Performs a call. An `OSError` means that its outcome is unknown."""
+
+    def close(self) -> None:
+        """Ends its connections."""
+
+
+class RoamingClient:
+    """Begins at `nodes[first]`, and takes the next node after each call that fails or gets no
+    answer. It tries dead nodes too, since a client does not know which are."""
+
+    def __init__(self, connect: Callable[[Any], NodeClient], nodes: Sequence[Any],
+                 first: int) -> None:
+        self._connect = connect
+        self._nodes = itertools.islice(itertools.cycle(nodes), first, None)
+        self._client: NodeClient | None = None
+        self._watching = False
+        self._watch_lost = False
+
+    def outcome(self, call: Call) -> Outcome:
+        """Performs a call at the present node."""
+        if call.kind == "transaction" and self._watch_lost:
+            self._watch_lost = False  # another node would commit it without the watch
+            return Outcome("failed", why="the connection that watched the keys is gone")
+        try:
+            self._client = self._client or self._connect(next(self._nodes))
+        except OSError as error:
+            return Outcome("failed", why=str(error))
+        try:
+            outcome = self._client.outcome(call)
+        except OSError as error:
+            outcome = Outcome("unknown", why=str(error))
+        if not isinstance(outcome, Outcome) or outcome.kind not in ("ok", "failed", "unknown"):
+            raise TypeError(f"{type(self._client).__name__}.outcome returned {outcome!r}; it must "
+                            'return an Outcome of the kind "ok", "failed" or "unknown"')
+        if call.kind in ("transaction", "unwatch"):
+            self._watching = self._watch_lost = False
+        elif call.kind == "watch" and outcome.ok:
+            self._watching = True
+        if outcome.kind != "ok":
+            self.close()
+        return outcome
+
+    def close(self) -> None:
+        """Leaves the present node."""
+        if self._client is not None:
+            self._client.close()
+        self._client = None
+        self._watch_lost = self._watch_lost or self._watching
+        self._watching = False

@@ -1,0 +1,1 @@
+"""Clusters of other systems, for `Test.on`: Redis Sentinel, Redis Cluster and etcd."""
