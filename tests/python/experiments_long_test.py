@@ -142,6 +142,16 @@ def test_commits_take_what_the_formula_says(rows):
         assert row["lease read"] == pytest.approx(row["predicted lease read"], rel=0.2), row
 
 
+def test_redis_loses_writes_and_etcd_and_synchrodb_do_not(rows):
+    systems = by(rows("real_clusters"), "system")
+    assert len(systems) == 4 and systems["Redis Sentinel"]["stale"] > 0
+    for name, row in systems.items():
+        faulty = name.startswith("Redis")
+        assert (row["violations"] > 0) == (row["lost"] > 0) == faulty, row
+        assert faulty or row["stale"] == 0, row
+        assert 0.5 < row["without service (s)"] < 10, row
+
+
 def test_every_strategy_finds_the_easy_defects(rows):
     cells = rows("detection_power")
     assert len(cells) == 2 * 2 * 3

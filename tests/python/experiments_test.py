@@ -83,6 +83,23 @@ def test_a_read_is_stale_if_its_value_was_overwritten_before_it_began(operations
     assert imported("lease_reads").stale_reads(sdb.History.from_events(events)) == stale
 
 
+def test_lost_writes_stale_reads_and_outages_of_real_clusters(imported):
+    def added(element, begin, end, kind="ok"):
+        return [(at, {**event, "f": "add"}) for at, event in written(element, begin, end, kind)]
+
+    operations = [
+        added(1, 0, 1), added(2, 2, 3), added(3, 4, 5, "info"), added(4, 6, 9),
+        read(10, [], 2, 4),  # stale
+        read(11, [1], 7, 10),  # 2 is lost, 3 has no answer, 4 is concurrent
+        read(12, [1, 3, 4], 20, 21)]
+    events = [{"time": at * 10**9, **event} for at, event in
+              sorted(itertools.chain(*operations), key=operator.itemgetter(0))]
+    seen = imported("real_clusters").seen(sdb.History.from_events(events))
+    assert seen._asdict() == {"kept": [1, 9], "lost": [3], "fresh": [10, 21], "stale": [4],
+                              "unanswered": [5]}
+    assert seen.outage == 9  # from the last kept write until the clients stop
+
+
 @pytest.mark.parametrize("name", ["figure16", "election_timeouts"])
 def test_examples_in_docstrings_hold(name, imported):
     failed, tried = doctest.testmod(imported(name))
