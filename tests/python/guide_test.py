@@ -17,12 +17,15 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/testbed/*.md"))
 BODY = r"((?:(?!```).*\n)*)```\n"
 EXAMPLE = re.compile(rf"^```python\n{BODY}(?:\n```sh\n{BODY})?(?:\n```text\n{BODY})?", re.MULTILINE)
+#: Examples that wait for a real failover.
+LONG = {"other-systems-1"}
 
 
 def examples():
     for page in PAGES:
         for number, parts in enumerate(EXAMPLE.findall(page.read_text()), 1):
-            yield pytest.param(*parts, id=f"{page.stem}-{number}")
+            name = f"{page.stem}-{number}"
+            yield pytest.param(*parts, id=name, marks=pytest.mark.long if name in LONG else ())
 
 
 def shows(expected, printed):
