@@ -71,6 +71,9 @@ LAYERS = {
     "engine/rdb": Layer(
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, "boost/crc.hpp"], WORLDLY_STANDARD_HEADERS
     ),
+    "engine/rdb_file": Layer(
+        ["engine", "consensus"], [*_ENGINE_LIBRARIES, "boost/crc.hpp"], WORLDLY_STANDARD_HEADERS
+    ),
     "engine/server": Layer(
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, "fmt/format.h"], WORLDLY_STANDARD_HEADERS
     ),
