@@ -8,7 +8,8 @@ add_library(synchrodb_fuzz_support STATIC
   ${CMAKE_SOURCE_DIR}/tests/engine/support/storage_model.cc)
 target_link_libraries(synchrodb_fuzz_support PUBLIC synchrodb_engine)
 
-set(targets commands kv_snapshot log_recovery payloads resp_replies resp_requests snapshot_recovery wire)
+set(targets commands kv_snapshot log_recovery payloads rdb_file resp_replies resp_requests
+            snapshot_recovery wire)
 foreach(target ${targets})
   add_executable(fuzz_${target} ${target}.cc)
   target_link_libraries(fuzz_${target} PRIVATE synchrodb_fuzz_support)
