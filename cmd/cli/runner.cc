@@ -8,6 +8,7 @@
 #include "cmd/cli/common/cluster_words.h"
 #include "cmd/cli/common/exit_codes.h"
 #include "cmd/cli/common/output.h"
+#include "cmd/cli/transfer_command.h"
 #include "cmd/cli/watch_command.h"
 #include "cmd/cli/words.h"
 
@@ -40,6 +41,7 @@ int run_once(const Context& context) {
     words.emplace_back(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
   }
   if (is_watch(words)) return run_watch(context, words);
+  if (is_transfer(words)) return run_transfer(context, words);
   DataSession session(context);
   int worst = kExitOk;
   for (long done = 0; options.repeat < 0 || done < options.repeat; ++done) {

@@ -50,6 +50,9 @@ std::string footer() {
          cluster_overview() +
          "`watch PREFIX [--from INDEX]` prints changes of keys as they happen, over the RPC "
          "port.\n\n"
+         "Data in and out (`import --help` and `export --help` say more):\n"
+         "`import SOURCE` copies an RDB file, or a running Redis or Valkey, into the cluster.\n"
+         "`export FILE` writes the cluster's data to an RDB file.\n\n"
          "Two words are not here because they work on the folder of a server that is stopped:\n"
          "`synchrodb-server restore` (a backup into an empty folder) and `synchrodb-server "
          "recover`\n"
@@ -88,7 +91,8 @@ void add_flags(CLI::App& app, Options& options, Flags& flags) {
   app.add_option("--connect-timeout", flags.connect_timeout, "seconds")
       ->check(number_range(0.01, 1e6))
       ->capture_default_str();
-  app.add_option("--timeout", options.timeout_seconds, "seconds that administration may take")
+  app.add_option("--timeout", options.timeout_seconds,
+                 "seconds that administration may take, or an outage during an import or export")
       ->check(number_range(0.01, 1e6))
       ->capture_default_str();
 }

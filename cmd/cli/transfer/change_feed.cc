@@ -1,0 +1,107 @@
+#include "cmd/cli/transfer/change_feed.h"
+
+#include <kj/debug.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "engine/base/ascii.h"
+#include "engine/base/numbers.h"
+#include "net/client/resp_client.h"
+
+namespace synchrodb::cli::transfer {
+namespace {
+
+constexpr std::size_t kFeedBytes = std::size_t{256} << 10;
+
+// The source's limits, not ours: a command that is too large to replay still names its keys.
+RequestLimits limits_of_source() {
+  RequestLimits limits;
+  limits.request_bytes = limits.payload_bytes = limits.bulk_bytes = std::uint64_t{3} << 30;
+  limits.elements = std::uint64_t{1} << 30;
+  return limits;
+}
+
+bool changes_data(std::string_view command) {
+  constexpr std::array<std::string_view, 8> kOthers = {"ping",    "replconf", "multi",  "exec",
+                                                       "publish", "spublish", "script", "select"};
+  return std::find(kOthers.begin(), kOthers.end(), command) == kOthers.end();
+}
+
+}  // namespace
+
+ChangeFeed::ChangeFeed(Link& link, kj::Timer& timer, std::int64_t offset)
+    : timer_(timer), peer_(link.peer()), parser_(limits_of_source()), offset_(offset) {
+  stream_ = link.detach(input_);
+  spool_.append(input_);
+  input_.resize(kFeedBytes);
+  running_ = kj::evalNow([this] {
+               return receive().exclusiveJoin(report());
+             }).eagerlyEvaluate([this](kj::Exception&& exception) {
+    ended_ = Failure(
+        "the replication stream of " + peer_ + " has ended: " + net::error_of(exception).message,
+        kExitNoConnection);
+  });
+}
+
+kj::Promise<void> ChangeFeed::receive() {
+  return stream_->tryRead(input_.data(), 1, input_.size())
+      .then([this](std::size_t got) -> kj::Promise<void> {
+        if (got == 0) return KJ_EXCEPTION(DISCONNECTED, "the server closed the connection");
+        try {
+          spool_.append({input_.data(), got});
+        } catch (const Failure& failure) {
+          ended_ = failure;
+          return kj::READY_NOW;
+        }
+        return receive();
+      });
+}
+
+// A source drops a silent replica. After a diskless snapshot it also waits for the first report.
+kj::Promise<void> ChangeFeed::report() {
+  constexpr kj::Duration kInterval = 100 * kj::MILLISECONDS;
+  output_ = net::encode_command({"REPLCONF", "ACK", std::to_string(acknowledged_)});
+  return stream_->write(output_.data(), output_.size())
+      .then([this, kInterval] { return timer_.afterDelay(kInterval); })
+      .then([this] { return report(); });
+}
+
+bool ChangeFeed::refill() {
+  if (waiting_bytes() == 0) {
+    if (ended_) throw Failure(*ended_);
+    return false;
+  }
+  const std::string bytes =
+      spool_.read(read_, std::min<std::uint64_t>(waiting_bytes(), kFeedBytes));
+  parser_.feed(bytes);
+  read_ += bytes.size();
+  if (waiting_bytes() == 0) spool_.truncate(read_ = 0);
+  return true;
+}
+
+std::optional<Change> ChangeFeed::next() {
+  while (true) {
+    const RequestParser::Outcome outcome = parser_.next();
+    if (outcome == RequestParser::Outcome::kNeedMore) {
+      if (refill()) continue;
+      return std::nullopt;
+    }
+    if (outcome != RequestParser::Outcome::kCommand) {
+      throw Failure("cannot read the replication stream of " + peer_ + ": " + parser_.error());
+    }
+    offset_ += static_cast<std::int64_t>(parser_.taken_bytes());
+    const Words words = parser_.argv();
+    std::string command = in_lower_case(words[0]);
+    if (command == "select" && words.size() == 2) {
+      database_ = static_cast<std::uint64_t>(parse_integer(words[1]).value_or(0));
+    }
+    if (!changes_data(command)) continue;
+    Change change{database_, {words.begin(), words.end()}, offset_};
+    change.words[0] = std::move(command);
+    return change;
+  }
+}
+
+}  // namespace synchrodb::cli::transfer

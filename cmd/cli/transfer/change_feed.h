@@ -1,0 +1,63 @@
+// The commands that a source executes after its snapshot: its replication stream. They are spooled
+// to a temporary file as they arrive, so that the source does not have to buffer them.
+#pragma once
+
+#include <kj/async-io.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/cli/transfer/failure.h"
+#include "cmd/cli/transfer/files.h"
+#include "cmd/cli/transfer/link.h"
+#include "engine/resp/parser.h"
+
+namespace synchrodb::cli::transfer {
+
+struct Change {
+  std::uint64_t database = 0;
+  std::vector<std::string> words;  // the first in lower case
+  std::int64_t offset = 0;         // in the replication stream, of the command's end
+};
+
+class ChangeFeed {
+ public:
+  // Takes over a link that has received the snapshot at `offset`.
+  ChangeFeed(Link& link, kj::Timer& timer, std::int64_t offset);
+
+  // For the commands before the first SELECT. A replica's snapshot names it.
+  void start_in(std::uint64_t database) { database_ = database; }
+
+  // The next command that changes data, if one has arrived. MULTI and EXEC are dropped. Throws once
+  // the connection has ended and all is taken.
+  std::optional<Change> next();
+
+  // Of what next() has passed.
+  std::int64_t offset() const { return offset_; }
+  std::uint64_t waiting_bytes() const { return spool_.size() - read_; }
+  // Tells the source that all up to offset() is applied.
+  void acknowledge() { acknowledged_ = offset_; }
+
+ private:
+  kj::Promise<void> receive();
+  kj::Promise<void> report();
+  bool refill();
+
+  kj::Timer& timer_;
+  std::string peer_;
+  kj::Own<kj::AsyncIoStream> stream_;
+  std::string input_;
+  std::string output_;
+  TemporaryFile spool_;
+  std::uint64_t read_ = 0;
+  RequestParser parser_;
+  std::uint64_t database_ = 0;
+  std::int64_t offset_;
+  std::int64_t acknowledged_ = 0;
+  std::optional<Failure> ended_;
+  kj::Promise<void> running_ = nullptr;
+};
+
+}  // namespace synchrodb::cli::transfer

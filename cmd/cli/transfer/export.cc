@@ -1,0 +1,104 @@
+#include "cmd/cli/transfer/export.h"
+
+#include <optional>
+#include <vector>
+
+#include "cmd/cli/common/output.h"
+#include "cmd/cli/transfer/cluster.h"
+#include "cmd/cli/transfer/large_key.h"
+#include "cmd/cli/transfer/report.h"
+#include "engine/rdb_file/file_writer.h"
+
+namespace synchrodb::cli::transfer {
+namespace {
+
+constexpr std::int64_t kNoSuchKey = -2;  // as PEXPIRETIME answers
+
+class Export {
+ public:
+  Export(const Context& context, const ExportOptions& options, Progress& progress)
+      : progress_(progress),
+        file_(options.file, options.replace),
+        cluster_(context, progress),
+        writer_([this](std::string_view bytes) { append(bytes); }) {}
+
+  Json run() {
+    const std::vector<std::string> libraries = cluster_.libraries();
+    for (const std::string& code : libraries) writer_.add(rdb_file::Library{code});
+    const std::string total = counted(cluster_.count_keys(), "key");
+    cluster_.scan([&](std::uint64_t database, const std::vector<std::string>& names) {
+      progress_.show("exporting: " + std::to_string(keys_) + " of " + total + ", " +
+                     format_bytes(file_.size()));
+      add_keys(database, names);
+    });
+    writer_.finish();
+    file_.commit();
+    progress_.show("");
+    return {{"keys", keys_}, {"libraries", libraries.size()}, {"bytes", file_.size()}};
+  }
+
+ private:
+  void append(std::string_view bytes) {
+    file_.append(bytes);
+    pace_(bytes.size());
+  }
+
+  void add_keys(std::uint64_t database, const std::vector<std::string>& names) {
+    std::size_t done = 0;  // a retry must not add a key again
+    cluster_.retrying([&](Link& link) {
+      link.select(database);
+      for (const std::string& name : std::span(names).subspan(done)) {
+        link.send({"PEXPIRETIME", name});
+        link.send({"DUMP", name});
+      }
+      for (; done < names.size(); ++done) {
+        const std::int64_t expiry_ms = link.receive_integer();
+        const std::optional<Dump> dump = link.receive_dump();
+        if (!dump || expiry_ms == kNoSuchKey || is_temporary_name(names[done])) continue;
+        add(database, names[done], *dump, expiry_ms);
+      }
+    });
+  }
+
+  void add(std::uint64_t database, const std::string& name, const Dump& dump,
+           std::int64_t expiry_ms) {
+    pace_ = progress_.pace(dump.large.get());
+    rdb_file::Key key = key_of_dump(database, name, dump, pace_);
+    if (key.value.bytes.empty() || key.value.form > rdb_file::Form::kStream2) {
+      throw Failure(rdb_file::describe_key(database, name) +
+                    " has an encoding of a newer server; use that server's synchrodb-cli");
+    }
+    if (expiry_ms >= 0) key.expiry_ms = expiry_ms;
+    writer_.add(key);
+    pace_ = progress_.pace();
+    ++keys_;
+  }
+
+  Progress& progress_;
+  rdb_file::Pace pace_ = progress_.pace();
+  OutputFile file_;
+  Cluster cluster_;
+  rdb_file::FileWriter writer_;
+  std::uint64_t keys_ = 0;
+};
+
+}  // namespace
+
+int run_export(const Context& context, const ExportOptions& options) {
+  Progress progress(context);
+  try {
+    if (options.file == "-") throw Failure("export writes a file, not standard output", kExitUsage);
+    const Json result = Export(context, options, progress).run();
+    if (context.options.format == Format::kJson) {
+      print_json(result);
+    } else {
+      print("Exported " + counted(result["keys"], "key") + " (function libraries: " +
+            result["libraries"].dump() + ", file: " + format_bytes(result["bytes"]) + ").\n");
+    }
+    return kExitOk;
+  } catch (const Failure& failure) {
+    return report_failure(context, progress, failure, "No file was written.");
+  }
+}
+
+}  // namespace synchrodb::cli::transfer

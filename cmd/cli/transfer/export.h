@@ -1,0 +1,19 @@
+// `synchrodb-cli export`: the cluster's keys and function libraries as an RDB file.
+#pragma once
+
+#include <string>
+
+#include "cmd/cli/common/context.h"
+
+namespace synchrodb::cli::transfer {
+
+struct ExportOptions {
+  std::string file;
+  bool replace = false;
+};
+
+// Each value is read atomically, but the keys one after the other. The file appears only when it is
+// complete. Returns the exit code.
+int run_export(const Context& context, const ExportOptions& options);
+
+}  // namespace synchrodb::cli::transfer
