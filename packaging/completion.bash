@@ -6,7 +6,7 @@
 _synchrodb_commands() {
   sed -nE -e '/^Subcommands:/,/^$/s/^  ([a-z-]+) .*/\1/p' \
     -e 's/^ +synchrodb-server ([a-z]+) --help .*/\1/p' \
-    -e 's/^`([a-z]+) PREFIX.*/\1/p' -e 's/^[^`]*\(`([a-z]+) WORD --help`.*/\1/p' <<<"$1"
+    -e 's/^`([a-z]+) (PREFIX|SOURCE|FILE).*/\1/p' -e 's/^[^`]*\(`([a-z]+) WORD --help`.*/\1/p' <<<"$1"
 }
 
 # The values of an option: those that its line lists, or the names of one of the simulator's tables.
