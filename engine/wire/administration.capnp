@@ -21,9 +21,9 @@ interface Administration {
   # `target` lags too far behind leads on, and the refusal says so.
   transferLeader @4 (target :UInt64) -> (leader :UInt64);
   # Makes a snapshot of what this node has applied and drops the log before it. It holds all that was
-  # acknowledged before the call, unless there is no leader. With several groups each gets a
-  # snapshot; that promise and the index are group 1's.
-  takeSnapshot @5 () -> (index :UInt64);
+  # acknowledged before the call, unless it is `stale`: no leader answered. With several groups each
+  # gets a snapshot; that promise and the index are group 1's.
+  takeSnapshot @5 () -> (index :UInt64, stale :Bool);
   # The newest snapshot, piece by piece: what `synchrodb-cli cluster backup` saves. A piece is empty
   # at the end. `index` 0 in the first call chooses the newest, and makes one if there is none; later
   # calls name the one they got, which stays readable on this connection while newer ones come. Any

@@ -161,7 +161,9 @@ kj::Promise<void> AdministrationService::transferLeader(TransferLeaderContext co
 
 kj::Promise<void> AdministrationService::takeSnapshot(TakeSnapshotContext context) {
   return in_fiber([this, context]() mutable {
-    context.getResults().setIndex(granted(administrator_.take_snapshots()).index.value);
+    const TakenSnapshots taken = granted(administrator_.take_snapshots());
+    context.getResults().setIndex(taken.index.value);
+    context.getResults().setStale(taken.stale);
   });
 }
 

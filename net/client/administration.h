@@ -96,7 +96,11 @@ struct ShardWish {
   bool dry_run = false;
 };
 
-// A piece of a snapshot.
+struct TakenSnapshot {
+  std::uint64_t index = 0;
+  bool stale = false;  // no leader answered, so it may lack acknowledged writes
+};
+
 struct SnapshotPiece {
   std::uint64_t index = 0;
   std::uint64_t total = 0;
@@ -134,7 +138,7 @@ class Client {
   // Its id is never to be given to another node.
   kj::Promise<void> remove(std::uint64_t node);
   kj::Promise<std::uint64_t> transfer_leader(std::uint64_t target);  // the new leader
-  kj::Promise<std::uint64_t> take_snapshot();                        // its index
+  kj::Promise<TakenSnapshot> take_snapshot();
   kj::Promise<SnapshotPiece> read_snapshot(std::uint64_t index, std::uint64_t offset);
   kj::Promise<std::string> metrics();
   kj::Promise<void> set_log_level(const std::string& level);

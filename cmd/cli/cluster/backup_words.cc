@@ -1,5 +1,6 @@
 // backup, backup-info.
 #include <chrono>
+#include <cstdio>
 #include <ctime>
 #include <memory>
 
@@ -104,8 +105,12 @@ int backup_command(Operator& op, const Arguments& arguments) {
   if (!status) return op.fail(status.error());
   // Of several groups, the node makes snapshots when they are read.
   if (!arguments.no_snapshot && status.value().groups.size() <= 1) {
-    Result<std::uint64_t> taken = op.ask(node.value()->take_snapshot());
+    const auto taken = op.ask(node.value()->take_snapshot());
     if (!taken) return op.fail(taken.error());
+    // Saved all the same: without a majority, this node's data may be all that is left.
+    if (taken.value().stale) {
+      std::fputs("warning: the node has no leader, so the backup may lack acknowledged writes\n", stderr);
+    }
   }
   Result<std::uint64_t> index = copy_snapshot(op, *node.value(), *out.value());
   if (!index) return op.fail(index.error());

@@ -54,9 +54,10 @@ int transfer_command(Operator& op, const ChangeArguments& arguments) {
 int snapshot_command(Operator& op) {
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
-  Result<std::uint64_t> index = op.ask(node.value()->take_snapshot());
-  if (!index) return op.fail(index.error());
-  return op.done("snapshot at index " + std::to_string(index.value()), {{"index", index.value()}});
+  const auto taken = op.ask(node.value()->take_snapshot());
+  if (!taken) return op.fail(taken.error());
+  const std::uint64_t index = taken.value().index;
+  return op.done("snapshot at index " + std::to_string(index), {{"index", index}});
 }
 
 int log_level_command(Operator& op, const ChangeArguments& arguments) {

@@ -46,7 +46,7 @@ TEST_F(AdministrationTest, ASnapshotIsReadWhileNewerOnesCome) {
   ASSERT_LT(first.size(), total);
 
   ASSERT_TRUE(wait(database->put("later", "1")).ok());
-  const std::uint64_t newer = wait(node->take_snapshot());
+  const std::uint64_t newer = wait(node->take_snapshot()).index;
   ASSERT_GT(newer, index);
   while (first.size() < total) {
     piece = wait(node->read_snapshot(index, first.size()));
@@ -107,7 +107,7 @@ TEST_F(AdministrationTest, ASnapshotOfAFollowerHoldsWhatWasAcknowledged) {
   for (int i = 0; i < 30; ++i) {
     const PutAnswer put = wait(database->put("k", std::to_string(i)));
     ASSERT_TRUE(put.ok());
-    EXPECT_GE(wait(node->take_snapshot()), put.version);
+    EXPECT_GE(wait(node->take_snapshot()).index, put.version);
   }
 }
 
