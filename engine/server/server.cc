@@ -9,6 +9,7 @@
 #include "engine/server/bootstrap/founding.h"
 #include "engine/server/folder/data_directory.h"
 #include "engine/server/redirect.h"
+#include "engine/server/typed/typed_service.h"
 
 namespace synchrodb {
 namespace {
@@ -149,6 +150,8 @@ void Server::make_parts() {
   parts_->health = health_.get();
   parts_->commands = commands_.get();
   parts_->resp = resp_.get();
+  typed_ = std::make_unique<TypedService>(*parts_, tuning_.typed);
+  parts_->typed = typed_.get();
   commands_->reload_options();
 }
 
@@ -253,7 +256,7 @@ void Server::shut_down(bool hand_over) {
   health_->on_shutdown();
   host.fibers().spawn("shutdown", [this, &host, hand_over] {
     resp_->stop_accepting();
-    on_shutdown();
+    typed_->shut_down();
     if (hand_over) hand_groups_over(*parts_);
     const Instant deadline = host.now() + kDrainTimeout;
     while (resp_->busy() && host.now() < deadline) {

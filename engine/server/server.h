@@ -14,6 +14,7 @@
 #include "engine/server/group_listener.h"
 #include "engine/server/parts/server_parts.h"
 #include "engine/server/peers/link_failures.h"
+#include "engine/server/typed/typed_limits.h"
 
 namespace synchrodb {
 
@@ -38,6 +39,7 @@ struct ServerTuning {
   NodeOptions node;
   GatewayOptions gateway;
   std::size_t watch_history_bytes = std::size_t{8} << 20;
+  TypedLimits typed = {};
 };
 ServerTuning tuning_for(const ServerOptions& options);
 
@@ -58,8 +60,6 @@ class Server {
 
   // Null until start() has succeeded.
   const ServerParts* parts() const { return parts_.get(); }
-  // Called when a shutdown begins.
-  std::function<void()> on_shutdown = [] {};
 
  private:
   const ServerOptions& options() const { return config_.options(); }
@@ -105,6 +105,7 @@ class Server {
   std::unique_ptr<CommandContext> context_;
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<RespServer> resp_;
+  std::unique_ptr<TypedService> typed_;
   std::vector<int> looks_without_leader_;  // in a row, for each group
   bool shutting_down_ = false;
 };

@@ -1,4 +1,4 @@
-// The sessions that a Database keeps for later writes.
+// The sessions that a client keeps for later writes.
 //
 // With several groups, a session is in the group of its last write, and it takes some commits to
 // bring it to another. So they are kept by group, as far as answers have told where slots are.
@@ -12,21 +12,13 @@
 #include <vector>
 
 #include "engine/base/hash_slot.h"
-#include "net/client/database.h"
+#include "engine/typed_client/call_outcome.h"
 
-namespace synchrodb::net {
-
-// A hint: some slots, and the group that has them.
-struct Route {
-  std::uint32_t group = 0;  // 0: there is no hint
-  std::uint16_t first_slot = 0;
-  std::uint16_t last_slot = 0;
-};
+namespace synchrodb::typed {
 
 class IdleSessions {
  public:
-  // `most`: for each group.
-  explicit IdleSessions(std::size_t most) : most_(most) {}
+  explicit IdleSessions(std::size_t max_per_group) : max_per_group_(max_per_group) {}
 
   // From the answer to a write of that slot.
   void learn(std::uint16_t slot, const Route& route) {
@@ -49,15 +41,15 @@ class IdleSessions {
 
   void keep(std::uint16_t slot, const WriteName& last) {
     std::vector<WriteName>& idle = idle_[group_of(slot)];
-    if (idle.size() < most_) idle.push_back(last);
+    if (idle.size() < max_per_group_) idle.push_back(last);
   }
 
  private:
   std::uint32_t group_of(std::uint16_t slot) const { return groups_.empty() ? 1 : groups_[slot]; }
 
-  std::size_t most_;
+  std::size_t max_per_group_;
   std::vector<std::uint32_t> groups_;  // by slot; empty: there is one group
   std::map<std::uint32_t, std::vector<WriteName>> idle_;
 };
 
-}  // namespace synchrodb::net
+}  // namespace synchrodb::typed

@@ -4,73 +4,69 @@
 #include <functional>
 #include <utility>
 
+#include "engine/base/hash_slot.h"
+#include "engine/typed_client/call.h"
 #include "net/client/collection_messages.h"
 #include "net/client/database_messages.h"
 #include "net/client/database_watch.h"
+#include "net/client/kj_conversions.h"
 #include "net/client/node_link.h"
 
 namespace synchrodb::net {
 namespace {
 
-using Reason = Answer::Reason;
-
-// The name of a write; when it is let go of, its session is there for the next one.
-using Lease = std::shared_ptr<WriteName>;
-
-// Every node keeps a session's last answer. A session with a larger one does not lie idle.
-constexpr std::size_t kKeptAnswerBytes = std::size_t{64} << 10;
+using CallKind = typed::CallSpec::Kind;
 
 // Closes the session. Nobody waits for that: a node does not cancel a call that it has got.
-void retire(WriteName& name, NodeLink::Connection& connection) {
+void retire(std::uint64_t session, NodeLink::Connection& connection) {
   auto request = connection.database.closeSessionRequest();
-  request.setSession(std::exchange(name, {}).session);
+  request.setSession(session);
   const auto dropped = request.send();
 }
 
 template <class A>
 struct Attempted {
-  Attempt attempt;
-  A answer;  // where the attempt was ok
-  bool large = false;
+  typed::Response response;
+  A answer;  // its results, where the attempt was ok
 };
+
+// Sends a call once.
+template <class A>
+using Send = std::function<kj::Promise<Attempted<A>>(wire::Database::Client&, const WriteName&)>;
 
 // A call, over all of its attempts.
 template <class A>
-struct Call {
-  // Sends it once.
-  using Send = std::function<kj::Promise<Attempted<A>>(wire::Database::Client&, const WriteName&)>;
+struct PendingCall {
+  PendingCall(Send<A> sends, typed::ClientState& client, const typed::CallSpec& spec, Instant now)
+      : send(std::move(sends)), call(client, spec, now) {}
 
-  Send send;
-  kj::TimePoint deadline;
-  bool writes;
-  bool named = false;           // in a session of the program's own
-  std::uint16_t slot = 0;       // of a write's first key
-  Lease name = {};              // null: a read
-  bool maybe_executed = false;  // an earlier attempt may have been
-  std::string why = {};         // what became of the last one
-  Reason reason = Reason::kNone;
-  std::size_t too_old = 0;  // answers of nodes whose release does not have the operation
-  bool seek_upgraded_node = true;
-  kj::Duration patience = 0 * kj::SECONDS;  // for the next attempt, if more than the usual
-
-  // What there is to say when there will be no other attempt.
-  Answer given_up() const {
-    if (maybe_executed) return {Answer::Kind::kUnknown, why};
-    return {Answer::Kind::kNotExecuted, why, /*final=*/false, reason};
-  }
+  Send<A> send;
+  typed::Call call;
 };
 
 // Sends a request; `read` makes the answer of the results.
 template <class A, class Request, class Read>
 kj::Promise<Attempted<A>> send(Request&& request, Read read) {
   return request.send().then([read](auto&& response) {
-    Attempted<A> attempted{read_outcome(response.getOutcome()), A()};
-    if (attempted.attempt.answer.ok()) attempted.answer = read(response);
-    const std::size_t answer_bytes = response.totalSize().wordCount * sizeof(capnp::word);
-    attempted.large = answer_bytes + response.getOutcome().getKeptBytes() > kKeptAnswerBytes;
-    static_cast<Answer&>(attempted.answer) = attempted.attempt.answer;
+    const std::size_t bytes = response.totalSize().wordCount * sizeof(capnp::word);
+    Attempted<A> attempted{{read_outcome(response.getOutcome()), bytes}, A()};
+    if (attempted.response.outcome.ok()) attempted.answer = read(response);
     return attempted;
   });
+}
+
+// For a write that has no session yet.
+template <class A>
+kj::Promise<Attempted<A>> send_opening(wire::Database::Client& database) {
+  return database.openSessionRequest().send().then([](auto&& response) {
+    return Attempted<A>{{read_outcome(response.getOutcome()), 0, response.getSession()}, A()};
+  });
+}
+
+template <class A>
+kj::Promise<A> answered(Answer&& how, A&& results) {
+  static_cast<Answer&>(results) = std::move(how);
+  return kj::mv(results);
 }
 
 std::uint16_t first_slot_of(const Transaction& transaction) {
@@ -93,225 +89,96 @@ struct Database::State {
         nodes(std::move(the_nodes)),
         options(std::move(the_options)),
         link(dialer, nodes, options.password, options.attempt_timeout),
-        idle(options.idle_sessions) {}
+        client(settings_of(options), link.choice()) {}
 
-  kj::TimePoint now() { return dialer.timer().now(); }
+  Instant now() { return from_kj(dialer.timer().now()); }
 
   template <class A>
-  kj::Promise<A> read(typename Call<A>::Send send, const CallOptions& asked);
-  template <class A>
-  kj::Promise<A> write(std::uint16_t slot, typename Call<A>::Send send, const CallOptions& asked);
-  // Until it is answered, or the deadline has come.
-  template <class A>
-  kj::Promise<A> pursue(kj::Own<Call<A>> call);
-  template <class A>
-  kj::Promise<A> attempt(kj::Own<Call<A>> call, kj::Own<NodeLink::Connection> connection);
-  template <class A>
-  kj::Promise<A> take(kj::Own<Call<A>> call, Attempted<A> attempted,
-                      NodeLink::Connection& connection);
-  template <class A>
-  kj::Promise<A> again(kj::Own<Call<A>> call);
-  template <class A>
-  kj::Promise<A> in_new_session(kj::Own<Call<A>> call);
-  template <class A>
-  kj::Promise<A> give_up(Call<A>& call, bool final = false);
-  template <class A>
-  kj::Promise<A> finish(Call<A>& call, A answer);
-
-  kj::TimePoint deadline_of(const CallOptions& asked) {
-    return now() + asked.timeout.value_or(options.call_timeout);
+  kj::Promise<A> read(Send<A> send, const CallOptions& asked) {
+    return begin<A>({.seek_upgraded_node = asked.seek_upgraded_node}, std::move(send), asked);
   }
-  Lease lend(std::uint16_t slot, const WriteName& name);
-  kj::Own<DatabaseWatch> watch(KeysOf keys, WatchStart start, Quiet quiet);
+  template <class A>
+  kj::Promise<A> write(std::uint16_t slot, Send<A> send, const CallOptions& asked) {
+    return begin<A>({.kind = CallKind::kWrite, .slot = slot, .name = asked.name}, std::move(send),
+                    asked);
+  }
+  template <class A>
+  kj::Promise<A> begin(typed::CallSpec spec, Send<A> send, const CallOptions& asked);
+
+  // The loop that typed::Call describes.
+  template <class A>
+  kj::Promise<A> pursue(PendingCall<A>& pending);
+  template <class A>
+  kj::Promise<A> attempt(PendingCall<A>& pending, kj::Own<NodeLink::Connection> connection);
+  template <class A>
+  kj::Promise<A> take(PendingCall<A>& pending, typed::Call::Step step, A results = A());
+
+  kj::Own<DatabaseWatch> watch(KeysOf keys, typed::WatchStart start, Quiet quiet);
 
   Dialer& dialer;
   std::vector<Destination> nodes;
   DatabaseOptions options;
   NodeLink link;
-  IdleSessions idle;
+  typed::ClientState client;
   std::size_t watches = 0;  // that were ever asked for
-  bool several_groups = false;
 };
 
-// An unknown write of the session will not be executed after the next one: so it is of use again
-// even when its call was given up.
-Lease Database::State::lend(std::uint16_t slot, const WriteName& name) {
-  return {new WriteName(name), [this, slot](WriteName* used) {
-            if (used->session != 0) idle.keep(slot, *used);
-            delete used;
-          }};
-}
-
 template <class A>
-kj::Promise<A> Database::State::read(typename Call<A>::Send send, const CallOptions& asked) {
-  auto call = kj::heap<Call<A>>(Call<A>{std::move(send), deadline_of(asked), /*writes=*/false});
-  call->seek_upgraded_node = asked.seek_upgraded_node;
-  return pursue<A>(kj::mv(call));
-}
-
-template <class A>
-kj::Promise<A> Database::State::write(std::uint16_t slot, typename Call<A>::Send send,
+kj::Promise<A> Database::State::begin(typed::CallSpec spec, Send<A> send,
                                       const CallOptions& asked) {
-  auto call = kj::heap<Call<A>>(Call<A>{std::move(send), deadline_of(asked), /*writes=*/true});
-  if (asked.name.session != 0) {
-    call->named = true;
-    call->name = std::make_shared<WriteName>(asked.name);
-    return pursue<A>(kj::mv(call));
-  }
-  call->slot = slot;
-  const std::optional<WriteName> last = idle.take(slot);
-  if (!last) return in_new_session<A>(kj::mv(call));
-  call->name = lend(slot, {last->session, last->sequence + 1});
-  return pursue<A>(kj::mv(call));
-}
-
-namespace {
-
-Call<SessionAnswer> opening(kj::TimePoint deadline) {
-  return {[](wire::Database::Client& database, const WriteName&) {
-            return send<SessionAnswer>(database.openSessionRequest(), [](auto& results) {
-              SessionAnswer answer;
-              answer.session = results.getSession();
-              return answer;
-            });
-          },
-          deadline, /*writes=*/false};
-}
-
-}  // namespace
-
-template <class A>
-kj::Promise<A> Database::State::in_new_session(kj::Own<Call<A>> call) {
-  return pursue<SessionAnswer>(kj::heap<Call<SessionAnswer>>(opening(call->deadline)))
-      .then([this, call = kj::mv(call)](SessionAnswer opened) mutable -> kj::Promise<A> {
-        if (!opened.ok()) {
-          A answer;
-          static_cast<Answer&>(answer) = static_cast<const Answer&>(opened);
-          return kj::mv(answer);
-        }
-        call->name = lend(call->slot, {opened.session, 1});
-        return pursue<A>(kj::mv(call));
-      });
+  if (asked.timeout) spec.timeout = from_kj(*asked.timeout);
+  auto pending = kj::heap<PendingCall<A>>(std::move(send), client, spec, now());
+  kj::Promise<A> answer = pursue(*pending);
+  return answer.attach(kj::mv(pending));
 }
 
 template <class A>
-kj::Promise<A> Database::State::pursue(kj::Own<Call<A>> call) {
-  if (now() >= call->deadline) {
-    if (call->why.empty()) call->why = "no node answered in time";
-    if (call->reason == Reason::kNone) call->reason = Reason::kNoConnection;
-    return give_up(*call);
+kj::Promise<A> Database::State::pursue(PendingCall<A>& pending) {
+  if (auto overdue = pending.call.answer_if_overdue(now())) {
+    return answered(std::move(*overdue), A());
   }
   if (auto connection = link.current(); connection.get() != nullptr) {
-    return kj::evalNow([&] { return attempt<A>(kj::mv(call), kj::mv(connection)); });
+    return kj::evalNow([&] { return attempt(pending, kj::mv(connection)); });
   }
   // The link tries one node only; a call that waits for it may have given up meanwhile.
-  auto connected = dialer.timer().timeoutAt(call->deadline, link.get());
-  auto held = std::make_shared<kj::Own<Call<A>>>(kj::mv(call));
-  return connected.then(
-      [this, held](kj::Own<NodeLink::Connection> connection) {
-        return attempt<A>(kj::mv(*held), kj::mv(connection));
-      },
-      [this, held](kj::Exception&& exception) -> kj::Promise<A> {
-        Call<A>& pending = **held;
-        pending.why = error_of(exception).message;
-        pending.reason = Reason::kNoConnection;
-        if (link.worth_another_attempt(exception)) return again<A>(kj::mv(*held));
-        pending.reason = Reason::kNotAdmitted;
-        return give_up(pending, /*final=*/true);
-      });
+  return dialer.timer()
+      .timeoutAt(to_kj(pending.call.deadline()), link.get())
+      .then(
+          [this, &pending](kj::Own<NodeLink::Connection> connection) {
+            return attempt(pending, kj::mv(connection));
+          },
+          [this, &pending](kj::Exception&& exception) {
+            return take(pending, pending.call.on_not_connected(failure_of(exception), now()));
+          });
 }
 
 template <class A>
-kj::Promise<A> Database::State::attempt(kj::Own<Call<A>> call,
+kj::Promise<A> Database::State::attempt(PendingCall<A>& pending,
                                         kj::Own<NodeLink::Connection> connection) {
-  call->patience = std::max(call->patience, options.attempt_timeout);
-  const kj::TimePoint until = std::min(call->deadline, now() + call->patience);
-  const WriteName name = call->name != nullptr ? *call->name : WriteName();
-  auto sent = dialer.timer().timeoutAt(until, call->send(connection->database, name));
-  auto held = std::make_shared<kj::Own<Call<A>>>(kj::mv(call));
-  auto line = std::make_shared<kj::Own<NodeLink::Connection>>(kj::mv(connection));
-  return sent.then(
-      [this, held, line](Attempted<A>&& attempted) {
-        return take<A>(kj::mv(*held), std::move(attempted), **line);
-      },
-      [this, held, line, until](kj::Exception&& exception) -> kj::Promise<A> {
-        Call<A>& pending = **held;
-        pending.why = error_of(exception).message;
-        // Or a slow network would fail every attempt.
-        if (now() >= until) pending.patience = pending.patience * 2;
-        if (exception.getType() == kj::Exception::Type::UNIMPLEMENTED) {
-          pending.reason = Reason::kUpgrading;
-          if (!pending.seek_upgraded_node || ++pending.too_old >= nodes.size()) {
-            return give_up(pending);
-          }
-        } else {
-          pending.reason = Reason::kNoConnection;
-          pending.maybe_executed |= pending.writes;
-          if (!link.worth_another_attempt(exception)) return give_up(pending);
-        }
-        link.give_up(**line);
-        return again<A>(kj::mv(*held));
-      });
-}
-
-// A node has answered.
-template <class A>
-kj::Promise<A> Database::State::take(kj::Own<Call<A>> call, Attempted<A> attempted,
-                                     NodeLink::Connection& connection) {
-  const Answer& answer = attempted.attempt.answer;
-  const bool expired = attempted.attempt.session_expired;
-  // Nobody knows what the session knew; but if nothing was sent before, nothing happened.
-  if (expired && !call->named && !call->maybe_executed) return in_new_session<A>(kj::mv(call));
-  if (expired || answer.reason == Reason::kStaleSequence) {
-    if (call->maybe_executed) attempted.answer.kind = Answer::Kind::kUnknown;
-    attempted.answer.final = !call->maybe_executed;
-    if (call->name != nullptr) *call->name = {};
-    return finish(*call, std::move(attempted.answer));
-  }
-  if (options.follow_leader && !attempted.attempt.leader.empty()) {
-    link.move_to(attempted.attempt.leader);
-  }
-  several_groups |= attempted.attempt.route.group != 0;
-  idle.learn(call->slot, attempted.attempt.route);
-  if (attempted.large && call->writes && !call->named) retire(*call->name, connection);
-  const InternalError error = attempted.attempt.error;
-  const bool cross_slot =
-      error == InternalError::kCrossSlot || error == InternalError::kReadSetTooLarge;
-  // This refusal depends on the data, and the session does not record it: an earlier attempt that
-  // is still on its way may succeed.
-  if (call->maybe_executed && cross_slot) return give_up(*call);
-  if (answer.ok() || answer.final) return finish(*call, std::move(attempted.answer));
-  call->why = answer.why;
-  call->reason = answer.reason;
-  call->maybe_executed |= call->writes && answer.kind == Answer::Kind::kUnknown;
-  if (answer.reason == Reason::kUpgrading) return give_up(*call);  // an upgrade outlasts a call
-  // So does a full cluster. Only a write of unknown fate is worth asking about again.
-  if (error == InternalError::kOutOfMemory && !call->maybe_executed) return give_up(*call);
-  // It may be cut off, or removed: another node may know a leader.
-  if (nodes.size() > 1) link.give_up(connection);
-  return again<A>(kj::mv(call));
+  const typed::Call::Attempt next = pending.call.begin_attempt(connection->id, now());
+  auto sent = next.opens_session ? send_opening<A>(connection->database)
+                                 : pending.send(connection->database, next.name);
+  NodeLink::Connection& line = *connection;
+  return dialer.timer()
+      .timeoutAt(to_kj(next.until), kj::mv(sent))
+      .then(
+          [this, &pending, &line](Attempted<A>&& attempted) {
+            typed::Call::Step step = pending.call.on_response(attempted.response, now());
+            if (step.close_session != 0) retire(step.close_session, line);
+            return take(pending, std::move(step), std::move(attempted.answer));
+          },
+          [this, &pending, held = kj::mv(connection)](kj::Exception&& exception) {
+            return take(pending, pending.call.on_failure(failure_of(exception), now()));
+          });
 }
 
 template <class A>
-kj::Promise<A> Database::State::again(kj::Own<Call<A>> call) {
-  const kj::TimePoint next = std::min(call->deadline, now() + options.pause);
-  return dialer.timer().atTime(next).then(
-      [this, call = kj::mv(call)]() mutable { return pursue<A>(kj::mv(call)); });
-}
-
-template <class A>
-kj::Promise<A> Database::State::give_up(Call<A>& call, bool final) {
-  A answer;
-  static_cast<Answer&>(answer) = call.given_up();
-  answer.final = final && !call.maybe_executed;
-  return finish(call, std::move(answer));
-}
-
-template <class A>
-kj::Promise<A> Database::State::finish(Call<A>& call, A answer) {
-  // Before the caller goes on: its next write is to find the session.
-  call.name.reset();
-  return kj::mv(answer);
+kj::Promise<A> Database::State::take(PendingCall<A>& pending, typed::Call::Step step, A results) {
+  if (step.answer) return answered(std::move(*step.answer), std::move(results));
+  if (!step.pause_until) return pursue(pending);
+  return dialer.timer().atTime(to_kj(*step.pause_until)).then([this, &pending] {
+    return pursue(pending);
+  });
 }
 
 // ---- The calls ---------------------------------------------------------------------------------
@@ -326,7 +193,7 @@ const DatabaseOptions& Database::options() const {
 }
 
 bool Database::has_several_groups() const {
-  return state_->several_groups;
+  return state_->client.several_groups;
 }
 
 kj::Promise<GetAnswer> Database::get(std::string key, Freshness freshness, CallOptions call) {
@@ -462,7 +329,7 @@ kj::Promise<ScanAnswer> Database::scan(KeysOf keys, std::uint64_t cursor, std::u
       call);
 }
 
-kj::Own<DatabaseWatch> Database::State::watch(KeysOf keys, WatchStart start, Quiet quiet) {
+kj::Own<DatabaseWatch> Database::State::watch(KeysOf keys, typed::WatchStart start, Quiet quiet) {
   std::vector<Destination> in_turn = nodes;
   const auto first = static_cast<std::ptrdiff_t>(watches++ % nodes.size());
   std::rotate(in_turn.begin(), in_turn.begin() + first, in_turn.end());
@@ -479,12 +346,21 @@ kj::Own<DatabaseWatch> Database::watch_after(KeysOf keys, Position after, Quiet 
 }
 
 kj::Promise<SessionAnswer> Database::open_session(CallOptions call) {
-  return state_->pursue<SessionAnswer>(
-      kj::heap<Call<SessionAnswer>>(opening(state_->deadline_of(call))));
+  return state_->begin<SessionAnswer>(
+      {},
+      [](wire::Database::Client& database, const WriteName&) {
+        return send<SessionAnswer>(database.openSessionRequest(), [](auto& results) {
+          SessionAnswer answer;
+          answer.session = results.getSession();
+          return answer;
+        });
+      },
+      call);
 }
 
 kj::Promise<Answer> Database::close_session(std::uint64_t session, CallOptions call) {
-  return state_->read<Answer>(
+  return state_->begin<Answer>(
+      {.kind = CallKind::kCloseSession, .seek_upgraded_node = call.seek_upgraded_node},
       [session](wire::Database::Client& database, const WriteName&) {
         auto request = database.closeSessionRequest();
         request.setSession(session);

@@ -105,34 +105,27 @@ wire::Consistency consistency_of(Freshness freshness) {
   return wire::Consistency::LINEARIZABLE;
 }
 
-Attempt read_outcome(wire::Outcome::Reader outcome) {
-  using Why = wire::Refusal::Reason;
-  Attempt attempt;
+typed::CallOutcome read_outcome(wire::Outcome::Reader outcome) {
+  typed::CallOutcome read;
   switch (outcome.which()) {
     case wire::Outcome::OK:
-      attempt.answer.kind = Answer::Kind::kOk;
-      if (outcome.hasLeader()) attempt.leader = outcome.getLeader();
-      attempt.route = {outcome.getRoute().getGroup(), outcome.getRoute().getFirstSlot(),
-                       outcome.getRoute().getLastSlot()};
-      return attempt;
-    case wire::Outcome::NOT_EXECUTED: {
-      const auto refusal = outcome.getNotExecuted();
-      attempt.answer.kind = Answer::Kind::kNotExecuted;
-      attempt.answer.why = refusal.getWhy();
-      attempt.error = internal_error_in(attempt.answer.why);
-      attempt.answer.reason = reason_of(refusal.getReason());
-      attempt.session_expired = refusal.getReason() == Why::SESSION_EXPIRED;
-      attempt.answer.final = refusal.getReason() != Why::NO_LEADER &&
-                             refusal.getReason() != Why::OVERLOADED &&
-                             refusal.getReason() != Why::UPGRADING && !attempt.session_expired;
-      return attempt;
-    }
+      read.kind = Answer::Kind::kOk;
+      if (outcome.hasLeader()) read.leader = outcome.getLeader();
+      read.route = {outcome.getRoute().getGroup(), outcome.getRoute().getFirstSlot(),
+                    outcome.getRoute().getLastSlot()};
+      read.kept_bytes = outcome.getKeptBytes();
+      return read;
+    case wire::Outcome::NOT_EXECUTED:
+      read.kind = Answer::Kind::kNotExecuted;
+      read.why = outcome.getNotExecuted().getWhy();
+      read.reason = reason_of(outcome.getNotExecuted().getReason());
+      return read;
     case wire::Outcome::UNKNOWN:
-      attempt.answer.why = outcome.getUnknown();
-      return attempt;
+      read.why = outcome.getUnknown();
+      return read;
   }
-  attempt.answer.why = "the server's answer is of a kind that this program does not support";
-  return attempt;
+  read.why = "the server's answer is of a kind that this program does not support";
+  return read;
 }
 
 Position read_position(capnp::List<std::uint64_t>::Reader position) {

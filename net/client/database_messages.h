@@ -4,10 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "engine/requests/internal_error.h"
+#include "engine/typed_client/call_outcome.h"
 #include "engine/wire/database.capnp.h"
 #include "net/client/database.h"
-#include "net/client/idle_sessions.h"
 
 namespace synchrodb::net {
 
@@ -35,16 +34,8 @@ void write_steps(capnp::List<wire::Operation>::Builder out,
 void write_transaction(wire::Database::TransactionParams::Builder out, const Transaction& asked);
 wire::Consistency consistency_of(Freshness freshness);
 
-// How one attempt ended, with what the retries must know.
-struct Attempt {
-  Answer answer;
-  bool session_expired = false;
-  std::string leader = {};  // if the node has forwarded the call
-  Route route = {};
-  InternalError error = InternalError::kNone;  // what `answer.why` means
-};
 Answer::Reason reason_of(wire::Refusal::Reason reason);
-Attempt read_outcome(wire::Outcome::Reader outcome);
+typed::CallOutcome read_outcome(wire::Outcome::Reader outcome);
 
 Position read_position(capnp::List<std::uint64_t>::Reader position);
 KeyRecord read_record(wire::Record::Reader record);

@@ -3,18 +3,13 @@
 
 #include <vector>
 
+#include "engine/typed_client/watch.h"
 #include "net/client/database.h"
 
 namespace synchrodb::net {
 
-// As `watch` of database.capnp has them.
-struct WatchStart {
-  std::uint64_t from = 0;
-  Position after = {};
-};
-
 kj::Own<DatabaseWatch> make_database_watch(Dialer& dialer, std::vector<Destination> nodes,
                                            const DatabaseOptions& options, KeysOf keys,
-                                           WatchStart start, Quiet quiet);
+                                           typed::WatchStart start, Quiet quiet);
 
 }  // namespace synchrodb::net

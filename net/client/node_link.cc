@@ -1,9 +1,8 @@
 #include "net/client/node_link.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "consensus/assert.h"
+#include "net/client/kj_conversions.h"
 #include "net/peer/coalescing_stream.h"
 
 namespace synchrodb::net {
@@ -25,6 +24,13 @@ kj::Own<kj::AsyncIoStream> coalescing(kj::Own<kj::AsyncIoStream> open, kj::Timer
   return stream;
 }
 
+std::vector<std::string> addresses_of(const std::vector<Destination>& nodes) {
+  std::vector<std::string> addresses;
+  addresses.reserve(nodes.size());
+  for (const Destination& node : nodes) addresses.push_back(node.text());
+  return addresses;
+}
+
 }  // namespace
 
 NodeLink::Connection::Connection(kj::Own<kj::AsyncIoStream> open, kj::Timer& timer)
@@ -44,16 +50,14 @@ NodeLink::NodeLink(Dialer& dialer, std::vector<Destination> nodes, std::string p
     : dialer_(dialer),
       nodes_(std::move(nodes)),
       password_(std::move(password)),
-      patience_(patience) {
-  SYNCHRODB_ASSERT(!nodes_.empty(), "a client knows at least one node");
-}
+      patience_(patience),
+      choice_(addresses_of(nodes_), from_kj(patience),
+              {.disconnect = [this] { current_ = nullptr; },
+               .connect_beside = [this](std::size_t node) { connect_beside(node); }}) {}
 
 kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::get() {
   if (current_.get() != nullptr) return kj::addRef(*current_);
-  if (!connecting_) {
-    connecting_ = true;
-    connected_ = connect().fork();
-  }
+  if (!choice_.connecting()) connected_ = connect().fork();
   return connected_.addBranch().then([this]() -> kj::Promise<kj::Own<Connection>> {
     if (current_.get() == nullptr) return get();  // given up by another call already
     return kj::addRef(*current_);
@@ -64,17 +68,11 @@ kj::Own<NodeLink::Connection> NodeLink::current() {
   return current_.get() != nullptr ? kj::addRef(*current_) : kj::Own<Connection>();
 }
 
-void NodeLink::move_to(const std::string& address) {
-  if (dialer_.timer().now() < next_move_) return;
-  next_move_ = dialer_.timer().now() + patience_;  // by then this attempt is over
-  const auto node = std::ranges::find(nodes_, address, &Destination::text);
-  const auto turn = static_cast<std::size_t>(node - nodes_.begin());
-  if (node == nodes_.end() || turn == turn_ % nodes_.size()) return;
-  moving_ = log_in(*node)
-                .then([this, turn](kj::Own<Connection> connection) {
-                  if (connecting_) return;
-                  turn_ = turn;
-                  current_ = kj::mv(connection);
+void NodeLink::connect_beside(std::size_t node) {
+  moving_ = log_in(nodes_[node])
+                .then([this, node](kj::Own<Connection> connection) {
+                  connection->id = choice_.on_moved(node);
+                  if (connection->id) current_ = kj::mv(connection);
                 })
                 .eagerlyEvaluate([](kj::Exception&&) {});  // forwarding goes on
 }
@@ -104,31 +102,16 @@ kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::log_in(const Destination& n
 kj::Promise<void> NodeLink::connect() {
   // Slow lookups then take their time together, not one after the other.
   for (const Destination& node : nodes_) dialer_.resolver().prefetch(node.text());
-  return log_in(nodes_[turn_ % nodes_.size()])
+  return log_in(nodes_[choice_.begin_connecting()])
       .then(
           [this](kj::Own<Connection> connection) {
-            connecting_ = false;
-            distrusted_ = 0;
+            connection->id = choice_.on_connected();
             current_ = kj::mv(connection);
           },
           [this](kj::Exception&& exception) {
-            connecting_ = false;
-            ++turn_;
-            distrusted_ = is_distrust(exception) ? distrusted_ + 1 : 0;
+            choice_.on_not_connected(failure_of(exception));
             kj::throwFatalException(kj::mv(exception));
           });
-}
-
-void NodeLink::give_up(const Connection& connection) {
-  if (current_.get() != &connection) return;
-  current_ = nullptr;
-  ++turn_;
-}
-
-bool NodeLink::worth_another_attempt(const kj::Exception& exception) const {
-  if (is_distrust(exception)) return distrusted_ < nodes_.size();
-  const ErrorCode code = error_of(exception).code;
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout;
 }
 
 }  // namespace synchrodb::net

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/typed_client/node_choice.h"
 #include "engine/wire/node.capnp.h"
 #include "net/client/dialer.h"
 
@@ -24,6 +25,7 @@ class NodeLink {
     capnp::TwoPartyVatNetwork network;
     capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;
     wire::Database::Client database = nullptr;
+    typed::ConnectionId id;
   };
 
   // The dialer outlives the link, and that the promises that it gave.
@@ -35,29 +37,21 @@ class NodeLink {
   kj::Promise<kj::Own<Connection>> get();
   // The connection there is; null if get() would have to make one.
   kj::Own<Connection> current();
-  // If that is the address of another one of the nodes, connects to it in the background. Calls
-  // stay where they are until it has answered.
-  void move_to(const std::string& address);
-  // This connection is of no use any more.
-  void give_up(const Connection& connection);
-  // Whether another node, or another attempt, may do better than the one that just failed like
-  // this. A certificate that is not believed is the end only when all nodes in turn failed so.
-  bool worth_another_attempt(const kj::Exception& exception) const;
+  // Decides which node that is.
+  typed::NodeChoice& choice() { return choice_; }
 
  private:
   kj::Promise<kj::Own<Connection>> log_in(const Destination& node);
   kj::Promise<void> connect();
+  void connect_beside(std::size_t node);
 
   Dialer& dialer_;
   std::vector<Destination> nodes_;
   std::string password_;
   kj::Duration patience_;
-  std::size_t turn_ = 0;
-  std::size_t distrusted_ = 0;   // the latest attempts in a row that failed for a certificate
+  typed::NodeChoice choice_;
   kj::Own<Connection> current_;  // null: none
-  bool connecting_ = false;
   kj::ForkedPromise<void> connected_ = nullptr;
-  kj::TimePoint next_move_ = kj::origin<kj::TimePoint>();
   kj::Promise<void> moving_ = nullptr;
 };
 

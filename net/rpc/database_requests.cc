@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "engine/server/typed/typed_service.h"
 #include "net/rpc/operations.h"
 
 namespace synchrodb::net {
@@ -245,7 +246,7 @@ bool write_results(const Request& request, const Reply& reply,
   if (bytes_of(reply) > kMaxAnswerBytes) {
     auto refusal = out.initOutcome().initNotExecuted();
     refusal.setReason(wire::Refusal::Reason::INVALID);
-    refusal.setWhy(kAnswerTooLarge);
+    refusal.setWhy(TypedService::kAnswerTooLarge);
     return true;
   }
   ReplyWalk walk(reply);

@@ -9,6 +9,7 @@
 #include "engine/base/result.h"
 #include "engine/requests/command.h"
 #include "engine/router/client.h"
+#include "engine/server/typed/watcher.h"
 #include "engine/wire/database.capnp.h"
 
 namespace synchrodb::net {
@@ -19,17 +20,9 @@ inline constexpr std::size_t kMaxCallBytes = std::size_t{8} << 20;
 inline constexpr std::size_t kMaxTransactionSize = 1024;
 inline constexpr std::size_t kMaxElements = 10'000;
 inline constexpr std::size_t kMaxAnswerBytes = std::size_t{64} << 20;
-inline constexpr const char* kAnswerTooLarge =
-    "the answer has more than 64 MiB: ask for less at once";
 inline constexpr std::uint32_t kMaxScanKeys = 10'000;
 inline constexpr std::uint32_t kDefaultScanKeys = 1'000;
 
-// Keys from `from` on, up to `to` exclusively; `to` empty: no end.
-struct KeyRange {
-  std::string from;
-  std::string to;
-  bool contains(std::string_view key) const { return key >= from && (to.empty() || key < to); }
-};
 Result<KeyRange> read_range(wire::KeyRange::Reader range);
 
 Result<ReadConsistency> read_consistency(wire::Consistency consistency);

@@ -36,13 +36,6 @@
 namespace synchrodb::net {
 namespace {
 
-// The RPC port of the leader, as this node knows it; empty: unknown.
-std::string leader_address(const ServerParts& parts) {
-  const NodeId leader = parts.meta_leader();
-  const NodeAddress* address = leader ? parts.book.find(leader) : nullptr;
-  return address != nullptr ? address->rpc : std::string();
-}
-
 class NoBuggify final : public Buggify {
  public:
   bool buggify(const char*) override { return false; }
@@ -93,7 +86,6 @@ class ServerProcess {
   std::unique_ptr<RpcGreeter> greeter_;
   std::unique_ptr<RpcTransport> transport_;
   std::unique_ptr<Server> server_;
-  std::unique_ptr<DatabaseHost> database_;
   std::unique_ptr<RespListener> resp_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<RpcServer> rpc_;
@@ -240,11 +232,6 @@ bool ServerProcess::open_doors() {
 }
 
 void ServerProcess::serve_at_doors() {
-  database_ = std::make_unique<DatabaseHost>(
-      DatabaseParts{loop_, parts().gateway, parts().histories,
-                    [this](GroupId group) { return parts().node.replica(group); },
-                    [this] { return leader_address(parts()); }});
-  server_->on_shutdown = [this] { database_->shut_down(); };
   resp_ = std::make_unique<RespListener>(loop_, *parts().resp, options().network);
   host_.set_io_uring_active(resp_->uses_io_uring());
   auto metrics = [this] {
@@ -259,7 +246,7 @@ void ServerProcess::serve_at_doors() {
               const RealParts real{loop_, clock_, *transport_, faulty_.get()};
               return kj::heap<AdministrationService>(parts(), real, metrics);
             },
-            [this] { return database_->login(); }, std::move(visitor));
+            [this] { return make_database_service(loop_, *parts().typed); }, std::move(visitor));
       });
   http_ = std::make_unique<HttpServer>(
       loop_, HttpAnswers{metrics, [this] { return parts().health->why_not_ready(); }});

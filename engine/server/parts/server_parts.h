@@ -25,6 +25,8 @@
 
 namespace synchrodb {
 
+class TypedService;
+
 struct ServerParts {
   Host& host;
   RuntimeConfig& config;
@@ -49,6 +51,7 @@ struct ServerParts {
   // Ends the server in good order; `hand_over`: after giving leadership away.
   std::function<void(bool hand_over)> shut_down = {};
   Health* health = nullptr;
+  TypedService* typed = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
   // Of the meta group, which has the cluster's members. Null while the node recovers.

@@ -46,7 +46,7 @@ class Machine {
     results.initOutcome().setOk();
     EXPECT_TRUE(write_results(request.value(), reply, results)) << to_string(reply);
     TransactionAnswer answer = read_transaction(results.asReader(), asked);
-    static_cast<Answer&>(answer) = read_outcome(results.asReader().getOutcome()).answer;
+    static_cast<Answer&>(answer) = read_outcome(results.asReader().getOutcome()).answer();
     return answer;
   }
 
@@ -63,7 +63,7 @@ class Machine {
     results.initOutcome().setOk();
     EXPECT_TRUE(write_results(request.value(), reply, results)) << to_string(reply);
     ReadAnswer answer;
-    static_cast<Answer&>(answer) = read_outcome(results.asReader().getOutcome()).answer;
+    static_cast<Answer&>(answer) = read_outcome(results.asReader().getOutcome()).answer();
     if (answer.ok()) answer.results = read_results(results.asReader().getResults(), asked);
     return answer;
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "net/client/kj_conversions.h"
 
 namespace synchrodb::net {
 namespace {
@@ -57,7 +58,8 @@ class NodeLinkTest : public ::testing::Test {
     return link_->get()
         .then([](auto&&) { return kConnected; },
               [this](kj::Exception&& exception) {
-                return link_->worth_another_attempt(exception) ? kTryAgain : kGiveUp;
+                const bool again = link_->choice().worth_another_attempt(failure_of(exception));
+                return again ? kTryAgain : kGiveUp;
               })
         .wait(io_.waitScope);
   }
