@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/requests/internal_error.h"
 
 namespace synchrodb::typed {
@@ -64,10 +65,13 @@ Call::Step Call::on_failure(const Failure& failure, Instant now) {
     if (!spec_.seek_upgraded_node || ++too_old_nodes_ >= client_.nodes.nodes()) return give_up();
   } else {
     reason_ = Answer::Reason::kNoConnection;
-    maybe_executed_ |= attempt_takes_effect();
+    const bool closes = spec_.kind == CallSpec::Kind::kCloseSession;
+    if (!defect(closes ? Defect::kLostCloseCalledFailed : Defect::kLostAttemptCalledFailed)) {
+      maybe_executed_ |= attempt_takes_effect();
+    }
     if (!client_.nodes.worth_another_attempt(failure)) return give_up();
   }
-  client_.nodes.give_up(connection_);
+  if (!defect(Defect::kCallStaysAtNode) || now < until_) client_.nodes.give_up(connection_);
   return again(now);
 }
 
@@ -92,6 +96,7 @@ Call::Step Call::on_response(const Response& response, Instant now) {
 Call::Step Call::on_session_lost(const CallOutcome& outcome) {
   name_ = {};
   const bool expired = outcome.reason == Answer::Reason::kSessionExpired;
+  if (defect(Defect::kWriteRepeatedInNewSession)) maybe_executed_ &= !borrows_session_;
   if (expired && borrows_session_ && !maybe_executed_) return {};
   Answer answer = outcome.answer();
   if (maybe_executed_) answer.kind = Answer::Kind::kUnknown;

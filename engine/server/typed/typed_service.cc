@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 
@@ -147,6 +148,9 @@ std::optional<CallOutcome> TypedService::explain_misfit(typed::WriteName name,
 // ---- Reads -------------------------------------------------------------------------------------
 
 Outcome TypedService::execute_reads(const Request& request, ReadConsistency consistency) {
+  if (defect(Defect::kTypedReadServedStale) && !parts_.meta_leader()) {
+    consistency = ReadConsistency::kStale;
+  }
   if (consistency == ReadConsistency::kStale && recovering()) return not_executed(kNodeRecovers);
   Outcome outcome = parts_.gateway.read(encode(request), consistency);
   if (outcome.error != InternalError::kAskApart) return outcome;
@@ -184,6 +188,9 @@ TypedResult TypedService::scan(const Request& request, ReadConsistency consisten
   LogPosition position = position_in(now.reply);
   if (position.empty()) return result_of(std::move(now));
   TypedResult page = get(request, consistency);
+  if (defect(Defect::kScanPositionTakenLast)) {
+    position = position_in(parts_.gateway.position(consistency).reply);
+  }
   page.position = std::move(position);
   return page;
 }
@@ -270,9 +277,10 @@ typed::WatchResponse TypedService::find_beginning(const typed::WatchStart& start
       if (after.size() == 1) after[0] = std::max(after[0], forgotten);
     }
   }
-  typed::WatchResponse response{.outcome = {Answer::Kind::kOk},
-                                .begin = after.front().value + 1,
-                                .complete = remembered || !resumes};
+  typed::WatchResponse response{
+      .outcome = {Answer::Kind::kOk},
+      .begin = after.front().value + 1,
+      .complete = remembered || !resumes || defect(Defect::kWatchHidesGap)};
   for (const Index index : after) response.position.push_back(index.value);
   return response;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "consensus/defects.h"
 #include "engine/env/sync.h"
 
 namespace synchrodb {
@@ -81,7 +82,7 @@ std::optional<RunningWatch::End> RunningWatch::reason_to_end() {
     return End{Watcher::End::kFellBehind, "the changes that come next are not remembered any more"};
   }
   const Instant now = host_.now();
-  if (knows_all_leaders()) leader_seen_ = now;
+  if (knows_all_leaders() || defect(Defect::kWatchOutlivesLeader)) leader_seen_ = now;
   if (now - leader_seen_ > kMaxTimeWithoutLeader) {
     return End{Watcher::End::kNoLeader, "the node has known no leader for 5 seconds"};
   }

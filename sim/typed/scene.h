@@ -1,0 +1,42 @@
+// What the typed clients of a run, and the checks at the nodes, have in common.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "engine/server/typed/typed_limits.h"
+#include "sim/cluster/cluster.h"
+#include "sim/operators/operator_machine.h"
+
+namespace synchrodb::sim {
+
+// The properties of sim/plan/property_table.h that this folder checks.
+inline constexpr const char* kTypedOutcome = "typed-outcome";
+inline constexpr const char* kTypedRead = "typed-read";
+inline constexpr const char* kTypedSession = "typed-session";
+inline constexpr const char* kTypedWatchOrder = "typed-watch-order";
+inline constexpr const char* kTypedWatchTiming = "typed-watch-timing";
+inline constexpr const char* kTypedProgress = "typed-progress";
+
+struct TypedScene {
+  const Surroundings& world;
+  Cluster& cluster;
+  OperatorMachine machine;  // of all typed clients
+  TypedLimits limits;       // of every node
+  bool one_group;           // throughout the run: a version is an index of the one log
+  bool evicts;              // the groups may run out of room for sessions
+  bool impatient;           // nodes give up forwarded calls so soon that some are never served
+  bool stopping = false;    // the last phase has begun
+  bool at_rest = false;     // and no client writes any more
+
+  Instant now() { return machine.clock.now(); }
+  bool chance(std::uint64_t numerator, std::uint64_t denominator) {
+    return machine.random.chance(numerator, denominator);
+  }
+  void wrong(const char* property, std::string what) const {
+    world.contradicted({property, std::move(what)});
+  }
+};
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,13 @@
+// A node's end of a simulated connection of the typed API: the adapter of TypedService that
+// net/rpc/ is in the real world.
+#pragma once
+
+#include "sim/host/rpc_port.h"
+#include "sim/typed/scene.h"
+
+namespace synchrodb::sim {
+
+// The first value on the connection. The node answers with typed_messages::LoggedIn.
+RpcSession typed_login(const TypedScene& scene);
+
+}  // namespace synchrodb::sim

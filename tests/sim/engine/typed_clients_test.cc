@@ -1,0 +1,47 @@
+// Whole runs with clients of the typed API.
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "sim/plan/options.h"
+#include "sim/world/run.h"
+
+namespace synchrodb::sim {
+namespace {
+namespace typed_clients_test {
+
+TEST(TypedClients, MeetTheirHardCasesWithoutAViolation) {
+  PlanShape shape;
+  shape.time = seconds(20);
+  shape.milli_rate = 10'000;
+  shape.options = {{"groups", 1}, {"typed-ms", 60}};
+  std::set<std::string> marks;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    const RunResult result = run(generate_plan(seed, shape));
+    EXPECT_NE(result.verdict, Verdict::kViolation) << seed << ": " << result.detail;
+    marks.insert(result.marks.begin(), result.marks.end());
+  }
+  for (const char* mark :
+       {"a typed write ended as unknown", "a typed write found another version",
+        "a typed client followed the leader", "a typed client retired a session",
+        "a node had no room for a typed call", "two gateways answered one named write",
+        "a write began after its session was closed", "a watch went on at another node",
+        "a watch was told that it had missed changes"}) {
+    EXPECT_TRUE(marks.contains(mark)) << mark;
+  }
+}
+
+TEST(TypedClients, AreDrawnWithOneGroup) {
+  int drawn = 0;
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    const Plan plan = generate_plan(seed, PlanShape{});
+    drawn += option_value(plan, "groups") == 1 && option_value(plan, "typed-ms") > 0;
+  }
+  EXPECT_GT(drawn, 20);
+}
+
+}  // namespace typed_clients_test
+}  // namespace
+}  // namespace synchrodb::sim
