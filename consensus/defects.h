@@ -116,6 +116,14 @@ enum class Defect : std::uint8_t {
   kZaddComparesNewMember,
   kLargeZaddIgnoresComparison,
   kSubscriberNotToldOfGap,
+  // The typed API.
+  kLostAttemptCalledFailed,
+  kLostCloseCalledFailed,
+  kWriteRepeatedInNewSession,
+  kCallStaysAtNode,
+  kTypedReadServedStale,
+  kWatchHidesGap,
+  kWatchOutlivesLeader,
   // Shards.
   kReadIgnoresOwnership,
   kRefusalNotRemembered,
@@ -137,6 +145,7 @@ enum class Defect : std::uint8_t {
   kSessionLeavesReplyBehind,
   kCommitVersionTooLow,
   kWatchOvertakesMove,
+  kScanPositionTakenLast,
   kMapIgnoresEpochs,
   kSleeperTrustsNode,
   kDecisionDropsExpiry,

@@ -32,6 +32,8 @@ ServerTuning server_tuning(const Plan& plan) {
   }
   tuning.gateway.max_forwarded_elements = client.max_forwarded_elements;
   tuning.watch_history_bytes = static_cast<std::size_t>(option_value(plan, "watch-history-bytes"));
+  tuning.typed.max_calls = static_cast<std::size_t>(option_value(plan, "typed-max-calls"));
+  tuning.typed.max_watches = static_cast<std::size_t>(option_value(plan, "typed-max-watches"));
   return tuning;
 }
 

@@ -24,19 +24,11 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
       cluster_(cluster),
       plan_(plan),
       wrong_(std::move(wrong)),
-      machine_(world, endpoint, "shard-operator"),
-      sessions_(machine_.random, wrong_,
-                option_value(plan, "max-sessions") <
-                    static_cast<std::int64_t>(StateMachineOptions{}.max_sessions)),
-      watch_(sessions_, wrong_) {}
+      machine_(world, endpoint, "shard-operator") {}
 
 void ShardOperator::start() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
-  if (option_value(plan_, "typed-ms") == 0) return;
-  spawn("named writes", &ShardOperator::write_in_session);
-  spawn("repeated writes", &ShardOperator::repeat_writes);
-  spawn("watch", &ShardOperator::watch);
 }
 
 void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
@@ -180,59 +172,6 @@ void ShardOperator::fill_and_flush(Client& client) {
 }
 
 // A backup begins amid some increments.
-void ShardOperator::write_in_session(Client& client) {
-  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")); !stopped_;
-       pause(mean)) {
-    client.set_nodes(cluster_.ids());
-    write_begins_.set();
-    if (happens("typed-hedge-percent")) {
-      // It has cached nothing, so it passes all places that the session has left.
-      Client newcomer = machine_.make_client({}, cluster_.ids());
-      sessions_.write(newcomer);
-    } else {
-      sessions_.write(client);
-    }
-  }
-}
-
-void ShardOperator::repeat_writes(Client& client) {
-  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 2; !stopped_;
-       pause(mean)) {
-    client.set_nodes(cluster_.ids());
-    if (happens("typed-hedge-percent")) {
-      write_begins_.wait(machine_.clock.now());  // forgets earlier writes
-      write_begins_.wait(machine_.clock.now() + std::min(mean, milliseconds(500)));
-    }
-    if (happens("typed-close-percent")) {
-      sessions_.close(client);
-    } else {
-      sessions_.repeat(client);
-    }
-  }
-}
-
-bool ShardOperator::happens(std::string_view option) {
-  const auto percent = static_cast<std::uint64_t>(option_value(plan_, option));
-  return percent > 0 && machine_.random.chance(percent, 100);
-}
-
-// Now and then it begins anew, since a beginning amid a move is hard to get right.
-void ShardOperator::watch(Client& client) {
-  for (const Duration mean = milliseconds(option_value(plan_, "typed-ms")) * 5; !stopped_;
-       pause(mean)) {
-    client.set_nodes(cluster_.ids());
-    if (watch_.has_begun() && machine_.random.chance(19, 20)) {
-      watch_.go_on_at(some_process());
-    } else {
-      watch_.begin(client);
-    }
-  }
-}
-
-Process& ShardOperator::some_process() {
-  return cluster_[static_cast<std::uint32_t>(machine_.random.below(cluster_.size()))];
-}
-
 bool ShardOperator::change_database(Client& client, std::uint8_t database,
                                     std::set<std::string>& keys) {
   const bool flushes = machine_.random.chance(1, 3);

@@ -1,6 +1,6 @@
 // The operator of a cluster of several groups: founds them, and keeps slots moving there and back,
 // as FoundationDB's RandomMoveKeys does. Beside that it fills, counts and empties a database of its
-// own, and uses sessions and watches as the typed API does.
+// own.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +10,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "engine/env/sync.h"
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/operator_machine.h"
-#include "sim/operators/session_drill.h"
-#include "sim/operators/watch_drill.h"
 
 namespace synchrodb::sim {
 
@@ -48,12 +45,6 @@ class ShardOperator {
   Assignment move_of(const FaultAction& order);
   std::optional<std::uint16_t> slot_of_some_key();
   void fill_and_flush(Client& client);
-  void write_in_session(Client& client);
-  void repeat_writes(Client& client);
-  // By an option that is a percentage; 0 draws nothing.
-  bool happens(std::string_view option);
-  void watch(Client& client);
-  Process& some_process();
   // False: a write may still take effect, so nothing is known of the database any more.
   bool change_database(Client& client, std::uint8_t database, std::set<std::string>& keys);
   void count_keys(Client& client, std::uint8_t database, const std::set<std::string>& keys);
@@ -63,9 +54,6 @@ class ShardOperator {
   const Plan& plan_;
   std::function<void(std::string)> wrong_;
   OperatorMachine machine_;
-  SessionDrill sessions_;
-  Event write_begins_{machine_.fibers};
-  WatchDrill watch_;
   std::deque<const FaultAction*> orders_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;

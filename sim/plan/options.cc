@@ -139,16 +139,17 @@ constexpr std::array kOptions{
     OptionSpec{"backup-ms", "ms", 0, 0, 600'000,
                "the operator takes a backup about so often, restores it and checks it; 0: never"},
     OptionSpec{"typed-ms", "ms", 0, 0, 600'000,
-               "with several groups, the operator writes in a session of its own about so often, "
-               "through two gateways, and watches those keys, as users of the typed API do; 0: "
-               "never"},
-    OptionSpec{
-        "typed-close-percent", "%", 0, 0, 100,
-        "with typed-ms, so often the second gateway closes that session instead of repeating a "
-        "write; a later write must fail, unless sessions are evicted"},
+               "clients of the typed API make a call about so often, as does one that numbers its "
+               "writes in a session of its own, and another watches those keys; 0: there are none"},
+    OptionSpec{"typed-close-percent", "%", 0, 0, 100,
+               "with typed-ms, so often a second client closes that session instead of repeating a "
+               "write; a later write must fail, unless sessions are evicted"},
     OptionSpec{"typed-hedge-percent", "%", 0, 0, 100,
-               "with typed-ms, so often the second gateway races with the first for a write, and "
-               "so often the first is a new one that has cached nothing"},
+               "with typed-ms, so often the second client races with the first for a write, and "
+               "so often the first one's node has cached nothing of the session"},
+    OptionSpec{"typed-max-calls", "calls", 4'096, 1, 4'096,
+               "a node has room for so many calls of the typed API at once"},
+    OptionSpec{"typed-max-watches", "watches", 1'024, 1, 1'024, "a node serves so many watches"},
     OptionSpec{"receipt-percent", "%", 0, 0, 100,
                "so many pushes of the workload queues are transactions that also set a key of "
                "another slot; with several groups, they lock the queues"},

@@ -92,6 +92,25 @@ constexpr std::array kProperties{
         "disaster-recovery",
         "a cluster that is restored from a backup, or recovered from one node, has the old "
         "one's keys, serves, takes new members and refuses the old ones"},
+    PropertySpec{"typed-outcome",
+                 "a write of the typed API that is ok was executed once, one that is not executed "
+                 "never is, and an unknown one at most once"},
+    PropertySpec{"typed-read",
+                 "typed reads are as fresh as asked and see whole transactions, a scan gives each "
+                 "key once, and versions grow with each write"},
+    PropertySpec{"typed-session",
+                 "all answers to a named write agree, a closed session executes nothing, and only "
+                 "a closed or evicted one expires"},
+    PropertySpec{"typed-watch-order",
+                 "a watch tells each change once and in order, across nodes and after a scan, or "
+                 "says that it has missed some"},
+    PropertySpec{
+        "typed-watch-timing",
+        "a node tells a watch of changes at once and gives a sign of life every second; it ends "
+        "the watch at a shutdown or after 5 s without a leader; a client leaves a silent node"},
+    PropertySpec{"typed-progress",
+                 "a typed call ends by its deadline and is not given up before, leaves a node that "
+                 "has failed it, and is admitted within the node's limits"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

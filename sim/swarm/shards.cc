@@ -91,12 +91,6 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   // Otherwise few entries would meet a lock when they are applied.
   if (Draw(seed, "lock-queue").chance(1, 4)) plan.buggify["replica.skips-lock-queue"] = 500'000;
   set("backup-ms", stretch * draw.pick<std::int64_t>({0, 0, 500, 3'000}));
-  set("typed-ms", draw.pick<std::int64_t>({0, 30, 300}));
-  if (option_value(plan, "typed-ms") > 0) {
-    Draw typed(seed, "typed");
-    set("typed-hedge-percent", typed.pick<std::int64_t>({0, 80}));
-    set("typed-close-percent", typed.pick<std::int64_t>({0, 0, 0, 10}));
-  }
   if (plan.workload.name == "queues") {
     set("receipt-percent", Draw(seed, "receipts").pick<std::int64_t>({0, 30, 100}));
   }

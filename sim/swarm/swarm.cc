@@ -15,6 +15,7 @@
 #include "sim/swarm/shards.h"
 #include "sim/swarm/situations.h"
 #include "sim/swarm/sizes.h"
+#include "sim/swarm/typed.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -230,6 +231,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
   }
   calm_down_after_faults(shape, plan);
   if (asks_for_groups(shape)) draw_moves(seed, shape, plan);
+  draw_typed_clients(seed, shape, plan);
   tolerate_what_options_allow(plan);
   // Bits can only flip in bytes.
   plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);

@@ -29,6 +29,7 @@ TrueTime end_of_echoes(const Plan& plan) {
 void World::start_quiet_phase() {
   if (script_ != nullptr) script_->stop();
   if (shard_operator_ != nullptr) shard_operator_->stop();
+  if (typed_clients_ != nullptr) typed_clients_->stop();
   if (backups_ != nullptr) backups_->stop();
   if (!clients_idle()) {
     kernel_.after(kConvergenceLook, [this] { start_quiet_phase(); });
@@ -79,6 +80,9 @@ void World::await_convergence(TrueTime deadline) {
 }
 
 std::string World::unsettled() {
+  if (typed_clients_ != nullptr) {
+    if (std::string open = typed_clients_->unsettled(); !open.empty()) return open;
+  }
   if ((shard_operator_ != nullptr && !shard_operator_->idle()) ||
       (backups_ != nullptr && !backups_->idle()))
     return "the operator was not answered";

@@ -22,6 +22,7 @@ namespace {
 constexpr std::uint64_t kFirstClient = 1'001;
 constexpr std::uint64_t kOperator = 1'000;
 constexpr std::uint64_t kShardOperator = 999;
+constexpr std::uint64_t kTypedClients = 990;
 constexpr std::uint64_t kBackupOperator = 998;
 constexpr std::uint64_t kUpgradeOperator = 997;
 constexpr std::uint64_t kDisasterOperator = 996;
@@ -123,6 +124,13 @@ World::World(const Plan& plan, const RunOptions& options)
   cluster_ = std::make_unique<Cluster>(surroundings_, plan_, Nemesis::nature_of_disks(plan_));
   hire_operators();
   readiness_ = std::make_unique<ReadinessWatch>(*cluster_, network_);
+  // A script over one group has its cluster to itself.
+  if (option_value(plan_, "typed-ms") > 0 && options.behaviour == nullptr &&
+      (options.script == nullptr || oracles_.groups() > 1)) {
+    typed_clients_ =
+        std::make_unique<TypedClients>(surroundings_, *cluster_, plan_, NodeId{kTypedClients},
+                                       liveness_budget() + excused_by_long_commands(plan_));
+  }
   const std::vector<NodeId> endpoints = client_endpoints(plan_);
   nemesis_ = std::make_unique<Nemesis>(surroundings_, *cluster_, *admin_, plan_, endpoints);
   if (shard_operator_ != nullptr) {
@@ -253,6 +261,7 @@ void World::start() {
   cluster_->start_all();
   nemesis_->start();
   if (shard_operator_ != nullptr) shard_operator_->start();
+  if (typed_clients_ != nullptr) typed_clients_->start();
   if (backups_ != nullptr) backups_->start();
   if (rolling_restart_ != nullptr) {
     rolling_restart_->start(TrueTime{milliseconds(option_value(plan_, "rolling-restart-ms")).ns});

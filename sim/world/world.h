@@ -33,6 +33,7 @@
 #include "sim/operators/rolling_restart.h"
 #include "sim/operators/shard_operator.h"
 #include "sim/script/script_runner.h"
+#include "sim/typed/typed_clients.h"
 #include "sim/workload/workload.h"
 #include "sim/world/client_fiber.h"
 #include "sim/world/run.h"
@@ -129,6 +130,7 @@ class World {
   std::unique_ptr<BackupDrill> backups_;           // these three are null unless the plan has them
   std::unique_ptr<RollingRestart> rolling_restart_;
   std::unique_ptr<DisasterDrill> disaster_;
+  std::unique_ptr<TypedClients> typed_clients_;  // null without the option typed-ms
   std::unique_ptr<Nemesis> nemesis_;
   std::unique_ptr<ReadinessWatch> readiness_;
   std::unique_ptr<Conditions> conditions_;

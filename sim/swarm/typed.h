@@ -1,0 +1,13 @@
+// Which runs have clients of the typed API (sim/typed/), and what those meet.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/plan/plan.h"
+
+namespace synchrodb::sim {
+
+// After the number of groups is drawn.
+void draw_typed_clients(std::uint64_t seed, const PlanShape& shape, Plan& plan);
+
+}  // namespace synchrodb::sim
