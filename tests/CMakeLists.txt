@@ -31,6 +31,8 @@ target_include_directories(test_engine SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
 synchrodb_test(net synchrodb_net)
 add_dependencies(test_net synchrodb-server)
 target_compile_definitions(test_net PRIVATE SYNCHRODB_SERVER="$<TARGET_FILE:synchrodb-server>")
+# g++ 12 takes the array of kj::joinPromises() for uninitialised, as in net/CMakeLists.txt.
+target_compile_options(test_net PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 synchrodb_test(sim synchrodb_sim)
 synchrodb_test(check synchrodb_check synchrodb_consensus)  # the latter for the command `check`
 
