@@ -138,8 +138,9 @@ kj::Promise<std::uint64_t> Client::transfer_leader(std::uint64_t target) {
 }
 
 kj::Promise<TakenSnapshot> Client::take_snapshot() {
-  return node_.takeSnapshotRequest().send().then(
-      [](auto&& response) { return TakenSnapshot{response.getIndex(), response.getStale()}; });
+  return node_.takeSnapshotRequest().send().then([](auto&& response) {
+    return TakenSnapshot{response.getIndex(), response.getStale()};
+  });
 }
 
 kj::Promise<SnapshotPiece> Client::read_snapshot(std::uint64_t index, std::uint64_t offset) {

@@ -100,7 +100,8 @@ class Administration {
         [target](admin::Client& node) { return node.transfer_leader(target); });
   }
   std::uint64_t take_snapshot() {
-    return ask<admin::TakenSnapshot>([](admin::Client& node) { return node.take_snapshot(); }).index;
+    return ask<admin::TakenSnapshot>([](admin::Client& node) { return node.take_snapshot(); })
+        .index;
   }
   py::dict shards() {
     const auto told = ask<admin::Shards>([](admin::Client& node) { return node.shards(); });

@@ -109,7 +109,8 @@ int backup_command(Operator& op, const Arguments& arguments) {
     if (!taken) return op.fail(taken.error());
     // Saved all the same: without a majority, this node's data may be all that is left.
     if (taken.value().stale) {
-      std::fputs("warning: the node has no leader, so the backup may lack acknowledged writes\n", stderr);
+      std::fputs("warning: the node has no leader, so the backup may lack acknowledged writes\n",
+                 stderr);
     }
   }
   Result<std::uint64_t> index = copy_snapshot(op, *node.value(), *out.value());
