@@ -112,8 +112,8 @@ Result<std::uint64_t> parse_number(const std::string& flag, const std::string& t
 
 void ShapeFlags::add_to(CLI::App& command) {
   command_ = &command;
-  command.add_option("--nodes", nodes_, "founding members, 1 to 31 (drawn, mostly 5)");
-  command.add_option("--time", time_, "virtual time of a run, such as 60s (drawn, mostly 60s)");
+  command.add_option("--nodes", nodes_, "founding members, 1 to 31 (drawn, mostly 3 or 5)");
+  command.add_option("--time", time_, "virtual time of a run, such as 60s (drawn, mostly 8s)");
   command.add_option("--workload", workload_, "what clients do; see `list workloads` (drawn)");
   command.add_option("--rate", rate_,
                      "operations a second of all clients together (drawn, "
