@@ -29,8 +29,9 @@ class Transactions {
     kScripted,   // commands that a Lua script calls
   };
 
-  // How a transaction ended. Of several that were sent together, the worst.
-  enum class End : std::uint8_t { kOk, kFailed, kUnknown };
+  // How a transaction ended. Of several that were sent together, the worst. kTooEarly: refused
+  // until every node is upgraded.
+  enum class End : std::uint8_t { kOk, kFailed, kUnknown, kTooEarly };
 
   // `clients`: how far process numbers of one client are apart. `value_bytes`: how long the values
   // of registers are at least. `sharded`: the run has several groups. `now`: true time in

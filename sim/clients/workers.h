@@ -14,7 +14,7 @@
 namespace synchrodb::sim {
 
 // Whether a command was refused since some node does not know it yet: by the group, or by a leader
-// of the older release. That, too, is an answer.
+// of the older release. Workload judges whether that was right.
 inline bool comes_too_early(const Reply& reply) {
   const InternalError error = internal_error_in(reply);
   return error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand;
@@ -32,7 +32,7 @@ class Workers {
   virtual End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
                       Kind& kind) = 0;
   // The same through the library, which asks every node. There is something to take, so whoever
-  // waits for it is only served if he has it soon; or if he is told that a node is to be upgraded.
+  // waits for it is only served if he has it soon.
   virtual End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) = 0;
   // What has become of everything. Nobody may be amid a command. A run may end before the last node
   // of an older release was upgraded: then there is nothing yet.
@@ -43,7 +43,7 @@ class Workers {
 
  protected:
   static End refused(const Reply& error) {
-    return comes_too_early(error) ? End::kOk : End::kFailed;
+    return comes_too_early(error) ? End::kTooEarly : End::kFailed;
   }
   void contradict(std::string what) {
     if (!contradiction_) contradiction_ = std::move(what);

@@ -235,6 +235,7 @@ OwnKeys::End OwnKeys::scan(Client& client, RandomStream& random, Owner& owner) {
 OwnKeys::End OwnKeys::write_anything(Client& client, RandomStream& random) {
   const Outcome outcome = client.write(draw_any_write(random));
   if (outcome.kind == Outcome::Kind::kUnknown) return End::kUnknown;
+  if (outcome.error == InternalError::kFeatureGated) return End::kTooEarly;
   const bool answered = outcome.kind == Outcome::Kind::kOk || comes_too_early(outcome.reply);
   SOMETIMES(outcome.reply.has_error_code("WRONGTYPE"), "a write met a value of another type");
   return answered ? End::kOk : End::kFailed;

@@ -123,7 +123,7 @@ Queues::End Queues::perform(Client& client, RandomStream& random, std::int32_t, 
   }
   const Argv push = draw_push(random, queues.back());
   const Outcome outcome = client.write(push);
-  if (comes_too_early(outcome.reply)) return End::kOk;
+  if (comes_too_early(outcome.reply)) return End::kTooEarly;
   const bool ok = outcome.kind == Outcome::Kind::kOk;
   const bool unknown = outcome.kind == Outcome::Kind::kUnknown;
   const Reply failed = Reply::error("ERR not executed");

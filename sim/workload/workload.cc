@@ -152,11 +152,10 @@ Workload::Workload(const WorkloadPlan& plan, Values values, std::function<std::i
   }
 }
 
-std::optional<std::string> Workload::wrong_answer(const Oracles& oracles,
-                                                  const Audience& audience) {
+std::optional<std::string> Workload::wrong_answer(const Oracles& oracles) {
   if (own_keys_ != nullptr) return own_keys_->contradiction();
   if (workers_ != nullptr) return workers_->contradiction();
-  if (collections_ != nullptr) return collections_->judge(oracles, audience);
+  if (collections_ != nullptr) return collections_->judge(oracles);
   return std::nullopt;
 }
 
@@ -214,6 +213,18 @@ Workload::End Workload::counted(End end) {
   return end;
 }
 
+Workload::End Workload::counted_unless_refused(const std::function<End()>& operation) {
+  const bool upgraded = witnesses_.upgraded();
+  const End end = operation();
+  if (end != End::kTooEarly) return counted(end);
+  counted(End::kFailed);
+  if (!upgraded) return End::kOk;
+  witnesses_.contradicted({"upgrade",
+                           "an operation of the workload was refused as too new, although every "
+                           "leader had the feature level when it began"});
+  return End::kFailed;
+}
+
 bool Workload::ended(End end, Kind kind) {
   for_services_of(kind, [&](Service& service) {
     service.failures = end == End::kOk ? 0 : service.failures + 1;
@@ -233,7 +244,8 @@ bool Workload::step_connected(Client& client, RedisClient& connection, RandomStr
     end = transactions_->perform(connection, random, process, transaction_of(kind));
   } else if (workers_ != nullptr) {
     Workers::Kind work = work_kind_of(kind);
-    end = counted(workers_->perform(connection, random, process, work));
+    end = counted_unless_refused(
+        [&] { return workers_->perform(connection, random, process, work); });
     if (work == Workers::Kind::kPush) performed = Kind::kPush;
   } else {
     end = perform(client, &connection, random, process, kind);
@@ -295,12 +307,15 @@ void Workload::read_step(Client& client, RandomStream& random, std::int32_t proc
 Workload::End Workload::perform(Client& client, RedisClient* connection, RandomStream& random,
                                 std::int32_t process, Kind kind) {
   if (own_keys_ != nullptr) {
-    return counted(own_keys_->perform(client, connection, random, process, own_kind_of(kind)));
+    return counted_unless_refused(
+        [&] { return own_keys_->perform(client, connection, random, process, own_kind_of(kind)); });
   }
   if (workers_ != nullptr)
-    return counted(workers_->perform(client, random, process, work_kind_of(kind)));
+    return counted_unless_refused(
+        [&] { return workers_->perform(client, random, process, work_kind_of(kind)); });
   if (collections_ != nullptr)
-    return counted(collections_->perform(client, random, collection_kind_of(kind)));
+    return counted_unless_refused(
+        [&] { return collections_->perform(client, random, collection_kind_of(kind)); });
   if (transactions_ == nullptr) {
     return perform_on(keys_[random.below(keys_.size())], client, random, process, kind);
   }
@@ -503,9 +518,12 @@ void Workload::locate_operations(Oracles& oracles) {
 
 bool Workload::read_all(Client& client, std::int32_t process) {
   if (transactions_ != nullptr) return transactions_->read_all(client, process) == End::kOk;
-  if (own_keys_ != nullptr) return counted(own_keys_->read_all(client)) == End::kOk;
-  if (workers_ != nullptr) return counted(workers_->read_all(client)) == End::kOk;
-  if (collections_ != nullptr) return counted(collections_->read_all(client)) == End::kOk;
+  if (own_keys_ != nullptr)
+    return counted_unless_refused([&] { return own_keys_->read_all(client); }) == End::kOk;
+  if (workers_ != nullptr)
+    return counted_unless_refused([&] { return workers_->read_all(client); }) == End::kOk;
+  if (collections_ != nullptr)
+    return counted_unless_refused([&] { return collections_->read_all(client); }) == End::kOk;
   for (Key& key : keys_) {
     if (read(client, process, key, ReadConsistency::kLinearizable) != End::kOk) return false;
   }

@@ -37,6 +37,9 @@ class Workload {
     std::function<std::vector<std::int64_t>()> clock_errors;
     // False: there are several groups, and indexes do not order their operations.
     bool one_log = true;
+    // Whether the newest feature level is in force at every leader.
+    std::function<bool()> upgraded = {};
+    std::function<void(const Violation&)> contradicted = {};
   };
 
   struct Values {
@@ -78,7 +81,7 @@ class Workload {
   }
   const ExpiryWatch& expiry() const { return expiry_; }
   // The first wrong reply, in a workload that checks replies itself. Once, at the end.
-  std::optional<std::string> wrong_answer(const Oracles& oracles, const Audience& audience);
+  std::optional<std::string> wrong_answer(const Oracles& oracles);
   // Of a workload of transactions, which has no other history; null: of another one.
   const check::TransactionHistory* transactions() const {
     return transactions_ == nullptr ? nullptr : &transactions_->history();
@@ -159,6 +162,9 @@ class Workload {
   static Collections::Kind collection_kind_of(Kind kind);
   // Adds it to count().
   End counted(End end);
+  // Performs and counts an operation that may need an upgrade. A refusal is service, but only if
+  // the operation began before the upgrade was complete.
+  End counted_unless_refused(const std::function<End()>& operation);
   // Tells its services. True if it is certain how it ended.
   bool ended(End end, Kind kind);
   End read(Client& client, std::int32_t process, Key& key, ReadConsistency consistency);

@@ -60,7 +60,7 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
   const bool unreadable = blocks && outcome.error == InternalError::kMalformedEntry;
   if (comes_too_early(outcome.reply) || unreadable) {
     if (request.waiting != Waiting::kOver) write.outcome = Outcome::Kind::kFailed;
-    return End::kOk;
+    return End::kTooEarly;
   }
   write.outcome = outcome.kind;
   if (outcome.kind == Outcome::Kind::kUnknown) return End::kUnknown;
@@ -73,7 +73,7 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
 Collections::End Collections::read(Client& client, Argv argv, ReadConsistency consistency) {
   const Index floor = committed_();
   const Outcome outcome = client.read(argv, consistency);
-  if (comes_too_early(outcome.reply)) return End::kOk;
+  if (comes_too_early(outcome.reply)) return End::kTooEarly;
   if (outcome.kind != Outcome::Kind::kOk) return End::kFailed;
   if (draw_.sharded()) {
     reads_.push_back({floor, committed_(), std::move(argv), flatten(outcome.reply)});
@@ -91,7 +91,8 @@ Collections::End Collections::read_all(Client& client) {
   for_each_word(repertoire_.reads.front(), [&](std::string_view word) { argv.emplace_back(word); });
   for (std::uint32_t key = 0; key < draw_.keys(); ++key) {
     argv[1] = draw_.key(key);
-    if (read(client, argv, ReadConsistency::kLinearizable) != End::kOk) return End::kFailed;
+    const End end = read(client, argv, ReadConsistency::kLinearizable);
+    if (end != End::kOk) return end;
   }
   return End::kOk;
 }
@@ -137,7 +138,7 @@ Index Collections::horizon_over_groups() const {
   return hidden == writes_.end() ? kNoHorizon : hidden->floor.next();
 }
 
-std::optional<std::string> Collections::judge(const Oracles& oracles, const Audience& audience) {
+std::optional<std::string> Collections::judge(const Oracles& oracles) {
   std::vector<PlacedWrite> placed;
   Index horizon = draw_.sharded() ? horizon_over_groups() : kNoHorizon;
   SOMETIMES(draw_.sharded() && horizon == kNoHorizon,
@@ -156,9 +157,6 @@ std::optional<std::string> Collections::judge(const Oracles& oracles, const Audi
   std::erase_if(reads_, [&](const PlacedRead& read) { return read.to >= horizon; });
   std::stable_sort(placed.begin(), placed.end(),
                    [](const PlacedWrite& a, const PlacedWrite& b) { return a.index < b.index; });
-  for (const NodeSubscriber& subscriber : audience) {
-    if (auto wrong = subscriber.judge(placed, horizon)) return wrong;
-  }
   return replay(placed, std::move(reads_));
 }
 

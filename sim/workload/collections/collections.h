@@ -11,7 +11,6 @@
 #include "engine/router/client.h"
 #include "sim/clients/transactions.h"
 #include "sim/oracle/oracles.h"
-#include "sim/workload/collections/audience.h"
 #include "sim/workload/collections/commands.h"
 #include "sim/workload/collections/replay.h"
 
@@ -32,7 +31,7 @@ class Collections {
   End read_all(Client& client);
 
   // The first contradiction, in words. Once, at the end; clients may still be amid their commands.
-  std::optional<std::string> judge(const Oracles& oracles, const Audience& audience);
+  std::optional<std::string> judge(const Oracles& oracles);
 
  private:
   struct Write {

@@ -2,10 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <string>
 
-#include "sim/workload/collections/audience.h"
 #include "sim/workload/collections/replay.h"
 #include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
@@ -82,32 +80,6 @@ TEST(Replay, BytesOfABitmapArePrintable) {
       replay({{Index{1}, {{"SETBIT", "k", "0", "1"}}, "0 "}},
              {{Index{1}, Index{1}, {"GET", "k"}, flatten(Reply::bulk(" "))}}),
       Optional(HasSubstr("returned [ \\x20 ], but the writes before it lead to [ \\x80 ]")));
-}
-
-// Messages "1", "2" and "3" are at these indexes. `heard`: what a node delivers; a dash is a gap.
-std::optional<std::string> subscriber_hears(std::string_view heard) {
-  std::vector<PlacedWrite> writes;
-  for (std::uint64_t i = 1; i <= 3; ++i) {
-    writes.push_back({Index{i}, {{"PUBLISH", "c0", std::to_string(i)}}, "0 "});
-  }
-  NodeSubscriber subscriber(NodeId{1}, kMetaGroup);
-  ChangeListener& node = subscriber;
-  for (const char message : heard) {
-    if (message == '-') {
-      node.on_replaced(Index{2});
-      continue;
-    }
-    node.on_published(std::make_shared<PublishedMessage>(PublishedMessage{"c0", {message}}));
-    subscriber.on_applied(Index{static_cast<std::uint64_t>(message - '0')});
-  }
-  return subscriber.judge(writes);
-}
-
-TEST(Audience, HearsEachMessageOnceOrIsToldOfTheGap) {
-  EXPECT_EQ(subscriber_hears("123"), std::nullopt);
-  EXPECT_EQ(subscriber_hears("1-3"), std::nullopt);
-  EXPECT_THAT(subscriber_hears("13"), Optional(HasSubstr("heard 3 instead of PUBLISH c0 2")));
-  EXPECT_THAT(subscriber_hears("1233"), Optional(HasSubstr("heard 3 once too often")));
 }
 
 }  // namespace collections_test

@@ -1,0 +1,238 @@
+// Three connections block on a new key, one after the other. A push must wake them promptly and in
+// that order, also after a change of leader. A wait that gets nothing must end on time.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/base/marks.h"
+#include "sim/drills/conversation.h"
+
+namespace synchrodb::sim {
+namespace {
+
+constexpr std::size_t kWaiters = 3;
+// A new leader holds blocked clients back for 250 ms of its own clock.
+constexpr Duration kHeldBack = milliseconds(320);
+
+std::string element(std::size_t number) {
+  return "element-" + std::to_string(number);
+}
+
+// Empty: the reply has none.
+std::string element_in(const Reply& reply) {
+  const std::string text = spelled(reply);
+  const std::size_t at = text.find("element-");
+  return at == std::string::npos ? "" : text.substr(at, element(0).size());
+}
+
+class BlockingDrill final : public Drill {
+ public:
+  explicit BlockingDrill(DrillSite& site) : site_(site) {}
+
+  void round() override {
+    if (!site_.upgraded() || !keep_connected(site_, producer_)) return;
+    key_ = std::string(kTimedTag) + "queue" + std::to_string(++rounds_);
+    kind_ = static_cast<Kind>(site_.random().below(4));
+    if (kind_ == Kind::kGroup &&
+        !served(producer_->ask({"XGROUP", "CREATE", key_, "g", "0", "MKSTREAM"})))
+      return;
+    if (site_.random().chance(1, 4)) {
+      time_out();
+    } else if (block_all()) {
+      feed();
+    }
+    waiters_.clear();
+    producer_->ask({"DEL", key_, key_ + "-done"});
+  }
+
+ private:
+  enum class Kind : std::uint8_t { kList, kSortedSet, kGroup, kReader };
+  struct Waiter {
+    std::unique_ptr<Conversation> client;
+    std::int64_t id;
+    Words command;
+    TrueTime sent;
+  };
+
+  Words blocking_command(std::int64_t timeout_ms) {
+    const std::string ms = std::to_string(timeout_ms);
+    const std::string timeout = ms + "e-3";
+    const std::uint64_t variant = site_.random().below(3);
+    switch (kind_) {
+      case Kind::kList:
+        if (variant == 0) return {"BLMOVE", key_, key_ + "-done", "LEFT", "RIGHT", timeout};
+        if (variant == 1) return {"BLMPOP", timeout, "1", key_, "LEFT"};
+        return {"BLPOP", key_ + "-empty", key_, timeout};
+      case Kind::kSortedSet:
+        if (variant == 0) return {"BZMPOP", timeout, "1", key_, "MIN"};
+        return {"BZPOPMIN", key_, timeout};
+      case Kind::kGroup:
+        return {"XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "BLOCK", ms, "STREAMS", key_, ">"};
+      default:
+        return {"XREAD", "COUNT", "1", "BLOCK", ms, "STREAMS", key_, "0"};
+    }
+  }
+
+  // A list that is renamed arrives unannounced, and is noticed only once it is applied.
+  ClientConnection::Commands pushes(std::size_t count) {
+    const bool renamed = kind_ == Kind::kList && site_.random().chance(1, 3);
+    const std::string key = renamed ? key_ + "-done" : key_;
+    ClientConnection::Commands commands;
+    for (std::size_t i = 0; i < count; ++i) {
+      commands.push_back(kind_ == Kind::kList ? Words{"RPUSH", key, element(i)}
+                         : kind_ == Kind::kSortedSet
+                             ? Words{"ZADD", key, std::to_string(i), element(i)}
+                             : Words{"XADD", key, "*", "f", element(i)});
+    }
+    if (renamed) commands.push_back({"RENAME", key, key_});
+    return commands;
+  }
+
+  void time_out() {
+    const Duration timeout =
+        milliseconds(20 + static_cast<std::int64_t>(site_.random().below(300)));
+    const Words command = blocking_command(timeout.ns / 1'000'000);
+    const TrueTime sent = site_.now();
+    producer_->send({command});
+    const std::optional<Reply> reply = producer_->receive(Conversation::Due{
+        spelled(command), sent, sent + timeout, timeout / 4 + site_.calm.bounds().command});
+    if (!served(reply)) return;
+    SOMETIMES(site_.calm.settled_since(sent, producer_->node()), "a wait's timeout was timed");
+    if (reply->is_nil() && site_.now() - sent >= timeout * 4 / 5) return;
+    site_.violate("wrong-answer", producer_->name() + " answered " + spelled(command) + " with " +
+                                      spelled(*reply) + " after " +
+                                      std::to_string((site_.now() - sent).ns / 1'000'000) + " ms");
+  }
+
+  // Each has reached its queue before the next is sent, if the cluster is settled.
+  bool block_all() {
+    const Bounds& bounds = site_.calm.bounds();
+    while (waiters_.size() < kWaiters) {
+      std::unique_ptr<Conversation> client;
+      if (!keep_connected(site_, client)) return false;
+      const std::optional<Reply> id = client->ask({"CLIENT", "ID"});
+      if (!served(id)) return false;
+      const Words command = blocking_command(0);
+      client->send({command});
+      waiters_.push_back({std::move(client), id->number(), command, site_.now()});
+      site_.machine.sleep(bounds.narrow ? Calm::kLook : bounds.command);
+    }
+    site_.calm.look();
+    queued_in_order_ = !bounds.narrow && is_settled();
+    return true;
+  }
+
+  bool is_settled() const {
+    return std::ranges::all_of(waiters_, [this](const Waiter& waiter) {
+      return site_.calm.settled_since(waiters_.front().sent, waiter.client->node());
+    });
+  }
+
+  // Waiting times are compared across clocks once the leader has changed.
+  bool order_is_owed() {
+    site_.calm.look();
+    const auto undisturbed = [this](const Waiter& waiter) {
+      return site_.calm.undisturbed_since(waiters_.front().sent, waiter.client->node());
+    };
+    return queued_in_order_ && (is_settled() || (site_.calm.bounds().right_clocks &&
+                                                 std::ranges::all_of(waiters_, undisturbed)));
+  }
+
+  void feed() {
+    // In the hope of a fail-over.
+    const TrueTime latest = site_.now() + milliseconds(site_.random().chance(1, 2) ? 1'500 : 0);
+    while (is_settled() && site_.now() < latest && !site_.stopped) site_.machine.sleep(Calm::kLook);
+    const bool for_all = kind_ == Kind::kReader || !is_settled() || !queued_in_order_;
+    const std::size_t count = for_all ? kWaiters : 1 + site_.random().below(kWaiters);
+    const ClientConnection::Commands commands = pushes(kind_ == Kind::kReader ? 1 : count);
+    const bool pushed = served(commands.size() == 1 ? producer_->ask(commands.front())
+                                                    : producer_->transact(commands));
+    if (pushed && collect(count) && count < kWaiters) unblock(waiters_.back());
+  }
+
+  // False: a waiter's outcome is not known.
+  bool collect(std::size_t count) {
+    const TrueTime pushed = site_.now();
+    const Bounds& bounds = site_.calm.bounds();
+    std::set<std::string> taken;
+    for (std::size_t i = 0; i < count; ++i) {
+      const Waiter& waiter = waiters_[i];
+      const std::string what = "waiter " + std::to_string(i + 1) + " (" + spelled(waiter.command) +
+                               ") after a push of " + std::to_string(count);
+      const bool led_for_long =
+          site_.calm.settled_since(waiter.sent + kHeldBack * -1, waiter.client->node());
+      const Conversation::Due due{what, waiter.sent, pushed,
+                                  bounds.command + (led_for_long ? Duration{} : kHeldBack)};
+      // With too few elements for all, a later waiter may have had this one's.
+      const std::optional<Reply> reply =
+          count == kWaiters || await_turn(waiter, due) ? waiter.client->receive(due) : std::nullopt;
+      if (!served(reply)) return false;
+      judge(what, element_in(*reply), kind_ == Kind::kReader ? 0 : i, taken);
+    }
+    return true;
+  }
+
+  // Until the waiter has input. False: it never will, and that may be right.
+  bool await_turn(const Waiter& waiter, const Conversation::Due& due) {
+    while (!waiter.client->has_input()) {
+      if (!order_is_owed() || site_.stopped || !waiter.client->open()) return false;
+      const Duration extra = due.extra + (is_settled() ? Duration{} : kHeldBack);
+      if (site_.calm.overdue(waiter.client->node(), due.sent, due.from, extra)) {
+        site_.violate("blocking-order", waiter.client->name() + " did not serve " + due.what);
+        return false;
+      }
+      site_.machine.sleep(milliseconds(10));
+    }
+    return true;
+  }
+
+  void judge(const std::string& what, const std::string& got, std::size_t owed,
+             std::set<std::string>& taken) {
+    if (got.empty() || (!taken.insert(got).second && kind_ != Kind::kReader)) {
+      return site_.violate("wrong-answer",
+                           what + " got " + (got.empty() ? "nothing" : got + " too"));
+    }
+    if (kind_ == Kind::kReader || !order_is_owed()) return;
+    SOMETIMES(owed > 0, "blocked clients were served in order");
+    SOMETIMES(owed > 0 && !is_settled(),
+              "blocked clients kept their order while the cluster changed");
+    if (got != element(owed))
+      site_.violate("blocking-order", what + " got " + got + " instead of " + element(owed));
+  }
+
+  void unblock(const Waiter& waiter) {
+    Conversation controller(site_, waiter.client->node());
+    const bool with_error = site_.random().chance(1, 2);
+    const std::optional<Reply> done = controller.ask(
+        {"CLIENT", "UNBLOCK", std::to_string(waiter.id), with_error ? "ERROR" : "TIMEOUT"});
+    if (!served(done) || !is_settled()) return;
+    const std::optional<Reply> reply = waiter.client->receive(
+        Conversation::Due{"a client that was unblocked", waiter.sent, site_.now(),
+                          site_.calm.bounds().command, "client-control"});
+    site_.calm.look();
+    if (!reply || !is_settled()) return;
+    if (done->number() == 1 && (with_error ? reply->has_error_code("UNBLOCKED") : reply->is_nil()))
+      return;
+    site_.violate("client-control", "CLIENT UNBLOCK returned " + spelled(*done) + ", and " +
+                                        spelled(waiter.command) + " returned " + spelled(*reply));
+  }
+
+  DrillSite& site_;
+  std::unique_ptr<Conversation> producer_;
+  std::uint64_t rounds_ = 0;
+  // Of this round.
+  std::string key_;
+  Kind kind_ = Kind::kList;
+  std::vector<Waiter> waiters_;
+  bool queued_in_order_ = false;
+};
+
+}  // namespace
+
+void add_blocking_drill(DrillSite& site, DrillList& drills) {
+  drills.push_back(std::make_unique<BlockingDrill>(site));
+}
+
+}  // namespace synchrodb::sim

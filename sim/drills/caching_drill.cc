@@ -1,0 +1,225 @@
+// A client caches a key with CLIENT TRACKING, in any mode, and the key changes. Once the client's
+// node has applied the change, the value must be invalidated or the connection closed.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sim/base/marks.h"
+#include "sim/drills/conversation.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// No other client uses it, so it can be flushed.
+constexpr std::size_t kCachedDatabase = 2;
+// The manual's two seconds, on a slow clock.
+constexpr Duration kLongestSilence = milliseconds(2'600);
+
+class CachingDrill final : public Drill {
+ public:
+  explicit CachingDrill(DrillSite& site) : site_(site) { change_key(); }
+
+  void round() override {
+    if (!site_.upgraded() || !connect_writer() || !connect_reader()) return;
+    const std::uint64_t drawn = site_.random().below(16);
+    const bool known = drawn < 5 && !flush_pending_ ? race()
+                       : drawn < 7                  ? let_expire()
+                                                    : change_cached(drawn);
+    if (!known || site_.random().chance(1, 16)) {
+      if (known) writer_->ask({"DEL", key_});
+      change_key();
+    }
+  }
+
+ private:
+  // A write with an unknown outcome may yet change the old key.
+  void change_key() {
+    const std::uint64_t number = ++counter_;
+    key_ = "cached:" + (number % 2 == 0 ? std::string(kTimedTag) : "") + std::to_string(number);
+    cached_ = false;
+  }
+
+  Words next_write() { return {"SET", key_, std::to_string(++counter_)}; }
+  Conversation& listener() { return redirected_ != nullptr ? *redirected_ : *reader_; }
+  static bool select(Conversation& client) {
+    return served(client.ask({"SELECT", std::to_string(kCachedDatabase)}));
+  }
+
+  bool connect_writer() {
+    if (writer_ != nullptr && writer_->open() && !site_.random().chance(1, 16)) return true;
+    writer_.reset();
+    return keep_connected(site_, writer_) && select(*writer_);
+  }
+
+  bool connect_reader() {
+    if (tracking_ && reader_->open() && listener().open() && !site_.random().chance(1, 12))
+      return true;
+    tracking_ = cached_ = false;
+    Process* node = site_.any_node();
+    if (node == nullptr) return false;
+    const bool redirects = site_.random().chance(1, 4);
+    reader_ = std::make_unique<Conversation>(site_, *node, RespVersion::k3);
+    reader_->on_push = [this](const Reply& push) { hear(push); };
+    redirected_ = redirects ? std::make_unique<Conversation>(site_, *node) : nullptr;
+    mode_ = {"CLIENT", "TRACKING", "ON"};
+    if (redirects) {
+      redirected_->on_push = reader_->on_push;
+      const std::optional<Reply> id = redirected_->ask({"CLIENT", "ID"});
+      if (!served(id) || !served(redirected_->ask({"SUBSCRIBE", "__redis__:invalidate"})))
+        return false;
+      mode_.insert(mode_.end(), {"REDIRECT", std::to_string(id->number())});
+    }
+    const std::uint64_t drawn = site_.random().below(6);
+    if (drawn == 0) mode_.insert(mode_.end(), {"BCAST", "PREFIX", "cached:"});
+    if (drawn == 1) mode_.emplace_back("OPTIN");
+    if (drawn == 2) mode_.emplace_back("OPTOUT");
+    if (site_.random().chance(1, 3)) mode_.emplace_back("NOLOOP");
+    if (!select(*reader_)) return false;
+    reader_->send({mode_});  // an error is right if the other connection has just been lost
+    return tracking_ = served(reader_->receive());
+  }
+
+  bool has_mode(const char* word) const { return std::ranges::count(mode_, word) > 0; }
+
+  void hear(const Reply& push) {
+    const Reply& keys = push.elements().back();
+    if (!keys.has_elements() || std::ranges::count(keys.elements(), Reply::bulk(key_)) > 0)
+      cached_ = false;
+  }
+
+  // On a second connection the invalidation may overtake the reply, so the entry is made first.
+  void send_read() {
+    if (has_mode("OPTIN")) reader_->send({{"CLIENT", "CACHING", "YES"}});
+    reader_->send({site_.random().chance(1, 2) ? Words{"GET", key_} : Words{"MGET", key_}});
+    cached_ = true;
+  }
+
+  bool receive_read() {
+    if (has_mode("OPTIN")) reader_->receive();
+    const std::optional<Reply> reply = reader_->receive();
+    cached_ = served(reply) && (cached_ || redirected_ == nullptr);
+    if (cached_) value_ = spelled(*reply);
+    cached_at_ = site_.now();
+    return served(reply);
+  }
+
+  bool read() {
+    send_read();
+    return receive_read();
+  }
+
+  // These three return false if the key's value is unknown afterwards.
+  bool race() {
+    const Words write = next_write();
+    const TrueTime sent = site_.now();
+    writer_->send({write});
+    site_.machine.sleep(site_.random().between(Duration{}, milliseconds(4)));
+    const bool has_read = read();
+    if (!served(writer_->receive())) return false;
+    if (!has_read || value_ == write.back()) return true;
+    SOMETIMES(true, "a key changed while a caching client read it");
+    expect_invalidation(spelled(write), sent, false);
+    return true;
+  }
+
+  bool let_expire() {
+    const std::int64_t ttl_ms = 30 + static_cast<std::int64_t>(site_.random().below(200));
+    Words write = next_write();
+    const std::string value = write.back();
+    write.insert(write.end(), {"PX", std::to_string(ttl_ms)});
+    const TrueTime sent = site_.now();
+    if (served(writer_->ask(write)) && read() && value_ == value)
+      expect_invalidation("the expiry of " + key_, sent, true, milliseconds(ttl_ms));
+    return false;
+  }
+
+  bool change_cached(std::uint64_t drawn) {
+    if (!cached_ && !read()) return true;
+    const TrueTime end = site_.now() + site_.random().between(Duration{}, milliseconds(200));
+    while (cached_ && (site_.now() < end || is_cut_off()) && keep_listening()) {
+    }
+    const bool removes = drawn < 9;
+    const bool flushes = drawn == 7 && site_.random().chance(1, 3);
+    const bool own = drawn > 13;
+    const Words change = flushes ? Words{"FLUSHDB"} : removes ? Words{"DEL", key_} : next_write();
+    const TrueTime sent = site_.now();
+    const std::optional<Reply> reply = (own ? reader_ : writer_)->ask(change);
+    flush_pending_ = flush_pending_ || (flushes && !reply);
+    if (!served(reply)) return false;
+    if (own && has_mode("NOLOOP")) {
+      value_ = change.back();
+    } else if (!removes || value_ != spelled(Reply::nil())) {
+      expect_invalidation(spelled(change), sent, removes);
+    }
+    return true;
+  }
+
+  bool is_cut_off() const { return site_.calm.leaderless_since(reader_->node()) != kEndOfTime; }
+
+  // For a moment. False: there is nothing to listen to any more.
+  bool keep_listening() {
+    listener().listen(milliseconds(10));
+    if (!reader_->open() || !listener().open() || site_.stopped) return false;
+    const TrueTime since = site_.calm.leaderless_since(reader_->node());
+    if (!cached_ || since == kEndOfTime) return true;
+    const Duration silence = site_.now() - std::max(since, cached_at_);
+    SOMETIMES(silence > seconds(1), "a client cached a key at a node without a leader");
+    if (silence < kLongestSilence + site_.calm.bounds().work) return true;
+    judge("it has had no leader for " + std::to_string(silence.ns / 1'000'000) + " ms");
+    return false;
+  }
+
+  // `delay`: after which the change happens, on right clocks.
+  void expect_invalidation(const std::string& change, TrueTime sent, bool removes,
+                           Duration delay = {}) {
+    const Commits commits = site_.commits();
+    const TrueTime acknowledged = site_.now();
+    const Process& node = reader_->node();
+    const Bounds& bounds = site_.calm.bounds();
+    const bool timed = key_.find(kTimedTag) != std::string::npos || site_.one_group();
+    while (cached_ && site_.now() - acknowledged < seconds(10) && keep_listening()) {
+      if (has_applied(node, commits) && !(removes && holds_key(node, kCachedDatabase, key_)))
+        return judge("it has applied " + change);
+      if (timed && (delay == Duration{} || bounds.right_clocks) &&
+          site_.calm.settled_since(sent, node) &&
+          site_.calm.overdue(node, sent, acknowledged + delay, delay / 4 + bounds.command)) {
+        site_.violate("promptness", "in a calm cluster, " + reader_->name() + " has not applied " +
+                                        change + " in time");
+        break;
+      }
+    }
+    cached_ = false;
+  }
+
+  void judge(const std::string& although) {
+    const bool missing = listener().waits_in_vain([this] { return !cached_ || !reader_->open(); });
+    if (missing && !reader_->in_transit()) {
+      site_.violate("stale-cache", reader_->name() + " did not invalidate " + key_ + " = " +
+                                       value_ + " (" + spelled(mode_) + "), although " + although);
+    }
+    cached_ = false;
+  }
+
+  DrillSite& site_;
+  std::unique_ptr<Conversation> writer_;
+  std::unique_ptr<Conversation> reader_;
+  std::unique_ptr<Conversation> redirected_;  // null: the reader gets its own invalidations
+  Words mode_;
+  bool tracking_ = false;
+  bool flush_pending_ = false;  // its outcome is unknown, so it may remove any later key
+  std::uint64_t counter_ = 0;
+  // The cache.
+  std::string key_;
+  std::string value_;
+  bool cached_ = false;
+  TrueTime cached_at_;
+};
+
+}  // namespace
+
+void add_caching_drill(DrillSite& site, DrillList& drills) {
+  drills.push_back(std::make_unique<CachingDrill>(site));
+}
+
+}  // namespace synchrodb::sim

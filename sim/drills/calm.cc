@@ -1,0 +1,322 @@
+#include "sim/drills/calm.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/base/hash_slot.h"
+#include "engine/requests/feature_level.h"
+#include "sim/host/addresses.h"
+#include "sim/plan/options.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// Under narrow knobs, a longer queue of entries is overload.
+constexpr std::uint64_t kMaxBacklog = 4;
+// After a loss of power, followers may forward to a node's last process for so long.
+constexpr Duration kDeadConnection = milliseconds(3'200);
+
+Duration with_drift(const Plan& plan, Duration duration) {
+  return duration * 1'000'000 / (1'000'000 - option_value(plan, "clock-drift-bound-ppm"));
+}
+
+bool has_narrow_knobs(const Plan& plan) {
+  const auto below = [&](const char* name, std::int64_t wide) {
+    return option_value(plan, name) < wide;
+  };
+  return below("max-entries-per-message", 64) || below("max-bytes-per-message", 65'536) ||
+         below("max-inflight-messages", 16) || below("max-inflight-bytes", 262'144) ||
+         below("max-uncommitted-bytes", 1'048'576) || below("part-bytes", 65'536) ||
+         below("max-pending-requests", 64 + 4 * std::int64_t{plan.workload.clients}) ||
+         below("max-sessions", 1'000);
+}
+
+Duration longest_work(const Plan& plan) {
+  const auto cost = [&](const char* name, std::int64_t times) {
+    return Duration{option_value(plan, name) * times};
+  };
+  return cost("work-ns-per-byte", 1'000'000) + cost("work-ns-per-unit", 20'000) +
+         cost("work-ns-per-request", 1'000) + cost("work-ns-per-message", 1'000) +
+         cost("work-ns-per-entry", 1'000);
+}
+
+// A forwarded write in a new session takes about ten hops and four syncs. Their delays are
+// exponential, and each sum exceeds its share less than once in ten million commands.
+Duration longest_command(const Plan& plan) {
+  const LinkOptions links = Nemesis::nature_of_links(plan);
+  const Latency sync = Nemesis::nature_of_disks(plan).sync;
+  const RaftOptions raft = raft_options(plan);
+  Duration bound = links.delay_min * 16 + links.delay_mean * 40 + sync.min * 8 + sync.mean * 30 +
+                   raft.append_linger * 8 + raft.read_linger * 3 + longest_work(plan);
+  if (option_value(plan, "socket-buffer-bytes") < 1'024) bound = bound * 2;
+  // A lock may come and go between two looks.
+  if (option_value(plan, "groups") > 1) bound = bound * 2 + Calm::kLook * 3;
+  return has_narrow_knobs(plan) ? bound * 4 + seconds(1) : bound;
+}
+
+// Forwarded requests share a TCP connection, so one late segment holds up all behind it.
+Duration longest_aftermath(const Plan& plan) {
+  constexpr std::int64_t kMeans = 14;
+  Duration longest = kRetransmission;
+  for (const FaultAction& action : plan.faults) {
+    const std::string& fault = action.fault;
+    const char* mean = fault == "reordering"      ? "late-us"
+                       : fault == "bimodal-delay" ? "slow-us"
+                       : fault == "delay"         ? "mean-us"
+                                                  : nullptr;
+    if (mean != nullptr)
+      longest = std::max(longest, microseconds(parameter_of(action, mean)) * kMeans);
+    if (fault == "loss" || fault == "one-way-loss" || fault == "bit-flip") {
+      if (parameter_of(action, "ppm") < 1'000'000)
+        longest = std::max(longest, kRetransmission * 15);
+    }
+    if (fault == "bandwidth") longest = std::max(longest, seconds(1));
+  }
+  return longest;
+}
+
+bool strikes_a_clock(const FaultAction& action) {
+  return action.fault.starts_with("clock-") || action.fault == "pause-clock-stopped";
+}
+
+bool has_slow_paths(const Plan& plan) {
+  const auto slows_service = [](const auto& site) { return site.first.starts_with("replica."); };
+  return option_value(plan, "long-command-ms") > 0 ||
+         std::ranges::any_of(plan.buggify, slows_service);
+}
+
+}  // namespace
+
+Bounds::Bounds(const Plan& plan)
+    : work(longest_work(plan)),
+      command(longest_command(plan)),
+      heartbeat(with_drift(plan, raft_options(plan).heartbeat_interval)),
+      lease(option_value(plan, "lease") == 1
+                ? with_drift(plan, with_drift(plan, raft_options(plan).lease_duration * 2))
+                : Duration{}),
+      retry(with_drift(plan, RetryPolicy().backoff_max) + heartbeat * 2),
+      timeout(client_options(plan).retry.call_timeout),
+      narrow(has_narrow_knobs(plan)),
+      right_clocks(std::ranges::none_of(plan.faults, strikes_a_clock)) {}
+
+Calm::Calm(const Surroundings& world, Cluster& cluster, const Nemesis& nemesis, const Plan& plan)
+    : world_(world),
+      cluster_(cluster),
+      nemesis_(nemesis),
+      bounds_(plan),
+      has_slow_paths_(has_slow_paths(plan)),
+      aftermath_(longest_aftermath(plan)),
+      machines_(cluster.size()) {}
+
+bool Calm::undisturbed_since(TrueTime time, const Process& node) const {
+  return disturbed_until_ < time && machines_[node.index()].present_since <= time;
+}
+
+bool Calm::settled_since(TrueTime time, const Process& node) const {
+  return undisturbed_since(time, node) && settled_ <= time;
+}
+
+bool Calm::overdue(const Process& node, TrueTime sent, TrueTime from, Duration extra) {
+  const auto is_late = [&] {
+    if (settled_ == kEndOfTime || !undisturbed_since(sent, node)) return false;
+    Duration allowed = bounds_.command + extra;
+    if (sent < settled_) allowed = allowed + bounds_.retry;
+    // A read may first ask a voter that is gone.
+    if (present_.size() < members_.members().size()) allowed = allowed + bounds_.heartbeat * 2;
+    return world_.kernel.now() > std::max(from, settled_) + allowed;
+  };
+  if (!is_late()) return false;
+  look();
+  return is_late();
+}
+
+TrueTime Calm::leaderless_since(const Process& node) const {
+  return machines_[node.index()].leaderless_since;
+}
+
+bool Calm::is_responsive(const Process& node) const {
+  return node.running() && !node.paused() && !node.amid_long_command() &&
+         !nemesis_.disturbs(node.index());
+}
+
+void Calm::look() {
+  const TrueTime now = world_.kernel.now();
+  const bool steady = look_at_machines(now);
+  const bool disturbed = !steady || !is_undisturbed() || !is_timed_slot_served();
+  // What was there at the last look may have lasted until now.
+  if (std::exchange(disturbed_, disturbed) || disturbed) disturb_until(now);
+  look_at_links(now);
+  if (now <= disturbed_until_) {
+    settled_ = kEndOfTime;
+    groups_.clear();
+    return;
+  }
+  look_at_groups(now);
+  judge_feature_level(now);
+}
+
+bool Calm::is_present(const Process& process) const {
+  if (process.protocol(kMetaGroup) == nullptr || process.paused() || process.shutting_down())
+    return false;
+  bool alone = true;
+  for (const NodeId other : members_.members()) {
+    if (other == process.id()) continue;
+    if (!world_.network.cut(process.id(), other) || !world_.network.cut(other, process.id()))
+      return true;
+    alone = false;
+  }
+  return alone;
+}
+
+bool Calm::look_at_machines(TrueTime now) {
+  Configuration members = cluster_.configuration(kMetaGroup);
+  const bool steady = members == members_;
+  members_ = std::move(members);
+  present_.clear();
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    const Process& process = cluster_[i];
+    Machine& machine = machines_[i];
+    if (machine.life != process.life()) {
+      if (machine.present_since != kEndOfTime) settled_ = kEndOfTime;
+      machine = {process.life(), now};
+    }
+    const bool runs = process.protocol(kMetaGroup) != nullptr;
+    const bool leaderless = runs && !process.paused() && !process.amid_long_command() &&
+                            !process.parts()->meta_leader();
+    machine.leaderless_since = leaderless ? std::min(machine.leaderless_since, now) : kEndOfTime;
+    const bool present = members_.contains(process.id()) && is_present(process);
+    if (present != (machine.present_since != kEndOfTime)) settled_ = kEndOfTime;
+    machine.present_since = present ? std::min(machine.present_since, now) : kEndOfTime;
+    if (present) present_.push_back(&process);
+    if (std::exchange(machine.was_away, runs && !present) && present)
+      disturb_until(now + kRetransmission);
+  }
+  return steady;
+}
+
+void Calm::look_at_links(TrueTime now) {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (nemesis_.disturbs(i)) disturb_until(now + kLook + aftermath_);
+  }
+  // A segment that a partition has held goes on at its next retransmission.
+  for (const Process* one : present_) {
+    for (const Process* other : present_) {
+      if (one != other && world_.network.cut(one->id(), other->id()))
+        disturb_until(now + kLook + kRetransmission);
+    }
+  }
+}
+
+bool Calm::is_undisturbed() const {
+  if (members_.joint() || (has_slow_paths_ && !nemesis_.healed())) return false;
+  std::size_t voters = 0;
+  for (const Process* one : present_) {
+    if (cluster_[one->index()].disk().stalled() || one->amid_long_command() || one->recovering() ||
+        one->parts()->fence.closed())
+      return false;
+    for (const Process* other : present_) {
+      if (other != one && !one->parts()->transport.connected(other->id())) return false;
+    }
+    for (const Replica* replica : one->replicas()) {
+      if (replica->snapshot_received() > 0 || replica->protocol().configuration() != members_)
+        return false;
+      const ProtocolStatus status = replica->protocol().status();
+      const Index known = std::max(status.last, status.leader_commit);
+      if (bounds_.narrow && known.value > status.applied.value + kMaxBacklog) return false;
+    }
+    voters += members_.is_voter(one->id()) ? 1 : 0;
+  }
+  return voters * 2 > members_.voters.size();
+}
+
+bool Calm::is_timed_slot_served() {
+  if (world_.oracles.groups() == 1) return true;
+  const std::uint16_t slot = hash_slot(kTimedTag);
+  const GroupId owner = present_.front()->slot_map().owner(slot);
+  if (std::exchange(timed_group_, owner) != owner) return false;
+  return std::ranges::all_of(present_, [&](const Process* process) {
+    const Replica* replica = process->replica(owner);
+    if (replica == nullptr || process->slot_map().owner(slot) != owner) return false;
+    const ShardState& shards = replica->state_machine().shards();
+    return shards.serves(slot) && !shards.transactions.locks_all() &&
+           !shards.transactions.locks(slot);
+  });
+}
+
+const Process* Calm::common_leader(GroupId id) const {
+  const Process* leader = cluster_.leader(id);
+  if (leader == nullptr || machines_[leader->index()].present_since == kEndOfTime) return nullptr;
+  const Term term = leader->protocol(id)->status().term;
+  const auto follows = [&](const Process* process) {
+    if (process->protocol(id) == nullptr) return false;
+    const ProtocolStatus status = process->protocol(id)->status();
+    return status.term == term && status.leader == leader->id();
+  };
+  return std::ranges::all_of(present_, follows) ? leader : nullptr;
+}
+
+void Calm::look_at_groups(TrueTime now) {
+  groups_.resize(cluster_.groups());
+  // What the last fault has lost is found missing at a heartbeat.
+  bool caught_up = now - disturbed_until_ > bounds_.heartbeat * 2;
+  GroupId id;
+  for (Group& group : groups_) {
+    id = id.next();
+    const Process* leader = common_leader(id);
+    if (leader == nullptr || leader->transfers_leadership()) {
+      group = {};
+      settled_ = kEndOfTime;
+      caught_up = false;
+      continue;
+    }
+    if (leader->life() > 1 && now - machines_[leader->index()].started < kDeadConnection)
+      disturb_until(now);
+    const ProtocolStatus status = leader->protocol(id)->status();
+    if (group.term != status.term) {
+      group = {status.term, status.last};
+      settled_ = kEndOfTime;
+    }
+    judge_first_commit(id, *leader, now);
+    const bool level = std::ranges::all_of(present_, [&](const Process* process) {
+      return process->protocol(id)->status().applied >= group.last;
+    });
+    if (level) group.last = status.last;
+    caught_up = caught_up && level;
+  }
+  if (caught_up) settled_ = std::min(settled_, now);
+}
+
+void Calm::judge_first_commit(GroupId id, const Process& leader, TrueTime now) {
+  Group& group = groups_[id.value - 1];
+  const Protocol& protocol = *leader.protocol(id);
+  const bool could_commit = std::ranges::all_of(present_, [&](const Process* process) {
+    return process->protocol(id)->status().durable_term == group.term;
+  });
+  if (!could_commit || protocol.term_at(protocol.status().commit) == group.term) {
+    group.could_commit_since = kEndOfTime;
+    return;
+  }
+  group.could_commit_since = std::min(group.could_commit_since, now);
+  const Duration waited = now - group.could_commit_since;
+  if (waited <= bounds_.lease + bounds_.heartbeat * 2 + bounds_.command) return;
+  world_.contradicted({"promptness", about_group(id, world_.oracles.groups()) +
+                                         host_of(leader.id()) + " has committed nothing for " +
+                                         std::to_string(waited.ns / 1'000'000) +
+                                         " ms, although its followers have an entry of its term"});
+}
+
+void Calm::judge_feature_level(TrueTime now) const {
+  if (settled_ == kEndOfTime || now - settled_ < bounds_.heartbeat * 3 + bounds_.command * 2)
+    return;
+  if (present_.size() < members_.members().size()) return;
+  for (const Process* process : present_) {
+    if (cluster_[process->index()].options().replica.feature_level < kFeatureLevel) return;
+  }
+  const Replica& first = *cluster_.leader(kMetaGroup)->replica(kMetaGroup);
+  if (first.state_machine().feature_level() == kFeatureLevel) return;
+  world_.contradicted({"upgrade",
+                       "every member is upgraded and the cluster is calm, but the "
+                       "feature level does not rise"});
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,60 @@
+#include "sim/drills/drill.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/keyspace/databases.h"
+#include "engine/requests/feature_level.h"
+#include "sim/drills/upgraded.h"
+
+namespace synchrodb::sim {
+
+DrillSite::DrillSite(const Surroundings& surroundings, Cluster& its_cluster, const Nemesis& nemesis,
+                     const Plan& plan, NodeId endpoint)
+    : world(surroundings),
+      cluster(its_cluster),
+      machine(surroundings, endpoint, "drills"),
+      calm(surroundings, its_cluster, nemesis, plan) {}
+
+bool DrillSite::upgraded() const {
+  return is_upgraded(cluster);
+}
+
+Process* DrillSite::any_node(bool older_too) {
+  for (std::uint32_t attempt = 0; attempt < 2 * cluster.size(); ++attempt) {
+    Process& process = cluster[static_cast<std::uint32_t>(random().below(cluster.size()))];
+    if (process.protocol(kMetaGroup) == nullptr || process.paused()) continue;
+    if (!older_too && process.options().replica.feature_level < kFeatureLevel) continue;
+    if (process.is_member(process.id()) || random().chance(1, 8)) return &process;
+  }
+  return nullptr;
+}
+
+Commits DrillSite::commits() const {
+  Commits all;
+  for (const Oracle& oracle : world.oracles.all()) all.push_back(oracle.commit_index());
+  return all;
+}
+
+void DrillSite::violate(const char* property, std::string detail) const {
+  world.contradicted({property, std::move(detail)});
+}
+
+bool has_applied(const Process& node, const Commits& commits) {
+  GroupId group;
+  return std::ranges::all_of(commits, [&](Index commit) {
+    group = group.next();
+    const Protocol* protocol = node.protocol(group);
+    return !commit || (protocol != nullptr && protocol->status().applied >= commit);
+  });
+}
+
+bool holds_key(const Process& node, std::size_t database, const std::string& key) {
+  return std::ranges::any_of(node.replicas(), [&](const Replica* replica) {
+    // Amid a command or a snapshot, its keys are in no state to be looked at.
+    if (replica->mid_command() || replica->snapshot_received() > 0) return true;
+    return replica->state_machine().keys().at(database).find(KeyRef(key)) != nullptr;
+  });
+}
+
+}  // namespace synchrodb::sim

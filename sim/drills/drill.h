@@ -1,0 +1,62 @@
+// What a drill is, and what all drills of a run share.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/drills/calm.h"
+#include "sim/operators/operator_machine.h"
+
+namespace synchrodb::sim {
+
+class Drill {
+ public:
+  virtual ~Drill() = default;
+  // Parks. Called again and again, with pauses.
+  virtual void round() = 0;
+};
+
+// What each group had committed at some moment, from the first group on.
+using Commits = std::vector<Index>;
+
+class DrillSite {
+ public:
+  // All must outlive this.
+  DrillSite(const Surroundings& surroundings, Cluster& its_cluster, const Nemesis& nemesis,
+            const Plan& plan, NodeId endpoint);
+
+  TrueTime now() const { return world.kernel.now(); }
+  RandomStream& random() { return machine.random; }
+  bool one_group() const { return world.oracles.groups() == 1; }
+  // Whether every command may be sent.
+  bool upgraded() const;
+  // A node that accepts connections, seldom one that is not a member. Null: none was found.
+  Process* any_node(bool older_too = false);
+  Commits commits() const;
+  void violate(const char* property, std::string detail) const;
+
+  const Surroundings& world;
+  Cluster& cluster;
+  OperatorMachine machine;
+  Calm calm;
+  bool stopped = false;
+};
+
+bool has_applied(const Process& node, const Commits& commits);
+// Whether the key is in the node's memory, expired or not.
+bool holds_key(const Process& node, std::size_t database, const std::string& key);
+
+// A subject may need several drills at once.
+using DrillList = std::vector<std::unique_ptr<Drill>>;
+void add_service_drill(DrillSite& site, DrillList& drills);
+void add_blocking_drill(DrillSite& site, DrillList& drills);
+void add_caching_drill(DrillSite& site, DrillList& drills);
+void add_pubsub_drills(DrillSite& site, DrillList& drills);
+void add_pipeline_drill(DrillSite& site, DrillList& drills);
+void add_server_drill(DrillSite& site, DrillList& drills);
+void add_large_drill(DrillSite& site, DrillList& drills);
+void add_script_drill(DrillSite& site, DrillList& drills);
+
+}  // namespace synchrodb::sim

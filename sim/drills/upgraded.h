@@ -1,0 +1,12 @@
+// Whether a cluster's upgrade is complete.
+#pragma once
+
+#include "sim/cluster/cluster.h"
+
+namespace synchrodb::sim {
+
+// The newest feature level is in force at every node that believes it leads, and one does. No
+// command that is sent from then on may be refused as too new.
+bool is_upgraded(const Cluster& cluster);
+
+}  // namespace synchrodb::sim

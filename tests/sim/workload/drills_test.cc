@@ -1,0 +1,55 @@
+// The drills reach what they check, and raise no false alarm. tests/defects/ shows that they
+// detect.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "sim/drills/calm.h"
+#include "sim/world/run.h"
+#include "tests/sim/support/plans.h"
+
+namespace synchrodb::sim {
+namespace {
+namespace drills_test {
+
+// A drill, and a mark that it must reach.
+class EachDrill : public ::testing::TestWithParam<std::pair<std::string, std::string>> {};
+
+TEST_P(EachDrill, FindsNothingWhileLeadersDie) {
+  for (const std::int64_t groups : {1, 3}) {
+    Plan plan = with_troubled_leaders(plan_of("register"), 1);
+    plan.workload.milli_rate = 10'000;
+    plan.options["groups"] = groups;
+    plan.options["drill-" + GetParam().first + "-ms"] = 50;
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
+    if (groups == 1) {
+      EXPECT_THAT(result.marks, ::testing::Contains(GetParam().second));
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Drills, EachDrill,
+    ::testing::Values(std::pair("service", "a command was timed in a calm cluster"),
+                      std::pair("blocking", "blocked clients were served in order"),
+                      std::pair("caching", "a key changed while a caching client read it"),
+                      std::pair("pubsub", "a subscriber got a message"),
+                      std::pair("pipeline", "a pipeline ended in a protocol error"),
+                      std::pair("server", "WAIT's count was checked"),
+                      std::pair("large", "a large collection was read whole"),
+                      std::pair("scripts", "a function was called")));
+
+TEST(Bounds, AreBelowAHeartbeatUnlessWindowsAreSmall) {
+  Plan plan = plan_of("register");
+  EXPECT_LT(Bounds(plan).command, Bounds(plan).heartbeat);
+  plan.options["max-inflight-messages"] = 1;
+  EXPECT_GT(Bounds(plan).command, seconds(1));
+}
+
+}  // namespace drills_test
+}  // namespace
+}  // namespace synchrodb::sim
