@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/server/admin/group_duties.h"
 #include "engine/server/admin/move_memory.h"
 #include "engine/server/bootstrap/founding.h"
@@ -113,8 +114,7 @@ void Server::make_node() {
     return raise_storage_format(env_.folder.identity, env_.folder.name, level, kSoftware);
   };
   node.changes_of_others = [this](GroupId group) {
-    ChangeListener& listener = listeners_.try_emplace(group, audience_, group).first->second;
-    return env_.wrap_listener ? &env_.wrap_listener(group, listener) : &listener;
+    return &listeners_.try_emplace(group, audience_, group).first->second;
   };
   const GroupOptions first{kMetaGroup, membership_.founders, node.changes_of_others(kMetaGroup)};
   node_ = std::make_unique<Node>(*node_env_, std::move(node), std::vector{first});
@@ -241,6 +241,7 @@ void Server::dial_members() {
 // A mere election is over by the second look. Each group counts by itself: while one is silent,
 // clients go on caching the keys of the others.
 void Server::note_silence() {
+  if (defect(Defect::kCutOffNodeKeepsCaches)) return;
   looks_without_leader_.resize(std::max<std::size_t>(node_->replicas().size(), 1));
   for (std::size_t i = 0; i < looks_without_leader_.size(); ++i) {
     const NodeId leader = i == 0 ? parts_->meta_leader() : node_->summary(i).leader;

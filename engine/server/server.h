@@ -30,8 +30,6 @@ struct ServerEnv {
   std::function<PeerLinks&(ClusterIdentity&, AddressBook&)> open_links;
   // What the node sends and receives through, in the place of the argument. Empty: that itself.
   std::function<Transport&(Transport&)> wrap_transport = {};
-  // The same for what hears of a group's entries.
-  std::function<ChangeListener&(GroupId, ChangeListener&)> wrap_listener = {};
 };
 
 // What has no option of its own, and what the simulator varies beyond the options' limits.

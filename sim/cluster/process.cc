@@ -119,11 +119,6 @@ void Process::start_server() {
     };
     return *watched_;
   };
-  if (world_.audience != nullptr) {
-    hooks.wrap_listener = [this](GroupId group, ChangeListener& next) -> ChangeListener& {
-      return *(subscribers_[group] = &world_.audience->emplace_back(id_, group, &next));
-    };
-  }
   const DataFolder folder{identity_disk_, disk_, "/data"};
   server_ = std::make_unique<SimServer>(Machine{id_, clock_, fibers_, *world_.sockets, *transport_,
                                                 folder, random_, noise_, buggify_, *this},
@@ -344,9 +339,6 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
     }
   }
   world_.oracles.places(group).on_applied(entry, machine);
-  if (world_.audience != nullptr) {
-    subscribers_.at(group)->on_applied(world_.oracles.position_of(group, entry.index()));
-  }
   work_.charge_applied(entry);
 }
 

@@ -28,7 +28,6 @@
 #include "sim/rules/durability_rules.h"
 #include "sim/rules/recovery_audit.h"
 #include "sim/trace/trace.h"
-#include "sim/workload/collections/audience.h"
 
 namespace synchrodb::sim {
 
@@ -44,8 +43,6 @@ struct Surroundings {
   // What machines run instead of the engine's node; null: that.
   Behaviour* behaviour = nullptr;
   WorkCosts work;
-  // Gets a subscriber for each life of a process; null: nobody subscribes.
-  Audience* audience = nullptr;
   std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
   // Told of each breach of sim/rules/, in words that begin with the node's name.
   std::function<void(std::string)> broken_rule = {};
@@ -87,6 +84,7 @@ class Process final : public Observer {
   bool amid_long_command() const { return work_.amid_long_command(); }
   // For how long its monotonic clock has stood still while its node led some group, in all.
   Duration slept_leading() const { return slept_leading_; }
+  bool transfers_leadership() const { return !transferring_.empty(); }
   // When a leadership transfer last ended its node's term in some group.
   TrueTime handed_over() const { return handed_over_; }
   // How often the process was started.
@@ -200,7 +198,6 @@ class Process final : public Observer {
   std::unique_ptr<ProtocolNode> guest_;
   std::vector<std::function<void()>> on_stopped_;
   SlotMap routes_;  // the node's, at the last look
-  std::map<GroupId, NodeSubscriber*> subscribers_;
   std::optional<CrashMode> crash_mode_;
   std::uint32_t tear_ = 512;
   std::uint64_t life_ = 0;  // counts starts

@@ -47,8 +47,7 @@ ServerEnv SimServer::make_env() {
           machine_.buggify,
           machine_.observer,
           open_links,
-          hooks_.wrap_transport,
-          hooks_.wrap_listener};
+          hooks_.wrap_transport};
 }
 
 void SimServer::run() {

@@ -28,7 +28,6 @@ class SimServer final : private Host, private Greeter {
     std::function<void()> stopped = [] {};
     // As ServerEnv's.
     std::function<Transport&(Transport&)> wrap_transport = {};
-    std::function<ChangeListener&(GroupId, ChangeListener&)> wrap_listener = {};
   };
 
   // Starts the process.

@@ -181,6 +181,27 @@ constexpr std::array kOptions{
                "the servers found the groups themselves, by their option `groups`"},
     OptionSpec{"auto-rebalance", "", 0, 0, 1,
                "the servers even out the groups' slots by themselves"},
+    OptionSpec{
+        "drill-service-ms", "ms", 0, 0, 600'000,
+        "about so often a client sends single commands, old and new, and times them; 0: never"},
+    OptionSpec{"drill-blocking-ms", "ms", 0, 0, 600'000,
+               "about so often a client blocks several connections on one key, and pushes to it; "
+               "0: never"},
+    OptionSpec{"drill-caching-ms", "ms", 0, 0, 600'000,
+               "about so often a client caches a key with CLIENT TRACKING, which another changes; "
+               "0: never"},
+    OptionSpec{
+        "drill-pubsub-ms", "ms", 0, 0, 600'000,
+        "about so often a client publishes and writes for subscribers at several nodes; 0: never"},
+    OptionSpec{"drill-pipeline-ms", "ms", 0, 0, 600'000,
+               "about so often a client sends a mixed pipeline; 0: never"},
+    OptionSpec{"drill-server-ms", "ms", 0, 0, 600'000,
+               "about so often a client sends commands of the server itself, such as INFO and "
+               "CLIENT PAUSE; 0: never"},
+    OptionSpec{"drill-large-ms", "ms", 0, 0, 600'000,
+               "about so often a client edits and reads a large collection; 0: never"},
+    OptionSpec{"drill-scripts-ms", "ms", 0, 0, 600'000,
+               "about so often a client loads or calls a function or a script; 0: never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{

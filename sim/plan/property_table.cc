@@ -111,6 +111,40 @@ constexpr std::array kProperties{
     PropertySpec{"typed-progress",
                  "a typed call ends by its deadline and is not given up before, leaves a node that "
                  "has failed it, and is admitted within the node's limits"},
+    PropertySpec{"promptness",
+                 "in a calm cluster a command is answered, a blocked client is woken, a timeout "
+                 "ends and a key expires within a bound that follows from the plan; so does "
+                 "service after a change of leader"},
+    PropertySpec{
+        "blocking-order",
+        "the client that has waited longest gets the next element, also after a fail-over"},
+    PropertySpec{"stale-cache",
+                 "a cached key is invalidated once the client's node has applied a change, or has "
+                 "been without a leader"},
+    PropertySpec{"message-delivery",
+                 "a subscriber gets each message and notification once and in order, or is "
+                 "disconnected; a node that is removed or far behind disconnects it"},
+    PropertySpec{"upgrade",
+                 "old commands are never refused as too new, new ones only until the feature level "
+                 "rises, and it rises once every member is upgraded"},
+    PropertySpec{
+        "reply-order",
+        "each command of a pipeline gets its own reply, in order, also before a protocol error"},
+    PropertySpec{"refused-write-applied",
+                 "a write that a Redis client got an error for never takes effect"},
+    PropertySpec{"database-isolation", "a write takes effect in the selected database alone"},
+    PropertySpec{
+        "wait-count",
+        "WAIT counts only replicas that have the write, and in a calm cluster all of them"},
+    PropertySpec{"readonly-reads", "READONLY reads at one node see a growing prefix of the writes"},
+    PropertySpec{"client-control",
+                 "CLIENT PAUSE holds writes back, CLIENT KILL closes a connection, and CLIENT "
+                 "UNBLOCK ends a wait"},
+    PropertySpec{"redirection",
+                 "in a calm cluster, -MOVED, CLUSTER SLOTS and ROLE name the leader"},
+    PropertySpec{
+        "script-lost",
+        "a loaded script or function is known at every node, after restarts, snapshots and moves"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

@@ -10,6 +10,7 @@
 #include "sim/plan/plan.h"
 #include "sim/plan/workload_table.h"
 #include "sim/swarm/draw.h"
+#include "sim/swarm/drills.h"
 #include "sim/swarm/knobs.h"
 #include "sim/swarm/schedule.h"
 #include "sim/swarm/shards.h"
@@ -232,6 +233,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
   calm_down_after_faults(shape, plan);
   if (asks_for_groups(shape)) draw_moves(seed, shape, plan);
   draw_typed_clients(seed, shape, plan);
+  if (may_swarm(shape, FaultKind::kKnobs)) draw_drills(seed, shape, plan);
   tolerate_what_options_allow(plan);
   // Bits can only flip in bytes.
   plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);

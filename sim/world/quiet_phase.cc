@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/cluster/cluster_maps.h"
+#include "sim/drills/drills.h"
 #include "sim/plan/options.h"
 #include "sim/world/world.h"
 
@@ -31,6 +32,7 @@ void World::start_quiet_phase() {
   if (shard_operator_ != nullptr) shard_operator_->stop();
   if (typed_clients_ != nullptr) typed_clients_->stop();
   if (backups_ != nullptr) backups_->stop();
+  drills_->stop();
   if (!clients_idle()) {
     kernel_.after(kConvergenceLook, [this] { start_quiet_phase(); });
     return;
@@ -86,6 +88,7 @@ std::string World::unsettled() {
   if ((shard_operator_ != nullptr && !shard_operator_->idle()) ||
       (backups_ != nullptr && !backups_->idle()))
     return "the operator was not answered";
+  if (!drills_->idle()) return "a drill was not answered";
   for (GroupId group = kMetaGroup; group.value <= cluster_->groups(); group = group.next()) {
     if (std::string open = unsettled(group); !open.empty()) return open;
   }

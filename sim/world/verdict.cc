@@ -60,7 +60,7 @@ void World::judge_history() {
     violation_ = Violation{"expiry", *wrong};
   }
   if (!violation_) {
-    if (auto wrong = workload_.wrong_answer(oracles_, audience_)) {
+    if (auto wrong = workload_.wrong_answer(oracles_)) {
       violation_ = Violation{"wrong-answer", std::move(*wrong)};
     }
   }

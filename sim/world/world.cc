@@ -8,6 +8,8 @@
 #include "sim/base/marks.h"
 #include "sim/cluster/cluster_maps.h"
 #include "sim/cluster/server_setup.h"
+#include "sim/drills/drills.h"
+#include "sim/drills/upgraded.h"
 #include "sim/liveness/waiting.h"
 #include "sim/plan/options.h"
 #include "sim/plan/property_table.h"
@@ -26,6 +28,7 @@ constexpr std::uint64_t kTypedClients = 990;
 constexpr std::uint64_t kBackupOperator = 998;
 constexpr std::uint64_t kUpgradeOperator = 997;
 constexpr std::uint64_t kDisasterOperator = 996;
+constexpr std::uint64_t kDrillClients = 990;
 // One client in so many.
 constexpr std::uint32_t kFaithful = 3;
 // A run of a broken engine must end too.
@@ -113,7 +116,6 @@ World::World(const Plan& plan, const RunOptions& options)
   for (const std::string& property : plan_.tolerated) tolerated_[property] = 0;
   kernel_.digest().checkpoint_every(options.checkpoint_every);
   observe_messages();
-  if (plan_.workload.name == "pubsub") surroundings_.audience = &audience_;
   surroundings_.calm_since = [this] { return calm_since(); };
   surroundings_.sockets = &sockets_;
   surroundings_.server = server_options(plan_);
@@ -155,7 +157,10 @@ World::World(const Plan& plan, const RunOptions& options)
     }
   }
   conditions_ = std::make_unique<Conditions>(*cluster_, network_, *nemesis_);
+  drills_ =
+      std::make_unique<Drills>(surroundings_, *cluster_, *nemesis_, plan_, NodeId{kDrillClients});
   nemesis_->on_change = [this] {
+    drills_->look();
     conditions_->look(kernel_.now());
     watch_service();
   };
@@ -213,7 +218,10 @@ Workload::Witnesses World::witnesses() {
       },
       [this] { return oracles_.last_position(); },
       [this](Index floor, const Outcome& read) { oracles_.on_read(floor, read.group, read.index); },
-      [this] { return cluster_->take_clock_errors(); }, one_log};
+      [this] { return cluster_->take_clock_errors(); },
+      one_log,
+      [this] { return is_upgraded(*cluster_); },
+      [this](const Violation& v) { contradicted(v); }};
 }
 
 // By what the oracle saw.
@@ -268,6 +276,7 @@ void World::start() {
   }
   watch_leadership();
   if (script_ != nullptr) return script_->start();
+  drills_->start();
   const auto clients = static_cast<std::int64_t>(plan_.workload.clients);
   const Duration silence = milliseconds(option_value(plan_, "client-silence-ms"));
   Duration interval{1'000'000'000'000 * clients / plan_.workload.milli_rate};

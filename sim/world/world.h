@@ -40,6 +40,8 @@
 
 namespace synchrodb::sim {
 
+class Drills;
+
 class World {
  public:
   World(const Plan& plan, const RunOptions& options);
@@ -121,7 +123,6 @@ class World {
   Sockets sockets_;
   Trace trace_;
   Oracles oracles_;
-  Audience audience_;
   Surroundings surroundings_;
   Workload workload_;
   std::unique_ptr<Cluster> cluster_;
@@ -134,6 +135,7 @@ class World {
   std::unique_ptr<Nemesis> nemesis_;
   std::unique_ptr<ReadinessWatch> readiness_;
   std::unique_ptr<Conditions> conditions_;
+  std::unique_ptr<Drills> drills_;
   std::unique_ptr<ServiceWatch> service_;    // of the plan's own workload
   std::vector<StandstillWatch> standstill_;  // by group, from the first
   std::vector<std::unique_ptr<ClientFiber>> clients_;

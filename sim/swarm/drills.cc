@@ -1,0 +1,23 @@
+#include "sim/swarm/drills.h"
+
+#include <string>
+
+#include "sim/plan/options.h"
+#include "sim/swarm/draw.h"
+#include "sim/swarm/situations.h"
+
+namespace synchrodb::sim {
+
+// Half of the runs have none, because a drill's writes fill the silences that some bugs need.
+void draw_drills(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
+  if (shape.beyond_budget || Draw(seed, "drills").coin()) return;
+  // The drills' sessions would evict each session of the workload before its first command.
+  if (option_value(plan, "max-sessions") < 100) return;
+  for (const OptionSpec& option : option_table()) {
+    if (!option.name.starts_with("drill-")) continue;
+    Draw draw(seed, option.name);
+    if (draw.coin()) set_unless_fixed(shape, plan, std::string(option.name), draw.pick({50, 200}));
+  }
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,13 @@
+// Which drills (sim/drills/) run beside a plan's workload.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/plan/plan.h"
+
+namespace synchrodb::sim {
+
+// To be called once the plan's other options are drawn.
+void draw_drills(std::uint64_t seed, const PlanShape& shape, Plan& plan);
+
+}  // namespace synchrodb::sim
