@@ -8,6 +8,7 @@
 // All waits scale with RaftOptions::append_linger. They only postpone, so safety depends on none.
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "consensus/raft/raft.h"
 
 namespace synchrodb {
@@ -63,6 +64,10 @@ void Raft::await_company(const Now& now, role::Leader& leader, Index committed_b
   batch.company = log_.last().value - committed_before.value;
   batch.latest = now.mono + time_to_return(batch.company, options_.append_linger);
   batch.lull = now.mono + lull_of(options_.append_linger);
+  if (defect(Defect::kBatchTimerLost)) {
+    batch.latest = now.mono + options_.heartbeat_interval;
+    batch.lull = kNever;
+  }
 }
 
 }  // namespace synchrodb

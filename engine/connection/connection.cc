@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "consensus/defects.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb {
@@ -62,6 +63,7 @@ void Connection::transaction(Request request) {
   const Instant begin = clock_.now();
   replies_.emplace_back();
   const std::size_t place = replies_.size() - 1;
+  if (defect(Defect::kExecIgnoresSelect)) request.database = 0;
   Reply reply = write(request, place);
   if (lost_) return;
   if (is_refused_before_the_log(internal_error_in(reply))) {
@@ -124,6 +126,7 @@ Reply Connection::settled(Outcome outcome, std::size_t place) {
     case Outcome::Kind::kFailed:
       return failure(outcome);
     case Outcome::Kind::kUnknown:
+      if (defect(Defect::kUnknownWriteGetsError)) return failure(outcome);
       break;
   }
   lost_ = true;

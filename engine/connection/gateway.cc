@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/command_table/routing.h"
 #include "engine/env/sync.h"
 #include "engine/placement/refusal.h"
@@ -107,6 +108,11 @@ std::string_view Gateway::feature_gated_at(Index index, const std::string& paylo
 }
 
 std::optional<Outcome> Gateway::feature_gated(const std::string& payload) {
+  if (defect(Defect::kRefusalOutlastsUpgrade) && first_feature_gated_ != kNever &&
+      clock_.now() - first_feature_gated_ > kFirstMoments &&
+      !StateMachine().feature_gated(payload).empty()) {
+    return outcomes::of(Reply::error(errors::feature_gated("this")));
+  }
   if (all_in_force_ || feature_gated_at(Index{}, payload).empty()) return std::nullopt;
   // This node may have been down, and what is new in force by now. In a new cluster it is within
   // moments.
@@ -176,7 +182,8 @@ Outcome Gateway::read(const Request& request, GroupId group, Instant begin,
 
 Outcome Gateway::read_by_client(const std::string& request, ReadConsistency consistency,
                                 bool led_here, Instant latest) {
-  Lease client(*this, consistency == ReadConsistency::kStale);
+  const bool wanders = defect(Defect::kReadonlyReadsWander) && random_.chance(1, 2);
+  Lease client(*this, consistency == ReadConsistency::kStale && !wanders);
   if (led_here) client->gather_only([this](GroupId group) { return leader_of(group) == self_; });
   return counted(client->read_request(request, consistency, latest));
 }

@@ -1,5 +1,6 @@
 #include "engine/connection/key_news.h"
 
+#include "consensus/defects.h"
 #include "engine/keyspace/databases.h"
 #include "engine/types/stream.h"
 
@@ -39,6 +40,7 @@ void KeyNews::on_change(std::size_t database, const Change& change) {
   const auto found = watched_.find(name_in(database, change.key));
   if (found == watched_.end()) return;
   const std::optional<StreamId> newest = newest_entry(change);
+  if (defect(Defect::kStreamReaderNotWoken) && !found->second.newest) found->second.newest = newest;
   if (std::exchange(found->second.newest, newest) == newest && newest) return;
   for (Event* event : found->second.events) event->set();
 }

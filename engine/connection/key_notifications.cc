@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include "consensus/defects.h"
 
 namespace synchrodb {
 namespace {
@@ -75,6 +76,7 @@ EventMask KeyNotifications::wanted() const {
 }
 
 void KeyNotifications::tell(const KeyEvent& event) {
+  if (defect(Defect::kExpiryNotAnnounced) && event.name == "expired") return;
   if (choice_.by_key) deliver("__keyspace@", event, event.key, event.name);
   if (choice_.by_event) deliver("__keyevent@", event, event.name, event.key);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "consensus/defects.h"
 #include "engine/command_table/command_table.h"
 #include "engine/connection/script_reads.h"
 
@@ -85,7 +86,8 @@ bool Tracking::end_reading(const TrackingClient& client, const std::string& key,
   const auto reader = std::find_if(readers.begin(), readers.end(),
                                    [&](const Reader& one) { return is_its(one) && one.reading; });
   if (reader == readers.end()) return false;  // it had asked twice, and this is done
-  if (reader->at > seen && !client.has_written(reader->author)) {
+  if (reader->at > seen && !client.has_written(reader->author) &&
+      !defect(Defect::kChangeDuringReadMissed)) {
     drop(client.id_, key);
     return true;
   }
@@ -127,7 +129,7 @@ void Tracking::on_changes(const EntryChanges& changes) {
 }
 
 void Tracking::on_gap(Index applied) {
-  if (clients_.empty()) return;
+  if (clients_.empty() || defect(Defect::kSnapshotKeepsCaches)) return;
   latest_ = applied;
   tell_all_stale(applied);
 }

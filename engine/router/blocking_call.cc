@@ -108,6 +108,7 @@ Outcome BlockingCall::look_for_elements() {
 }
 
 Duration BlockingCall::hold_time() const {
+  if (defect(Defect::kWaitEndsAtFullSeconds)) return seconds(1);
   return std::clamp(until_ - clock_.now(), Duration{}, renewal_);
 }
 
@@ -121,7 +122,7 @@ Result<ClientReply> BlockingCall::exchange(NodeId node, ClientRequest request, I
     std::shared_ptr<Event> done;
     std::optional<Result<ClientReply>> answer;
   };
-  request.waited = clock_.now() - since_;
+  request.waited = defect(Defect::kWaiterLosesPlace) ? Duration{} : clock_.now() - since_;
   request.patience = hold_time();
   // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
   const auto pending = std::make_shared<Pending>();

@@ -1,5 +1,6 @@
 #include "engine/server/redirect.h"
 
+#include "consensus/defects.h"
 #include "engine/base/hash_slot.h"
 #include "engine/command_table/command_table.h"
 #include "engine/server/options/host_port.h"
@@ -15,7 +16,8 @@ std::optional<Reply> moved(const ServerParts& parts, const ClientState& client,
   const std::uint16_t slot = hash_slot(argv[keys.front()]);
   const NodeId leader = parts.masters.redirection(slot);
   if (!leader) return std::nullopt;
-  const NodeAddress* address = parts.book.find(leader);
+  const NodeAddress* address =
+      parts.book.find(defect(Defect::kMovedNamesWrongNode) ? NodeId{1} : leader);
   if (address == nullptr) return std::nullopt;
   const Result<HostPort> resp = parse_host_port(address->resp);
   if (!resp) return std::nullopt;  // not known yet

@@ -215,6 +215,7 @@ bool Mover::deliver(std::string whole, SendAs kind) {
 }
 
 bool Mover::copy_scripts(ScriptExport& scripts, std::size_t limit) {
+  if (defect(Defect::kMoveLeavesScripts)) return true;
   const Replica* target = host_.replica(move_.target);
   const ScriptCache* known = target != nullptr ? &target->state_machine().scripts() : nullptr;
   return scripts.send(client_.group(move_.target),

@@ -371,7 +371,8 @@ void BlockedClients::propose_first(const Now& now, const std::string& key, const
   while (count > 0) {
     const WaitQueue* line = find_queue(key, want);
     if (line == nullptr || line->places.empty()) return;
-    const auto first = blocked_.find(*line->places.begin());
+    const auto first = blocked_.find(defect(Defect::kNewestWaiterServed) ? *line->places.rbegin()
+                                                                         : *line->places.begin());
     if (!first->second.responder->wanted()) {
       answer(first, ClientReply{});
     } else if (propose(now, first)) {

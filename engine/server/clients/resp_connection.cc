@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/base/ascii.h"
 #include "engine/env/sync.h"
 #include "engine/requests/large_replies.h"
@@ -179,6 +180,7 @@ void RespConnection::serve_what_came() {
   connection_.finish();
   if (outcome == Parsed::kError && !must_close()) {
     ++server_.counters_.protocol_errors;
+    if (defect(Defect::kProtocolErrorDropsReplies)) connection_.take_replies();
     refuse();
     misunderstood_ = client_.close_after_reply = true;
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/router/status.h"
 
 namespace synchrodb {
@@ -68,7 +69,9 @@ void CopyCount::count(Group& group, const std::vector<Reply>& indexes) const {
     group.index =
         parts_.sharded() ? indexes.front().number() : static_cast<std::int64_t>(last_write_.value);
   }
-  const auto has_it = [&group](const Reply& index) { return index.number() >= *group.index; };
+  const auto has_it = [&group](const Reply& index) {
+    return index.number() >= *group.index || defect(Defect::kWaitCountsLaggards);
+  };
   group.copies =
       static_cast<std::size_t>(std::count_if(indexes.begin() + 1, indexes.end(), has_it));
 }

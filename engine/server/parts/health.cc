@@ -78,7 +78,8 @@ void Health::report(const std::string& why_not, Instant now) {
 // A client library connects elsewhere only once its connection is closed.
 void Health::dismiss_listeners(Instant now) {
   if (parts_.meta_replica() == nullptr) return;
-  const bool removed = std::exchange(was_member_, is_member()) && !is_member();
+  const bool removed = std::exchange(was_member_, is_member()) && !is_member() &&
+                       !defect(Defect::kRemovedNodeKeepsSubscribers);
   if (!removed && (readiness_.lag() < kSubscribersPatience || now < next_dismissal_)) return;
   parts_.subscriptions.tell_gap();
   parts_.tracking.on_silence();

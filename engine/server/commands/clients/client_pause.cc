@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "engine/command_table/command_table.h"
 
 namespace synchrodb {
@@ -27,6 +28,7 @@ std::optional<Instant> ClientPause::postponed(const Session& session,
   const CommandSpec* command = argv.empty() ? nullptr : find_command(argv[0]);
   if (command != nullptr && !command->accepts(argv.size())) return std::nullopt;
   if (mode_ == PauseMode::kAll) return until_;
+  if (defect(Defect::kPauseLetsExecPass) && session.in_transaction()) return std::nullopt;
   const bool writes = command != nullptr && (command->has(kWrite) ||
                                              (command->name == "exec" && session.queued_writes()));
   return writes ? std::optional(until_) : std::nullopt;
