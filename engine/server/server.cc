@@ -32,7 +32,13 @@ Server::Server(ServerEnv env, RuntimeConfig& config, ServerTuning tuning)
       tuning_(std::move(tuning)),
       addresses_changed_(env_.host.fibers()),
       observer_(env_.host, env_.observer,
-                [this](GroupId group) { links_->abandon_requests(group, parts_->leader(group)); }),
+                [this](GroupId group) {
+                  links_->abandon_requests(group, parts_->leader(group));
+                  // Clients may fill their caches now, and the leader may be gone by the next look.
+                  if (group.value > looks_without_leader_.size()) return;
+                  int& looks = looks_without_leader_[group.value - 1];
+                  looks = std::min(looks, 1);
+                }),
       histories_(tuning_.watch_history_bytes) {}
 
 Server::~Server() = default;
