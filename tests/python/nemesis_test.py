@@ -186,3 +186,14 @@ def test_buggify_and_knobs_stand_in_the_plan():
 
 def test_bit_flips_need_bytes():
     assert sdb.Test(nemesis=nemesis.flip_bits()).plan(1).encode_messages
+
+
+@pytest.mark.parametrize("part", [nemesis.connection_reset(every=2), nemesis.connection_stall(),
+                                  nemesis.unmounted_disk(at=4, lasting=3)], ids=repr)
+def test_faults_of_whole_servers_need_the_simulator(part):
+    from synchrodb.servers.real_faults import unsupported
+
+    over_tcp = sdb.workloads.builtin("queues")
+    run = sdb.Test(nodes=3, time_limit=12, workload=over_tcp, nemesis=part).simulate(1)
+    assert run.verdict == "ok" and run.faults[part.name]["applied"] > 0
+    assert unsupported(run.plan) == {part.name: "needs the simulator"}

@@ -24,7 +24,7 @@ from hypothesis import strategies as st
 from . import _core, nemesis, workloads
 from .test import Test
 
-_FAMILIES = ("network", "clock", "disk", "process", "cluster")
+_FAMILIES = ("network", "connection", "clock", "disk", "process", "cluster")
 # Drawn only where they are named: a stopped clock breaks leases, and what a node loses for good
 # counts against the fault budget of the whole run.
 _NAMED_ONLY = {"pause-clock-stopped", "wipe-and-rejoin", "bit-rot", "misdirected-write"}

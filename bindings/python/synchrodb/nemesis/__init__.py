@@ -29,6 +29,7 @@ from .base import Injection, Nemesis, Setting, Stack, compile, nothing
 from .beyond import lying_sync, roll_back_disk, violate_clock_bound, wipe_under_old_name
 from .clocks import clock
 from .cluster import membership, move_slots, reconfigure, snapshot, transfer_leadership
+from .connections import connection_reset, connection_stall
 from .faults import MOMENTARY, Fault, Nature, fault
 from .networks import (
     MESSAGE_TYPES,
@@ -47,7 +48,7 @@ from .networks import (
     partition,
     reorder,
 )
-from .processes import crash, memory_limit, pause, restart, slow, wipe
+from .processes import crash, memory_limit, pause, restart, slow, unmounted_disk, wipe
 from .schedule import Schedule
 from .storage import DISKS, disk, disks
 from .swarms import Swarm, buggify, knobs, swarm
@@ -60,5 +61,6 @@ __all__ = [
     "lying_sync", "membership", "memory_limit", "move_slots", "network", "nothing",
     "one_way_loss", "partition", "pause", "reconfigure", "reorder", "restart", "seconds", "slow",
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
-    "wipe_under_old_name", "roll_back_disk",
+    "wipe_under_old_name", "roll_back_disk", "connection_reset", "connection_stall",
+    "unmounted_disk",
 ]

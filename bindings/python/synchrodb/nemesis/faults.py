@@ -27,7 +27,7 @@ _ONE_VICTIM = {"partition-isolate-one", "one-way-loss", "disk-stall", "sync-fail
                "disk-error", "crash", "restart", "pause-clock-running", "pause-clock-stopped",
                "slow-node", "reconfigured-restart", "clock-bound-violated", "wiped-under-old-name",
                "snapshot-now", "clock-offset", "clock-step", "clock-strobe", "clock-freeze",
-               "lying-sync", "memory-limit", "disk-hang", "disk-rollback"}
+               "lying-sync", "memory-limit", "disk-hang", "disk-rollback", "unmounted-disk"}
 
 
 @functools.lru_cache(maxsize=1)

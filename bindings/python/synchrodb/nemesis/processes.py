@@ -79,3 +79,16 @@ def memory_limit(*, every: Seconds | None = None, at: Moments | None = None,
     fault('memory-limit', bytes=32768)
     """
     return fault("memory-limit", **given(locals()))
+
+
+@explicit
+def unmounted_disk(*, every: Seconds | None = None, at: Moments | None = None,
+                   random: Seconds | None = None, lasting: Seconds | None = None,
+                   targets: Targets | None = None) -> Nemesis:
+    """The machine starts with an empty data folder under its old id, and gets its own folder back
+    when the fault ends. The other nodes must keep it out meanwhile.
+
+    >>> unmounted_disk(at=5, lasting=3)
+    fault('unmounted-disk', at=[5.0], lasting=3.0)
+    """
+    return fault("unmounted-disk", **given(locals()))
