@@ -123,13 +123,13 @@ void Nemesis::start() {
   }
   for (const FaultAction& action : plan_.faults) {
     if (is_nature(action)) continue;
-    world_.kernel.at(TrueTime{action.at.ns}, [this, &action] {
+    world_.kernel.at(world_.kernel.now() + action.at, [this, &action] {
       if (action.on.empty()) return begin(action);
       waiting_.push_back(&action);
     });
   }
   await_moments();
-  world_.kernel.at(TrueTime{plan_.faulty_time.ns}, [this] { heal(); });
+  world_.kernel.at(world_.kernel.now() + plan_.faulty_time, [this] { heal(); });
 }
 
 void Nemesis::await_moments() {
@@ -172,7 +172,7 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
   auto active = std::make_unique<Active>();
   active->action = &action;
   active->kind = *kind;
-  active->victims = victims_of(action, there);
+  if (spec_of(*kind).family != "application") active->victims = victims_of(action, there);
   active->serial = ++next_serial_;
   Active& begun = *active;
   active_.emplace(begun.serial, std::move(active));
@@ -181,6 +181,7 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
   }
   count_disturbance(begun, 1);
   trace(begun, "fault-begins");
+  announce(begun, true);
   SOMETIMES(active_.size() > 3, "four faults were under way at once");
   begin_network(begun);
   begin_connection(begun);
@@ -206,6 +207,7 @@ void Nemesis::end(std::uint64_t serial) {
   if (ended.empty()) return;
   Active& over = *ended.mapped();
   trace(over, "fault-ends");
+  announce(over, false);
   for (const std::uint32_t victim : over.victims) striking_[{over.kind, victim}].erase(serial);
   end_network(over);
   end_connection(over);
@@ -214,6 +216,17 @@ void Nemesis::end(std::uint64_t serial) {
   end_process(over);
   if (!outlasts_itself(over.kind)) count_disturbance(over, -1);
   if (on_change) on_change();
+}
+
+void Nemesis::announce(const Active& active, bool begins) {
+  if (!on_fault) return;
+  if (begins && spec_of(active.kind).family == "application") {
+    world_.counters.offer(active.kind);
+    world_.counters.apply(active.kind);
+  }
+  FaultAction action = *active.action;
+  action.nodes = active.victims;
+  on_fault(active.serial, std::move(action), begins);
 }
 
 void Nemesis::count_disturbance(const Active& active, int by) {

@@ -35,7 +35,8 @@ class Nemesis {
   static LinkOptions nature_of_links(const Plan& plan);
   static DiskOptions nature_of_disks(const Plan& plan);
 
-  // Schedules every action of the plan, and the end of the faulty phase.
+  // Schedules every action of the plan, and the end of the faulty phase. Their times count from
+  // now.
   void start();
   // Begins an action that the plan does not have, now.
   void strike(FaultAction action);
@@ -54,6 +55,9 @@ class Nemesis {
 
   // Called when a fault has begun or ended.
   std::function<void()> on_change;
+  // The same, with the fault's serial number and its action, whose `nodes` are the victims. Faults
+  // of the family "application" are carried out there.
+  std::function<void(std::uint64_t serial, FaultAction action, bool begins)> on_fault;
   // Called once, when the fault that ends the faulty phase before its time is over (option
   // end-after-ms), with the machine at which happened what it had waited for.
   std::function<void(std::uint32_t machine)> on_last;
@@ -93,6 +97,7 @@ class Nemesis {
   GroupId faulted_group() const;
   std::vector<NodeId> node_ids() const;
   void trace(const Active& active, const char* what);
+  void announce(const Active& active, bool begins);
 
   void count_disturbance(const Active& active, int by);
 

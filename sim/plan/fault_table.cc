@@ -79,6 +79,12 @@ constexpr std::array kClockBoundViolatedParameters{
     FaultParameter{"ppm", 0, -900'000, 1'000'000}};
 constexpr std::array kDiskRollbackParameters{FaultParameter{"down-ms", 300, 1, 600'000}};
 constexpr std::array kWipedUnderOldNameParameters{FaultParameter{"down-ms", 1'000, 1, 600'000}};
+constexpr FaultParameter kWhichProcess{"process", 0, 0, kMaxClients - 1};
+constexpr std::array kAppPauseParameters{kWhichProcess};
+constexpr std::array kAppKillParameters{kWhichProcess,
+                                        FaultParameter{"down-ms", 1'000, 1, 600'000}};
+constexpr std::array kAppClockParameters{
+    kWhichProcess, FaultParameter{"offset-ms", 5'000, -86'400'000, 86'400'000}};
 
 constexpr std::array kFaults{
     FaultSpec{FaultKind::kDelay, "delay", "network",
@@ -359,6 +365,16 @@ constexpr std::array kFaults{
               "that copy",
               "etcd#13509: a member that came back with fewer entries than it had acknowledged",
               kDiskRollbackParameters},
+    FaultSpec{FaultKind::kAppPause, "app-pause", "application",
+              "a process of an application (synchrodb.App) stops for a while, its clocks go on",
+              "a garbage collection that outlasts the lease of a lock", kAppPauseParameters},
+    FaultSpec{FaultKind::kAppKill, "app-kill", "application",
+              "a process of an application dies at once, and starts again after down-ms",
+              "a worker that is killed between taking a job and finishing it", kAppKillParameters},
+    FaultSpec{FaultKind::kAppClock, "app-clock", "application",
+              "the wall clock of an application's process is off",
+              "expiry times that one machine writes and another compares with its own clock",
+              kAppClockParameters},
 };
 static_assert(kFaults.size() == static_cast<std::size_t>(FaultKind::kCount));
 

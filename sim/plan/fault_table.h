@@ -77,6 +77,10 @@ enum class FaultKind : std::uint8_t {
   kClockBoundViolated,
   kWipedUnderOldName,
   kDiskRollback,
+  // application
+  kAppPause,
+  kAppKill,
+  kAppClock,
   kCount,
 };
 

@@ -321,6 +321,9 @@ Result<> check_fault_words(const PlanShape& shape) {
       return invalid("faults", "unknown fault or family " + in_quotes(word) +
                                    "; `synchrodb-sim list faults` names them");
     }
+    if (spec_of(named.front()).family == "application") {
+      return invalid("faults", in_quotes(word) + " needs an application: python3 -m synchrodb app");
+    }
     const auto groups = shape.options.find("groups");
     if (groups != shape.options.end() && groups->second == 1 &&
         named == std::vector{FaultKind::kSlotMove}) {

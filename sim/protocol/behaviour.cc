@@ -33,6 +33,10 @@ std::string unsuitable(const FaultAction& action) {
     case FaultKind::kConnectionReset:
     case FaultKind::kConnectionStall:
       return "a protocol has no connections";
+    case FaultKind::kAppPause:
+    case FaultKind::kAppKill:
+    case FaultKind::kAppClock:
+      return "it strikes an application, which a protocol does not have";
     default:
       return "";
   }

@@ -19,6 +19,8 @@
 
 namespace synchrodb::sim {
 
+class ApplicationHost;
+
 // A script that does what no script may; the text says what, and what to do.
 class ScriptError : public std::runtime_error {
  public:
@@ -61,6 +63,8 @@ class Script {
  public:
   virtual ~Script() = default;
 
+  // With RunOptions::application: once, before start(). `host` lasts until judge().
+  virtual void attach(ApplicationHost& /*host*/) {}
   // Once, before anything else. Clients are numbered from 0. `random`: of the run's noise, so that
   // another future (Plan::branches) is another future of the script too.
   virtual void start(std::uint32_t clients, Stream random) = 0;

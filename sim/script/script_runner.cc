@@ -12,6 +12,16 @@ void ScriptRunner::set_nodes(const std::vector<NodeId>& nodes) {
   for (const auto& client : clients_) client->set_nodes(nodes);
 }
 
+void ScriptRunner::host(ApplicationHost& host, std::function<void()> done) {
+  on_done_ = std::move(done);
+  script_.attach(host);
+}
+
+void ScriptRunner::wake() {
+  world_.kernel.cancel(alarm_);
+  alarm_ = world_.kernel.after(Duration{}, [this] { poll(); });
+}
+
 void ScriptRunner::start() {
   script_.start(static_cast<std::uint32_t>(clients_.size()), world_.streams.stream("script"));
   poll();

@@ -20,8 +20,13 @@ class ScriptRunner {
   void add_client(std::unique_ptr<ScriptClient> client) { clients_.push_back(std::move(client)); }
   void set_nodes(const std::vector<NodeId>& nodes);
 
+  // Before start(): the script is an application, and `done` is called when it has ended.
+  void host(ApplicationHost& host, std::function<void()> done);
+
   // Event loop only, all of these.
   void start();
+  // The script is asked again at this moment, as the next event.
+  void wake();
   // Nothing new is begun; what is under way is finished.
   void stop() { stopped_ = true; }
   // Whether every client is free.

@@ -22,6 +22,7 @@ namespace synchrodb::sim {
 namespace {
 
 bool allowed(const FaultSpec& spec, const PlanShape& shape) {
+  if (spec.family == "application") return false;  // the built-in workloads have no processes
   return shape.beyond_budget || spec.family != "beyond";
 }
 

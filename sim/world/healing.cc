@@ -21,8 +21,8 @@ void World::start_healing() {
       for (const auto& client : clients_) client->slow_down_to(percent);
     });
   }
-  // What a protocol promises its script knows, and judges.
-  if (options_.behaviour != nullptr) return restart_stopped();
+  // What a protocol or an application promises its script knows, and judges.
+  if (options_.behaviour != nullptr || application_ != nullptr) return restart_stopped();
   const bool core_only = !nemesis_->damaged() && !plan_.beyond_budget && members_agree() &&
                          (last_struck_ || random_.bernoulli(500'000));
   if (core_only) {

@@ -85,6 +85,9 @@ struct RunOptions {
   // Thinks out what the plan's clients do, instead of the plan's workload. What it throws ends the
   // run and comes out of run(). The world judges everything but the history.
   Script* script = nullptr;
+  // The script is an application (sim/script/application_host.h). Faults begin when it says so,
+  // there is no quiet phase, and the run ends when the script is done.
+  bool application = false;
   // What the nodes do instead of running the engine. The world then knows nothing of leaders,
   // members and logs, and judges the run's end alone: the script asks the nodes (kRequest) and
   // judges what they do. A script is needed, and a plan that validate_for_protocol() accepts.

@@ -156,6 +156,7 @@ World::World(const Plan& plan, const RunOptions& options)
                                                        cluster_->ids()));
     }
   }
+  if (options.application) host_application(endpoints);
   conditions_ = std::make_unique<Conditions>(*cluster_, network_, *nemesis_);
   drills_ =
       std::make_unique<Drills>(surroundings_, *cluster_, *nemesis_, plan_, NodeId{kDrillClients});
@@ -267,7 +268,7 @@ void World::start() {
     if (options_differ_from_standard(plan_)) counters_.strike(FaultKind::kKnobs);
   }
   cluster_->start_all();
-  nemesis_->start();
+  if (application_ == nullptr) nemesis_->start();
   if (shard_operator_ != nullptr) shard_operator_->start();
   if (typed_clients_ != nullptr) typed_clients_->start();
   if (backups_ != nullptr) backups_->start();
@@ -377,7 +378,8 @@ RunResult World::run() {
   std::exception_ptr from_outside;
   try {
     play();
-    if (!options_.stop_at) std::ranges::for_each(oracles_.all(), &Oracle::finish);
+    const bool at_rest = !options_.stop_at && application_ == nullptr;
+    if (at_rest) std::ranges::for_each(oracles_.all(), &Oracle::finish);
     judge(result);
   } catch (...) {
     from_outside = std::current_exception();
@@ -391,14 +393,16 @@ RunResult World::run() {
 void World::play() {
   kernel_.at(TrueTime{}, [this] { start(); });
   kernel_.at(TrueTime{plan_.faulty_time.ns}, [this] {
-    if (!last_struck_) start_healing();
+    if (!last_struck_ && application_ == nullptr) start_healing();
   });
   kernel_.at(clients_stop(), [this] {
-    if (!last_struck_) start_quiet_phase();
+    if (!last_struck_ && application_ == nullptr) start_quiet_phase();
   });
   // A patient client may wait for a dead node twice: with its last operation, and at the end.
   const Duration patience = std::max(seconds(30), client_options(plan_).retry.call_timeout * 3);
-  const TrueTime limit = TrueTime{plan_.time.ns} + liveness_budget() +
+  // An application has the plan's time for each of its phases, and for the waits between them.
+  const std::int64_t phases = application_ != nullptr ? 5 : 1;
+  const TrueTime limit = TrueTime{plan_.time.ns * phases} + liveness_budget() +
                          time_to_find_leaders(plan_.nodes) + patience +
                          (disaster_ != nullptr ? DisasterDrill::kLongest : Duration{});
   const auto max_events =
@@ -446,6 +450,7 @@ bool World::clients_idle() const {
 // Nothing may be left over: every fiber unwinds, and no destructor finds the world in disorder.
 void World::tear_down(RunResult& result) {
   try {
+    if (application_ != nullptr) application_->close_all();
     for (std::uint32_t i = 0; i < cluster_->size(); ++i) (*cluster_)[i].crash(false);
     kernel_.shutdown();
   } catch (const AssertionFailed& failure) {

@@ -32,6 +32,7 @@
 #include "sim/operators/disaster_drill.h"
 #include "sim/operators/rolling_restart.h"
 #include "sim/operators/shard_operator.h"
+#include "sim/script/application_host.h"
 #include "sim/script/script_runner.h"
 #include "sim/typed/typed_clients.h"
 #include "sim/workload/workload.h"
@@ -53,6 +54,7 @@ class World {
  private:
   TrueTime clients_stop() const { return TrueTime{plan_.time.ns / 10 * 9}; }
   void hire_operators();
+  void host_application(std::vector<NodeId> endpoints);
   TrueTime calm_since() const;
   void play();
   void start();
@@ -139,7 +141,8 @@ class World {
   std::unique_ptr<ServiceWatch> service_;    // of the plan's own workload
   std::vector<StandstillWatch> standstill_;  // by group, from the first
   std::vector<std::unique_ptr<ClientFiber>> clients_;
-  std::unique_ptr<ScriptRunner> script_;  // instead of clients_
+  std::unique_ptr<ScriptRunner> script_;          // instead of clients_
+  std::unique_ptr<ApplicationHost> application_;  // null unless the script is one
   Stream random_;
 
   int looks_without_leader_ = 0;

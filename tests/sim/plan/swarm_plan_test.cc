@@ -94,6 +94,7 @@ TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
   }
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "shards" || spec.family == "code" || spec.family == "beyond") continue;
+    if (spec.family == "application") continue;
     const std::uint64_t count = seen[std::string(spec.name)];
     EXPECT_GT(count, kSeeds / 25) << spec.name;
     // One coin for the family, one for the fault.
@@ -115,7 +116,7 @@ TEST(Swarm, NothingBeyondTheBudgetUnlessAskedFor) {
   for (const Plan& plan : plans(shape)) seen.merge(faults_of(plan));
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "code" || spec.family == "shards") continue;  // these plans have one group
-    EXPECT_TRUE(seen.contains(std::string(spec.name))) << spec.name;
+    EXPECT_EQ(seen.contains(std::string(spec.name)), spec.family != "application") << spec.name;
   }
 }
 
