@@ -12,7 +12,8 @@ from importlib.util import resolve_name
 PACKAGE = "synchrodb"
 FOLDER = "bindings/python"
 # They import by computed names, which this check cannot follow; no module imports the first.
-MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb._aliases"}
+# The last imports only the libraries of an application.
+MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb._aliases", "synchrodb.apps.guest.zygote"}
 
 
 def module_files(root):

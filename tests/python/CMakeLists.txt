@@ -1,6 +1,6 @@
 # The Python package, as built: a ctest of each file.
 set(of_real_servers two_worlds cluster client real_bad_input real_shards command_line guide
-    own_cluster systems)
+    own_cluster systems real_app)
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(file ${files})
   string(REPLACE "_test.py" "" subject ${file})
@@ -14,6 +14,6 @@ foreach(file ${files})
   endif()
 endforeach()
 
-label(long python.experiments_long)
-set_tests_properties(python.experiments_long PROPERTIES TIMEOUT 1800)
+label(long python.experiments_long python.app_long)
+set_tests_properties(python.experiments_long python.app_long PROPERTIES TIMEOUT 1800)
 alone(python.speed python.browser)

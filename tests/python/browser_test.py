@@ -363,3 +363,23 @@ def test_a_report_has_the_diagram_inside_and_asks_for_nothing(browser, tmp_path)
     browser.switch_to.frame(frame)
     assert status(browser)[0] > 0
     browser.switch_to.default_content()
+
+
+def test_an_applications_page_has_a_lane_for_each_process(browser, tmp_path):
+    from classic_bugs import expired_lock
+
+    test = expired_lock(fixed=False)
+    run = next(run for run in map(test.simulate, range(100)) if not run.ok)
+    browser.get(run.explain().html(tmp_path / "app.html").as_uri())
+    excerpt, whole = browser.find_elements(By.TAG_NAME, "table")
+    lanes = {head.text: head.location["x"] for head in excerpt.find_elements(By.TAG_NAME, "th")}
+    assert set(lanes) == {"time", "sell-0", "sell-1", "check"}
+    last = excerpt.find_elements(By.XPATH, ".//td[code]")[-1]
+    assert last.location["x"] == lanes["check"]
+    assert "GET sold" in last.text and "classic_bugs.py:" in last.text
+    assert "is paused for" in excerpt.find_element(By.CLASS_NAME, "fault").text
+    assert not whole.is_displayed()
+    browser.find_element(By.TAG_NAME, "summary").click()
+    assert whole.is_displayed()
+    assert browser.execute_script("return document.body.scrollWidth <= window.innerWidth")
+    assert browser.get_log("browser") == []

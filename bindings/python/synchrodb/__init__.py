@@ -65,6 +65,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
         workloads,
     )
     from .analysis.statistics import Rate
+    from .apps.app import App, Program
     from .checkers.judging import check
     from .client import Client
     from .exploration.campaigns import Campaign, campaign
@@ -100,6 +101,7 @@ _aliases.install()
 
 # What is imported when it is first used: name, module.
 _LAZY = {
+    "App": "apps.app",
     "Campaign": "exploration.campaigns",
     "Client": "client",
     "Cluster": "servers.base",
@@ -110,6 +112,7 @@ _LAZY = {
     "LocalCluster": "servers.cluster",
     "Nemesis": "nemesis",
     "NotRepeatable": "simulation.repeats",
+    "Program": "apps.app",
     "Protocol": "protocol",
     "Rate": "analysis.statistics",
     "RedisCluster": "systems.redis_cluster",
@@ -141,7 +144,7 @@ __all__ = [
     "SimulatedCluster", "Store", "Table", "Test", "campaign", "check", "explain", "invariant",
     "likelihood", "live_nemesis", "shrink", "simulate", "checkers", "client", "cluster", "examples", "generators", "nemesis",
     "protocol", "store", "strategies", "workloads",
-    "Cluster", "Etcd", "RedisCluster", "RedisSentinel",
+    "Cluster", "Etcd", "RedisCluster", "RedisSentinel", "App", "Program",
 ]
 
 

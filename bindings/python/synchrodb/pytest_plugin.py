@@ -7,6 +7,9 @@ It is there wherever the package is installed; elsewhere: `pytest -p synchrodb.p
 - `synchrodb_check(run)` fails the test unless the run is ok; `synchrodb_run(test_or_plan, seed)`
   runs and checks in one. Whatever violates is kept as a folder in `--synchrodb-store` (by default
   `.synchrodb` beside pytest's root), with its plan.
+- A test marked `synchrodb_app` is an application (`synchrodb.App`): it runs in the simulator for each
+  seed, and its first failure is shrunk and explained. The marker takes `seeds`, and the fields of a
+  `Test`; `nemesis` is `app_swarm()` by default. With `--pdb` the failing run opens the debugger.
 - After a failure, also of a test that Hypothesis shrank, the report names the last violating run of
   the test: its verdict, the plan's file, and the line that reproduces it.
 
@@ -20,6 +23,10 @@ It is there wherever the package is installed; elsewhere: `pytest -p synchrodb.p
 
 from __future__ import annotations
 
+import dataclasses
+import functools
+import inspect
+import shlex
 from pathlib import Path
 from typing import Any
 
@@ -33,8 +40,8 @@ _DEFAULT_SEEDS = "10"
 def pytest_addoption(parser: Any) -> None:
     """The options."""
     group = parser.getgroup("synchrodb")
-    group.addoption("--synchrodb-seeds", default=_DEFAULT_SEEDS, metavar="N|A..B|=N",
-                    help="seeds of tests with synchrodb_seed: 0 to N-1, A to B-1, or only N")
+    group.addoption("--synchrodb-seeds", default=None, metavar="N|A..B|=N",
+                    help="seeds of tests with synchrodb_seed or synchrodb_app: 0 to N-1, A to B-1, or only N")
     group.addoption("--synchrodb-store", default=None, metavar="FOLDER",
                     help="where violating runs are kept (default: .synchrodb of the root)")
     group.addoption("--synchrodb-no-store", action="store_true", help="keep none")
@@ -66,11 +73,69 @@ def pytest_generate_tests(metafunc: Any) -> None:
     """A test a seed."""
     if "synchrodb_seed" not in metafunc.fixturenames:
         return
+    metafunc.parametrize("synchrodb_seed", _seeds(metafunc.config, _DEFAULT_SEEDS))
+
+
+def _seeds(config: Any, default: str) -> range:
+    given = config.getoption("--synchrodb-seeds")
     try:
-        chosen = parse_seeds(metafunc.config.getoption("--synchrodb-seeds"))
+        return parse_seeds(default if given is None else given)
     except _core.InvalidInput as error:
         raise pytest.UsageError(f"--synchrodb-{error}") from None
-    metafunc.parametrize("synchrodb_seed", chosen)
+
+
+def pytest_configure(config: Any) -> None:
+    """The marker."""
+    config.addinivalue_line("markers", "synchrodb_app(seeds=10, **fields of a Test): runs the test "
+                                       "against a simulated cluster, once for each seed")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: Any) -> bool | None:
+    """Runs a marked test as an application."""
+    marker = pyfuncitem.get_closest_marker("synchrodb_app")
+    if marker is None:
+        return None
+    from . import nemesis
+    from .apps.app import App
+    from .test import Test
+
+    if marker.args:
+        raise TypeError("synchrodb_app: takes only named arguments, such as seeds=100")
+    fields = {"nemesis": nemesis.app_swarm(), **marker.kwargs}
+    seeds = _seeds(pyfuncitem.config, str(fields.pop("seeds", _DEFAULT_SEEDS)))
+    function = functools.partial(pyfuncitem.obj, **{
+        name: pyfuncitem.funcargs[name] for name in inspect.signature(pyfuncitem.obj).parameters
+        if name in pyfuncitem.funcargs})
+    test = Test(workload=App(processes=[function], name=pyfuncitem.name), **fields)
+    for seed in seeds:
+        run = test.simulate(seed)
+        if not run.ok:
+            _fail_app(pyfuncitem, test, run)
+    return True
+
+
+def _fail_app(item: Any, test: Any, run: Any) -> None:
+    again = shlex.join(["pytest", item.nodeid, f"--synchrodb-seeds=={run.seed}"])
+    if run.verdict != "violation":
+        pytest.fail(f"seed {run.seed}: nothing can be said: {run.detail}\nTo repeat it: {again}",
+                    pytrace=False)
+    small = run.shrink(max_runs=150).run
+    small._reproduce = again
+    if item.config.getoption("usepdb", False):
+        _debug_app(item, test, small.plan)
+    if _current is not None:
+        _current.saw(small)
+    pytest.fail(f"seed {run.seed}: {small.explain()}", pytrace=False)
+
+
+def _debug_app(item: Any, test: Any, plan: _core.Plan) -> None:
+    capture = item.config.pluginmanager.getplugin("capturemanager")
+    capture.suspend_global_capture(in_=True)
+    try:
+        test.replace(workload=dataclasses.replace(test.workload, debug=True)).simulate(plan=plan)
+    finally:
+        capture.resume_global_capture()
 
 
 class Violations:

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from . import _core, workloads
+from .apps import running as applications
+from .apps.app import App
 from .checkers.base import Checker, verdict_of
 from .generators import as_generator
 from .histories.history import History
@@ -22,11 +24,16 @@ from .runs.run import simulate as simulate_plan
 from .simulation import repeats, scripted
 
 
+class _Unset(int):
+    """A default that the workload may replace."""
+
+
 @dataclass(frozen=True)
 class Test:
     """A test: a value that runs in the simulator (`simulate`) and on real servers (`on`).
 
-    `nodes`: founding members, 1 to 31. `workload`: of `synchrodb.workloads`, or one's own.
+    `nodes`: founding members, 1 to 31; by default 5, and 3 for an `App`. `workload`: of
+    `synchrodb.workloads`, an `App`, or one's own.
     `nemesis`: of `synchrodb.nemesis`; None: all goes well. `time_limit`: seconds in all; faults
     strike in the first two thirds, or until the last moment that a nemesis names (`at`), then the
     cluster heals. `generator`, `checker`: instead of the
@@ -52,7 +59,7 @@ class Test:
 
     __test__ = False  # pytest: this is not a test case
 
-    nodes: int = 5
+    nodes: int = _Unset(5)
     workload: workloads.Workload = field(default_factory=workloads.cas_register)
     nemesis: Nemesis | None = None
     time_limit: float | str = 60.0
@@ -72,6 +79,12 @@ class Test:
         if not isinstance(self.workload, workloads.Workload):
             raise TypeError("workload: must be a Workload, such as workloads.register(), not "
                             f"{type(self.workload).__name__}")
+        if isinstance(self.nodes, _Unset):
+            object.__setattr__(self, "nodes", 3 if isinstance(self.workload, App) else 5)
+        for name in ("generator", "checker", "invariants", "live_nemeses", "protocol"):
+            if isinstance(self.workload, App) and getattr(self, name):
+                raise _core.InvalidInput(f"{name}: a test of an App has none; the program decides "
+                                         "what it sends, and its assertions judge the run")
         if self.nemesis is not None and not isinstance(self.nemesis, Nemesis):
             raise TypeError("nemesis: must be a Nemesis, such as nemesis.crash(every=5), not "
                             f"{type(self.nemesis).__name__}")
@@ -136,10 +149,12 @@ class Test:
 
         def inject() -> Injection:
             return compile(self.nemesis, nodes=self.nodes, until=until, time=time, seed=seed,
-                           options=dict(self.options), protocol=self.protocol is not None)
+                           options=dict(self.options), protocol=self.protocol is not None,
+                           processes=self.workload.clients)
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)
+        applications.check_faults(self.workload, injected.faults)
         encoded = any(action.fault == "bit-flip" for action in injected.faults)
         return _core.Plan(
             seed=seed, noise_key=_core.generate_plan(seed, base).noise_key, nodes=self.nodes,
@@ -154,6 +169,8 @@ class Test:
         return faulty_time(self.nemesis, self.time_limit)
 
     def _workload_plan(self) -> _core.WorkloadPlan:
+        if isinstance(self.workload, App):
+            return applications.workload_plan(self.workload)
         if not self.scripted:
             return _core.WorkloadPlan(**self.workload.builtin)
         return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
@@ -171,7 +188,9 @@ class Test:
         """
         plan = self.plan(seed) if plan is None else plan
         wishes = {"trace": trace, "messages": messages, "sample_every": sample_every}
-        if self.plain:
+        if isinstance(self.workload, App):
+            made: Run = applications.simulate(self.workload, plan, **wishes)
+        elif self.plain:
             made = self._run_builtin(plan, wishes)
         else:
             made = self._run_scripted(plan, wishes)
@@ -200,6 +219,8 @@ class Test:
         return made
 
     def _state_at(self, plan: _core.Plan, time: float | str) -> list:
+        if isinstance(self.workload, App):
+            return applications.state_at(self.workload, plan, time)
         return scripted.state_at(plan, time, self.workload if self.scripted else None,
                                  generator=self.generator, nodes=self._protocol_nodes(plan))
 

@@ -67,6 +67,15 @@ class Result:
         return self.row.get("detail", "")
 
     @property
+    def cause(self) -> str:
+        """One line that seeds which ended for the same reason share; empty: it is ok. Of an `App`
+        the exception and its source line, else the property or the verdict."""
+        if self.verdict == "error":
+            lines = self.detail.splitlines()
+            return next((line for line in reversed(lines) if not line.startswith(" ")), "error")
+        return self.row.get("cause") or self.violated or self.verdict.removeprefix("ok")
+
+    @property
     def reproduce(self) -> str:
         """What gives it again, as of a `Run`. Nothing is run for it, since that may end badly."""
         subject = self._subject
@@ -166,6 +175,15 @@ class Campaign:
         for result in self.violations:
             counts[result.violated] = counts.get(result.violated, 0) + 1
         return dict(sorted(counts.items()))
+
+    @property
+    def causes(self) -> dict[str, list[Result]]:
+        """The seeds that are not ok by their `cause`, the most frequent first."""
+        groups: dict[str, list[Result]] = {}
+        for result in self.results:
+            if result.verdict != "ok":
+                groups.setdefault(result.cause, []).append(result)
+        return dict(sorted(groups.items(), key=lambda group: -len(group[1])))
 
     def rate(self, violated: str | None = None) -> Rate:
         """The share of seeds with a violation, or with one of this property, and its 95 %

@@ -30,6 +30,7 @@ class Setting:
     options: dict[str, int] = field(default_factory=dict)
     damaged: tuple[int, ...] = ()  # who may suffer damage within the fault budget
     protocol: bool = False  # the nodes run a protocol of one's own, not the engine
+    processes: int = 1  # of an application
 
 
 class Nemesis:
@@ -95,7 +96,8 @@ def nothing() -> Nemesis:
 
 
 def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, seed: int,
-            options: dict[str, int] | None = None, protocol: bool = False) -> Injection:
+            options: dict[str, int] | None = None, protocol: bool = False,
+            processes: int = 1) -> Injection:
     """All that a nemesis brings into a plan. Each part draws from a stream of its own, by its
     `repr`, so that one moves no other, wherever in the sum it stands.
 
@@ -108,7 +110,7 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
         budget = min(budget, 1)
     damaged = _random.Random(f"{seed}/damaged").sample(range(nodes), budget)
     setting = Setting(nodes, until, time, seed, dict(options or {}), tuple(sorted(damaged)),
-                      protocol)
+                      protocol, processes)
     whole = Injection()
     said = [described(part) for part in parts]
     for position, part in enumerate(parts):

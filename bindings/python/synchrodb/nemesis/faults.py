@@ -15,14 +15,15 @@ from .schedule import Schedule, schedule
 
 #: Faults that strike and are over.
 MOMENTARY = {"bit-rot", "crash", "restart", "wipe-and-rejoin", "leadership-transfer",
-             "snapshot-now", "reconfigured-restart", "slot-move", "wiped-under-old-name"}
+             "snapshot-now", "reconfigured-restart", "slot-move", "wiped-under-old-name",
+             "app-kill"}
 _WHEN = ("every", "at", "random", "lasting", "targets")
 # Their victims stay the same in the whole run, so that the fault budget holds.
 _DAMAGING = {"bit-rot", "misdirected-write", "wipe-and-rejoin"}
 #: Faults without victims that could be chosen.
 CLUSTER_WIDE = {"partition-halves", "partition-majority-minority", "partition-isolate-leader",
                  "partition-bridge", "partition-ring", "partition-random", "membership-change",
-                 "leadership-transfer", "slot-move"}
+                 "leadership-transfer", "slot-move", "app-pause", "app-kill", "app-clock"}
 _ONE_VICTIM = {"partition-isolate-one", "one-way-loss", "disk-stall", "sync-failure", "disk-full",
                "disk-error", "crash", "restart", "pause-clock-running", "pause-clock-stopped",
                "slow-node", "reconfigured-restart", "clock-bound-violated", "wiped-under-old-name",
@@ -49,9 +50,12 @@ class Fault(Nemesis):
         actions = []
         momentary = self.name in MOMENTARY
         for at, lasting in self.schedule.moments(setting.until, momentary, rng):
+            parameters = dict(self.parameters)
+            if self.name.startswith("app-"):
+                parameters.setdefault("process", rng.randrange(setting.processes))
             actions.append(_core.FaultAction(
                 fault=self.name, at=at, lasting=0 if momentary else lasting,
-                parameters=dict(self.parameters), **self._victims(setting, rng)))
+                parameters=parameters, **self._victims(setting, rng)))
         beyond = rows_by_name()[self.name]["family"] == "beyond"
         return Injection(faults=actions, beyond_budget=beyond)
 

@@ -152,6 +152,8 @@ def explain(run: Run) -> Explanation:
     if run.verdict != "violation":
         raise _core.InvalidInput(
             f"run: there is nothing to explain: its verdict is {run.verdict}")
+    if (own := run._explanation()) is not None:
+        return own
     check_repeatable(run)
     log = run._again(log=True)._log
     # C++ finds by itself what contradicts linearizability; what else is wrong the checker says.

@@ -23,6 +23,14 @@ class Replayable:
         """Each node's view and applied values at a moment."""
         raise NotImplementedError
 
+    def _may_shrink_to(self, plan: _core.Plan) -> bool:
+        """False for a plan that is smaller only in what means nothing to this run's workload."""
+        return True
+
+    def _explanation(self) -> Any:
+        """Its story, if its workload tells it in its own way; else None."""
+        return None
+
 
 def check_run(run: Any) -> None:
     """Raises `TypeError` for anything but a run."""

@@ -57,6 +57,9 @@ class Run(Replayable):
     #: The plan that ran; of a run on real servers, the plan of its faults.
     plan: _core.Plan | None
 
+    #: Of an `App`: one line that runs which ended for the same reason share.
+    cause = ""
+
     _outdated: bool | None = None  # None: not known yet
 
     def __init__(self, *, verdict: str, violated: str = "", detail: str = "",
@@ -534,14 +537,20 @@ def from_recording(recording: Any, plan: _core.Plan, history: History,
                    replay: Callable[..., Run], **more: Any) -> Run:
     """A `Run` of what C++ recorded."""
     result = recording.result
-    tables = {"trace": recording.trace, "samples": recording.samples}
-    recorded = {name: Table(columns) for name, columns in tables.items() if columns is not None}
-    if recording.messages is not None:
-        recorded["messages"] = _messages(recording.messages)
+    recorded = recorded_tables(recording)
     run = Run(verdict=result.verdict, violated=result.violated, detail=result.detail,
               history=history, plan=plan, result=result, recorded=recorded, replay=replay, **more)
     run._log = recording.log
     return concluded(run)
+
+
+def recorded_tables(recording: Any) -> dict[str, Table]:
+    """Of `trace`, `samples` and `messages` those that C++ recorded."""
+    tables = {"trace": recording.trace, "samples": recording.samples}
+    recorded = {name: Table(columns) for name, columns in tables.items() if columns is not None}
+    if recording.messages is not None:
+        recorded["messages"] = _messages(recording.messages)
+    return recorded
 
 
 def concluded(run: Run) -> Run:

@@ -79,6 +79,8 @@ def shrink(run: Run, *, max_runs: int = 2_000,
     run._warn_if_outdated()
 
     def attempt(plan: _core.Plan) -> Run:
+        if not run._may_shrink_to(plan):
+            return type(run)(verdict="unknown")
         made = again(run, plan)
         # A smaller world may trip a protocol elsewhere, as one with too few nodes does.
         elsewhere = plan != run.plan and _raised_at(made) != _raised_at(run)
@@ -92,7 +94,10 @@ def shrink(run: Run, *, max_runs: int = 2_000,
 
 
 def _raised_at(run: Run) -> list[str]:
-    """The innermost frame of the exception with which a protocol ended a run, if one did."""
+    """The innermost frame of the exception with which a protocol ended a run, if one did; the cause
+    of an application's failure."""
+    if run.cause:
+        return [run.cause]
     if run.violated not in ("protocol-assertion", "protocol-exception"):
         return []
     return [line for line in run.detail.splitlines() if line.startswith('  File "')][-1:]

@@ -19,6 +19,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
+from ..apps.app import App
 from ..checkers.base import Verdict, verdict_of
 from ..checkers.stats import stats
 from ..histories.history import History
@@ -26,6 +27,7 @@ from ..runs.run import Run, made
 from ..workloads.base import Call
 from ..workloads.interpreter import WAIT, Interpreter
 from .keyspace import Keyspace
+from .real_app import run_app
 from .real_faults import check_supported, unsupported
 from .real_nemesis import RealNemesis
 from .real_recording import Recorder, Sampler
@@ -266,6 +268,12 @@ def run_on(cluster: Cluster, test: Any, seed: int = 0, *, timeout: float | str =
         if unsupported == "refuse":
             check_supported(plan, cluster)  # only running servers show if clocks can be shifted
         keyspace = cluster._keyspace(own_keys)
+        if isinstance(test.workload, App):
+            if keyspace is not None:
+                raise _core.Unsupported("own_keys: an App's keys get no prefix, so it needs an empty "
+                                        "cluster; own_keys=False lets it use the data that is there")
+            run = run_app(cluster, test, plan, interval, progress)
+            return made(run)
         driver = _Driver(cluster, test, plan, timeout=patience, sample_every=interval,
                          progress=progress, stays=not ours, keyspace=keyspace)
         driver.run()
@@ -294,7 +302,7 @@ def _checked(cluster: Cluster, test: Any, seed: int, what_of_others: str) -> _co
         if getattr(test, name):
             raise _core.Unsupported(f"{name}: see the inside of all nodes at once, which needs the "
                                     "simulator")
-    if type(test.workload).invoke is Workload.invoke:
+    if type(test.workload).invoke is Workload.invoke and not isinstance(test.workload, App):
         raise _core.Unsupported(f"workload: {test.workload.name!r} is the simulator's own; use one "
                                 "of synchrodb.workloads that has Python code (register, …)")
     cluster.adapt_to(test.nodes)

@@ -64,6 +64,9 @@ SUPPORTED = {
     "lying-sync": "syncs say that they worked and do nothing",
     "wiped-under-old-name": "kill -9, and the data is gone; the others refuse it, and it leaves",
 }
+#: Of the processes of an `App`, beside any cluster.
+OF_APPLICATIONS = {"app-pause": "SIGSTOP", "app-kill": "kill -9"}
+
 
 def is_nature(action: Any) -> bool:
     """Whether an action describes the world, throughout a run, rather than a fault of it.
@@ -82,10 +85,11 @@ def unsupported(plan: _core.Plan, cluster: Any = None) -> dict[str, str]:
     >>> unsupported(Test(nodes=3, nemesis=nemesis.flip_bits() + nemesis.crash(at=1)).plan(0))
     {'bit-flip': 'needs the simulator'}
     """
-    wrong = {action.fault: "needs the simulator" for action in plan.faults
+    of_servers = [action for action in plan.faults if action.fault not in OF_APPLICATIONS]
+    wrong = {action.fault: "needs the simulator" for action in of_servers
              if action.fault not in SUPPORTED}
     if cluster is not None:
-        wrong.update({action.fault: why for action in plan.faults
+        wrong.update({action.fault: why for action in of_servers
                       if (why := cluster._refusal(action))})
     if plan.buggify:
         wrong["buggify"] = "its sites are switched on in the simulator alone"

@@ -1,0 +1,155 @@
+// Applications in simulated worlds: the connections and the faults of synchrodb.apps.
+#include <pybind11/stl.h>
+
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "bindings/python/core/bind.h"
+#include "bindings/python/core/convert.h"
+#include "bindings/python/core/errors.h"
+#include "bindings/python/core/recording.h"
+#include "sim/script/application_host.h"
+#include "sim/world/run.h"
+
+namespace synchrodb::python {
+namespace {
+
+using sim::ApplicationHost;
+
+// The host ends with its run; Python may keep the object for longer.
+struct HostLoan {
+  ApplicationHost* host = nullptr;
+  std::optional<sim::Stream> random;
+
+  ApplicationHost& get() const {
+    if (host == nullptr) refuse_value("host", "it lasts as long as its run");
+    return *host;
+  }
+};
+
+// `step(host, now)` returns when it is to be called again at the latest; None: the run is over.
+class PythonApplication final : public sim::Script {
+ public:
+  explicit PythonApplication(py::function step) : step_(std::move(step)) {}
+  ~PythonApplication() override { *loan_ = {}; }
+  PythonApplication(const PythonApplication&) = delete;
+  PythonApplication& operator=(const PythonApplication&) = delete;
+
+  void attach(ApplicationHost& host) override { loan_->host = &host; }
+  void start(std::uint32_t /*clients*/, sim::Stream random) override {
+    loan_->random.emplace(std::move(random));
+  }
+
+  sim::ScriptStep next(sim::TrueTime now) override {
+    const py::gil_scoped_acquire held;
+    const py::object said = step_(loan_, now.ns);
+    sim::ScriptStep step;
+    if (said.is_none()) return step;
+    step.kind = sim::ScriptStep::Kind::kSleep;
+    step.until = sim::TrueTime{to_integer(said, "the time to ask again at", 0)};
+    return step;
+  }
+
+  std::optional<sim::ScriptCall> completed(std::uint32_t /*client*/, const Outcome& /*outcome*/,
+                                           sim::TrueTime /*now*/) override {
+    return std::nullopt;
+  }
+  void final_phase(sim::TrueTime /*now*/) override {}
+  std::vector<sim::Violation> judge() override { return {}; }
+
+ private:
+  py::function step_;
+  std::shared_ptr<HostLoan> loan_ = std::make_shared<HostLoan>();
+};
+
+Recording run_application(const sim::Plan& plan, const py::function& step,
+                          const py::object& stop_at, const py::object& trace,
+                          const py::object& messages, const py::object& sample_every,
+                          const py::object& log) {
+  PythonApplication application(step);
+  sim::RunOptions options;
+  Recording recording = record(to_wishes(trace, messages, sample_every, log), options);
+  options.script = &application;
+  options.application = true;
+  if (!stop_at.is_none()) options.stop_at = sim::TrueTime{to_duration(stop_at, "stop_at").ns};
+  try {
+    recording.result = run_released(plan, options);
+  } catch (const sim::ScriptError& error) {
+    throw Failure(Error{ErrorCode::kInvalid, error.what()});
+  }
+  return recording;
+}
+
+py::list socket_changes(const HostLoan& loan) {
+  constexpr std::array kStates{"connecting", "open", "ended", "reset", "refused"};
+  py::list changes;
+  for (const ApplicationHost::SocketChange& change : loan.get().take_socket_changes()) {
+    changes.append(py::make_tuple(change.connection,
+                                  kStates.at(static_cast<std::size_t>(change.state)),
+                                  py::bytes(change.bytes)));
+  }
+  return changes;
+}
+
+py::list fault_changes(const HostLoan& loan) {
+  py::list changes;
+  for (const ApplicationHost::FaultChange& change : loan.get().take_fault_changes()) {
+    changes.append(py::make_tuple(change.serial, change.action, change.begins));
+  }
+  return changes;
+}
+
+py::list ready_nodes(const HostLoan& loan) {
+  py::list ids;
+  for (const NodeId node : loan.get().controls().ready_nodes()) ids.append(node.value);
+  return ids;
+}
+
+std::uint64_t draw_from(HostLoan& loan) {
+  if (!loan.random) refuse_value("host", "it lasts as long as its run");
+  return loan.random->next();
+}
+
+}  // namespace
+
+void bind_application(py::module_& module) {
+  py::class_<HostLoan, std::shared_ptr<HostLoan>>(
+      module, "ApplicationHost", "An application's side of a simulated world, during its run.")
+      .def(
+          "open",
+          [](const HostLoan& loan, std::uint32_t client, std::uint64_t node, std::uint16_t port) {
+            return loan.get().open(client, NodeId{node}, port);
+          },
+          py::arg("client"), py::arg("node"), py::arg("port"),
+          "Begins to connect to the node with this id; the connection's number.")
+      .def(
+          "write",
+          [](const HostLoan& loan, std::uint64_t connection, const py::bytes& data) {
+            loan.get().write(connection, std::string_view(data));
+          },
+          py::arg("connection"), py::arg("data"), "Sends bytes.")
+      .def(
+          "close",
+          [](const HostLoan& loan, std::uint64_t connection) { loan.get().close(connection); },
+          py::arg("connection"), "Closes a connection.")
+      .def("socket_changes", &socket_changes,
+           "Since the last call: (connection, state, bytes that have arrived).")
+      .def("fault_changes", &fault_changes,
+           "Since the last call: (serial, action with its victims, whether it begins).")
+      .def("ready_nodes", &ready_nodes, "The ids of the nodes that run and know a leader.")
+      .def("draw", &draw_from, "64 random bits of the run's noise.")
+      .def(
+          "begin_faults", [](const HostLoan& loan) { loan.get().controls().begin_faults(); },
+          "Once: the times of the plan's faults count from now.")
+      .def(
+          "end_faults", [](const HostLoan& loan) { loan.get().controls().end_faults(); },
+          "Ends every fault, and starts the nodes that are down.");
+  module.def("run_application", &run_application, py::arg("plan"), py::arg("step"), py::kw_only(),
+             py::arg("stop_at") = py::none(), py::arg("trace") = false, py::arg("messages") = false,
+             py::arg("sample_every") = py::none(), py::arg("log") = false,
+             "Runs a plan with an application. step(host, now) is called when a connection or a "
+             "fault changes, and at the time that it last returned; None ends the run.");
+}
+
+}  // namespace synchrodb::python

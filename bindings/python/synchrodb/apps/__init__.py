@@ -1,0 +1,1 @@
+"""Programs on Redis as workloads: `App`, its simulated runs, and their explanations."""

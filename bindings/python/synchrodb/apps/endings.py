@@ -1,0 +1,142 @@
+"""What the end of a process says about a run, in the program's own source lines."""
+
+from __future__ import annotations
+
+import linecache
+import os
+from typing import Any, NamedTuple
+
+from .. import _core
+from .app import App, Program, entries_of
+from .guest import frames
+from .guest.frames import Frame
+
+#: How the cluster refuses a command that Redis has and SynchroDB lacks.
+_NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported")
+
+
+class Finding(NamedTuple):
+    """A run's verdict. `cause`: one line that failures of the same origin share."""
+
+    verdict: str
+    violated: str = ""
+    cause: str = ""
+    detail: str = ""
+
+
+class Sources:
+    """The lines of an application's code."""
+
+    def __init__(self, app: App) -> None:
+        self._programs = {entry.file: entry.source.split("\n") for entry in entries_of(app)
+                          if isinstance(entry, Program)}
+
+    def line(self, site: Frame | None) -> str:
+        """The code at a frame; empty if it is not known."""
+        if site is None:
+            return ""
+        lines = self._programs.get(site[0])
+        if lines is None:
+            return linecache.getline(site[0], site[1]).strip()
+        return "".join(lines[site[1] - 1:site[1]]).strip()
+
+    def cited(self, site: Frame | None) -> str:
+        """The place and the code of a frame."""
+        return f"{place(site)}  {self.line(site)}".rstrip()
+
+    def traceback(self, chain: list[dict[str, Any]]) -> str:
+        """As Python prints it, with the program's frames. The others are counted."""
+        parts = []
+        for raised in chain[-3:]:
+            stack = [frame for frame in raised["frames"] if not frames.is_guest(frame[0])]
+            own = [frame for frame in stack if frames.is_own(frame[0])] or stack
+            lines = ["Traceback (most recent call last):"]
+            for frame in own[-20:]:
+                lines.append(f'  File "{_relative(frame[0])}", line {frame[1]}, in {frame[2]}')
+                lines += [f"    {code}" for code in [self.line(frame)] if code]
+            if stack and stack[-1] != own[-1]:
+                lines.append(f"  … raised in {'/'.join(stack[-1][0].split(os.sep)[-2:])}, "
+                             f"line {stack[-1][1]}")
+            parts.append("\n".join([*lines, _said(raised)]))
+        if len(parts) > 1 and not any(frames.is_own(each[0]) for each in chain[-2]["frames"]):
+            return parts[-1]  # a library has only translated its own exception
+        return "\n\nWhile that was handled:\n\n".join(parts)
+
+
+def place(site: Frame | None) -> str:
+    """`shop.py:12`; of a notebook's cell, whose file has no meaning, the function instead."""
+    if site is None:
+        return "an unknown line"
+    if "ipykernel_" in site[0] or site[0].startswith("<"):
+        return f"{site[2]}:{site[1]}"
+    return f"{os.path.basename(site[0])}:{site[1]}"
+
+
+def _relative(path: str) -> str:
+    return "<cell>" if "ipykernel_" in path else path.removeprefix(os.getcwd() + os.sep)
+
+
+def _said(raised: dict[str, Any]) -> str:
+    return f"{raised['type']}: {raised['message']}" if raised["message"] else str(raised["type"])
+
+
+def unknown(cause: str, detail: str = "") -> Finding:
+    """A run of which nothing can be said."""
+    return Finding("unknown", "", cause, f"{cause}\n{detail}".rstrip())
+
+
+def waiting_lines(sources: Sources, process: str, ending: dict[str, Any]) -> str:
+    """Where each thread of a process waits."""
+    return "\n".join(f"  {process}/{thread} waits at {sources.cited(site)}"
+                     for thread, site in ending.get("waiting", ()))
+
+
+def deadlock(sources: Sources, endings: dict[str, dict[str, Any]]) -> Finding:
+    """Of processes, by name, whose threads all wait for each other."""
+    sites = sorted({site for ending in endings.values() for _, site in ending["waiting"]})
+    cause = f"deadlock at {', '.join(map(place, sites)) or place(None)}"
+    lines = [waiting_lines(sources, name, ending) for name, ending in endings.items()]
+    return Finding("violation", "app-deadlock", cause, "\n".join([cause, *lines]))
+
+
+def _uncaught(sources: Sources, lane: str, ending: dict[str, Any]) -> Finding:
+    last = ending["chain"][-1]
+    cause = f"{last['type']} at {place(frames.site_in(reversed(last['frames'])))}"
+    told = f"In {lane}:\n{sources.traceback(ending['chain'])}"
+    if last["type"] == "ResponseError" and any(words in last["message"] for words in _NOT_OFFERED):
+        return unknown(f"the server does not offer a command: {cause}", told)
+    message = "".join(last["message"].splitlines()[:1])[:200]
+    return Finding("violation", f"app-{ending['kind']}", cause,
+                   f"{cause}{': ' * bool(message)}{message}\n{told}")
+
+
+def finding_of(app: App, process: str, ending: dict[str, Any]) -> Finding | None:
+    """None: the process has ended well. Raises if the program cannot run here at all."""
+    kind, sources = ending["kind"], Sources(app)
+    thread = ending.get("thread", "main")
+    lane = process if thread == "main" else f"{process}/{thread}"
+    if kind == "done":
+        return None
+    if kind in ("assertion", "exception"):
+        return _uncaught(sources, lane, ending)
+    if kind == "deadlock":
+        return deadlock(sources, {process: ending})
+    if kind == "exit":
+        told = sources.traceback(ending.get("chain", []))
+        cause = f"exit with status {ending['status']}"
+        return Finding("violation", "app-exit", cause, f"{cause}\nIn {lane}\n{told}".rstrip())
+    if kind == "endless":
+        return unknown("an endless loop", f"{lane} computed for {app.cpu_limit:g} s without "
+                       f"waiting (cpu_limit), last at {sources.cited(ending['site'])}")
+    if kind == "crash":
+        return unknown(f"the interpreter crashed: {ending['signal']}", f"In {process}")
+    if kind == "refused":
+        raise _core.Unsupported(
+            f"{ending['what']} is not available in the simulator, where a program reaches only the "
+            f"cluster, at REDIS_URL or localhost:6379\n  {lane} at {sources.cited(ending['site'])}")
+    if kind == "unloadable":
+        raise _core.InvalidInput(f"{process}: cannot be loaded\n"
+                                 f"{sources.traceback(ending['chain'])}")
+    last = ending["chain"][-1]
+    return unknown("the simulator failed, not the program", "\n".join(
+        [*(f"  {file}:{line} in {name}" for file, line, name in last["frames"]), _said(last)]))

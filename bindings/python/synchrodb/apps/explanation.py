@@ -1,0 +1,187 @@
+"""A failing run of an application, told in its own threads, commands and source lines."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from ..display.markup import escaped
+from .endings import Sources, place
+from .transcript import Event
+
+#: Events shown before and after each one that is out of the ordinary, and at the end.
+_CONTEXT = 3
+_MAX_KEY_EVENTS = 48
+_MAX_PAGE_EVENTS = 5_000
+#: A reply that takes longer is late, unless its command is meant to wait.
+_LATE_NS = 100_000_000
+_BLOCKING = {"blpop", "brpop", "blmove", "blmpop", "brpoplpush", "bzpopmin", "bzpopmax", "bzmpop",
+             "xread", "xreadgroup", "wait"}
+#: What clients send by themselves on each new connection.
+_HANDSHAKE = {"hello", "client", "select", "auth"}
+
+_STYLE = """
+.sdb-app{font:14px/1.45 system-ui,sans-serif;color:#1b1b1b;background:#fff}
+.sdb-app h1{font-size:1.3em;color:#b34700}.sdb-app h2{font-size:1.05em;margin:1.3em 0 .4em}
+.sdb-app pre,.sdb-app code{font:12.5px/1.4 ui-monospace,monospace;white-space:pre-wrap;
+overflow-wrap:anywhere;background:none;color:inherit}
+.sdb-app pre{background:#f5f5f5;padding:8px;margin:0}
+.sdb-app table{border-collapse:collapse;width:100%;table-layout:fixed}
+.sdb-app th,.sdb-app td{text-align:left;vertical-align:top;padding:3px 8px;
+border-left:1px solid #ddd;overflow-wrap:anywhere}
+.sdb-app th{position:sticky;top:0;background:#e9eef3}
+.sdb-app tr>:first-child{width:6em;border:0;color:#555}
+.sdb-app small{display:block;color:#555}.sdb-app .reply{color:#00578a}
+.sdb-app .fault{background:#fde6bd}.sdb-app .odd{background:#fbe3d5}
+.sdb-app .gap{color:#666;text-align:center;background:#fafafa}
+.sdb-app summary{cursor:pointer;margin:1em 0}"""
+
+
+def remark(event: Event) -> str:
+    """What is out of the ordinary about a command; empty: nothing."""
+    if event.kind != "command":
+        return ""
+    if event.reply is None:
+        return f"no reply: {event.note}" if event.note else "no reply yet"
+    took = (event.end or event.time) - event.time
+    late = took > _LATE_NS and event.words[0].lower() not in _BLOCKING
+    return "; ".join(filter(None, [f"the reply took {took / 1e9:.3f} s" * late, event.note]))
+
+
+def _is_routine(event: Event) -> bool:
+    return event.kind == "command" and event.words[0].lower() in _HANDSHAKE and not remark(event)
+
+
+def _key_positions(events: list[Event]) -> list[int]:
+    """The faults, the odd commands and the end, each with the events around it."""
+    chosen = set(range(len(events))[-2 * _CONTEXT:])
+    for position, event in enumerate(events):
+        if event.kind != "fault" and not (remark(event) and event.end is not None):
+            continue
+        chosen.update(range(max(0, position - _CONTEXT), min(len(events), position + _CONTEXT + 1)))
+        # What the same thread or process did last and next may be far away.
+        own = [at for at, other in enumerate(events) if other.kind == "command"
+               and (other.lane == event.lane if event.thread else other.process == event.process)]
+        chosen.update([at for at in own if at < position][-2:])
+        chosen.update([at for at in own if at > position][:2])
+    return sorted(chosen)[-_MAX_KEY_EVENTS:]
+
+
+class AppExplanation:
+    """How an application came to fail. `print(story)` tells it; a notebook shows it, and `html`
+    writes it, with a lane for each thread.
+
+    `violated`, `detail`, `reproduce`: as of its run. `events`: all commands, messages, output and
+    faults, in order.
+    """
+
+    def __init__(self, violated: str, detail: str, reproduce: str, events: list[Event],
+                 sources: Sources) -> None:
+        self.violated, self.detail, self.reproduce = violated, detail, reproduce
+        self.events = events
+        self._told = [event for event in events if not _is_routine(event)]
+        self._sources = sources
+
+    def _excerpt(self) -> list[Event | int]:
+        """The key events, and between them how many are left out."""
+        rows: list[Event | int] = []
+        previous = -1
+        for position in _key_positions(self._told):
+            if position > previous + 1:
+                rows.append(position - previous - 1)
+            rows.append(self._told[position])
+            previous = position
+        return rows
+
+    def _faults(self) -> list[str]:
+        return [f"{event.time / 1e9:.3f} s  {event.text}" for event in self.events
+                if event.kind == "fault"] or ["none: the order of the commands is enough"]
+
+    @property
+    def text(self) -> str:
+        """The failure, the faults, the commands around them, the traceback, how to repeat it."""
+        headline, _, rest = self.detail.partition("\n")
+        rows = self._excerpt()
+        width = max((len(row.lane) for row in rows if isinstance(row, Event)), default=0)
+        lines = [headline, "", "Faults:", *(f"  {line}" for line in self._faults()), "",
+                 "What happened:"]
+        for row in rows:
+            lines += [f"  … {row:,} more"] if isinstance(row, int) else self._lines(row, width)
+        whole = "\n".join([*lines, "", rest, "", f"To repeat it: {self.reproduce}"])
+        return "".join(each if each.isprintable() or each == "\n" else repr(each)[1:-1]
+                       for each in whole)
+
+    @staticmethod
+    def _lines(event: Event, width: int) -> list[str]:
+        time = f"  {event.time / 1e9:7.3f} s  "
+        if event.kind == "fault":
+            return [f"{time}** {event.text}"]
+        where = "" if event.site is None else place(event.site)
+        line = f"{time}{event.lane:{width}}  {where:14}  {_words(event)}"
+        if event.reply is not None:
+            line += f" -> {event.reply}"
+        odd = remark(event)
+        return [line, *([f"{'':{len(time) + width + 18}}^ {odd}"] if odd else [])]
+
+    def _cell(self, event: Event) -> str:
+        reply = "" if event.reply is None else (
+            f' <code class="reply">→ {escaped(event.reply)}</code>')
+        odd = remark(event)
+        source = "" if event.site is None else self._sources.cited(event.site)
+        return (f'<td class="{"odd" if odd else ""}"><code>{escaped(_words(event))}</code>{reply}'
+                f"{f'<br><b>{escaped(odd)}</b>' if odd else ''}"
+                f"<small>{escaped(source)}</small></td>")
+
+    def _table(self, rows: list[Event | int]) -> str:
+        lanes = list(dict.fromkeys(row.lane for row in rows
+                                   if isinstance(row, Event) and row.kind != "fault")) or [""]
+        body = []
+        for row in rows:
+            if isinstance(row, int):
+                body.append(f'<td></td><td class="gap" colspan="{len(lanes)}">{row:,} more</td>')
+                continue
+            cells = (f'<td class="fault" colspan="{len(lanes)}">{escaped(row.text)}</td>'
+                     if row.kind == "fault" else
+                     "".join(self._cell(row) if lane == row.lane else "<td></td>"
+                             for lane in lanes))
+            body.append(f"<td>{row.time / 1e9:.3f} s</td>{cells}")
+        head = "".join(f"<th>{escaped(lane)}</th>" for lane in ["time", *lanes])
+        return (f'<table style="min-width:{6 + 11 * len(lanes)}em"><thead><tr>{head}</tr></thead>'
+                f"<tbody>{''.join(f'<tr>{row}</tr>' for row in body)}</tbody></table>")
+
+    def _markup(self, everything: bool) -> str:
+        headline, _, rest = self.detail.partition("\n")
+        last: list[Event | int] = list(self.events[-_MAX_PAGE_EVENTS:])
+        which = "All" if len(last) == len(self.events) else "The last"
+        more = (f"<details><summary>{which} {len(last):,} events</summary>{self._table(last)}"
+                "</details>" if everything else "")
+        faults = "".join(f"<li>{escaped(line)}</li>" for line in self._faults())
+        return (f'<div class="sdb-app"><style>{_STYLE}</style><h1>{escaped(headline)}</h1>'
+                f"<h2>Faults</h2><ul>{faults}</ul>"
+                f"<h2>What happened</h2>{self._table(self._excerpt())}"
+                f"<h2>The failure</h2><pre>{escaped(rest)}</pre>"
+                f"<h2>To repeat it</h2><pre>{escaped(self.reproduce)}</pre>{more}</div>")
+
+    def html(self, path: str | os.PathLike[str]) -> Path:
+        """Writes a page that needs no other file and runs no script. Returns its path."""
+        title = escaped(self.detail.partition("\n")[0])
+        Path(path).write_text(
+            '<!DOCTYPE html><html lang="en"><head><meta charset="utf-8">'
+            f'<meta name="viewport" content="width=device-width"><title>{title}</title></head>'
+            f'<body style="margin:16px">{self._markup(True)}</body></html>',
+            encoding="utf-8", errors="backslashreplace")
+        return Path(path)
+
+    def __str__(self) -> str:
+        return self.text
+
+    def __repr__(self) -> str:
+        return f"<Explanation of {self.violated}: {len(self.events):,} events>"
+
+    def _repr_html_(self) -> str:
+        return self._markup(False)
+
+
+def _words(event: Event) -> str:
+    prefix = {"output": "prints: ", "message": "receives "}.get(event.kind, "")
+    return prefix + (event.text if len(event.text) <= 120 else event.text[:119] + "…")

@@ -1,0 +1,1 @@
+"""What runs inside the processes of an application. It imports nothing else of the package."""

@@ -1,0 +1,130 @@
+"""Runs what a process of an application is to run, as the interpreter would."""
+
+from __future__ import annotations
+
+import asyncio
+import atexit
+import inspect
+import io
+import linecache
+import os
+import pickle
+import sys
+import threading
+import types
+from typing import Any, NoReturn
+
+from . import frames
+from .reports import reporter, whereabouts
+
+_MAX_PRINTS = 10_000
+
+
+class _Output(io.RawIOBase):
+    """What the program prints becomes part of the run's record."""
+
+    def __init__(self, echo: bool) -> None:
+        self._echo = echo
+        self._count = 0
+
+    def writable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 1
+
+    def write(self, data: Any) -> int:
+        if self._echo:
+            os.write(1, data)
+        self._count += 1
+        if self._count <= _MAX_PRINTS:
+            text = bytes(data).decode(errors="replace").rstrip("\n")
+            reporter.actions.append(("print", text, *whereabouts()))
+        return len(data)
+
+
+def prepare(job: dict[str, Any]) -> None:
+    """Gives this process the tester's folder, environment and import path."""
+    os.chdir(job["folder"])
+    if os.environ != job["environment"]:
+        os.environ.clear()
+        os.environ.update(job["environment"])
+    os.environ["REDIS_URL"] = job["url"]
+    sys.path[:] = job["path"]
+    if not job["debug"]:
+        nothing = os.open(os.devnull, os.O_RDWR)
+        for descriptor in (0, 1, 2):
+            os.dup2(nothing, descriptor)
+    sys.stdout = sys.stderr = io.TextIOWrapper(
+        _Output(job["debug"]), "utf-8", "backslashreplace",  # type: ignore[arg-type]
+        line_buffering=True)
+    sys.breakpointhook = _break if job["debug"] else lambda *_, **__: None
+    reporter.post_mortem = _post_mortem if job["debug"] else None
+
+
+def _debugger() -> Any:
+    import pdb
+
+    return pdb.Pdb(stdin=sys.__stdin__, stdout=sys.__stdout__, nosigint=True)
+
+
+def _break(*_: Any, **__: Any) -> None:
+    _debugger().set_trace(sys._getframe(1))
+
+
+def _post_mortem(error: BaseException) -> None:
+    """Opens the debugger in the program's innermost frame."""
+    print(f"{type(error).__name__}: {error}", file=sys.__stdout__)
+    own = link = error.__traceback__
+    while link is not None:
+        if frames.is_own(link.tb_frame.f_code.co_filename):
+            own = link
+        link = link.tb_next
+    if own is not None:
+        debugger = _debugger()
+        debugger.reset()
+        debugger.interaction(None, types.TracebackType(None, own.tb_frame, own.tb_lasti,
+                                                       own.tb_lineno))
+
+
+def _run_program(path: str, source: str, arguments: tuple[str, ...]) -> None:
+    linecache.cache[path] = (len(source), None, source.splitlines(True), path)
+    module = sys.modules["__main__"] = types.ModuleType("__main__")
+    module.__file__ = path
+    sys.argv = [path, *arguments]
+    sys.path.insert(0, os.path.dirname(path))
+    exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+
+
+def _run_function(pickled: bytes) -> None:
+    try:
+        function = pickle.loads(pickled)
+    except (AttributeError, pickle.UnpicklingError) as error:
+        reporter.end("unloadable", chain=frames.raised(error))
+    result = function()
+    if inspect.iscoroutine(result):
+        asyncio.run(result)
+
+
+def _shut_down() -> None:
+    """Waits for the threads that are no daemons, and calls the exit handlers."""
+    for handler in reversed(vars(threading)["_threading_atexits"]):
+        handler()
+    while others := [thread for thread in threading.enumerate()
+                     if not thread.daemon and thread is not threading.current_thread()]:
+        others[0].join()
+    atexit._run_exitfuncs()
+
+
+def run(entry: tuple[Any, ...] | bytes) -> NoReturn:
+    """Runs a program (path, source, arguments) or a pickled function, and ends the process."""
+    try:
+        try:
+            _run_function(entry) if isinstance(entry, bytes) else _run_program(*entry)
+        except SystemExit as error:
+            if error.code not in (None, 0):
+                reporter.end("exit", status=str(error.code), chain=frames.raised(error))
+        _shut_down()
+    except BaseException as error:
+        reporter.fail(error)
+    reporter.end("done")

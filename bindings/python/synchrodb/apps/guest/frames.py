@@ -1,0 +1,79 @@
+"""Stack frames as plain values, and which of them are the program's own."""
+
+from __future__ import annotations
+
+import functools
+import os
+import site
+import sysconfig
+import traceback
+from collections.abc import Iterable
+from types import FrameType
+from typing import Any
+
+#: File, line and function.
+Frame = tuple[str, int, str]
+
+_GUEST = os.path.dirname(__file__) + os.sep
+_INSTALLED = tuple(path + os.sep for path in (*site.getsitepackages(), site.getusersitepackages()))
+_STANDARD = (sysconfig.get_path("stdlib") + os.sep, "<frozen ")
+_CLIENT = f"{os.sep}redis{os.sep}"
+_OWN, _LIBRARY, _PLUMBING = range(3)
+
+
+@functools.cache
+def _rank(file: str) -> int:
+    if file.startswith(_GUEST):
+        return _PLUMBING
+    if file.startswith(_INSTALLED) or "-packages" + os.sep in file:
+        return _PLUMBING if _CLIENT in file else _LIBRARY
+    return _PLUMBING if file.startswith(_STANDARD) else _OWN
+
+
+def is_own(file: str) -> bool:
+    """Whether a file is the user's: neither Python's, nor installed, nor the simulator's."""
+    return _rank(file) == _OWN
+
+
+def is_guest(file: str) -> bool:
+    """Whether a file is the simulator's."""
+    return file.startswith(_GUEST)
+
+
+def site_in(innermost_first: Iterable[Frame]) -> Frame | None:
+    """The user's innermost frame; without one, that of a library other than the Redis client."""
+    library = None
+    for frame in innermost_first:
+        rank = _rank(frame[0])
+        if rank == _OWN:
+            return frame
+        if rank == _LIBRARY and library is None:
+            library = frame
+    return library
+
+
+def outwards(frame: FrameType | None) -> Iterable[Frame]:
+    """A frame and its callers."""
+    while frame is not None:
+        yield frame.f_code.co_filename, frame.f_lineno or 0, frame.f_code.co_name
+        frame = frame.f_back
+
+
+def raised(error: BaseException) -> list[dict[str, Any]]:
+    """An exception after its causes: each `type`, `message` and `frames`, outermost first."""
+    chain: list[BaseException] = []
+    link: BaseException | None = error
+    while link is not None and not any(link is seen for seen in chain):
+        chain.append(link)
+        link = link.__cause__ or (None if link.__suppress_context__ else link.__context__)
+    return [{"type": type(each).__name__, "message": _message(each),
+             "frames": [(frame.f_code.co_filename, line or 0, frame.f_code.co_name)
+                        for frame, line in traceback.walk_tb(each.__traceback__)]}
+            for each in reversed(chain)]
+
+
+def _message(error: BaseException) -> str:
+    try:
+        return "".join(str(error))  # of exactly this type, which a message can carry
+    except Exception:
+        return "<its __str__ failed>"

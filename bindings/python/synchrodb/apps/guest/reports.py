@@ -1,0 +1,74 @@
+"""What a process tells the tester: its actions, step by step, and how it has ended."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import sys
+import threading
+from collections.abc import Callable
+from typing import Any, NoReturn
+
+from . import channel, frames
+
+# What the stand-ins for sockets, locks and clocks raise because the real ones would.
+_IMITATED = (OSError, RuntimeError, ValueError)
+
+
+class Reporter:
+    """This process's end of its channel."""
+
+    def __init__(self) -> None:
+        #: None until a program runs: libraries are imported before.
+        self.descriptor: int | None = None
+        self.actions: list[tuple[Any, ...]] = []
+        #: Shown an uncaught exception before the process ends.
+        self.post_mortem: Callable[[BaseException], None] | None = None
+
+    def step(self, deadline: int | None, ending: dict[str, Any] | None = None) -> None:
+        """Sends the actions since the last step, and when the process next wants to run."""
+        actions, self.actions = self.actions, []
+        assert self.descriptor is not None
+        channel.send(self.descriptor, (actions, deadline, ending))
+
+    def end(self, kind: str, **facts: Any) -> NoReturn:
+        """Ends the process at once, so that no handler of the program can hide the reason."""
+        try:
+            with contextlib.suppress(Exception):
+                sys.stdout.flush()
+            self.step(None, {"kind": kind, "thread": whereabouts()[0], **facts})
+        finally:
+            os._exit(0)
+
+    def fail(self, error: BaseException) -> NoReturn:
+        """Ends the process with an exception that the program has not caught."""
+        chain = frames.raised(error)
+        innermost = chain[-1]["frames"][-1:]
+        if innermost and frames.is_guest(innermost[0][0]) and not isinstance(error, _IMITATED):
+            self.end("internal", chain=chain)
+        if isinstance(error, ImportError):
+            self.end("unloadable", chain=chain)
+        if self.post_mortem is not None:
+            self.post_mortem(error)
+        self.end("assertion" if isinstance(error, AssertionError) else "exception", chain=chain)
+
+    def refuse(self, what: str) -> NoReturn:
+        """Ends a program that does what the simulator cannot repeat."""
+        if self.descriptor is None:
+            raise PermissionError(f"{what} is not available in the simulator")
+        self.end("refused", what=what, site=whereabouts()[1])
+
+
+def whereabouts() -> tuple[str, frames.Frame | None]:
+    """The thread or asyncio task that runs, and the line of the program that it is at."""
+    site = frames.site_in(frames.outwards(sys._getframe(1)))
+    task = asyncio.current_task() if asyncio._get_running_loop() is not None else None
+    lane = getattr(task, "lane", None)
+    if lane is None:
+        name = str(threading.current_thread().name)
+        return "main" if name == "MainThread" else name, site
+    return lane, getattr(task, "origin", None) or site
+
+
+reporter = Reporter()

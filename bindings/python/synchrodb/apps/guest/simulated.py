@@ -1,0 +1,105 @@
+"""A process of an application in the simulator: it runs one step for each message of the tester."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import gc
+import os
+import select
+import signal
+import ssl  # noqa: F401 (its socket class must derive from the real one)
+import sys
+import threading
+from types import FrameType
+from typing import Any, NoReturn
+
+from . import channel, entry, event_loop, frames, machine, sockets, threads
+from .reports import reporter
+from .scheduler import scheduler
+
+#: Audit events of what a run could not repeat, or what would reach beyond it.
+_REFUSED = frozenset({
+    "os.exec", "os.fork", "os.forkpty", "os.kill", "os.killpg", "os.posix_spawn", "os.spawn",
+    "os.system", "subprocess.Popen", "socket.__new__", "socket.getaddrinfo", "socket.gethostbyaddr",
+    "socket.gethostbyname", "socket.getnameinfo", "_thread.start_new_thread"})
+#: Classes whose instances Python and redis-py keep in sets.
+_KEPT_IN_SETS = (("redis.connection", "AbstractConnection"), ("redis.connection", "Connection"),
+                 ("redis.asyncio.connection", "AbstractConnection"),
+                 ("redis.asyncio.connection", "Connection"))
+
+_set_timer = signal.setitimer
+
+
+def install() -> None:
+    """Replaces all that a run could not repeat. Libraries are imported after this."""
+    threads.install()
+    machine.install()
+    sockets.install()
+    event_loop.install()
+    setattr(concurrent.futures.Future, "__hash__", threads.numbered_hash)
+
+
+def adapt_libraries() -> None:
+    """After libraries are imported."""
+    for module, name in _KEPT_IN_SETS:
+        if hasattr(sys.modules.get(module), name):
+            setattr(getattr(sys.modules[module], name), "__hash__", threads.numbered_hash)
+
+
+def _audit(event: str, _: Any) -> None:
+    if event in _REFUSED:
+        reporter.refuse(event.removesuffix(".__new__"))
+
+
+def _refuse_the_rest() -> None:
+    sys.addaudithook(_audit)
+    for module, name in ((signal, "setitimer"), (signal, "pause"), (select, "epoll")):
+        setattr(module, name, lambda *_, what=f"{module.__name__}.{name}": reporter.refuse(what))
+
+
+def _too_long(_: int, frame: FrameType | None) -> None:
+    reporter.end("endless", site=frames.site_in(frames.outwards(frame)))
+
+
+def _waiting() -> list[tuple[str, frames.Frame | None]]:
+    """Each thread and task, and the line at which it waits."""
+    names = {thread.ident: str(thread.name) for thread in threading.enumerate()}
+    names[threads.MAIN] = "main"
+    found = []
+    for strand in scheduler.strands.values():
+        found.append((names[strand.ident], frames.site_in(frames.outwards(strand.gr_frame))))
+        tasks = [] if strand.loop is None else sorted(asyncio.all_tasks(strand.loop), key=hash)
+        found += [(task.lane, frames.site_in(reversed(list(task.frames()))))
+                  for task in tasks if isinstance(task, event_loop.Task) and task.origin is None]
+    return [(name, site) for name, site in found if site is not None]
+
+
+def _step(message: tuple[Any, ...], cpu_limit: float) -> None:
+    scheduler.now, scheduler.clock_offset, changes = message
+    for number, state, data in changes:
+        if number in sockets.connections:
+            sockets.connections[number].changed(state, data)
+    # The second timer kills a process that is stuck in C code, where no handler runs.
+    _set_timer(signal.ITIMER_PROF, cpu_limit)
+    _set_timer(signal.ITIMER_VIRTUAL, cpu_limit * 2)
+    deadline = scheduler.run(scheduler.now)
+    if deadline is None and not any(each.waiters or each.on_change
+                                    for each in sockets.connections.values()):
+        reporter.end("deadlock", waiting=_waiting())
+    reporter.step(deadline)
+
+
+def serve(descriptor: int, job: dict[str, Any]) -> NoReturn:
+    """Runs a job until it ends. The message None asks where its threads wait, and ends it."""
+    machine.become(job["seed"], job["number"], job["hostname"])
+    signal.signal(signal.SIGPROF, _too_long)
+    _refuse_the_rest()
+    scheduler.spawn(lambda: entry.run(job["entry"]), threads.MAIN)
+    gc.collect()  # finalizers close connections, so collections must come at the same points
+    try:
+        while (message := channel.receive(descriptor)) is not None:
+            _step(message, 0 if job["debug"] else job["cpu_limit"])
+    except (EOFError, BrokenPipeError):
+        os._exit(0)
+    reporter.end("stopped", waiting=_waiting())

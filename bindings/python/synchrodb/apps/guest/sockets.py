@@ -1,0 +1,220 @@
+"""`socket.socket` over the simulator's connections. Only the cluster can be reached."""
+
+from __future__ import annotations
+
+import errno
+import itertools
+import os
+import re
+import select
+import socket
+from collections.abc import Callable
+from typing import Any
+
+from .reports import reporter, whereabouts
+from .scheduler import Strand, scheduler
+
+#: Where programs find the cluster, as behind a load balancer.
+LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
+LOCAL_PORT = 6379
+#: The cluster names its nodes so, to clients that ask for its slots.
+_NODE = re.compile(r"n([1-9]\d{0,8})")
+_NODE_PORTS = (7379, 7380)
+#: Looking at a socket takes about as long as reading a clock so many times.
+_POLL_WEIGHT = 50
+_FIRST_DESCRIPTOR = 1_000_000
+
+_numbers = itertools.count(1)
+#: By number, those that the program has not closed.
+connections: dict[int, Connection] = {}
+
+
+def os_error(number: int) -> OSError:
+    """The exception of an `errno`."""
+    return OSError(number, os.strerror(number))
+
+
+def _node_at(host: Any, port: Any) -> int:
+    """The id of the node at an address; 0: any node."""
+    named = _NODE.fullmatch(str(host))
+    if named and int(port) in _NODE_PORTS:
+        return int(named[1])
+    if host not in LOCAL_HOSTS or int(port) != LOCAL_PORT:
+        reporter.refuse(f"a connection to {host}:{port}")
+    return 0
+
+
+class Connection:
+    """This end of a TCP connection. `state`: connecting, open, ended, reset, refused or closed."""
+
+    def __init__(self, host: Any, port: Any) -> None:
+        node = _node_at(host, port)
+        self.number = next(_numbers)
+        self.address = (host, int(port))
+        self.state = "connecting"
+        self.input = bytearray()
+        self.waiters: list[Strand] = []
+        self.on_change: Callable[[], None] | None = None
+        connections[self.number] = self
+        reporter.actions.append(("open", self.number, node, int(port)))
+
+    def changed(self, state: str, data: bytes) -> None:
+        """Takes news from the simulator."""
+        self.state = state
+        self.input += data
+        scheduler.wake(*self.waiters)
+        if self.on_change is not None:
+            self.on_change()
+
+    def readable(self) -> bool:
+        """Whether reading would not wait."""
+        return bool(self.input) or self.state not in ("connecting", "open")
+
+    def write(self, data: Any) -> None:
+        """Sends bytes."""
+        reporter.actions.append(("write", self.number, bytes(data), *whereabouts()))
+
+    def take(self, size: int) -> bytes:
+        """Up to so many of the bytes that have arrived."""
+        data = bytes(self.input[:size])
+        del self.input[:size]
+        return data
+
+    def close(self) -> None:
+        """May be called again."""
+        if connections.pop(self.number, None) is not None:
+            reporter.actions.append(("close", self.number))
+            self.on_change = None
+            self.changed("closed", b"")
+
+
+class Socket:
+    """As `socket.socket`, for a TCP client."""
+
+    def __init__(self, family: int = socket.AF_INET, type: int = socket.SOCK_STREAM,
+                 proto: int = 0, fileno: int | None = None) -> None:
+        self.connection: Connection | None = None
+        self.family, self.type, self.proto = family, type, proto
+        self.timeout = socket.getdefaulttimeout()
+        if family not in (socket.AF_INET, socket.AF_INET6):
+            reporter.refuse(f"a socket of the family {getattr(family, 'name', family)}")
+        if type != socket.SOCK_STREAM or fileno is not None:
+            reporter.refuse("a socket other than a TCP client's")
+
+    def connect(self, address: tuple[Any, ...]) -> None:
+        """Waits until the connection is open."""
+        self.connection = connection = Connection(*address[:2])
+        self._wait(lambda: connection.state != "connecting")
+        if connection.state == "refused":
+            raise os_error(errno.ECONNREFUSED)
+
+    def _connected(self) -> Connection:
+        if self.connection is None:
+            raise os_error(errno.ENOTCONN)
+        if self.connection.state == "closed":
+            raise os_error(errno.EBADF)
+        return self.connection
+
+    def _wait(self, condition: Callable[[], bool]) -> None:
+        if self.timeout == 0:
+            scheduler.poll(_POLL_WEIGHT)
+        if not scheduler.wait(self._connected().waiters, condition, self.timeout):
+            raise os_error(errno.EAGAIN) if self.timeout == 0 else TimeoutError("timed out")
+
+    def send(self, data: Any, flags: int = 0) -> int:
+        """Sends all of it: the buffer has no limit."""
+        connection = self._connected()
+        if connection.state in ("reset", "refused"):
+            raise os_error(errno.EPIPE)
+        connection.write(data)
+        return memoryview(data).nbytes
+
+    def sendall(self, data: Any, flags: int = 0) -> None:
+        """As `send`."""
+        self.send(data)
+
+    def recv(self, size: int, flags: int = 0) -> bytes:
+        """Waits for bytes; none: the other end has closed."""
+        connection = self._connected()
+        self._wait(connection.readable)
+        if not connection.input and connection.state == "reset":
+            raise os_error(errno.ECONNRESET)
+        return bytes(connection.input[:size]) if flags & socket.MSG_PEEK else connection.take(size)
+
+    def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
+        """As `recv`, into a buffer."""
+        data = self.recv(nbytes or len(buffer), flags)
+        buffer[:len(data)] = data
+        return len(data)
+
+    def close(self, *_: Any) -> None:
+        """May be called again."""
+        if self.connection is not None:
+            self.connection.close()
+
+    shutdown = __exit__ = __del__ = close
+
+    def __enter__(self) -> Socket:
+        return self
+
+    def settimeout(self, seconds: float | None) -> None:
+        """Of each wait from now on."""
+        self.timeout = seconds
+
+    def gettimeout(self) -> float | None:
+        """As set."""
+        return self.timeout
+
+    def setblocking(self, blocking: bool) -> None:
+        """No timeout, or no waiting."""
+        self.timeout = None if blocking else 0.0
+
+    def setsockopt(self, *_: Any) -> None:
+        """Simulated connections have no options and no local address."""
+
+    bind = setsockopt
+
+    def fileno(self) -> int:
+        """A number that no real descriptor has."""
+        return -1 if self.connection is None else _FIRST_DESCRIPTOR + self.connection.number
+
+    def getpeername(self) -> tuple[Any, int]:
+        """The address that it was connected to."""
+        return self._connected().address
+
+    def getsockname(self) -> tuple[str, int]:
+        """A made-up address."""
+        return "127.0.0.1", 32_768 + self.fileno() % 28_000
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_") or not hasattr(socket.SocketType, name) and name not in (
+                "accept", "makefile", "sendfile"):
+            raise AttributeError(f"'socket' object has no attribute {name!r}")
+        return lambda *_, **__: reporter.refuse(f"socket.{name}")
+
+
+def getaddrinfo(host: Any, port: Any, *_: Any, **__: Any) -> list[tuple[Any, ...]]:
+    """Every name stands for itself; connecting refuses all but the cluster's."""
+    return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", (host, port))]
+
+
+def _select(reading: Any, writing: Any, _: Any, timeout: float | None = None) -> tuple[Any, ...]:
+    if not all(isinstance(each, Socket) for each in (*reading, *writing)):
+        reporter.refuse("select.select on anything but a connection to the cluster")
+    watched = {each: each._connected() for each in reading}
+    waiters: list[Strand] = []
+    for connection in watched.values():
+        connection.on_change = lambda: scheduler.wake(*waiters)
+
+    def readable() -> list[Socket]:
+        return [each for each, connection in watched.items() if connection.readable()]
+
+    scheduler.wait(waiters, lambda: writing or readable(), timeout)
+    return readable(), list(writing), []
+
+
+def install() -> None:
+    """Replaces sockets in this process."""
+    vars(socket).update(socket=Socket, getaddrinfo=getaddrinfo, gethostbyname=str,
+                        socketpair=lambda *_: reporter.refuse("socket.socketpair"))
+    vars(select).update(select=_select)

@@ -1,0 +1,139 @@
+"""`threading` and `signal.alarm` on the scheduler's strands."""
+
+from __future__ import annotations
+
+import _threading_local
+import itertools
+import math
+import queue
+import signal
+import threading
+from typing import Any
+
+from greenlet import getcurrent
+
+from .reports import reporter
+from .scheduler import Strand, scheduler
+
+MAIN = 1
+_internals: Any = threading
+_numbers = itertools.count(1)
+
+
+class Lock:
+    """As `threading.Lock`. Python builds its other primitives on this one."""
+
+    def __init__(self) -> None:
+        self._held = False
+        self._waiters: list[Strand] = []
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        """Takes the lock; False if it stays held."""
+        longest = 0 if not blocking else None if timeout < 0 else timeout
+        if self._held and not scheduler.wait(self._waiters, lambda: not self._held, longest):
+            return False
+        self._held = True
+        return True
+
+    def release(self) -> None:
+        """Frees the lock."""
+        if not self._held:
+            raise RuntimeError("release unlocked lock")
+        self._held = False
+        scheduler.wake(*self._waiters)
+
+    def locked(self) -> bool:
+        """Whether it is held."""
+        return self._held
+
+    def __enter__(self) -> bool:
+        return self.acquire()
+
+    def __exit__(self, *_: Any) -> None:
+        self.release()
+
+    def _at_fork_reinit(self) -> None:
+        self._held = False
+
+
+def numbered_hash(instance: Any) -> int:
+    """A `__hash__` by order of first use: a set of objects is else ordered by their addresses."""
+    if not hasattr(instance, "_hash_number"):
+        instance._hash_number = next(_numbers)
+    return int(instance._hash_number)
+
+
+def _get_ident() -> int:
+    return int(getattr(getcurrent(), "ident", MAIN))
+
+
+def _start(thread: Any) -> None:
+    if thread._started.is_set():
+        raise RuntimeError("threads can only be started once")
+
+    def run() -> None:
+        try:
+            thread.run()
+        except SystemExit:
+            pass
+        except BaseException as error:
+            reporter.fail(error)
+        del _internals._active[thread._ident]
+        scheduler.wake(*thread._joiners)
+
+    thread._joiners = []
+    thread._ident = thread._native_id = scheduler.spawn(run).ident
+    _internals._active[thread._ident] = thread
+    thread._started.set()
+
+
+def _is_alive(thread: Any) -> bool:
+    return _internals._active.get(thread._ident) is thread
+
+
+def _join(thread: Any, timeout: float | None = None) -> None:
+    if not thread._started.is_set():
+        raise RuntimeError("cannot join thread before it is started")
+    if thread is threading.current_thread():
+        raise RuntimeError("cannot join current thread")
+    scheduler.wait(thread._joiners, lambda: not _is_alive(thread), timeout)
+
+
+class _Alarm:
+    """As `signal.alarm`: the handler runs in the main thread, which it interrupts."""
+
+    def __init__(self) -> None:
+        self._timer: list[Any] | None = None
+
+    def __call__(self, seconds: int) -> int:
+        left = 0
+        if self._timer is not None:
+            left = max(0, math.ceil((self._timer[0] - scheduler.now) / 1e9))
+            scheduler.cancel(self._timer)
+        self._timer = scheduler.after(seconds, self._ring) if seconds else None
+        return left
+
+    @staticmethod
+    def _ring() -> None:
+        handler: Any = signal.getsignal(signal.SIGALRM)
+        main = scheduler.strands[MAIN]
+        if callable(handler):
+            main.interrupts.append(lambda: handler(signal.SIGALRM, None))
+            scheduler.wake(main)
+        elif handler == signal.SIG_DFL:
+            reporter.end("exit", status="SIGALRM")
+
+
+def install() -> None:
+    """Replaces threads and locks in this process."""
+    main: Any = threading.main_thread()
+    main._ident, main._joiners = MAIN, []
+    _internals._active.clear()
+    _internals._active[MAIN] = main
+    vars(threading).update(Lock=Lock, _allocate_lock=Lock, _CRLock=None, get_ident=_get_ident,
+                           get_native_id=_get_ident, local=_threading_local.local)
+    for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive),
+                         ("__hash__", numbered_hash)):
+        setattr(threading.Thread, name, method)
+    vars(queue).update(SimpleQueue=vars(queue)["_PySimpleQueue"])
+    vars(signal).update(alarm=_Alarm())

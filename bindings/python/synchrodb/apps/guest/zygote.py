@@ -1,0 +1,97 @@
+"""The process that the processes of applications are forked from.
+
+`python3 -m … DESCRIPTOR simulated|real LIBRARY…`. It is a fresh interpreter with a fixed hash seed,
+and imports the libraries once for all runs. It never runs a program itself, so each child begins
+in the same state. Requests: "fork", with the child's end of a channel, answered with its id; an id,
+which kills that child and is answered with its exit code.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import gc
+import importlib.util
+import os
+import signal
+import socket
+import sys
+from typing import Any, NoReturn
+
+from . import channel, entry, frames, real
+from .reports import reporter
+
+#: What nearly every process would import.
+_ALWAYS = ("concurrent.futures.thread", "redis", "redis.asyncio", "cloudpickle", "encodings.idna")
+
+
+def _import_libraries(names: list[str]) -> None:
+    """Only what is installed: the user's own modules run in each process, as part of it."""
+    for name in (*_ALWAYS, *names):
+        with contextlib.suppress(Exception):  # the program meets the error itself, if it matters
+            found = importlib.util.find_spec(name.partition(".")[0])
+            if name in _ALWAYS or found and found.origin and not frames.is_own(found.origin):
+                importlib.import_module(name)
+
+
+def _child(descriptor: int, simulated: Any) -> NoReturn:
+    reporter.descriptor = descriptor
+    try:
+        job = channel.receive(descriptor)
+        entry.prepare(job)
+        simulated.serve(descriptor, job) if simulated else real.serve(job)
+    except BaseException as error:
+        reporter.end("internal", chain=frames.raised(error))
+    finally:
+        os._exit(1)
+
+
+def _end(child: int) -> int:
+    os.kill(child, signal.SIGKILL)
+    return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+
+
+def _serve(control: socket.socket, simulated: Any) -> None:
+    children: set[int] = set()
+    try:
+        while True:
+            request = channel.receive(control.fileno())
+            if request != "fork":
+                children.remove(request)
+                channel.send(control.fileno(), _end(request))
+                continue
+            descriptor = socket.recv_fds(control, 1, 1)[1][0]
+            if (child := os.fork()) == 0:
+                control.close()
+                _child(descriptor, simulated)
+            os.close(descriptor)
+            children.add(child)
+            channel.send(control.fileno(), child)
+    except (EOFError, ConnectionError):
+        pass  # the tester is gone
+    finally:
+        for child in children:
+            _end(child)
+
+
+def main() -> None:
+    """Serves until the tester is gone."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the tester decides
+    descriptor, world, *libraries = sys.argv[1:]
+    control = socket.socket(fileno=int(descriptor))
+    simulated: Any = None
+    if world == "simulated":
+        from . import simulated as stand_ins
+
+        stand_ins.install()
+        simulated = stand_ins
+    _import_libraries(libraries)
+    if simulated:
+        simulated.adapt_libraries()
+    gc.collect()
+    gc.freeze()
+    _serve(control, simulated)
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

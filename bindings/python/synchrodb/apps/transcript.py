@@ -1,0 +1,181 @@
+"""What happened in a run of an application: commands with their replies, faults, and output."""
+
+from __future__ import annotations
+
+import collections
+import heapq
+import itertools
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from .guest.frames import Frame
+
+_MAX_SHOWN = 60
+_BARE = re.compile(r"[\w:.*$>@/+=#{}()\[\]-]+", re.ASCII)
+_SUBSCRIBING = {b"subscribe", b"psubscribe", b"ssubscribe", b"unsubscribe", b"punsubscribe",
+                b"sunsubscribe"}
+_MESSAGES = {b"message", b"pmessage", b"smessage"}
+
+
+@dataclass
+class Event:
+    """One line of a run. `kind`: `"command"`, `"message"` (of pub/sub), `"output"` or `"fault"`.
+
+    Times are nanoseconds of the run. `end`: when a command's reply reached its process, or its
+    connection ended. `reply` is None without one; `note` then says why.
+    """
+
+    kind: str
+    time: int
+    text: str
+    process: str = ""
+    thread: str = ""
+    site: Frame | None = None
+    words: tuple[str, ...] = ()
+    end: int | None = None
+    reply: str | None = None
+    error: bool = False
+    note: str = ""
+
+    @property
+    def lane(self) -> str:
+        """The process, and its thread unless that is the main one."""
+        return self.process if self.thread in ("", "main") else f"{self.process}/{self.thread}"
+
+
+class _Incomplete(Exception):
+    """More bytes must come."""
+
+
+def _parse(data: bytearray, at: int) -> tuple[bytes, Any, int]:
+    """The RESP value at a position: its type's mark, its content, and where the next begins."""
+    end = data.find(b"\r\n", at)
+    if end < 0:
+        raise _Incomplete
+    mark, line, at = bytes(data[at:at + 1]), bytes(data[at + 1:end]), end + 2
+    if mark not in b"$=!*~>%" or not line.lstrip(b"-").isdigit():
+        return (mark, line, at) if mark in b"+-:,(#_" else (b"*", (mark + line).split(), at)
+    size = int(line)
+    if size < 0:
+        return b"_", b"", at
+    if mark in b"$=!":
+        if len(data) < at + size + 2:
+            raise _Incomplete
+        return mark, bytes(data[at:at + size]), at + size + 2
+    items = []
+    for _ in range(size * 2 if mark == b"%" else size):
+        inner, item, at = _parse(data, at)
+        items.append(None if inner == b"_" else item)
+    return mark, items, at
+
+
+def _values(data: bytearray) -> list[tuple[bytes, Any]]:
+    """Takes the complete values from the front of a buffer."""
+    values, at = [], 0
+    try:
+        while True:
+            mark, value, at = _parse(data, at)
+            values.append((mark, None if mark == b"_" else value))
+    except _Incomplete:
+        del data[:at]
+    return values
+
+
+def _shown(value: Any) -> str:
+    """A value on one line, without control characters."""
+    if value is None:
+        return "nil"
+    if isinstance(value, list):
+        more = ", …" if len(value) > 8 else ""
+        return f"[{', '.join(map(_shown, value[:8]))}{more}]"
+    text = value[:_MAX_SHOWN].decode(errors="backslashreplace") + "…" * (len(value) > _MAX_SHOWN)
+    return text if _BARE.fullmatch(text) else repr(text)
+
+
+class Conversation:
+    """Pairs the commands and the replies of one connection, and adds them to `events`."""
+
+    def __init__(self, events: list[Event], process: str) -> None:
+        self._events, self._process = events, process
+        self._sent, self._received = bytearray(), bytearray()
+        self._open: collections.deque[Event] = collections.deque()
+        self._subscriber: Event | None = None
+
+    @property
+    def expects_more(self) -> bool:
+        """Whether a reply or a message may still come."""
+        return bool(self._open) or self._subscriber is not None
+
+    def sent(self, now: int, data: bytes, thread: str, site: Frame | None) -> None:
+        """The process has written bytes."""
+        self._sent += data
+        for _, value in _values(self._sent):
+            words = tuple(map(_shown, value if isinstance(value, list) else [value]))
+            if not words:
+                continue
+            command = Event("command", now, " ".join(words), self._process, thread, site, words)
+            if self._open and self._open[0].thread != thread:
+                command.note = (f"its connection still owes {self._open[0].thread} the reply to "
+                                f"{self._open[0].text}")
+            if words[0].lower().encode() in _SUBSCRIBING:
+                self._subscriber = command
+            self._open.append(command)
+            self._events.append(command)
+
+    def received(self, now: int, data: bytes) -> None:
+        """Bytes have reached the process."""
+        self._received += data
+        for mark, value in _values(self._received):
+            head = value[0] if isinstance(value, list) and value else None
+            if self._is_push(mark, head if isinstance(head, bytes) else b""):
+                if head not in list(_SUBSCRIBING):
+                    thread = self._subscriber.thread if self._subscriber else ""
+                    self._events.append(Event("message", now, _shown(value), self._process, thread))
+                continue
+            command = self._open.popleft()
+            command.end, command.error = now, mark in b"-!"
+            command.reply = repr(value[:200])[2:-1] if command.error else _shown(value)
+
+    def _is_push(self, mark: bytes, head: bytes) -> bool:
+        if not self._open:
+            return True
+        if self._subscriber is not None and head in _SUBSCRIBING:  # one comes for each channel
+            return self._open[0].words[0].lower().encode() != head
+        return mark == b">" or self._subscriber is not None and head in _MESSAGES
+
+    def ended(self, now: int, why: str) -> None:
+        """No more replies come."""
+        while self._open:
+            command = self._open.popleft()
+            command.end, command.note = now, why
+        self._subscriber = None
+
+
+def history_events(events: list[Event]) -> list[dict[str, Any]]:
+    """The commands as a history. A process of it has one command under way, as in Jepsen, so the
+    numbers are not those of threads; the fields `thread` and `source` name these."""
+    history: list[dict[str, Any]] = []
+    commands = [event for event in events if event.kind == "command"]
+    moments = [(event.time, 1, order) for order, event in enumerate(commands)]
+    moments += [(event.end, 0 if event.end > event.time else 2, order)
+                for order, event in enumerate(commands) if event.end is not None]
+    free: list[int] = []
+    fresh = itertools.count()
+    invoked: dict[int, dict[str, Any]] = {}
+    for time, _, order in sorted(moments):
+        event = commands[order]
+        if order not in invoked:
+            invoked[order] = {
+                "time": time, "type": "invoke", "f": event.words[0].lower(),
+                "process": heapq.heappop(free) if free else next(fresh),
+                "key": event.words[1] if len(event.words) > 1 else None,
+                "value": " ".join(event.words[2:]) or None, "thread": event.lane,
+                "source": "" if event.site is None else f"{event.site[0]}:{event.site[1]}"}
+            history.append(invoked[order])
+            continue
+        kind = "info" if event.reply is None else "fail" if event.error else "ok"
+        history.append({**invoked[order], "time": time, "type": kind, "value": event.reply})
+        if kind != "info":
+            heapq.heappush(free, invoked[order]["process"])
+    return history

@@ -1,0 +1,126 @@
+"""Faults of an application's processes, and a mix of faults for applications.
+
+The times of all faults in a test of an `App` count from the start of its processes.
+"""
+
+from __future__ import annotations
+
+import math
+import random as _random
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from .. import _core
+from .arguments import Moments, Seconds, nearest, refuse
+from .base import Injection, Nemesis, Setting
+from .faults import explicit, fault, given
+
+
+@explicit
+def app_pause(*, every: Seconds | None = None, at: Moments | None = None,
+              random: Seconds | None = None, lasting: Seconds | None = None,
+              process: int | None = None) -> Nemesis:
+    """A process of an `App` stops for a while, and its clocks go on. `process`: its position in
+    the App's `processes`; without it, one is drawn each time.
+
+    >>> app_pause(every=5, lasting=2)
+    fault('app-pause', every=5.0, lasting=2.0)
+    """
+    return fault("app-pause", **given(locals()))
+
+
+@explicit
+def app_kill(*, every: Seconds | None = None, at: Moments | None = None,
+             random: Seconds | None = None, process: int | None = None,
+             down_ms: int | None = None) -> Nemesis:
+    """A process of an `App` dies without running a `finally`, and starts anew after `down_ms`.
+
+    >>> app_kill(random=3, process=0)
+    fault('app-kill', process=0, random=3.0)
+    """
+    return fault("app-kill", **given(locals()))
+
+
+@explicit
+def app_clock(*, every: Seconds | None = None, at: Moments | None = None,
+              random: Seconds | None = None, lasting: Seconds | None = None,
+              process: int | None = None, offset_ms: int | None = None) -> Nemesis:
+    """The wall clock of a process of an `App` is off by `offset_ms`. Its monotonic clock is right.
+
+    >>> app_clock(offset_ms=-30_000)
+    fault('app-clock', offset_ms=-30000)
+    """
+    return fault("app-clock", **given(locals()))
+
+
+def _between(rng: _random.Random, low: float, high: float) -> float:
+    """Each order of magnitude is as likely as the others. Rounded to milliseconds."""
+    return round(math.exp(rng.uniform(math.log(low), math.log(high))), 3)
+
+
+_Draw = Callable[[_random.Random], dict[str, Any]]
+#: For each fault its group, and the fields of one strike.
+_STRIKES: dict[str, tuple[str, _Draw]] = {
+    "crash": ("cluster", lambda rng: {"target": rng.choice(["leader", "random"])}),
+    "restart": ("cluster", lambda rng: {"target": rng.choice(["leader", "random"])}),
+    "leadership-transfer": ("cluster", lambda rng: {}),
+    "pause-clock-running": ("cluster", lambda rng: {"target": "leader",
+                                                    "lasting": _between(rng, 0.2, 4)}),
+    "partition-isolate-leader": ("cluster", lambda rng: {"lasting": _between(rng, 0.5, 4)}),
+    "connection-reset": ("connection", lambda rng: {
+        "target": "all", "lasting": _between(rng, 0.1, 5),
+        "parameters": {"ppm": rng.choice([10_000, 50_000, 200_000])}}),
+    "connection-stall": ("connection", lambda rng: {
+        "target": "all", "lasting": _between(rng, 0.1, 5),
+        "parameters": {"ppm": rng.choice([20_000, 100_000]),
+                       "stall-ms": rng.choice([300, 3_000, 8_000])}}),
+    "app-pause": ("app", lambda rng: {"lasting": _between(rng, 0.2, 15)}),
+    "app-kill": ("app", lambda rng: {}),
+    "app-clock": ("app", lambda rng: {
+        "lasting": _between(rng, 1, 30),
+        "parameters": {"offset-ms": rng.choice([-1, 1]) * rng.choice([500, 5_000, 120_000])}}),
+}
+
+
+@dataclass(frozen=True)
+class AppSwarm(Nemesis):
+    """A mix of faults for an application; made by `app_swarm`."""
+
+    names: tuple[str, ...]
+
+    def inject(self, setting: Setting, rng: _random.Random) -> Injection:
+        # How long the program runs is not known, so each seed aims at another span of time.
+        span = min(_between(rng, 0.05, 30), setting.until)
+        chosen = [name for name in self.names
+                  if rng.random() < (0.25 if _STRIKES[name][0] == "cluster" else 0.5)]
+        actions = []
+        for name in chosen or [rng.choice(self.names)]:
+            group, draw = _STRIKES[name]
+            for _ in range(rng.randint(1, 3)):
+                fields = draw(rng)
+                if group == "app":
+                    process = rng.randrange(setting.processes)
+                    fields["parameters"] = {**fields.get("parameters", {}), "process": process}
+                at = math.floor(rng.uniform(0, span) * 1e3) / 1e3
+                actions.append(_core.FaultAction(fault=name, at=at, **fields))
+        return Injection(actions)
+
+
+def app_swarm(*kinds: str) -> Nemesis:
+    """Faults that each seed draws anew, for an `App` that runs for milliseconds or for a minute.
+
+    `kinds`: `"cluster"` (crashes, restarts, pauses and partitions of servers), `"connection"`
+    (resets, lost and late replies), `"app"` (paused and killed processes, skewed clocks), or single
+    faults of these, such as `"app-pause"`. Without any: `"cluster"` and `"connection"`.
+
+    >>> app_swarm("connection", "app-kill")
+    AppSwarm(names=('connection-reset', 'connection-stall', 'app-kill'))
+    """
+    known = [*dict.fromkeys(group for group, _ in _STRIKES.values()), *_STRIKES]
+    for kind in kinds:
+        if kind not in known:
+            refuse("faults", f"{kind!r} is none of {', '.join(known)}{nearest(str(kind), known)}")
+    wanted = kinds or ("cluster", "connection")
+    return AppSwarm(tuple(name for name, (group, _) in _STRIKES.items()
+                          if name in wanted or group in wanted))

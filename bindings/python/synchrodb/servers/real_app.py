@@ -1,0 +1,168 @@
+"""Runs an application beside real servers, in real time. Its commands are not recorded."""
+
+from __future__ import annotations
+
+import signal
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from .. import _core
+from ..apps import endings
+from ..apps.app import App
+from ..apps.children import Child, Zygote, zygote_for
+from ..apps.driver import process_names
+from ..apps.endings import Finding
+from ..apps.fault_words import parameter
+from ..runs.run import Run
+from .real_faults import OF_APPLICATIONS, unsupported
+from .real_nemesis import RealNemesis
+from .real_recording import Recorder, Sampler
+from .server import ClusterError
+
+if TYPE_CHECKING:
+    from .base import Cluster
+
+_BETWEEN_LOOKS = 0.01
+
+
+class _Process:
+    """A process through all its lives, and the pauses and kills that are planned for it."""
+
+    def __init__(self, name: str, entry: Any, faults: list[_core.FaultAction]) -> None:
+        self.name, self.entry, self.faults = name, entry, faults
+        self.child: Child | None = None
+        self.starts_at = 0.0
+        self.paused_until: float | None = None
+        self.done = False
+
+
+class _Driver:
+    """One run."""
+
+    def __init__(self, cluster: Cluster, app: App, plan: _core.Plan, zygote: Zygote,
+                 progress: Callable[[float, str], None] | None) -> None:
+        self._cluster, self._app, self._plan, self._zygote = cluster, app, plan, zygote
+        self._progress = progress
+        self._url = cluster.redis_url()
+        self.recorder = Recorder()
+        self.output: dict[str, str] = {}
+        of_servers = [each for each in plan.faults if not each.fault.startswith("app-")]
+        self.nemesis = RealNemesis(cluster, plan.replace(faults=of_servers), self.recorder.note)
+
+    def run(self) -> Finding:
+        app = self._app
+        finding = self._alone("setup", app.setup)
+        if finding is not None:
+            return finding
+        self.nemesis.start(time.monotonic())
+        try:
+            finding = self._phase([
+                _Process(name, app.processes[position], [
+                    each for each in self._plan.faults if each.fault in OF_APPLICATIONS
+                    and parameter(each, "process") == position])
+                for position, name in enumerate(process_names(app))], faulty=True)
+        finally:
+            self.nemesis.heal()
+        if finding is None and app.check is not None:
+            self._cluster.wait_until_serving()
+            self._cluster.wait_until_settled()
+            self._url = self._cluster.redis_url()
+            finding = self._alone("check", app.check)
+        return finding or Finding("ok")
+
+    def _alone(self, name: str, entry: Any) -> Finding | None:
+        return None if entry is None else self._phase([_Process(name, entry, [])], faulty=False)
+
+    def _phase(self, processes: list[_Process], faulty: bool) -> Finding | None:
+        began = time.monotonic()
+        try:
+            while living := [each for each in processes if not each.done]:
+                now = time.monotonic() - began
+                if now > self._plan.time:
+                    return endings.unknown(
+                        f"the program did not end within the time limit of {self._plan.time:g} s",
+                        f"still running: {', '.join(each.name for each in living)}")
+                if faulty and now > self._plan.faulty_time:
+                    faulty = False
+                    self.nemesis.heal()
+                for process in living:
+                    self._strike(process, now)
+                    if (finding := self._look_at(process, now)) is not None:
+                        return finding
+                self._look_at_servers(now, len(living))
+                time.sleep(_BETWEEN_LOOKS)
+            return None
+        finally:
+            for process in processes:
+                if process.child is not None:
+                    process.child.end()
+
+    def _look_at_servers(self, now: float, running: int) -> None:
+        if self.nemesis.failure is not None:
+            raise self.nemesis.failure
+        for node in self.nemesis.ended_by_themselves():
+            raise ClusterError(f"node {node.id} ended by itself with {node.exit_code}:\n"
+                               f"{node.log()[-2000:]}")
+        if self._progress is not None:
+            self._progress(min(now / self._plan.time, 1.0), f"{running} processes")
+
+    def _strike(self, process: _Process, now: float) -> None:
+        if process.child is None:
+            return
+        if process.paused_until is not None and now >= process.paused_until:
+            process.paused_until = None
+            process.child.signal(signal.SIGCONT)
+            self.recorder.note("fault-ends", "app-pause")
+        if not process.faults or process.faults[0].at > now:
+            return
+        action = process.faults.pop(0)
+        self.recorder.note("fault-begins", action.fault)
+        counts = self.nemesis.counts.setdefault(action.fault,
+                                                {"offered": 0, "applied": 0, "effective": 0})
+        counts["offered"] += 1
+        counts["applied"] += 1
+        if action.fault == "app-pause":
+            until = now + action.lasting if action.lasting else self._plan.faulty_time
+            process.paused_until = max(process.paused_until or 0, until)
+            process.child.signal(signal.SIGSTOP)
+        else:
+            process.child.end()
+            process.child, process.starts_at = None, now + parameter(action, "down-ms") / 1e3
+
+    def _look_at(self, process: _Process, now: float) -> Finding | None:
+        if process.child is None and now >= process.starts_at:
+            process.child = Child(self._zygote, self._app, process.entry, url=self._url)
+        answer = None if process.child is None else process.child.receive(0)
+        if answer is None:
+            return None
+        actions, _, ending = answer
+        process.done = True
+        self.output[f"app-{process.name}"] = "".join(f"{action[1]}\n" for action in actions)
+        return endings.finding_of(self._app, process.name, ending)
+
+
+def run_app(cluster: Cluster, test: Any, plan: _core.Plan, sample_every: float,
+            progress: Callable[[float, str], None] | None) -> Run:
+    """Runs a test of an `App` on a cluster that has started."""
+    with zygote_for(test.workload, "real") as zygote:
+        driver = _Driver(cluster, test.workload, plan, zygote, progress)
+        sampler = Sampler(cluster, driver.nemesis, driver.recorder, sample_every)
+        sampler.start()
+        try:
+            finding = driver.run()
+        finally:
+            driver.nemesis.close()
+            sampler.stopping.set()
+            sampler.join(10)
+    left_out = unsupported(plan, cluster)
+    skipped = f"\nleft out: {', '.join(left_out)}" if left_out else ""
+    how = ', unsupported="skip"' if left_out else ""
+    run = Run(verdict=finding.verdict, violated=finding.violated,
+              detail=(finding.detail + skipped).strip(), plan=plan, test=test, world="real",
+              logs={**cluster.logs(), **driver.output}, faults=driver.nemesis.counts,
+              script=test.workload.name,
+              recorded={"trace": driver.recorder.trace(), "samples": driver.recorder.sampled()},
+              reproduce=f"test.on({cluster._expression(test.nodes)}, seed={plan.seed}{how})")
+    run.cause = finding.cause
+    return run
