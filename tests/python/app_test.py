@@ -164,6 +164,9 @@ def test_only_applications_have_faults_of_processes(program):
      "ZeroDivisionError at main.py:2"),
     ("async def fail(): {}[1]\nasync def main(): asyncio.create_task(fail()); "
      "await asyncio.sleep(1)\nasyncio.run(main())", "app-exception", "KeyError at main.py:2"),
+    ("async def fail(): assert 0\nasync def main():\n  async with asyncio.TaskGroup() as group: "
+     "group.create_task(fail())\nasyncio.run(main())", "app-assertion",
+     "AssertionError at main.py:2"),
     ("sys.exit(3)", "app-exit", "exit with status 3"),
     ("lock = threading.Lock(); lock.acquire()\nthread = threading.Thread(target=lambda: "
      "lock.acquire()); thread.start()\nthread.join()", "app-deadlock",
@@ -292,7 +295,7 @@ def test_the_command_groups_shrinks_explains_and_repeats(program, capsys):
     flags = ["--seeds=12", "--jobs=1", "--faults=connection-reset"]
     assert main(["app", file, *flags, "--", "2x"]) == 1
     out = capsys.readouterr().out
-    assert "failed assertion: AssertionError at main.py:7" in out and "to 1 faults" in out
+    assert "failed assertion: AssertionError at main.py:7" in out and "faults to 1:" in out
     assert "^ no reply: its connection broke; it may have run" in out
     story = out[out.index("AssertionError at main.py:7: 2x"):out.index("Add --debug")]
     again = story.rpartition("To repeat it: python3 -m synchrodb ")[2].split()

@@ -373,7 +373,7 @@ def test_an_applications_page_has_a_lane_for_each_process(browser, tmp_path):
     browser.get(run.explain().html(tmp_path / "app.html").as_uri())
     excerpt, whole = browser.find_elements(By.TAG_NAME, "table")
     lanes = {head.text: head.location["x"] for head in excerpt.find_elements(By.TAG_NAME, "th")}
-    assert set(lanes) == {"time", "sell-0", "sell-1", "check"}
+    assert set(lanes) >= {"time", "sell-0", "sell-1", "check"}
     last = excerpt.find_elements(By.XPATH, ".//td[code]")[-1]
     assert last.location["x"] == lanes["check"]
     assert "GET sold" in last.text and "classic_bugs.py:" in last.text

@@ -1,11 +1,13 @@
 """Applications beside real servers."""
 
 import os
+import socket
 import time
 
 import pytest
 import redis
 import synchrodb as sdb
+from synchrodb.apps.guest import real
 
 
 def client():
@@ -39,3 +41,13 @@ def test_faults_that_need_the_simulator_are_refused(fault):
     test = sdb.Test(nodes=1, workload=sdb.App(processes=[work]), nemesis=fault)
     with pytest.raises(sdb.Unsupported, match=fault.name):
         test.on(sdb.LocalCluster(1))
+
+
+def test_the_default_address_leads_to_the_cluster(monkeypatch):
+    dialled = []
+    monkeypatch.setattr(socket.socket, "connect", lambda _, address: dialled.append(address))
+    real._redirect("redis://127.0.0.1:7001")
+    with socket.socket() as unconnected:
+        unconnected.connect(("localhost", 6379))
+        unconnected.connect(("127.0.0.1", 7002))
+    assert dialled == [("127.0.0.1", 7001), ("127.0.0.1", 7002)]

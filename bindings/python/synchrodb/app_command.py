@@ -157,7 +157,7 @@ class _Command:
         if not self._asked.no_shrink:
             shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
             _show_progress("")
-            heading += f", shrunk from {shrunk.before['faults']} to {shrunk.size['faults']} faults"
+            heading += f", shrunk from {shrunk.before['faults']} faults to {shrunk.size['faults']}"
             run = shrunk.run
             run._reproduce = self._again("--plan", str(_plan_file(shrunk.plan)))
         self._say(f"\n{heading}:\n")

@@ -8,6 +8,7 @@ import pickle
 import queue
 import random
 import secrets
+import selectors
 import socket
 import threading
 import time
@@ -57,6 +58,9 @@ if redis.VERSION >= (5,):
     assert redis.Redis(protocol=3).hgetall("none") == {}
 with socket.create_connection(("127.0.0.1", 6379)) as raw:
     raw.sendall(b"HELLO 3\r\n")
+    selector = selectors.DefaultSelector()
+    selector.register(raw, selectors.EVENT_READ)
+    assert not selector.select(0) and selector.select()
     assert raw.recv(1) == b"%"
 
 

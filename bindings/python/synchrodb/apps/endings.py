@@ -12,7 +12,7 @@ from .guest import frames
 from .guest.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
-_NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported")
+_NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
 
 
 class Finding(NamedTuple):
@@ -101,7 +101,8 @@ def deadlock(sources: Sources, endings: dict[str, dict[str, Any]]) -> Finding:
 
 def _uncaught(sources: Sources, lane: str, ending: dict[str, Any]) -> Finding:
     last = ending["chain"][-1]
-    cause = f"{last['type']} at {place(frames.site_in(reversed(last['frames'])))}"
+    site = frames.site_in(reversed(last["frames"])) or ending["site"]
+    cause = f"{last['type']} at {place(site)}"
     told = f"In {lane}:\n{sources.traceback(ending['chain'])}"
     if last["type"] == "ResponseError" and any(words in last["message"] for words in _NOT_OFFERED):
         return unknown(f"the server does not offer a command: {cause}", told)

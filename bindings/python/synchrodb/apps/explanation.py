@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 
 from ..display.markup import escaped
@@ -10,7 +11,7 @@ from .endings import Sources, place
 from .transcript import Event
 
 #: Events shown before and after each one that is out of the ordinary, and at the end.
-_CONTEXT = 3
+_CONTEXT = 4
 _MAX_KEY_EVENTS = 48
 _MAX_PAGE_EVENTS = 5_000
 #: A reply that takes longer is late, unless its command is meant to wait.
@@ -19,6 +20,9 @@ _BLOCKING = {"blpop", "brpop", "blmove", "blmpop", "brpoplpush", "bzpopmin", "bz
              "xread", "xreadgroup", "wait"}
 #: What clients send by themselves on each new connection.
 _HANDSHAKE = {"hello", "client", "select", "auth"}
+#: Lock tokens and the hashes of scripts are shown by their ends.
+_TOKEN = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{20,}([0-9a-f]{4})\b")
+_MAX_WIDTH = 120
 
 _STYLE = """
 .sdb-app{font:14px/1.45 system-ui,sans-serif;color:#1b1b1b;background:#fff}
@@ -54,7 +58,8 @@ def _is_routine(event: Event) -> bool:
 
 def _key_positions(events: list[Event]) -> list[int]:
     """The faults, the odd commands and the end, each with the events around it."""
-    chosen = set(range(len(events))[-2 * _CONTEXT:])
+    has_faults = any(event.kind == "fault" for event in events)
+    chosen = set(range(len(events))[-(_CONTEXT if has_faults else _MAX_KEY_EVENTS):])
     for position, event in enumerate(events):
         if event.kind != "fault" and not (remark(event) and event.end is not None):
             continue
@@ -117,11 +122,12 @@ class AppExplanation:
         if event.kind == "fault":
             return [f"{time}** {event.text}"]
         where = "" if event.site is None else place(event.site)
-        line = f"{time}{event.lane:{width}}  {where:14}  {_words(event)}"
+        margin = f"{time}{event.lane:{width}}  {where:14}  "
+        line = margin + _words(event)
         if event.reply is not None:
             line += f" -> {event.reply}"
         odd = remark(event)
-        return [line, *([f"{'':{len(time) + width + 18}}^ {odd}"] if odd else [])]
+        return [line, *([f"{' ' * len(margin)}^ {odd}"] if odd else [])]
 
     def _cell(self, event: Event) -> str:
         reply = "" if event.reply is None else (
@@ -184,4 +190,5 @@ class AppExplanation:
 
 def _words(event: Event) -> str:
     prefix = {"output": "prints: ", "message": "receives "}.get(event.kind, "")
-    return prefix + (event.text if len(event.text) <= 120 else event.text[:119] + "…")
+    text = _TOKEN.sub(r"\1…\2", event.text)
+    return prefix + (text if len(text) <= _MAX_WIDTH else text[:_MAX_WIDTH - 1] + "…")

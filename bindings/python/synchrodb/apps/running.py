@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections
 import itertools
 import warnings
+import weakref
 from collections.abc import Iterable
 from typing import Any
 
@@ -94,6 +95,8 @@ def simulate(app: App, plan: _core.Plan, **wishes: Any) -> AppRun:
     """Runs an application under a plan. Now and then it does so twice, and warns with
     `NotRepeatable` if the runs differ."""
     run = _run(app, plan, **wishes)
+    if id(app) not in _runs:
+        weakref.finalize(app, _runs.pop, id(app))
     _runs[id(app)] += 1
     if _runs[id(app)] % SAMPLE == 1 and run.verdict != "unknown" and not app.debug:
         if differs := difference(run, _run(app, plan)):

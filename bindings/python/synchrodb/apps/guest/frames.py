@@ -17,16 +17,18 @@ Frame = tuple[str, int, str]
 _GUEST = os.path.dirname(__file__) + os.sep
 _INSTALLED = tuple(path + os.sep for path in (*site.getsitepackages(), site.getusersitepackages()))
 _STANDARD = (sysconfig.get_path("stdlib") + os.sep, "<frozen ")
+#: The folder of redis-py, wherever that is installed.
 _CLIENT = f"{os.sep}redis{os.sep}"
 _OWN, _LIBRARY, _PLUMBING = range(3)
 
 
 @functools.cache
 def _rank(file: str) -> int:
-    if file.startswith(_GUEST):
+    folder, client, _ = file.rpartition(_CLIENT)
+    if file.startswith(_GUEST) or client and os.path.exists(f"{folder}{client}sentinel.py"):
         return _PLUMBING
     if file.startswith(_INSTALLED) or "-packages" + os.sep in file:
-        return _PLUMBING if _CLIENT in file else _LIBRARY
+        return _LIBRARY
     return _PLUMBING if file.startswith(_STANDARD) else _OWN
 
 

@@ -37,12 +37,15 @@ class Reporter:
         try:
             with contextlib.suppress(Exception):
                 sys.stdout.flush()
-            self.step(None, {"kind": kind, "thread": whereabouts()[0], **facts})
+            thread, site = whereabouts()
+            self.step(None, {"kind": kind, "thread": thread, "site": site, **facts})
         finally:
             os._exit(0)
 
     def fail(self, error: BaseException) -> NoReturn:
         """Ends the process with an exception that the program has not caught."""
+        while isinstance(error, BaseExceptionGroup):  # as of a TaskGroup
+            error = error.exceptions[0]
         chain = frames.raised(error)
         innermost = chain[-1]["frames"][-1:]
         if innermost and frames.is_guest(innermost[0][0]) and not isinstance(error, _IMITATED):
@@ -57,17 +60,19 @@ class Reporter:
         """Ends a program that does what the simulator cannot repeat."""
         if self.descriptor is None:
             raise PermissionError(f"{what} is not available in the simulator")
-        self.end("refused", what=what, site=whereabouts()[1])
+        self.end("refused", what=what)
 
 
 def whereabouts() -> tuple[str, frames.Frame | None]:
-    """The thread or asyncio task that runs, and the line of the program that it is at."""
+    """The thread or asyncio task that runs, and the line of the program that it is at. One that
+    runs only a library's code is at the line that started it."""
     site = frames.site_in(frames.outwards(sys._getframe(1)))
     task = asyncio.current_task() if asyncio._get_running_loop() is not None else None
     lane = getattr(task, "lane", None)
     if lane is None:
-        name = str(threading.current_thread().name)
-        return "main" if name == "MainThread" else name, site
+        thread = threading.current_thread()
+        name = "main" if thread.name == "MainThread" else str(thread.name)
+        return name, site or getattr(thread, "_origin", None)
     return lane, getattr(task, "origin", None) or site
 
 

@@ -7,6 +7,7 @@ import itertools
 import os
 import re
 import select
+import selectors
 import socket
 from collections.abc import Callable
 from typing import Any
@@ -198,23 +199,60 @@ def getaddrinfo(host: Any, port: Any, *_: Any, **__: Any) -> list[tuple[Any, ...
     return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", (host, port))]
 
 
+def _descriptor(watched: Any) -> int:
+    return int(watched if isinstance(watched, int) else watched.fileno())
+
+
 def _select(reading: Any, writing: Any, _: Any, timeout: float | None = None) -> tuple[Any, ...]:
-    if not all(isinstance(each, Socket) for each in (*reading, *writing)):
-        reporter.refuse("select.select on anything but a connection to the cluster")
-    watched = {each: each._connected() for each in reading}
+    """As `select.select`. A connection can always be written to."""
+    if any(_descriptor(each) - _FIRST_DESCRIPTOR not in connections
+           for each in (*reading, *writing)):
+        reporter.refuse("waiting for a descriptor that is no connection to the cluster")
+    watched = [(each, connections[_descriptor(each) - _FIRST_DESCRIPTOR]) for each in reading]
     waiters: list[Strand] = []
-    for connection in watched.values():
+    for _, connection in watched:
         connection.on_change = lambda: scheduler.wake(*waiters)
 
-    def readable() -> list[Socket]:
-        return [each for each, connection in watched.items() if connection.readable()]
+    def readable() -> list[Any]:
+        return [each for each, connection in watched if connection.readable()]
 
     scheduler.wait(waiters, lambda: writing or readable(), timeout)
+    for _, connection in watched:
+        connection.on_change = None
     return readable(), list(writing), []
+
+
+class _Poll:
+    """As `select.poll`."""
+
+    def __init__(self) -> None:
+        self._events: dict[int, int] = {}
+
+    def register(self, watched: Any, events: int = select.POLLIN | select.POLLOUT) -> None:
+        self._events[_descriptor(watched)] = events
+
+    modify = register
+
+    def unregister(self, watched: Any) -> None:
+        del self._events[_descriptor(watched)]
+
+    def poll(self, milliseconds: float | None = None) -> list[tuple[int, int]]:
+        reading, writing = ([each for each, events in self._events.items() if events & wanted]
+                            for wanted in (select.POLLIN, select.POLLOUT))
+        timeout = None if milliseconds is None or milliseconds < 0 else milliseconds / 1e3
+        readable, writable, _ = _select(reading, writing, (), timeout)
+        return [(each, select.POLLIN * (each in readable) | select.POLLOUT * (each in writable))
+                for each in self._events if each in readable or each in writable]
+
+
+class _Selector(selectors.PollSelector):
+    _selector_cls = _Poll
 
 
 def install() -> None:
     """Replaces sockets in this process."""
     vars(socket).update(socket=Socket, getaddrinfo=getaddrinfo, gethostbyname=str,
                         socketpair=lambda *_: reporter.refuse("socket.socketpair"))
-    vars(select).update(select=_select)
+    vars(select).update(select=_select, poll=_Poll)
+    vars(selectors).update(dict.fromkeys(
+        ("DefaultSelector", "EpollSelector", "PollSelector", "SelectSelector"), _Selector))

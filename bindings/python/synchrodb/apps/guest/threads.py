@@ -12,7 +12,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from .reports import reporter
+from .reports import reporter, whereabouts
 from .scheduler import Strand, scheduler
 
 MAIN = 1
@@ -81,7 +81,7 @@ def _start(thread: Any) -> None:
         del _internals._active[thread._ident]
         scheduler.wake(*thread._joiners)
 
-    thread._joiners = []
+    thread._joiners, thread._origin = [], whereabouts()[1]
     thread._ident = thread._native_id = scheduler.spawn(run).ident
     _internals._active[thread._ident] = thread
     thread._started.set()
