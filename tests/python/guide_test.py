@@ -17,8 +17,8 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/testbed/*.md"))
 BODY = r"((?:(?!```).*\n)*)```\n"
 EXAMPLE = re.compile(rf"^```python\n{BODY}(?:\n```sh\n{BODY})?(?:\n```text\n{BODY})?", re.MULTILINE)
-#: Examples that wait for a real failover.
-LONG = {"other-systems-1"}
+#: Examples that wait for a real failover, or run campaigns of applications.
+LONG = {"other-systems-1", "applications-2", "applications-3", "applications-4"}
 
 
 def examples():
