@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+from synchrodb.__main__ import main
 
 ROOT = Path(__file__).resolve().parents[2]
 #: Examples of what is not the package.
@@ -23,7 +24,13 @@ def test_there_are_examples():
 
 @pytest.mark.parametrize("path, number, code", [
     pytest.param(path, number, code, id=f"{path}-{number}") for path, number, code in FOUND])
-def test_an_example_runs(path, number, code, tmp_path, monkeypatch):
+def test_an_example_runs(path, number, code, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)  # for what it writes
     monkeypatch.setenv("MPLBACKEND", "agg")
+    if program := re.match(r"# (\w+\.py)\n", code):  # an application, with the bug that is shown
+        Path(program[1]).write_text(code)
+        assert main(["app", program[1], "--seeds=3", "--jobs=1", "--no-store"]) == 1
+        found = re.search(r"^AssertionError at .*", capsys.readouterr().out, re.MULTILINE)
+        assert found[0] in (ROOT / path).read_text()
+        return
     exec(compile(code, f"{path}, example {number}", "exec"), {"__name__": "__main__"})  # noqa: S102
