@@ -24,11 +24,11 @@ namespace {
 constexpr std::uint64_t kFirstClient = 1'001;
 constexpr std::uint64_t kOperator = 1'000;
 constexpr std::uint64_t kShardOperator = 999;
-constexpr std::uint64_t kTypedClients = 990;
 constexpr std::uint64_t kBackupOperator = 998;
 constexpr std::uint64_t kUpgradeOperator = 997;
 constexpr std::uint64_t kDisasterOperator = 996;
-constexpr std::uint64_t kDrillClients = 990;
+constexpr std::uint64_t kTypedClients = 995;
+constexpr std::uint64_t kDrillClients = 994;
 // One client in so many.
 constexpr std::uint32_t kFaithful = 3;
 // A run of a broken engine must end too.
