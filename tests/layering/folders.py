@@ -1,6 +1,6 @@
 """The house has these wings and no others, and each has its sign: a README of at most a page.
 
-A page is a number of lines, and of words outside tables: sim/README.md must carry the fault table.
+A page is a number of lines, and of words outside tables.
 """
 
 import subprocess
