@@ -41,8 +41,8 @@ void BareServer::start(ServerOptions options) {
   tuning.node.wrap_raft = nullptr;
   machine_.transport().open();
   server_ = std::make_unique<SimServer>(
-      Machine{machine_.id(), clock_, fibers_, *world_.sockets, machine_.transport(), folder(),
-              random_, random_, *this, *this},
+      ServerMachine{machine_.id(), clock_, fibers_, *world_.sockets, machine_.transport(), folder(),
+                    random_, random_, *this, *this},
       std::move(options), std::move(tuning), SimServer::Hooks{});
 }
 

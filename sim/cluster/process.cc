@@ -120,9 +120,10 @@ void Process::start_server() {
     return *watched_;
   };
   const DataFolder folder{identity_disk_, disk_, "/data"};
-  server_ = std::make_unique<SimServer>(Machine{id_, clock_, fibers_, *world_.sockets, *transport_,
+  server_ =
+      std::make_unique<SimServer>(ServerMachine{id_, clock_, fibers_, *world_.sockets, *transport_,
                                                 folder, random_, noise_, buggify_, *this},
-                                        server_options(), tuning_, std::move(hooks));
+                                  server_options(), tuning_, std::move(hooks));
 }
 
 // The oracle knows the engine's promises alone.

@@ -31,7 +31,7 @@ struct Answer {
 
 }  // namespace
 
-Result<Hello> exchange_hellos(const Machine& machine, Socket& socket, PeerGreeting greeting,
+Result<Hello> exchange_hellos(const ServerMachine& machine, Socket& socket, PeerGreeting greeting,
                               const GreetingTimeouts& timeouts) {
   socket.await(machine.fibers, machine.clock.now() + timeouts.connect,
                [&socket] { return socket.state() != Socket::State::kConnecting; });
@@ -44,7 +44,7 @@ Result<Hello> exchange_hellos(const Machine& machine, Socket& socket, PeerGreeti
   return Error{ErrorCode::kTimeout, "it does not answer"};
 }
 
-SimLinks::SimLinks(const Machine& machine, ClusterIdentity& identity, AddressBook& book)
+SimLinks::SimLinks(const ServerMachine& machine, ClusterIdentity& identity, AddressBook& book)
     : PeerLinks(machine.fibers, machine.clock, identity, book), machine_(machine) {
   machine_.packets.serve(this);
   machine_.fibers.spawn("keepalive", [this] { probe_connections(); });

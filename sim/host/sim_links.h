@@ -11,19 +11,19 @@
 #include <set>
 
 #include "engine/server/peers/peer_links.h"
-#include "sim/host/machine.h"
 #include "sim/host/rpc_port.h"
+#include "sim/host/server_machine.h"
 
 namespace synchrodb::sim {
 
 // Says hello over a socket that is connecting, as Greeter::exchange() does.
-Result<Hello> exchange_hellos(const Machine& machine, Socket& socket, PeerGreeting greeting,
+Result<Hello> exchange_hellos(const ServerMachine& machine, Socket& socket, PeerGreeting greeting,
                               const GreetingTimeouts& timeouts);
 
 class SimLinks final : public PeerLinks, private PeerHandler {
  public:
   // From a fiber. All outlive the links.
-  SimLinks(const Machine& machine, ClusterIdentity& identity, AddressBook& book);
+  SimLinks(const ServerMachine& machine, ClusterIdentity& identity, AddressBook& book);
 
   bool send(PeerMessage message) override;
   void forget(NodeId node) override;
@@ -63,7 +63,7 @@ class SimLinks final : public PeerLinks, private PeerHandler {
   void converse(NodeId node, std::shared_ptr<Socket> socket, std::weak_ptr<Conversation>& place);
   void probe_connections();
 
-  const Machine& machine_;
+  const ServerMachine& machine_;
   std::map<NodeId, Link> links_;
 };
 

@@ -26,7 +26,7 @@ ServerOptions options_of_node(ServerOptions options, NodeId id,
   return options;
 }
 
-SimServer::SimServer(Machine machine, ServerOptions options, ServerTuning tuning, Hooks hooks)
+SimServer::SimServer(ServerMachine machine, ServerOptions options, ServerTuning tuning, Hooks hooks)
     : Host(machine.clock, machine.fibers),
       machine_(std::move(machine)),
       hooks_(std::move(hooks)),

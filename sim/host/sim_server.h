@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/server/server.h"
-#include "sim/host/machine.h"
+#include "sim/host/server_machine.h"
 #include "sim/host/sim_links.h"
 
 namespace synchrodb::sim {
@@ -31,7 +31,7 @@ class SimServer final : private Host, private Greeter {
   };
 
   // Starts the process.
-  SimServer(Machine machine, ServerOptions options, ServerTuning tuning, Hooks hooks);
+  SimServer(ServerMachine machine, ServerOptions options, ServerTuning tuning, Hooks hooks);
 
   // Null until it has found its cluster.
   const ServerParts* parts() const { return server_.parts(); }
@@ -59,7 +59,7 @@ class SimServer final : private Host, private Greeter {
   void serve_redis_client(const std::shared_ptr<Socket>& socket);
   void serve_rpc(const std::shared_ptr<Socket>& socket);
 
-  Machine machine_;
+  ServerMachine machine_;
   Hooks hooks_;
   RuntimeConfig config_;
   std::map<std::string, std::weak_ptr<Socket>> redis_clients_;  // by address

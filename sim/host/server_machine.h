@@ -10,7 +10,7 @@
 namespace synchrodb::sim {
 
 // All outlive the process.
-struct Machine {
+struct ServerMachine {
   NodeId id;
   Clock& clock;
   Fibers& fibers;
