@@ -4,7 +4,8 @@
 usage: defects.py table  --defects SIM_WITH_DEFECTS [--from SEED] [--seeds N] [--jobs N]
                          [--shape="--time 60s"] [NAME...]
        defects.py replay --clean SIM --defects SIM_WITH_DEFECTS [NAME...]
-       defects.py record --clean SIM --defects SIM_WITH_DEFECTS [--seeds N] [--jobs N] NAME...
+       defects.py record --clean SIM --defects SIM_WITH_DEFECTS [--seeds N] [--jobs N]
+                         [--shape=FLAGS] NAME...
        defects.py names  --defects SIM_WITH_DEFECTS [NAME...]
 
 `table` prints how many seeds and CPU seconds the default campaign needs to detect each defect, or a
@@ -53,12 +54,12 @@ def rows(command):
         process.wait()
 
 
-def first_violation(binary, defect, first=0, jobs=1, seeds=SEEDS):
+def first_violation(binary, defect, first=0, jobs=1, seeds=SEEDS, shape=""):
     """The row of the lowest seed that convicts the defect, or None. Workers finish out of order:
     a violation counts once all seeds below it have been heard of."""
     seen, violations = set(), {}
     stream = rows([binary, "campaign", "--json", "--quiet", "--seeds", f"{first}..{first + seeds}",
-                   "--jobs", str(jobs), "--defect", defect])
+                   "--jobs", str(jobs), "--defect", defect, *shape.split()])
     for row in stream:
         seen.add(row["seed"])
         if row["verdict"] == "violation":
@@ -165,13 +166,15 @@ def replay(options):
 def record(options):
     status = 0
     for name in options.names:
-        row = first_violation(options.defects, name, options.first, options.jobs, options.seeds)
+        row = first_violation(options.defects, name, options.first, options.jobs, options.seeds,
+                              options.shape)
         if row is None:
             print(f"{name}: not found within {options.seeds} seeds", flush=True)
             status = 1
             continue
         shrunk = subprocess.run([options.defects, "shrink", "--seed", str(row["seed"]), "--defect",
-                                 name, "--quiet", "--json"], capture_output=True, text=True)
+                                 name, "--quiet", "--json", *options.shape.split()],
+                                capture_output=True, text=True)
         plan = json.loads(shrunk.stdout)["plan"]
         wrong = judge(name, plan, options)
         if wrong:
