@@ -181,9 +181,11 @@ class CachingDrill final : public Drill {
     while (cached_ && site_.now() - acknowledged < seconds(10) && keep_listening()) {
       if (has_applied(node, commits) && !(removes && holds_key(node, kCachedDatabase, key_)))
         return judge("it has applied " + change);
+      // A follower learns of a commit with the next entry or heartbeat.
+      const Duration extra = delay / 4 + bounds.command + bounds.heartbeat;
       if (timed && (delay == Duration{} || bounds.right_clocks) &&
           site_.calm.settled_since(sent, node) &&
-          site_.calm.overdue(node, sent, acknowledged + delay, delay / 4 + bounds.command)) {
+          site_.calm.overdue(node, sent, acknowledged + delay, extra)) {
         site_.violate("promptness", "in a calm cluster, " + reader_->name() + " has not applied " +
                                         change + " in time");
         break;
