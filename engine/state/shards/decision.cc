@@ -73,8 +73,11 @@ class Scratch {
 
   void pass_on_news() {
     const KeyEvents& events = state_.databases.events();
-    for (std::size_t i = 0; i < events.size(); ++i) real_.databases.events().add(events[i]);
-    if (!defect(Defect::kDecisionDropsMessages)) real_.published = std::move(state_.published);
+    const bool drops = defect(Defect::kDecisionDropsMessages);
+    for (std::size_t i = 0; i < events.size(); ++i) {
+      if (!drops || events[i].name != KeyEvents::kMessage) real_.databases.events().add(events[i]);
+    }
+    if (!drops) real_.published = std::move(state_.published);
     real_.announced += state_.announced;
     real_.statistics.hits += state_.statistics.hits;
     real_.statistics.misses += state_.statistics.misses;
