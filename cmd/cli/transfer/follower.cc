@@ -203,27 +203,31 @@ void Follower::mark_stale(const Write& write) {
 
 // One transaction at the source reads the keys and the offset that they belong to.
 void Follower::copy(const std::vector<KeyName>& names) {
-  std::vector<std::pair<std::int64_t, std::optional<Dump>>> found;  // PTTL and DUMP
-  std::int64_t now_ms = 0;
+  std::vector<std::pair<std::int64_t, std::optional<Dump>>> found;  // expiry and DUMP
+  std::int64_t from_ms = 0;                                         // from which expiry counts
   std::int64_t offset = 0;
   source_.retrying([&](Link& link) {
+    // Redis 6 has only PTTL, which is read a moment after TIME.
+    link.send({"PEXPIRETIME", ""});
+    const bool absolute = !link.receive().is_error();
     link.send({"MULTI"});
     link.send({"TIME"});
     for (const auto& [database, name] : names) {
       link.send({"SELECT", std::to_string(database)});
-      link.send({"PTTL", name});
+      link.send({absolute ? "PEXPIRETIME" : "PTTL", name});
       link.send({"DUMP", name});
     }
     link.send({"INFO", "replication"});
     for (std::size_t left = link.unanswered(); left > 0; --left) link.receive(Reply::Kind::kStatus);
     link.send({"EXEC"});
     link.receive_transaction(3 * names.size() + 2);
-    now_ms = link.receive_time();
+    const std::int64_t now_ms = link.receive_time();
+    from_ms = absolute ? 0 : now_ms;
     found.clear();
     while (found.size() < names.size()) {
       link.receive(Reply::Kind::kStatus);
-      const std::int64_t left_ms = link.receive_integer();
-      found.emplace_back(left_ms, link.receive_dump());
+      const std::int64_t expiry_ms = link.receive_integer();
+      found.emplace_back(expiry_ms, link.receive_dump());
     }
     offset = receive_offset(link);
   });
@@ -232,10 +236,10 @@ void Follower::copy(const std::vector<KeyName>& names) {
   std::map<std::uint64_t, std::vector<std::string>> gone;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto& [database, name] = names[i];
-    const auto& [left_ms, dump] = found[i];
+    const auto& [expiry_ms, dump] = found[i];
     copied_at_[names[i]] = offset;
     rdb_file::Key key = dump ? key_of_dump(database, name, *dump, pace) : rdb_file::Key{};
-    if (left_ms >= 0) key.expiry_ms = now_ms + left_ms;
+    if (expiry_ms >= 0) key.expiry_ms = from_ms + expiry_ms;
     if (dump && key.value.obstacle.empty()) {
       batch.push_back(std::move(key));
     } else {
