@@ -52,7 +52,9 @@ std::optional<std::string> ReadinessWatch::probe(Process& process, Machine& mach
 
   if (!protocol.configuration().contains(process.id())) return "it is not a member";
   if (process.recovering()) return "it has lost entries";
-  if (long_ago && status.durable < oldest.commit) {
+  // The log that follows an installed snapshot is not durable at once.
+  const Index on_disk = std::max(status.durable, process.replica(kMetaGroup)->snapshot_index());
+  if (long_ago && on_disk < oldest.commit) {
     return "its disk has lacked the committed entry " + std::to_string(oldest.commit.value) +
            " for 8 s";
   }
