@@ -59,8 +59,11 @@ void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, 
     plan.workload.milli_rate = std::min(plan.workload.milli_rate, kLightMilliRate);
   }
   Draw clients(seed, "size/clients");
-  if (open && shape.clients == 0 && clients.chance(1, 4)) {
+  if (!open || shape.clients != 0) return;
+  if (clients.chance(1, 4)) {
     plan.workload.clients = static_cast<std::uint32_t>(clients.doubling(1, 300));
+  } else if (clients.chance(1, 20)) {
+    plan.workload.clients = clients.coin() ? 1 : 2;
   }
 }
 
