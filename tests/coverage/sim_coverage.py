@@ -65,7 +65,8 @@ def print_table(executed):
     for folder, hits in groups.items():
         label = folder + (" (*)" if HANDLERS.match(folder + "/") else "")
         if hits:
-            print(f"{label:<40} {len(hits):>6} {hits.count(False):>6} {sum(hits) / len(hits):>9.1%}")
+            share = sum(hits) / len(hits)
+            print(f"{label:<40} {len(hits):>6} {hits.count(False):>6} {share:>9.1%}")
 
 
 def write_missed(executed, file):

@@ -20,13 +20,14 @@ class RootCause(unittest.TestCase):
     def test_it_is_the_pair_of_entries_that_the_violation_names(self):
         defect = "duplicate-command-applied"
         campaign = rows([DEFECTS, "campaign", "--json", "--quiet", "--seeds", "0..24",
-                         "--jobs", "1", "--defect", defect])
+                         "--jobs", "1", "--defect", defect, "--nodes", "5"])
         convicted = [row for row in campaign if row["violated"] == "executed-again"]
         self.assertGreaterEqual(len(convicted), 5)
         for row in convicted[:5]:
             second, first = re.findall(r"index (\d+)", row["detail"])
             told = subprocess.run(
-                [DEFECTS, "explain", "--seed", str(row["seed"]), "--defect", defect, "--json"],
+                [DEFECTS, "explain", "--seed", str(row["seed"]), "--defect", defect, "--json",
+                 "--nodes", "5"],
                 capture_output=True, text=True, check=True)
             self.assertEqual(json.loads(told.stdout)["root_cause"],
                              f"two entries that carry one request, at index {first} and index "

@@ -74,7 +74,7 @@ class Run(CliTest):
         self.check_row(row)
         self.assertEqual(done.returncode, CODES[row["verdict"]])
         self.assertEqual(row["seed"], 7)
-        self.assertEqual(row["nodes"], 5)
+        self.assertEqual(row["nodes"], 3)
         text = sim("run", "--seed", 7, *SHORT).stdout
         self.assertIn(row["digest"], text)
         self.assertIn("reproduce    synchrodb-sim run --seed 7 --time 2s --rate 20\n", text)
@@ -475,7 +475,10 @@ class Lists(CliTest):
             self.assertTrue(fault["incident"] and fault["description"], fault)
             for word in (fault["name"], fault["family"]):
                 done = sim("run", "--seed", 1, "--time", "10ms", "--beyond-budget", "--faults", word)
-                self.assertIn(done.returncode, (0, 1, 3), word + done.stderr)
+                if fault["family"] == "application":
+                    self.assertIn("needs an application", done.stderr)
+                else:
+                    self.assertIn(done.returncode, (0, 1, 3), word + done.stderr)
         for option in json.loads(sim("list", "options", "--json").stdout):
             done = sim("run", "--seed", 1, "--time", "10ms", "--option",
                        f"{option['name']}={option['default']}")

@@ -100,6 +100,9 @@ TEST(FolderGuard, AFounderThatIsRememberedFoundsNothing) {
   EXPECT_FALSE(founder.fence.closed());
   founder.greet(7, stranger);
   EXPECT_THAT(founder.fence.why(), HasSubstr("the cluster exists, and is not founded again"));
+}
+
+TEST(FolderGuard, AMemberMayBeRemembered) {
   Guarded member;
   member.greet(7);
   EXPECT_FALSE(member.fence.closed());
@@ -107,9 +110,11 @@ TEST(FolderGuard, AFounderThatIsRememberedFoundsNothing) {
 
 TEST(FolderGuard, AFounderAsksWhoBelongsToAnotherCluster) {
   const std::string why = "it belongs to cluster 01, node 3 to cluster 02: check the addresses";
-  Guarded member;
-  member.guard.refused(kOther, why);
-  EXPECT_EQ(member.asked, NodeId{});
+  {  // a thread has one event loop at a time
+    Guarded member;
+    member.guard.refused(kOther, why);
+    EXPECT_EQ(member.asked, NodeId{});
+  }
   Guarded founder(true);
   founder.guard.refused(kOther, why);
   EXPECT_EQ(founder.asked, kOther);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <stdexcept>
 #include <string>
@@ -47,15 +48,41 @@ TEST(FoundPlans, AQuorumThatIsGivenAwayAtTheVeryEndIsNoViolation) {
   EXPECT_EQ(result.verdict, Verdict::kUnknown) << result.violated << ": " << result.detail;
 }
 
-// Whether the partition cuts the link that matters depends on the noise, so several are tried.
-bool reaches(const std::string& name, const std::string& mark) {
-  Plan plan = plan_in(SYNCHRODB_TEST_DATA "/plans/" + name);
-  for (int attempt = 0; attempt < 60; ++attempt, ++plan.noise_key) {
+// Runs a plan with one noise after another, until a run is `wanted`.
+bool has_a_run(const std::string& name, const std::function<bool(const RunResult&)>& wanted) {
+  Plan plan = plan_in(SYNCHRODB_TEST_DATA "/" + name);
+  for (int attempt = 0; attempt < 200; ++attempt, ++plan.noise_key) {
     const RunResult result = run(plan);
     EXPECT_EQ(result.verdict, Verdict::kOk) << plan.noise_key << ": " << result.detail;
-    if (std::binary_search(result.marks.begin(), result.marks.end(), mark)) return true;
+    if (wanted(result)) return true;
   }
   return false;
+}
+
+// A node loses its power with a BLMPOP under way, 1.5 s before the last operations.
+TEST(FoundPlans, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
+  EXPECT_TRUE(has_a_run("dead-client-gets-the-last-element.json",
+                        [](const RunResult& result) { return result.virtual_seconds > 7.5; }));
+}
+
+// Copies of a dead leader's messages put off the election by over 10 s.
+TEST(FoundPlans, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
+  EXPECT_TRUE(has_a_run("echoes-of-a-dead-leader.json",
+                        [](const RunResult& result) { return result.virtual_seconds > 15; }));
+}
+
+// The gateway that moved a session misses the reply, and then hears that it is stale.
+TEST(FoundPlans, ASessionOutlivesARaceOfTwoGateways) {
+  EXPECT_TRUE(has_a_run("race-of-two-gateways.json", [](const RunResult& result) {
+    return std::ranges::count(result.marks, "two gateways answered one named write") > 0;
+  }));
+}
+
+// Whether the partition cuts the link that matters depends on the noise, so several are tried.
+bool reaches(const std::string& name, const std::string& mark) {
+  return has_a_run("plans/" + name, [&mark](const RunResult& result) {
+    return std::binary_search(result.marks.begin(), result.marks.end(), mark);
+  });
 }
 
 TEST(FoundPlans, ACutOffLeaderWithSealedSlotsHandsOver) {

@@ -80,40 +80,6 @@ TEST(Shards, AClosedSessionExecutesNoFurtherWrite) {
   EXPECT_GT(tried, 20);
 }
 
-using Options = decltype(PlanShape::options);
-const Options kCalmGateways{{"typed-hedge-percent", 0}, {"typed-close-percent", 0}};
-
-// As `run --seed SEED --time 5s --option groups=GROUPS`, with these options.
-Plan short_plan(std::uint64_t seed, std::int64_t groups, const Options& options) {
-  PlanShape shape = sharded(groups);
-  shape.options.insert(options.begin(), options.end());
-  shape.time = seconds(5);
-  shape.draw_nodes = shape.draw_rate = true;
-  return generate_plan(seed, shape);
-}
-
-RunResult short_run(std::uint64_t seed, std::int64_t groups, const Options& options) {
-  return run(short_plan(seed, groups, options));
-}
-
-// In this run a node loses its power with a BLMPOP under way, 1.5 s before the last operations.
-TEST(Shards, TheLastTakeIsRepeatedIfADeadNodesClientGotItsElement) {
-  const RunResult result = short_run(405'415, 2, kCalmGateways);
-  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
-  EXPECT_GT(result.virtual_seconds, 7.5) << "no take has waited in vain: find another seed";
-}
-
-// In some runs of this plan copies of a dead leader's messages put off the election by over 10 s.
-TEST(Shards, TheLastOperationsOutwaitTheEchoesOfADeadLeader) {
-  Plan plan = short_plan(443'822, 4, kCalmGateways);
-  for (plan.noise_key = 1; plan.noise_key <= 500; ++plan.noise_key) {
-    const RunResult result = run(plan);
-    ASSERT_EQ(result.verdict, Verdict::kOk) << plan.noise_key << ": " << result.detail;
-    if (result.virtual_seconds > 15) return;
-  }
-  FAIL() << "the election was never put off: find another seed";
-}
-
 // In this run two nodes stay down, and the client waits for them anew in each group.
 TEST(Shards, TheLastOperationsHaveTimeToFindEveryLeader) {
   Plan plan;
@@ -126,13 +92,6 @@ TEST(Shards, TheLastOperationsHaveTimeToFindEveryLeader) {
   const RunResult result = run(plan);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
   EXPECT_GT(result.virtual_seconds, 12.5) << "the search was quick: find another noise key";
-}
-
-// In this run the gateway that moved a session misses the reply, and then hears that it is stale.
-TEST(Shards, ASessionOutlivesARaceOfTwoGateways) {
-  const RunResult result = short_run(120, 3, {{"typed-ms", 30}, {"typed-hedge-percent", 80}});
-  EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
-  EXPECT_EQ(std::ranges::count(result.marks, "two gateways answered one named write"), 1);
 }
 
 // Of three groups on three nodes, the first in which `event` follows the fault; 0: none.

@@ -205,11 +205,11 @@ TEST(Swarm, WhatTheShapeLeavesOpenVaries) {
     clients.insert(plan.workload.clients);
   }
   EXPECT_EQ(nodes.begin()->first, 1U);
-  EXPECT_EQ(nodes.rbegin()->first, 7U);
-  EXPECT_GT(nodes[5], static_cast<int>(kSeeds) / 2);
+  EXPECT_EQ(nodes.rbegin()->first, 15U);
+  EXPECT_GT(nodes[3] + nodes[5], static_cast<int>(kSeeds) / 2);
   EXPECT_LT(times.begin()->first, 5);
-  EXPECT_GT(times.rbegin()->first, 90);
-  EXPECT_GT(times[60], static_cast<int>(kSeeds) / 2);
+  EXPECT_EQ(times.rbegin()->first, 90);
+  EXPECT_GT(times[8], static_cast<int>(kSeeds) / 2);
   EXPECT_LT(*rates.begin(), 5'000);
   EXPECT_GT(*rates.rbegin(), 200'000);
   EXPECT_EQ(*clients.begin(), 1U);
@@ -302,12 +302,14 @@ TEST(Swarm, LongLeasesComeWithPreVoteOrStickiness) {
 }
 
 TEST(Swarm, FixingOnePartMovesNoOther) {
-  PlanShape fixed;
+  PlanShape open;
+  open.options["typed-ms"] = 0;  // a chosen workload runs without typed clients
+  PlanShape fixed = open;
   fixed.workload = "append";
   fixed.strategy = "random";
   fixed.clients = 4;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    const Plan drawn = generate_plan(seed, {});
+    const Plan drawn = generate_plan(seed, open);
     const Plan plan = generate_plan(seed, fixed);
     EXPECT_EQ(plan.faults, drawn.faults);
     EXPECT_EQ(plan.options, drawn.options);
