@@ -224,7 +224,7 @@ Transactions::Answers Transactions::execute(RedisClient& client, const Commands&
               commands.argv.end());
   argv.push_back({discard ? "DISCARD" : "EXEC"});
   const std::size_t expected = argv.size();
-  std::vector<Reply> replies = client.send(std::move(argv));
+  std::vector<Reply> replies = client.send(argv);
   if (replies.size() < expected) return {End::kUnknown, {}};
   Reply& last = replies.back();
   if (last.kind() != Reply::Kind::kArray) return {End::kFailed, {}};
@@ -293,7 +293,7 @@ Transactions::End Transactions::pipelined(RedisClient& client, RandomStream& ran
     ids.push_back(history_.invoke(next_process_ + process % clients_, now_()));
     next_process_ += clients_;
   }
-  const std::vector<Reply> replies = client.send(std::move(argv));
+  const std::vector<Reply> replies = client.send(argv);
   End worst = End::kOk;
   for (std::size_t i = 0; i < each.size(); ++i) {
     Answers answers{End::kUnknown, {}};

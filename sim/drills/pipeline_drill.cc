@@ -184,8 +184,9 @@ class PipelineDrill final : public Drill {
       const std::string value = reply->is_nil() ? "" : reply->text();
       const std::string before = std::exchange(logs_.at(log).read_stale, value);
       if (!site_.one_group() || value.starts_with(before)) continue;
-      site_.violate("readonly-reads", stale_reader_->name() + " showed " + key_of(log) + " as \"" +
-                                          before + "\", and then as \"" + value + "\"");
+      std::string what = stale_reader_->name() + " showed " + key_of(log);
+      what.append(" as \"").append(before).append("\", and then as \"").append(value).append("\"");
+      site_.violate("readonly-reads", what);
     }
   }
 

@@ -194,11 +194,13 @@ void SimLinks::send_request(NodeId to, ClientRequest request, std::uint64_t call
 
 void SimLinks::converse(NodeId node, std::shared_ptr<Socket> socket,
                         std::weak_ptr<Conversation>& place) {
-  auto conversation = std::make_shared<Conversation>(Conversation{socket});
+  auto conversation = std::make_shared<Conversation>(Conversation{std::move(socket)});
+  Socket& connection = *conversation->socket;
   place = conversation;
-  for (std::any value; (value = socket->receive(machine_.fibers)).has_value();) {
+  for (std::any value; (value = connection.receive(machine_.fibers)).has_value();) {
     if (auto* question = std::any_cast<Question>(&value)) {
-      auto responder = std::make_unique<RemoteResponder>(*this, node, socket, question->call);
+      auto responder =
+          std::make_unique<RemoteResponder>(*this, node, conversation->socket, question->call);
       if (handler() != nullptr)
         handler()->on_request(std::move(question->request), std::move(responder));
       continue;
