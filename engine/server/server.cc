@@ -199,7 +199,10 @@ void Server::start_duties(bool is_founder) {
   fibers.spawn("health", [this] { health_->watch(); });
   fibers.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
   fibers.spawn("rebalance", [this] { keep_slots_even(*parts_); });
-  fibers.spawn("move memory", [this] { share_out_memory_during_moves(*parts_); });
+  const auto limit_changed = std::make_shared<Event>(fibers);
+  config_.on_change("maxmemory", [limit_changed](const ServerOptions&) { limit_changed->set(); });
+  fibers.spawn("move memory",
+               [this, limit_changed] { share_out_memory_during_moves(*parts_, *limit_changed); });
   links_->learn(membership_.book.all());
   if (!membership_.settled) return;
   fibers.spawn("moved peers", [this] {

@@ -115,7 +115,7 @@ Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
                    " on every node, or delete keys"};
 }
 
-void share_out_memory_during_moves(const ServerParts& parts) {
+void share_out_memory_during_moves(const ServerParts& parts, Event& limit_changed) {
   for (bool moving = false;;) {
     const bool limited =
         parts.options().limits.maxmemory_bytes > 0 && parts.meta_replica() != nullptr;
@@ -123,7 +123,8 @@ void share_out_memory_during_moves(const ServerParts& parts) {
         moving,
         limited && parts.meta_replica()->state_machine().shards().directory.move.has_value());
     if (moving || moved) share_out_memory(parts);
-    parts.host.sleep(moving ? kBetweenShares : limited ? kBetweenLooksForMoves : seconds(1));
+    const Duration pause = moving ? kBetweenShares : limited ? kBetweenLooksForMoves : seconds(1);
+    limit_changed.wait(parts.host.now() + pause);
   }
 }
 

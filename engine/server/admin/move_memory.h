@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/base/result.h"
+#include "engine/env/sync.h"
 #include "engine/placement/directory.h"
 #include "engine/server/parts/server_parts.h"
 
@@ -18,6 +19,6 @@ Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
 
 // The fiber that shares out `maxmemory` while slots move. With the shares of a second ago, the
 // target would count keys that the source has purged since, and refuse its clients' writes.
-void share_out_memory_during_moves(const ServerParts& parts);
+void share_out_memory_during_moves(const ServerParts& parts, Event& limit_changed);
 
 }  // namespace synchrodb
