@@ -2,7 +2,7 @@
 """Tests the tester: each deliberate defect must be found, and nothing else be found guilty.
 
 usage: defects.py table  --defects SIM_WITH_DEFECTS [--from SEED] [--seeds N] [--jobs N]
-                         [--shape="--time 60s"] [NAME...]
+                         [--cpu-seconds N] [--shape="--time 60s"] [NAME...]
        defects.py replay --clean SIM --defects SIM_WITH_DEFECTS [NAME...]
        defects.py record --clean SIM --defects SIM_WITH_DEFECTS [--seeds N] [--jobs N]
                          [--shape=FLAGS] NAME...
@@ -97,9 +97,13 @@ def detect(options, name):
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True,
                           start_new_session=True) as process:
         try:
-            rows_so_far = map(json.loads, process.stdout)
-            row = next((row for row in rows_so_far if row.get("verdict") == "violation"), None)
-            return row, max(cpu_seconds(process.pid), 0.01)
+            for row in map(json.loads, process.stdout):
+                used = max(cpu_seconds(process.pid), 0.01)
+                if row.get("verdict") == "violation":
+                    return row, used
+                if used > options.cpu_seconds:
+                    break
+            return None, cpu_seconds(process.pid)
         finally:
             process.terminate()
 
@@ -111,11 +115,12 @@ def table(options):
     print(f"{'defect':<{width}}  seeds  CPU s  violated property", flush=True)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         for name, (row, cpu) in zip(names, pool.map(lambda name: detect(options, name), names)):
-            count = row["seed"] - options.first + 1 if row else f">{options.seeds}"
+            count = row["seed"] - options.first + 1 if row else "-"
             costs += [cpu] if row else []
             print(f"{name:<{width}}  {count:>5}  {cpu:5.1f}  {row['violated'] if row else ''}".rstrip(),
                   flush=True)
-    print(f"{len(costs)} of {len(names)} defects found within {options.seeds} seeds")
+    print(f"{len(costs)} of {len(names)} defects found within {options.seeds} seeds "
+          f"and {options.cpu_seconds:g} CPU seconds each")
     if costs:
         print(f"CPU seconds to detect one: geometric mean {statistics.geometric_mean(costs):.2f}, "
               f"most {max(costs):.1f}")
@@ -202,6 +207,7 @@ def main():
     parser.add_argument("--from", dest="first", type=int, default=0)
     parser.add_argument("--seeds", type=int, default=SEEDS)
     parser.add_argument("--jobs", type=int, default=1)
+    parser.add_argument("--cpu-seconds", type=float, default=300)
     parser.add_argument("--shape", default="")
     parser.add_argument("names", nargs="*")
     options = parser.parse_intermixed_args()
