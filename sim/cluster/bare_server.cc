@@ -39,6 +39,7 @@ void BareServer::start(ServerOptions options) {
   ServerTuning tuning = tuning_for(options);
   tuning.node = machine_.options();
   tuning.node.wrap_raft = nullptr;
+  took_part_ = false;
   machine_.transport().open();
   server_ = std::make_unique<SimServer>(
       ServerMachine{machine_.id(), clock_, fibers_, *world_.sockets, machine_.transport(), folder(),
@@ -52,8 +53,17 @@ void BareServer::stop() {
     world_.sockets->kill(machine_.id(), false);
     world_.kernel.kill_owner(owner_);
     server_.reset();
+    for (SimDisk* disk : {&disk_, &identity_disk_}) {
+      disk->detach();
+      disk->boot();
+    }
   }
   machine_.retire(false);
+}
+
+void BareServer::set_paused(bool paused) {
+  if (paused) return world_.kernel.pause_owner(owner_);
+  world_.kernel.resume_owner(owner_);
 }
 
 void BareServer::on_trace(GroupId, const TraceEvent& event) {

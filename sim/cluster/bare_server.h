@@ -25,13 +25,14 @@ class BareServer final : private Observer, private Buggify {
   void start(ServerOptions options);
   // Event loop only. Must be called before the kernel goes on without this object.
   void stop();
+  void set_paused(bool paused);
 
   Process& machine() const { return machine_; }
   // Null while down, and until the server has found its cluster.
   const ServerParts* parts() const { return server_ != nullptr ? server_->parts() : nullptr; }
   // Why the server has ended itself; empty: it has not.
   const std::string& failure() const { return failure_; }
-  // Whether its node has voted, followed a leader or led.
+  // Whether its node has voted, followed a leader or led since start().
   bool took_part() const { return took_part_; }
 
  private:

@@ -112,8 +112,9 @@ void Process::start_server() {
     end_soon();
   };
   hooks.wrap_transport = [this](Transport& transport) -> Transport& {
+    lossy_ = std::make_unique<LossyRequests>(transport, buggify_);
     watched_ =
-        std::make_unique<WatchedTransport>(transport, world_.oracles, work_, broken_in_, index_);
+        std::make_unique<WatchedTransport>(*lossy_, world_.oracles, work_, broken_in_, index_);
     watched_->on_snapshot_piece = [this] {
       if (on_event) on_event(*this, "snapshot-piece");
     };
@@ -146,9 +147,11 @@ void Process::shut_down(std::function<void()> stopped) {
 }
 
 // Only where nothing has been in its way.
-void Process::judge_shutdown() const {
+void Process::judge_shutdown() {
   constexpr Duration kSettled = seconds(3);
   if (!shutting_down() || world_.calm_since() > sigterm_ + kSettled * -1) return;
+  graceful_life_ = life_;
+  graceful_sigterm_ = sigterm_;
   const auto contradict = [this](const std::string& what) {
     world_.contradicted(
         {"graceful-shutdown", host_of(id_) + " got SIGTERM in a calm cluster, and " + what});

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sim/clock/sim_clock.h"
+#include "sim/cluster/lossy_requests.h"
 #include "sim/cluster/protocol_node.h"
 #include "sim/cluster/watched_transport.h"
 #include "sim/cluster/work.h"
@@ -80,6 +81,10 @@ class Process final : public Observer {
 
   bool running() const { return server_ != nullptr || guest_ != nullptr; }
   bool shutting_down() const { return !on_stopped_.empty(); }
+  // When that life got SIGTERM, if it was in a calm cluster and has ended in good order.
+  std::optional<TrueTime> graceful_end(std::uint64_t life) const {
+    return life == graceful_life_ ? std::optional(graceful_sigterm_) : std::nullopt;
+  }
   bool paused() const { return paused_; }
   bool amid_long_command() const { return work_.amid_long_command(); }
   // For how long its monotonic clock has stood still while its node led some group, in all.
@@ -160,7 +165,7 @@ class Process final : public Observer {
   void start_server();
   void start_guest();
   void end_soon();
-  void judge_shutdown() const;
+  void judge_shutdown();
   void check_routes();
   void note_disk_fault(Oracle& oracle, FaultKind kind) const;
   void judge_failed_start();
@@ -192,6 +197,7 @@ class Process final : public Observer {
   std::optional<RecoveryAudit> audit_;
   unsigned failed_starts_ = 0;  // in a row, that nothing excuses
   std::unique_ptr<NodeTransport> transport_;
+  std::unique_ptr<LossyRequests> lossy_;
   std::unique_ptr<WatchedTransport> watched_;
   std::unique_ptr<SimServer> server_;  // this or guest_, while the process runs
   std::unique_ptr<Env> guest_env_;
@@ -210,6 +216,8 @@ class Process final : public Observer {
   bool paused_ = false;
   TrueTime paused_since_;
   TrueTime sigterm_;
+  TrueTime graceful_sigterm_;
+  std::uint64_t graceful_life_ = 0;
   Duration slept_leading_;
   std::set<GroupId> transferring_;
   TrueTime handed_over_;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <array>
 #include "sim/base/marks.h"
 #include "sim/drills/conversation.h"
 
@@ -75,7 +76,10 @@ class CachingDrill final : public Drill {
     if (drawn == 1) mode_.emplace_back("OPTIN");
     if (drawn == 2) mode_.emplace_back("OPTOUT");
     if (site_.random().chance(1, 3)) mode_.emplace_back("NOLOOP");
-    if (!select(*reader_)) return false;
+    const char* table_size = site_.random().chance(1, 6) ? "1" : "1000";
+    if (!select(*reader_) ||
+        !served(reader_->ask({"CONFIG", "SET", "tracking-table-max-keys", table_size})))
+      return false;
     reader_->send({mode_});  // an error is right if the other connection has just been lost
     return tracking_ = served(reader_->receive());
   }
@@ -90,17 +94,38 @@ class CachingDrill final : public Drill {
 
   // On a second connection the invalidation may overtake the reply, so the entry is made first.
   void send_read() {
-    if (has_mode("OPTIN")) reader_->send({{"CLIENT", "CACHING", "YES"}});
-    reader_->send({site_.random().chance(1, 2) ? Words{"GET", key_} : Words{"MGET", key_}});
+    ClientConnection::Commands commands;
+    if (has_mode("OPTIN")) commands.push_back({"CLIENT", "CACHING", "YES"});
+    const std::array<ClientConnection::Commands, 4> reads{{
+        {{"GET", key_}},
+        {{"MGET", key_}},
+        {{"EVAL_RO", "return redis.call('GET', KEYS[1])", "1", key_}},
+        {{"MULTI"}, {"GET", key_}, {"EXEC"}},
+    }};
+    // These are requests of their own, which see a later state.
+    const std::array<ClientConnection::Commands, 4> sequels{{
+        {},
+        {{"GET", "other"}},
+        {{"SET", "other", "1"}},
+        {{"MULTI"}, {"SET", "other", "2"}, {"EXEC"}},
+    }};
+    const auto& read = reads.at(site_.random().below(reads.size()));
+    const auto& sequel = sequels.at(site_.random().below(sequels.size()));
+    replies_before_ = commands.size() + read.size() - 1;
+    replies_after_ = sequel.size();
+    commands.insert(commands.end(), read.begin(), read.end());
+    commands.insert(commands.end(), sequel.begin(), sequel.end());
+    reader_->send(commands);
     cached_ = true;
   }
 
   bool receive_read() {
-    if (has_mode("OPTIN")) reader_->receive();
+    for (std::size_t i = 0; i < replies_before_; ++i) reader_->receive();
     const std::optional<Reply> reply = reader_->receive();
     cached_ = served(reply) && (cached_ || redirected_ == nullptr);
-    if (cached_) value_ = spelled(*reply);
+    if (served(reply)) value_ = spelled(*reply);
     cached_at_ = site_.now();
+    for (std::size_t i = 0; i < replies_after_; ++i) reader_->receive();
     return served(reply);
   }
 
@@ -113,9 +138,14 @@ class CachingDrill final : public Drill {
   bool race() {
     const Words write = next_write();
     const TrueTime sent = site_.now();
+    const bool reads_first = site_.random().chance(1, 2);
+    if (reads_first) send_read();
     writer_->send({write});
-    site_.machine.sleep(site_.random().between(Duration{}, milliseconds(4)));
-    const bool has_read = read();
+    if (!reads_first) {
+      site_.machine.sleep(site_.random().between(Duration{}, milliseconds(4)));
+      send_read();
+    }
+    const bool has_read = receive_read();
     if (!served(writer_->receive())) return false;
     if (!has_read || value_ == write.back()) return true;
     SOMETIMES(true, "a key changed while a caching client read it");
@@ -211,6 +241,9 @@ class CachingDrill final : public Drill {
   bool tracking_ = false;
   bool flush_pending_ = false;  // its outcome is unknown, so it may remove any later key
   std::uint64_t counter_ = 0;
+  // Around the reply to the read that is under way.
+  std::size_t replies_before_ = 0;
+  std::size_t replies_after_ = 0;
   // The cache.
   std::string key_;
   std::string value_;

@@ -80,7 +80,9 @@ bool strikes_a_clock(const FaultAction& action) {
 }
 
 bool has_slow_paths(const Plan& plan) {
-  const auto slows_service = [](const auto& site) { return site.first.starts_with("replica."); };
+  const auto slows_service = [](const auto& site) {
+    return site.first.starts_with("replica.") || site.first.starts_with("requests.");
+  };
   return option_value(plan, "long-command-ms") > 0 ||
          std::ranges::any_of(plan.buggify, slows_service);
 }

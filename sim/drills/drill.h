@@ -58,5 +58,8 @@ void add_pipeline_drill(DrillSite& site, DrillList& drills);
 void add_server_drill(DrillSite& site, DrillList& drills);
 void add_large_drill(DrillSite& site, DrillList& drills);
 void add_script_drill(DrillSite& site, DrillList& drills);
+void add_expiry_drill(DrillSite& site, DrillList& drills);
+void add_atomicity_drill(DrillSite& site, DrillList& drills);
+void add_shutdown_drills(DrillSite& site, DrillList& drills);
 
 }  // namespace synchrodb::sim

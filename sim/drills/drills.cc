@@ -24,6 +24,9 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-server-ms", &add_server_drill},
     DrillRow{"drill-large-ms", &add_large_drill},
     DrillRow{"drill-scripts-ms", &add_script_drill},
+    DrillRow{"drill-expiry-ms", &add_expiry_drill},
+    DrillRow{"drill-atomicity-ms", &add_atomicity_drill},
+    DrillRow{"drill-blocking-ms", &add_shutdown_drills},
 };
 
 // The workload pubsub has no subscribers of its own.

@@ -35,8 +35,9 @@ class LargeDrill final : public Drill {
     if (numbers_.size() < kSizes.at(static_cast<std::size_t>(type_)))
       return add(type_ == Type::kStream ? 40 : 100);
     if (drawn < 5) return add(1 + site_.random().below(3));
-    if (drawn < 12) return remove_one();
-    if (drawn < 13) return copy();
+    if (drawn < 11) return remove_one();
+    if (drawn < 12) return copy();
+    if (drawn < 14) abort_script();
     compare(key_);
     known_ = !site_.random().chance(1, 12);
   }
@@ -85,16 +86,40 @@ class LargeDrill final : public Drill {
     known_ = last_ < 9'000;
   }
 
-  void remove_one() {
-    const auto chosen = std::next(
-        numbers_.begin(), static_cast<std::ptrdiff_t>(site_.random().below(numbers_.size())));
-    const std::string name = member(*chosen);
+  std::uint64_t any_number() {
+    const auto place = static_cast<std::ptrdiff_t>(site_.random().below(numbers_.size()));
+    return *std::next(numbers_.begin(), place);
+  }
+
+  Words removal_of(std::uint64_t number) const {
+    const std::string name = member(number);
     const std::array<Words, 5> commands{{{"HDEL", key_, name},
                                          {"SREM", key_, name},
                                          {"ZREM", key_, name},
                                          {"LREM", key_, "1", name},
-                                         {"XDEL", key_, std::to_string(*chosen)}}};
-    const Words& command = commands.at(static_cast<std::size_t>(type_));
+                                         {"XDEL", key_, std::to_string(number)}}};
+    return commands.at(static_cast<std::size_t>(type_));
+  }
+
+  // A script that exceeds its memory has no effect.
+  void abort_script() {
+    constexpr std::array kSequels{"", "redis.call('DEL', KEYS[1])",
+                                  "redis.call('PEXPIRE', KEYS[1], 1)",
+                                  "redis.call('SET', KEYS[1], 1) redis.call('APPEND', KEYS[1], 2)"};
+    const std::string script = std::string("redis.call(unpack(ARGV)) ") +
+                               kSequels.at(site_.random().below(kSequels.size())) +
+                               " return string.rep('x', 2^28)";
+    Words command = removal_of(any_number());
+    command.insert(command.begin(), {"EVAL", script, "1", key_});
+    client_->send({command});
+    const std::optional<Reply> reply = client_->receive();
+    SOMETIMES(reply && !is_refusal(*reply), "a script was rolled back");
+    if (served(reply)) site_.violate("wrong-answer", spelled(command) + " did not fail");
+  }
+
+  void remove_one() {
+    const std::uint64_t chosen = any_number();
+    const Words command = removal_of(chosen);
     const std::optional<Reply> reply = client_->ask(command);
     if (!took_effect(reply)) return;
     numbers_.erase(chosen);
@@ -105,7 +130,12 @@ class LargeDrill final : public Drill {
   // With several groups, the value mostly travels in a transaction.
   void copy() {
     const std::string other = "large" + std::to_string(++collections_);
-    if (served(client_->ask({"COPY", key_, other}))) compare(other);
+    const std::optional<Reply> dump =
+        site_.random().chance(1, 2) ? client_->ask({"DUMP", key_}) : std::nullopt;
+    const Words command = served(dump) && dump->has_text()
+                              ? Words{"RESTORE", other, "0", dump->text()}
+                              : Words{"COPY", key_, other};
+    if (served(client_->ask(command))) compare(other);
     client_->ask({"DEL", other});
   }
 

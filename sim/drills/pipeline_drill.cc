@@ -24,9 +24,7 @@ class PipelineDrill final : public Drill {
     steps_.clear();
     select(0);
     for (auto left = 2 + site_.random().below(8); left > 0; --left) add_step();
-    ClientConnection::Commands commands;
-    for (const Step& step : steps_) commands.push_back(step.command);
-    client_->send(commands);
+    send_steps();
     const bool garbles = site_.random().chance(1, 8);
     if (garbles) client_->send_bytes("*1\r\n$x\r\n");
     for (const Step& step : steps_) {
@@ -63,6 +61,19 @@ class PipelineDrill final : public Drill {
   }
   std::string name_of_log(std::size_t log) const {
     return key_of(log) + " in database " + std::to_string(log / 2);
+  }
+
+  // Now and then as inline commands.
+  void send_steps() {
+    ClientConnection::Commands commands;
+    std::string lines;
+    for (const Step& step : steps_) {
+      commands.push_back(step.command);
+      for (const std::string& word : step.command) lines.append("\"").append(word).append("\" ");
+      lines += "\r\n";
+    }
+    if (site_.random().chance(1, 6)) return client_->send_bytes(lines);
+    client_->send(commands);
   }
 
   void wrong_reply(const std::string& command, const Reply& reply) {
@@ -116,13 +127,17 @@ class PipelineDrill final : public Drill {
     writes_.push_back({log});
     std::string text = std::to_string(number);
     text.resize(kDigits, ' ');
-    const auto conclude = [this, log, number, in_transaction](const Reply& reply) {
+    const bool with_server_command = in_transaction && site_.upgraded() && number % 2 == 0;
+    const auto conclude = [=, this](const Reply& reply) {
       if (reply.is_error()) return writes_[number].refused = true;
       logs_.at(log).acknowledged.push_back(number);
-      return reply.kind() == (in_transaction ? Reply::Kind::kArray : Reply::Kind::kInteger);
+      if (!in_transaction) return reply.kind() == Reply::Kind::kInteger;
+      return reply.has_elements() && reply.elements().size() == (with_server_command ? 2U : 1U) &&
+             reply.elements().back().kind() == Reply::Kind::kInteger;
     };
     if (!in_transaction) return steps_.push_back({{"APPEND", key_of(log), text}, conclude});
     expect({"MULTI"}, "OK");
+    if (with_server_command) expect({"CLIENT", "SETNAME", "queued"}, "QUEUED");
     steps_.push_back({{"APPEND", key_of(log), text}, [](const Reply& reply) {
                         return reply == Reply::status("QUEUED") || is_refusal(reply);
                       }});

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include <array>
 #include "sim/base/marks.h"
 #include "sim/drills/conversation.h"
 
@@ -108,6 +109,7 @@ class Listener final : public Drill {
     const TrueTime end = site_.now() + site_.random().between(seconds(1), seconds(40));
     while (client_->open() && !site_.stopped && site_.now() < end) {
       client_->listen(milliseconds(100));
+      if (site_.random().chance(1, 6)) speak_while_behind();
       while (next_ < publications_->all.size() && conclude(publications_->all[next_])) ++next_;
       expect_dismissal();
     }
@@ -136,6 +138,22 @@ class Listener final : public Drill {
     subscribed_ = site_.now();
     was_member_ = false;
     return true;
+  }
+
+  // The reply must neither land amid a message that is stuck in the socket, nor cost one.
+  void speak_while_behind() {
+    site_.machine.sleep(site_.random().between(Duration{}, milliseconds(400)));
+    const std::array<Words, 5> commands{{{"PING", "silent"},
+                                         {"SUBSCRIBE", "silent"},
+                                         {"UNSUBSCRIBE", "silent"},
+                                         {"PSUBSCRIBE", "silent"},
+                                         {"PUNSUBSCRIBE", "silent"}}};
+    const Words& command = commands.at(site_.random().below(commands.size()));
+    client_->send({command});
+    site_.machine.sleep(milliseconds(20));
+    const std::optional<Reply> reply = client_->receive();
+    if (served(reply) && spelled(*reply).find("silent") == std::string::npos)
+      violate("got " + spelled(*reply) + " in reply to " + spelled(command));
   }
 
   bool has_heard(const Publication& publication) const {

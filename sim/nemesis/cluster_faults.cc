@@ -82,7 +82,13 @@ void Nemesis::change_membership(Active& active) {
     promote.add_voters = {members.learners[random_.uniform(members.learners.size())]};
     steps.push_back(promote);
   } else if (Process* newcomer = joiner(members)) {
-    bring_up(*newcomer);
+    // The operator's command must wait for a node that is started too late.
+    if (admin_.by_commands() && !newcomer->running() && random_.bernoulli(300'000)) {
+      world_.kernel.after(random_.between(Duration{}, seconds(2)),
+                          [this, newcomer] { bring_up(*newcomer); });
+    } else {
+      bring_up(*newcomer);
+    }
     ConfigurationChange learn;
     learn.add_learners = {newcomer->id()};
     steps.push_back(learn);

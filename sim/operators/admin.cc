@@ -8,6 +8,28 @@
 #include "sim/base/marks.h"
 
 namespace synchrodb::sim {
+namespace {
+
+// Of a change of one member.
+NodeId subject_of(const ConfigurationChange& step) {
+  if (!step.remove.empty()) return step.remove.front();
+  return (step.add_voters.empty() ? step.add_learners : step.add_voters).front();
+}
+
+bool is_done_in(const Configuration& members, const ConfigurationChange& step) {
+  const NodeId node = subject_of(step);
+  if (step.remove.empty())
+    return step.add_voters.empty() ? members.contains(node) : members.is_voter(node);
+  return std::ranges::count(members.voters, node) + std::ranges::count(members.learners, node) == 0;
+}
+
+Violation untrue(const ConfigurationChange& step, NodeId asked, const std::string& what) {
+  return {"operator-command", host_of(asked) + " was asked to " +
+                                  (step.remove.empty() ? "add " : "remove ") +
+                                  host_of(subject_of(step)) + ", and " + what};
+}
+
+}  // namespace
 
 Admin::Admin(const Surroundings& world, Cluster& cluster, NodeId endpoint, bool by_commands)
     : world_(world),
@@ -64,34 +86,62 @@ bool Admin::ask_once(const ConfigurationChange& step) {
   const NodeId asked = voters[machine_.random.below(voters.size())];
   const TrueTime begun = world_.kernel.now();
   const std::uint64_t others = under_way_ > 1 ? 0 : changes_begun_;
+  const Before before = look_before(subject_of(step), asked);
   const std::optional<Result<>> answer =
       machine_.call(asked, [step](const ServerParts& parts) -> Result<> {
         Administrator administrator(parts);
         if (!step.remove.empty()) return administrator.remove(step.remove.front());
         const bool learner = step.add_voters.empty();
-        const NodeId node = (learner ? step.add_learners : step.add_voters).front();
+        const NodeId node = subject_of(step);
         const Result<bool> added =
             administrator.add(node, to_string(rpc_address_of(node)), learner, seconds(8));
         return added ? Result<>() : added.error();
       });
   SOMETIMES(answer && !*answer, "a node refused an operator's change of the members");
   doubts_ = doubts_ || !answer || others != changes_begun_;
-  if (!doubts_) judge_command(step, asked, begun, *answer);
-  return answer && *answer;
+  if (doubts_) return answer && *answer;
+  if (const std::string what = *answer ? broken_promise(step, asked, before) : ""; !what.empty())
+    world_.contradicted(untrue(step, asked, "said so, but " + what));
+  judge_command(step, asked, begun, *answer);
+  return answer->ok();
+}
+
+Admin::Before Admin::look_before(NodeId node, NodeId asked) {
+  const Process* subject = cluster_.find(node);
+  const Process* server = cluster_.find(asked);
+  return {
+      world_.oracles.first().commit_index(),    cluster_.groups(),
+      server != nullptr ? server->life() : 0,   subject != nullptr ? subject->life() : 0,
+      subject != nullptr && subject->running(), cluster_.configuration(kMetaGroup).is_voter(node)};
+}
+
+// Under any fault: all groups have followed, and a new voter has caught up (thesis 4.2.1).
+std::string Admin::broken_promise(const ConfigurationChange& step, NodeId asked,
+                                  const Before& before) {
+  constexpr std::uint64_t kCloseEnough = 64;
+  const Process* server = cluster_.find(asked);
+  if (server == nullptr || !server->running() || server->life() != before.life_of_asked) return "";
+  for (GroupId id{2}; id.value <= before.groups; id = id.next()) {
+    if (!is_done_in(cluster_.configuration(id), step))
+      return "group " + std::to_string(id.value) + " has not followed";
+  }
+  const Process* node = cluster_.find(subject_of(step));
+  if (step.add_voters.empty() || before.voter || node == nullptr || node->life() != before.life ||
+      node->running() != before.running)
+    return "";
+  const Protocol* protocol = node->protocol(kMetaGroup);
+  const Index applied = protocol != nullptr ? protocol->status().applied : Index{};
+  if (applied && applied.value + kCloseEnough >= before.commit.value) return "";
+  return "it has only applied entry " + std::to_string(applied.value);
 }
 
 // Of a command beside which no other change can have been under way.
 void Admin::judge_command(const ConfigurationChange& step, NodeId asked, TrueTime begun,
                           const Result<>& answer) {
   const bool removes = !step.remove.empty();
-  const NodeId node = (removes                   ? step.remove
-                       : step.add_voters.empty() ? step.add_learners
-                                                 : step.add_voters)
-                          .front();
+  const NodeId node = subject_of(step);
   const auto contradict = [&](const std::string& what) {
-    world_.contradicted({"operator-command", host_of(asked) + " was asked to " +
-                                                 (removes ? "remove " : "add ") + host_of(node) +
-                                                 ", and " + what});
+    world_.contradicted(untrue(step, asked, what));
   };
   const Process* leader = cluster_.leader(kMetaGroup);
   if (leader == nullptr || world_.calm_since() == kEndOfTime) {
@@ -99,11 +149,7 @@ void Admin::judge_command(const ConfigurationChange& step, NodeId asked, TrueTim
     return;
   }
   const Configuration& members = leader->protocol(kMetaGroup)->configuration();
-  const bool done = removes ? std::ranges::count(members.voters, node) +
-                                      std::ranges::count(members.learners, node) ==
-                                  0
-                    : step.add_voters.empty() ? members.contains(node)
-                                              : members.is_voter(node);
+  const bool done = is_done_in(members, step);
   if (answer) {
     if (!done) contradict("said so, but the leader's members are otherwise");
     return;

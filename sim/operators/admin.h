@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include <string>
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/operator_machine.h"
@@ -35,11 +36,24 @@ class Admin {
   std::uint64_t changes_begun() const { return changes_begun_; }
 
  private:
+  // What was so when a command about a node began.
+  struct Before {
+    Index commit;  // of the first group
+    std::uint64_t groups;
+    std::uint64_t life_of_asked;
+    std::uint64_t life;
+    bool running;
+    bool voter;
+  };
+
   bool change_step(const ConfigurationChange& step, std::size_t fewest);
   bool ask_until_done(const ConfigurationChange& step, std::size_t fewest);
   bool ask_once(const ConfigurationChange& step);
   void judge_command(const ConfigurationChange& step, NodeId asked, TrueTime begun,
                      const Result<>& answer);
+  Before look_before(NodeId node, NodeId asked);
+  // Empty: the command has kept its promises.
+  std::string broken_promise(const ConfigurationChange& step, NodeId asked, const Before& before);
   bool transfer_by_command(NodeId target);
   bool leaves_enough(const ConfigurationChange& step, std::size_t fewest) const;
   bool already(const ConfigurationChange& step) const;

@@ -15,6 +15,9 @@ namespace {
 // Their slots are far apart.
 constexpr std::array kDrillCounters{"a", "b", "c", "d", "f"};
 
+// While one backup is taken.
+constexpr int kMaxIncrements = 20;
+
 std::int64_t counter_in(const StateMachine& state, const char* name) {
   const Record* record = state.keys().at(BackupDrill::kDatabase).find(KeyRef(name));
   return record == nullptr ? 0 : parse_integer(record->value.text()).value_or(-1);
@@ -55,7 +58,7 @@ void BackupDrill::keep_counting() {
         backing_up_ = false;
       });
     }
-    for (int i = 0; i < 3 && !stopped_; ++i) increment(client);
+    for (int i = 0; i < (backing_up_ ? kMaxIncrements : 3) && !stopped_; ++i) increment(client);
     machine_.sleep(machine_.random.between(interval_ / 2, interval_ * 3 / 2));
   }
   counting_ = false;

@@ -52,6 +52,10 @@ Result<> DisasterDrill::run() {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) unused_.push_back(&cluster_[i]);
   machine_.random.shuffle(unused_);
   Process& witness = *unused_machine(true);
+  if (way_ == Way::kMountVolumes) {
+    if (can_lose_folders(witness)) return lose_folders(witness);
+    way_ = Way::kRestore;
+  }
   Result<Backup> backup = Backup{};
   if (way_ == Way::kRestore)
     backup = take_backup(machine_, witness.id(), machine_.clock.now() + kStepTimeout);
@@ -91,6 +95,13 @@ BareServer& DisasterDrill::take(Process& machine, bool with_its_folder) {
     if (with_its_folder) servers_.back().copy_folder();
   });
   return servers_.back();
+}
+
+void DisasterDrill::stop(BareServer& server) {
+  machine_.on_event_loop([&server] {
+    server.stop();
+    server.machine().retire();
+  });
 }
 
 Result<> DisasterDrill::restore(const Backup& backup) {
@@ -182,10 +193,7 @@ Result<> DisasterDrill::bring_back_old_member() {
   const bool let_in = std::ranges::any_of(members_, [node](const BareServer* member) {
     return member->parts()->transport.connected(node);
   });
-  machine_.on_event_loop([&] {
-    server.stop();
-    server.machine().retire();
-  });
+  stop(server);
   return let_in ? wrong("the new cluster has let in " + host_of(node) + " of the old one")
                 : Result<>();
 }

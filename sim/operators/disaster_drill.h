@@ -21,7 +21,7 @@ namespace synchrodb::sim {
 class DisasterDrill {
  public:
   // As the option `disaster`.
-  enum class Way : std::uint8_t { kRestore = 1, kRecoverInPlace, kRecoverToBackup };
+  enum class Way : std::uint8_t { kRestore = 1, kRecoverInPlace, kRecoverToBackup, kMountVolumes };
   static constexpr Duration kLongest = seconds(90);
 
   // Both outlive this.
@@ -44,6 +44,13 @@ class DisasterDrill {
   Result<> write_and_read(const BareServer& server);
   Result<> add_member();
   Result<> bring_back_old_member();
+  void stop(BareServer& server);
+
+  // A majority starts on empty folders (lost_folders.cc).
+  bool can_lose_folders(Process& witness);
+  Result<> lose_folders(Process& witness);
+  Result<> await_fences(const std::vector<BareServer*>& empty);
+  Result<> mount_volumes();
 
   // Of a machine that no server of the drill runs on yet.
   BareServer& take(Process& machine, bool with_its_folder);

@@ -5,11 +5,14 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 13> kSites{
+constexpr std::array<std::string_view, 16> kSites{
     "mover.slow",
     "replica.long-commands",
     "replica.memory-full",
     "replica.skips-lock-queue",
+    "requests.answer-lost",
+    "requests.turned-away",
+    "requests.turned-away-again",
     "snapshot.arrives-damaged",
     "snapshot.settle-often",
     "snapshot.slow",
@@ -33,7 +36,7 @@ bool needs_groups(std::string_view site) {
 
 bool denies_service(std::string_view site) {
   return site == "replica.memory-full" || site == "snapshot.arrives-damaged" ||
-         site == "snapshot.unreadable";
+         site == "snapshot.unreadable" || site.starts_with("requests.");
 }
 
 }  // namespace synchrodb::sim

@@ -174,9 +174,10 @@ constexpr std::array kOptions{
         "from then on the operator restarts and upgrades the members, each once the one before "
         "is ready; 0: never"},
     OptionSpec{
-        "disaster", "", 0, 0, 3,
+        "disaster", "", 0, 0, 4,
         "at the end the cluster is lost, and the operator 1 restores a backup, 2 recovers one "
-        "node in place, 3 restores what that node has; 0: it is not"},
+        "node in place, 3 restores what that node has, 4 mounts the volumes that a majority had "
+        "started without; 0: it is not"},
     OptionSpec{"founded-split", "", 0, 0, 1,
                "the servers found the groups themselves, by their option `groups`"},
     OptionSpec{"auto-rebalance", "", 0, 0, 1,
@@ -202,6 +203,12 @@ constexpr std::array kOptions{
                "about so often a client edits and reads a large collection; 0: never"},
     OptionSpec{"drill-scripts-ms", "ms", 0, 0, 600'000,
                "about so often a client loads or calls a function or a script; 0: never"},
+    OptionSpec{
+        "drill-expiry-ms", "ms", 0, 0, 600'000,
+        "about so often a client reads keys while they expire, one after the other; 0: never"},
+    OptionSpec{"drill-atomicity-ms", "ms", 0, 0, 600'000,
+               "about so often a client writes keys of several slots at once, while another reads "
+               "them; 0: never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{

@@ -145,6 +145,9 @@ constexpr std::array kProperties{
     PropertySpec{
         "script-lost",
         "a loaded script or function is known at every node, after restarts, snapshots and moves"},
+    PropertySpec{"expired-key-read",
+                 "no read finds a key once its leader's time is past its expiry"},
+    PropertySpec{"atomicity", "no read sees a part of a write to several keys, after READONLY too"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

@@ -129,7 +129,7 @@ void draw_server_features(std::uint64_t seed, Duration faulty_time, OptionMap& o
         rolling.between(1, std::max<std::int64_t>(faulty_time.ns / 1'500'000, 2));
   }
   Draw disaster = stream(seed, "disaster");
-  if (disaster.chance(1, 8)) options["disaster"] = disaster.between(1, 3);
+  if (disaster.chance(1, 8)) options["disaster"] = disaster.between(1, 4);
   Draw sockets = stream(seed, "sockets");
   if (sockets.coin()) options["split-percent"] = sockets.pick<std::int64_t>({5, 30});
   if (sockets.chance(1, 4))

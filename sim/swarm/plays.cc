@@ -48,6 +48,8 @@ class Play {
   void crash_loop();
   void rotting_disk();
   void echoes();
+  void lost_answers();
+  void maintenance();
 
   using Parameters = std::map<std::string, std::int64_t>;
 
@@ -362,6 +364,41 @@ void Play::echoes() {
   }
 }
 
+void Play::lost_answers() {
+  for (std::int64_t at = draw_.between(1'000, 3'000); at < end_;) {
+    const std::int64_t lasting = draw_.between(2 * election_, 5 * election_);
+    switch (draw_.below(4)) {
+      case 0:  // its last entries are on all disks, and it does not hear of that
+        add(FaultKind::kOneWayLoss, at, lasting, {"all"}, {{"ppm", 1'000'000}, {"inbound", 1}});
+        break;
+      case 1:
+        add(FaultKind::kPartitionIsolateLeader, at, lasting, {}, {{"follow-ms", 0}});
+        break;
+      case 2:
+        add(FaultKind::kPauseClockRunning, at, lasting / 2, {"random"});
+        break;
+      default:
+        add(FaultKind::kLeadershipTransfer, at, 0);
+    }
+    at += lasting + draw_.between(3 * election_, 8 * election_);
+  }
+  plan_.tolerated = {"majority-not-served"};
+}
+
+// What an operator may expect of a command is judged only after seconds of calm.
+void Play::maintenance() {
+  for (std::int64_t at = draw_.between(5'500, 6'500); at < end_;) {
+    if (draw_.coin()) {
+      add(FaultKind::kRestart, at, 0, {draw_.pick({"leader", "random"})}, {{"down-ms", 100}});
+      at += draw_.between(3'800, 6'000);
+    } else {
+      add(FaultKind::kMembershipChange, at, 0, {},
+          {{"kind", draw_.between(1, 2)}, {"min-voters", smallest_membership(plan_.nodes)}});
+      at += draw_.between(6'000, 7'000);
+    }
+  }
+}
+
 void Play::perform(Situation situation) {
   switch (situation) {
     case Situation::kNone:
@@ -390,6 +427,10 @@ void Play::perform(Situation situation) {
       return rotting_disk();
     case Situation::kEchoes:
       return echoes();
+    case Situation::kLostAnswers:
+      return lost_answers();
+    case Situation::kMaintenance:
+      return maintenance();
   }
 }
 

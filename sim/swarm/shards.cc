@@ -58,7 +58,8 @@ PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape) {
   if (has_defect_of_shards(shape)) shape.options.try_emplace("groups", groups.between(2, 4));
   if (names_moves(shape)) shape.options.try_emplace("groups", groups.between(2, 8));
   Draw open(seed, "groups/open");
-  if (shape.draw_nodes && shape.faults.empty() && !shape.beyond_budget && open.chance(1, 5)) {
+  const std::uint64_t one_in = is_about_the_server(draw_situation(seed, shape)) ? 2 : 5;
+  if (shape.draw_nodes && shape.faults.empty() && !shape.beyond_budget && open.chance(1, one_in)) {
     shape.options.try_emplace("groups", open.pick<std::int64_t>({2, 2, 2, 2, 3, 3, 3, 4, 4, 6}));
   }
   return shape;

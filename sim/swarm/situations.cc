@@ -127,6 +127,25 @@ void scene_of_echoes(Draw& draw, const PlanShape& shape, Plan& plan) {
   if (draw.coin()) plan.buggify["replica.long-commands"] = 400'000;
 }
 
+void scene_of_lost_answers(Draw& draw, const PlanShape& shape, Plan& plan) {
+  keep_options(shape, plan, {"lease", "value-bytes", "part-bytes", "distinct-values"});
+  set_unless_fixed(shape, plan, "election-timeout-ms", 300);
+  const auto timeout = draw.pick<std::int64_t>({150, 400, 1'000});
+  set_unless_fixed(shape, plan, "client-timeout-ms", timeout);
+  set_unless_fixed(shape, plan, "client-attempt-ms", timeout / 2);
+  if (shape.workload.empty() && draw.coin()) set_unless_fixed(shape, plan, "typed-ms", 30);
+  plan.buggify["requests.answer-lost"] = draw.doubling(10'000, 100'000);
+  plan.buggify["requests.turned-away"] = draw.doubling(5'000, 50'000);
+  plan.buggify["requests.turned-away-again"] = draw.pick<std::int64_t>({850'000, 950'000, 990'000});
+  if (draw.chance(1, 4)) plan.buggify["replica.memory-full"] = draw.doubling(20'000, 200'000);
+}
+
+void scene_of_maintenance(Draw& draw, const PlanShape& shape, Plan& plan) {
+  keep_options(shape, plan, {"lease", "membership", "snapshot-every-bytes", "compaction-tail"});
+  set_unless_fixed(shape, plan, "election-timeout-ms", draw.pick<std::int64_t>({300, 1'000}));
+  set_unless_fixed(shape, plan, "operator-commands", 1);
+}
+
 }  // namespace
 
 void trust_leases(Plan& plan, std::int64_t times) {
@@ -144,6 +163,8 @@ void set_unless_fixed(const PlanShape& shape, Plan& plan, const std::string& opt
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   if (!shape.faults.empty() || shape.beyond_budget) return Situation::kNone;
+  const std::uint64_t of_server = Draw(seed, "situation/server").below(24);
+  if (of_server < 3) return of_server == 0 ? Situation::kMaintenance : Situation::kLostAnswers;
   std::uint64_t drawn = Draw(seed, "situation").below(kRuns);
   for (std::size_t i = 0; i < kShares.size(); ++i) {
     if (drawn < kShares[i]) return static_cast<Situation>(i);
@@ -184,6 +205,10 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
       return scene_of_small_files(draw, shape, plan);
     case Situation::kEchoes:
       return scene_of_echoes(draw, shape, plan);
+    case Situation::kLostAnswers:
+      return scene_of_lost_answers(draw, shape, plan);
+    case Situation::kMaintenance:
+      return scene_of_maintenance(draw, shape, plan);
     default:
       return keep_options(shape, plan, {"lease"});
   }

@@ -46,9 +46,19 @@ enum class Situation : std::uint8_t {
   kRottingDisk,
   // Messages arrive, or arrive again, several terms late, and clients give up early.
   kEchoes,
+  // Single requests lose their answers or are turned away until their callers give up, and now and
+  // then the leader is lost for longer than clients wait.
+  kLostAnswers,
+  // An operator restarts, adds and removes nodes, and lets the cluster calm down in between.
+  kMaintenance,
 };
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape);
+
+// Whether it aims at the server's own features: then drills always run, and groups are likelier.
+inline bool is_about_the_server(Situation situation) {
+  return situation >= Situation::kLostAnswers;
+}
 
 // Before the faults are drawn: which kinds there may be, and the options and clients that the
 // situation needs. The plan's nodes, times and workload are final but for what is set here.

@@ -23,6 +23,7 @@ constexpr std::array<Share, 9> kNodes{
 constexpr Duration kShortestPlay = seconds(8);
 // Service is overdue only after ten seconds of faults.
 constexpr Duration kShortestLongPartition = seconds(30);
+constexpr Duration kLengthOfMaintenance = seconds(20);
 constexpr std::int64_t kLightMilliRate = 25'000;
 
 std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
@@ -39,6 +40,7 @@ Duration draw_time(std::uint64_t seed, Situation situation, const PlanShape& sha
   Duration time = seconds(draw_share(Draw(seed, "size/time"), kSeconds));
   if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(16));
   if (situation == Situation::kLongPartition) return std::max(time, kShortestLongPartition);
+  if (situation == Situation::kMaintenance) return kLengthOfMaintenance;
   return situation == Situation::kNone ? time : std::max(time, kShortestPlay);
 }
 
@@ -55,7 +57,8 @@ void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, 
   if (!shape.draw_rate) return;
   Draw rate(seed, "size/rate");
   if (open && rate.coin()) plan.workload.milli_rate = rate.doubling(1'000, 300'000);
-  if (plan.time >= kShortestLongPartition && rate.coin()) {
+  if (situation == Situation::kMaintenance ||
+      (plan.time >= kShortestLongPartition && rate.coin())) {
     plan.workload.milli_rate = std::min(plan.workload.milli_rate, kLightMilliRate);
   }
   Draw clients(seed, "size/clients");

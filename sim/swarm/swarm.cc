@@ -78,11 +78,19 @@ const WorkloadSpec& draw_spec(std::uint64_t seed, Draw& draw) {
   return sharing != table.end() && Draw(seed, "workload/shared").chance(1, 3) ? *sharing : drawn;
 }
 
-void draw_workload(std::uint64_t seed, const PlanShape& shape, WorkloadPlan& workload) {
+// These reach the cluster through a server's gateway.
+const WorkloadSpec* draw_redis_spec(std::uint64_t seed) {
+  return find_workload(Draw(seed, "workload/redis")
+                           .pick({"queues", "queues", "streams", "list-append", "own-keys"}));
+}
+
+void draw_workload(std::uint64_t seed, const PlanShape& shape, Situation situation,
+                   WorkloadPlan& workload) {
   Draw draw(seed, "workload");
   const WorkloadSpec& drawn =
       asks_for_groups(shape) ? draw_sharded_spec(seed) : draw_spec(seed, draw);
   const WorkloadSpec* named = find_workload(shape.workload);
+  if (named == nullptr && situation == Situation::kLostAnswers) named = draw_redis_spec(seed);
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;
   const auto clients = static_cast<std::uint32_t>(draw.between(3, 10));
@@ -205,7 +213,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
   std::set<FaultKind> enabled =
       shape.faults.empty() ? swarm_faults(seed, shape) : asked_faults(seed, shape);
   const Situation situation = draw_situation(seed, shape);
-  draw_workload(seed, shape, plan.workload);
+  draw_workload(seed, shape, situation, plan.workload);
   draw_size(seed, shape, situation, plan);
   plan.faulty_time = Duration{plan.time.ns / 100 * Draw(seed, "faulty-time").between(60, 70)};
   draw_options(seed, shape, enabled, plan);

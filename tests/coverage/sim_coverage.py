@@ -16,6 +16,8 @@ HANDLERS = re.compile(
     r"engine/commands/\w+/|engine/scripting/(commands|libraries)/"
     r"|engine/server/commands/(admin|cluster|connection|info|introspection|keys)/"
 )
+# Only synchrodb-cli reads and writes RDB files.
+NOT_IN_SERVER = "engine/rdb_file/"
 
 
 def run_seeds(build, seeds, pool):
@@ -46,7 +48,7 @@ def read_counts(build, pool):
         for file in unit["files"]:
             path = (build / file["file"]).resolve()
             name = str(path.relative_to(ROOT)) if path.is_relative_to(ROOT) else ""
-            if name.startswith(("consensus/", "engine/")):
+            if name.startswith(("consensus/", "engine/")) and not name.startswith(NOT_IN_SERVER):
                 for line in file["lines"]:
                     executed[name][line["line_number"]] |= line["count"] > 0
     return executed

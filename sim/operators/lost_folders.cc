@@ -1,0 +1,103 @@
+// A majority comes back without its volumes. The one node that remembers them runs, stands still,
+// or starts late. The empty nodes must not serve once it has spoken, even after a restart without
+// it.
+#include <algorithm>
+
+#include "sim/base/marks.h"
+#include "sim/operators/disaster_drill.h"
+
+namespace synchrodb::sim {
+namespace {
+
+enum class Witness : std::uint8_t { kRuns, kStandsStill, kStartsLate };
+
+void start_as_founder(BareServer& server) {
+  ServerOptions options = server.machine().server_options();
+  options.requests = {};
+  server.start(options);
+}
+
+Error not_kept_out(const BareServer& server, const char* what) {
+  return {ErrorCode::kInvalid,
+          host_of(server.machine().id()) + " has lost its folder with a majority, and " + what};
+}
+
+}  // namespace
+
+// The members are the initial voters, their disks are whole, and the witness has met them all.
+bool DisasterDrill::can_lose_folders(Process& witness) {
+  machine_.sleep(seconds(1));
+  const auto is_sound = [&](NodeId id) {
+    const Process* process = cluster_.find(id);
+    return process != nullptr && process->running() && witness.parts() != nullptr &&
+           !process->server_options().cluster.initial_cluster.empty() &&
+           !world_.oracles.first().disk_struck(process->index()) &&
+           (process == &witness || !witness.parts()->book.folder_of(id).empty());
+  };
+  const std::vector<NodeId>& voters = old_members_.voters;
+  return voters.size() >= 3 && voters.size() == cluster_.founders() &&
+         old_members_.learners.empty() && std::ranges::all_of(voters, is_sound);
+}
+
+Result<> DisasterDrill::lose_folders(Process& witness) {
+  BareServer& survivor = take(witness, true);
+  std::vector<BareServer*> empty;
+  while (empty.size() * 2 <= old_members_.voters.size())
+    empty.push_back(&take(*unused_machine(true), false));
+  machine_.on_event_loop([this] {
+    for (Process* process : unused_) {
+      process->crash(false);
+      process->retire();
+    }
+  });
+  const auto way = static_cast<Witness>(machine_.random.below(3));
+  if (way != Witness::kStartsLate) start_as_founder(survivor);
+  machine_.sleep(milliseconds(500));
+  machine_.on_event_loop([&] { survivor.set_paused(way == Witness::kStandsStill); });
+  for (BareServer* server : empty) start_as_founder(*server);
+  machine_.sleep(witness.options().raft.election_timeout * 4);
+  machine_.on_event_loop([&] { survivor.set_paused(false); });
+  if (way == Witness::kStartsLate) start_as_founder(survivor);
+  if (Result<> fenced = await_fences(empty); !fenced) return fenced;
+  for (const BareServer* server : empty) {
+    if (server->took_part() && way != Witness::kStartsLate) return not_kept_out(*server, "votes");
+  }
+
+  machine_.sleep(seconds(1));
+  stop(survivor);
+  for (BareServer* server : empty) stop(*server);
+  for (BareServer* server : empty) start_as_founder(*server);
+  machine_.sleep(witness.options().raft.election_timeout * 4);
+  for (const BareServer* server : empty) {
+    if (server->took_part()) return not_kept_out(*server, "votes after a restart");
+  }
+  SOMETIMES(true, "a majority with empty folders was kept out");
+  members_ = std::move(empty);
+  start_as_founder(survivor);
+  return mount_volumes();
+}
+
+Result<> DisasterDrill::await_fences(const std::vector<BareServer*>& empty) {
+  const Instant deadline = machine_.clock.now() + seconds(10);
+  for (const BareServer* server : empty) {
+    while (server->parts() == nullptr || !server->parts()->fence.closed()) {
+      if (machine_.clock.now() > deadline) return not_kept_out(*server, "serves clients");
+      machine_.sleep(milliseconds(100));
+    }
+  }
+  return {};
+}
+
+Result<> DisasterDrill::mount_volumes() {
+  for (BareServer* member : members_) {
+    stop(*member);
+    machine_.on_event_loop([member] { member->copy_folder(); });
+    start_as_founder(*member);
+  }
+  for (const BareServer* member : members_) {
+    if (Result<> ready = await_ready(*member); !ready) return ready;
+  }
+  return write_and_read(*members_.back());
+}
+
+}  // namespace synchrodb::sim
