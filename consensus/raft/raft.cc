@@ -161,9 +161,13 @@ std::vector<PeerStatus> Raft::peers() const {
   std::vector<PeerStatus> out;
   const auto* leader = std::get_if<role::Leader>(&role_);
   if (leader == nullptr) return out;
+  // Right after check-quorum has looked, no peer has answered since.
+  const bool looks = options_.check_quorum && !asleep_;
+  const Duration lately = options_.election_timeout + options_.heartbeat_interval * 2;
   for (const Progress& peer : leader->peers) {
     const bool behind = peer.state == Progress::State::kSnapshot;
-    out.push_back({peer.node, peer.match, peer.active, behind, peer.feature_level});
+    const bool active = peer.active || (looks && peer.heard + lately > leader->check_quorum_at);
+    out.push_back({peer.node, peer.match, active, behind, peer.feature_level});
   }
   return out;
 }
