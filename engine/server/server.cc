@@ -248,7 +248,7 @@ void Server::dial_members() {
 
 // A node that is cut off applies nothing, and would let its clients trust for ever what they keep.
 // A mere election is over by the second look. Each group counts by itself: while one is silent,
-// clients go on caching the keys of the others.
+// clients go on caching the keys of the others. It is repeated, since reads may still be forwarded.
 void Server::note_silence() {
   if (defect(Defect::kCutOffNodeKeepsCaches)) return;
   looks_without_leader_.resize(std::max<std::size_t>(node_->replicas().size(), 1));
@@ -256,7 +256,8 @@ void Server::note_silence() {
     const NodeId leader = i == 0 ? parts_->meta_leader() : node_->summary(i).leader;
     looks_without_leader_[i] = leader ? 0 : looks_without_leader_[i] + 1;
   }
-  if (std::ranges::count(looks_without_leader_, 2) > 0) tracking_.on_silence();
+  const auto is_due = [](auto looks) { return looks > 0 && looks % 2 == 0; };
+  if (std::ranges::any_of(looks_without_leader_, is_due)) tracking_.on_silence();
 }
 
 void Server::shut_down(bool hand_over) {
