@@ -120,10 +120,10 @@ void RespConnection::run() {
 // A connection that is closed with input unread is reset, and the reply that says why may be lost
 // on its way: a client that is still sending has not looked at it yet.
 void RespConnection::let_client_read() {
-  constexpr Duration kPatience = seconds(5);
+  constexpr Duration kTimeToRead = seconds(5);
   constexpr std::size_t kMostBytes = std::size_t{1} << 30;
   stream_->end();
-  const Instant deadline = host_.now() + kPatience;
+  const Instant deadline = host_.now() + kTimeToRead;
   for (std::size_t dropped = 0; dropped < kMostBytes;) {
     const std::span<char> space = parser_.writable();
     const std::size_t bytes = stream_->read(space.data(), space.size(), deadline).value_or(0);

@@ -55,7 +55,8 @@ std::string sketch(const LatencyMonitor::Series& series, std::int64_t now) {
   const std::int64_t span = std::max<std::int64_t>(high - low, 1);
   std::string rows[kRows], ages[4];
   for (const auto& sample : series.samples) {
-    const auto height = static_cast<std::size_t>((sample.ms - low) * kRows / (span + 1)) + 1;
+    const auto height =
+        static_cast<std::size_t>((sample.ms - low) * std::int64_t{kRows} / (span + 1)) + 1;
     for (std::size_t row = 0; row < kRows; ++row) {
       const std::size_t up = kRows - row;
       rows[row].push_back(up == height ? '_' : up < height ? '#' : ' ');
