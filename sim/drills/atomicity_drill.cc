@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/base/numbers.h"
 #include "sim/base/marks.h"
 #include "sim/drills/conversation.h"
 
@@ -26,6 +27,7 @@ class AtomicityDrill final : public Drill {
       site_.machine.sleep(site_.random().between(Duration{}, milliseconds(4)));
     for (std::size_t i = 0; i < write.size(); ++i) writer_->receive();
     read();
+    if (site_.random().chance(1, 4)) read_what_is_watched();
   }
 
  private:
@@ -69,6 +71,18 @@ class AtomicityDrill final : public Drill {
                                      spelled(*reply) + ", a part of a write");
     }
     return true;
+  }
+
+  // EXEC certifies the state at WATCH, so a read must be as new as that even after READONLY.
+  void read_what_is_watched() {
+    const std::optional<Reply> written = writer_->ask({"INCR", "watched"});
+    if (!served(written) || !served(reader_->ask({"WATCH", "watched"}))) return;
+    const std::optional<Reply> read = reader_->ask({"GET", "watched"});
+    reader_->ask({"UNWATCH"});
+    if (!served(read) || (!read->is_nil() && parse_integer(read->text()) >= written->number()))
+      return;
+    site_.violate("stale-read", reader_->name() + " showed a watched counter as " + spelled(*read) +
+                                    " after it was " + spelled(*written));
   }
 
   bool is_whole(const Reply& reply) const {

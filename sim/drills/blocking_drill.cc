@@ -34,7 +34,7 @@ class BlockingDrill final : public Drill {
   void round() override {
     if (!site_.upgraded() || !keep_connected(site_, producer_)) return;
     key_ = std::string(kTimedTag) + "queue" + std::to_string(++rounds_);
-    kind_ = static_cast<Kind>(site_.random().below(4));
+    kind_ = static_cast<Kind>(site_.random().below(5));
     if (kind_ == Kind::kGroup &&
         !served(producer_->ask({"XGROUP", "CREATE", key_, "g", "0", "MKSTREAM"})))
       return;
@@ -48,7 +48,7 @@ class BlockingDrill final : public Drill {
   }
 
  private:
-  enum class Kind : std::uint8_t { kList, kSortedSet, kGroup, kReader };
+  enum class Kind : std::uint8_t { kList, kSortedSet, kGroup, kReader, kTwoLists };
   struct Waiter {
     std::unique_ptr<Conversation> client;
     std::int64_t id;
@@ -65,6 +65,9 @@ class BlockingDrill final : public Drill {
         if (variant == 0) return {"BLMOVE", key_, key_ + "-done", "LEFT", "RIGHT", timeout};
         if (variant == 1) return {"BLMPOP", timeout, "1", key_, "LEFT"};
         return {"BLPOP", key_ + "-empty", key_, timeout};
+      case Kind::kTwoLists:  // the first waiter takes from one, and must leave the other
+        if (waiters_.empty()) return {"BLPOP", key_, key_ + "-done", timeout};
+        return {"BLPOP", waiters_.size() == 1 ? key_ + "-done" : key_, timeout};
       case Kind::kSortedSet:
         if (variant == 0) return {"BZMPOP", timeout, "1", key_, "MIN"};
         return {"BZPOPMIN", key_, timeout};
@@ -77,6 +80,8 @@ class BlockingDrill final : public Drill {
 
   // A list that is renamed arrives unannounced, and is noticed only once it is applied.
   ClientConnection::Commands pushes(std::size_t count) {
+    if (kind_ == Kind::kTwoLists)
+      return {{"RPUSH", key_ + "-done", element(1)}, {"RPUSH", key_, element(0), element(2)}};
     const bool renamed = kind_ == Kind::kList && site_.random().chance(1, 3);
     const std::string key = renamed ? key_ + "-done" : key_;
     ClientConnection::Commands commands;
@@ -144,7 +149,7 @@ class BlockingDrill final : public Drill {
     // In the hope of a fail-over.
     const TrueTime latest = site_.now() + milliseconds(site_.random().chance(1, 2) ? 1'500 : 0);
     while (is_settled() && site_.now() < latest && !site_.stopped) site_.machine.sleep(Calm::kLook);
-    const bool for_all = kind_ == Kind::kReader || !is_settled() || !queued_in_order_;
+    const bool for_all = kind_ >= Kind::kReader || !is_settled() || !queued_in_order_;
     const std::size_t count = for_all ? kWaiters : 1 + site_.random().below(kWaiters);
     const ClientConnection::Commands commands = pushes(kind_ == Kind::kReader ? 1 : count);
     const bool pushed = served(commands.size() == 1 ? producer_->ask(commands.front())

@@ -32,8 +32,12 @@ class LargeDrill final : public Drill {
     if (!site_.upgraded() || !keep_connected(site_, client_)) return;
     if (!known_ && !begin_collection()) return;
     const std::uint64_t drawn = site_.random().below(16);
-    if (numbers_.size() < kSizes.at(static_cast<std::size_t>(type_)))
-      return add(type_ == Type::kStream ? 40 : 100);
+    if (numbers_.size() < kSizes.at(static_cast<std::size_t>(type_))) {
+      add(type_ == Type::kStream ? 40 : 100);
+      if (drawn < 4) set_expiry();
+      return;
+    }
+    if (drawn < 1) return set_expiry();
     if (drawn < 5) return add(1 + site_.random().below(3));
     if (drawn < 11) return remove_one();
     if (drawn < 12) return copy();
@@ -86,6 +90,13 @@ class LargeDrill final : public Drill {
     known_ = last_ < 9'000;
   }
 
+  // In the year 2160. The oracle compares it between replicas, and after a move.
+  void set_expiry() {
+    const bool expires = site_.random().chance(3, 4);
+    took_effect(
+        client_->ask(expires ? Words{"PEXPIREAT", key_, "6000000000000"} : Words{"PERSIST", key_}));
+  }
+
   std::uint64_t any_number() {
     const auto place = static_cast<std::ptrdiff_t>(site_.random().below(numbers_.size()));
     return *std::next(numbers_.begin(), place);
@@ -111,8 +122,12 @@ class LargeDrill final : public Drill {
                                " return string.rep('x', 2^28)";
     Words command = removal_of(any_number());
     command.insert(command.begin(), {"EVAL", script, "1", key_});
+    const std::optional<Reply> expiry = client_->ask({"PEXPIRETIME", key_});
     client_->send({command});
     const std::optional<Reply> reply = client_->receive();
+    const std::optional<Reply> after = client_->ask({"PEXPIRETIME", key_});
+    if (served(expiry) && served(after) && after != expiry)
+      site_.violate("wrong-answer", spelled(command) + " changed the key's expiry");
     SOMETIMES(reply && !is_refusal(*reply), "a script was rolled back");
     if (served(reply)) site_.violate("wrong-answer", spelled(command) + " did not fail");
   }
@@ -120,10 +135,15 @@ class LargeDrill final : public Drill {
   void remove_one() {
     const std::uint64_t chosen = any_number();
     const Words command = removal_of(chosen);
-    const std::optional<Reply> reply = client_->ask(command);
+    // A session does not keep a large reply for long.
+    const bool large_reply = site_.random().chance(1, 8);
+    const std::optional<Reply> reply =
+        large_reply ? client_->transact({read_of(key_), read_of(key_), command})
+                    : client_->ask(command);
     if (!took_effect(reply)) return;
     numbers_.erase(chosen);
-    if (*reply != Reply::integer(1))
+    const bool whole = large_reply && reply->has_elements() && reply->elements().size() == 3;
+    if ((whole ? reply->elements().back() : *reply) != Reply::integer(1))
       site_.violate("wrong-answer", spelled(command) + " returned " + spelled(*reply));
   }
 
@@ -139,13 +159,17 @@ class LargeDrill final : public Drill {
     client_->ask({"DEL", other});
   }
 
-  void compare(const std::string& key) {
+  Words read_of(const std::string& key) const {
     const std::array<Words, 5> commands{{{"HGETALL", key},
                                          {"SMEMBERS", key},
                                          {"ZRANGE", key, "0", "-1"},
                                          {"LRANGE", key, "0", "-1"},
                                          {"XRANGE", key, "-", "+"}}};
-    const Words& command = commands.at(static_cast<std::size_t>(type_));
+    return commands.at(static_cast<std::size_t>(type_));
+  }
+
+  void compare(const std::string& key) {
+    const Words command = read_of(key);
     const std::optional<Reply> reply = client_->ask(command);
     if (!served(reply)) return;
     Words found;

@@ -107,7 +107,10 @@ class Listener final : public Drill {
   void round() override {
     if (!subscribe()) return;
     const TrueTime end = site_.now() + site_.random().between(seconds(1), seconds(40));
-    while (client_->open() && !site_.stopped && site_.now() < end) {
+    const auto is_cut_off = [this] {
+      return site_.calm.leaderless_since(client_->node()) != kEndOfTime;
+    };
+    while (client_->open() && !site_.stopped && (site_.now() < end || is_cut_off())) {
       client_->listen(milliseconds(100));
       if (site_.random().chance(1, 6)) speak_while_behind();
       while (next_ < publications_->all.size() && conclude(publications_->all[next_])) ++next_;

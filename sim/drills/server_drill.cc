@@ -94,6 +94,18 @@ class ServerDrill final : public Drill {
       violate("wrong-answer", "answered " + spelled(command) + " with " + spelled(*reply));
   }
 
+  // In one pipeline or two. Returns the reply to WAIT, if the write was served.
+  std::optional<Reply> write_and_wait(std::size_t replicas, Duration timeout) {
+    const Words write{"SET", key_, "1"};
+    const Words wait{"WAIT", std::to_string(replicas), std::to_string(timeout.ns / 1'000'000)};
+    if (site_.random().chance(1, 2))
+      return served(client_->ask(write)) ? client_->ask(wait) : std::nullopt;
+    client_->send({write, wait});
+    const bool written = served(client_->receive());
+    const std::optional<Reply> reply = client_->receive();
+    return written ? reply : std::nullopt;
+  }
+
   // The write is the first that can follow `before` in the log.
   void count_replicas() {
     const Configuration members = site_.cluster.configuration(kMetaGroup);
@@ -103,11 +115,9 @@ class ServerDrill final : public Drill {
     std::vector<std::uint64_t> lives;
     for (std::uint32_t i = 0; i < site_.cluster.size(); ++i)
       lives.push_back(site_.cluster[i].life());
-    if (!served(client_->ask({"SET", key_, "1"}))) return;
     const Duration timeout =
         std::min(site_.calm.bounds().command * 2 + milliseconds(100), seconds(1));
-    const std::optional<Reply> reply =
-        client_->ask({"WAIT", std::to_string(replicas), std::to_string(timeout.ns / 1'000'000)});
+    const std::optional<Reply> reply = write_and_wait(replicas, timeout);
     if (!served(reply) || members.joint() || site_.cluster.configuration(kMetaGroup) != members)
       return;
     std::size_t lacking = 0;

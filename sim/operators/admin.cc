@@ -102,7 +102,11 @@ bool Admin::ask_once(const ConfigurationChange& step) {
   if (doubts_) return answer && *answer;
   if (const std::string what = *answer ? broken_promise(step, asked, before) : ""; !what.empty())
     world_.contradicted(untrue(step, asked, "said so, but " + what));
-  judge_command(step, asked, begun, *answer);
+  if (!*answer && answer->error().message.find("changed nothing") != std::string::npos) {
+    judge_failure(step, asked, answer->error().message);
+  } else {
+    judge_command(step, asked, begun, *answer);
+  }
   return answer->ok();
 }
 
@@ -133,6 +137,14 @@ std::string Admin::broken_promise(const ConfigurationChange& step, NodeId asked,
   const Index applied = protocol != nullptr ? protocol->status().applied : Index{};
   if (applied && applied.value + kCloseEnough >= before.commit.value) return "";
   return "it has only applied entry " + std::to_string(applied.value);
+}
+
+// An entry that was appended after all is committed soon, or never.
+void Admin::judge_failure(const ConfigurationChange& step, NodeId asked, const std::string& why) {
+  const std::uint64_t begun = changes_begun_;
+  machine_.sleep(seconds(1));
+  if (!doubts_ && begun == changes_begun_ && already(step))
+    world_.contradicted(untrue(step, asked, "did so, but said: " + why));
 }
 
 // Of a command beside which no other change can have been under way.

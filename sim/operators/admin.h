@@ -51,6 +51,7 @@ class Admin {
   bool ask_once(const ConfigurationChange& step);
   void judge_command(const ConfigurationChange& step, NodeId asked, TrueTime begun,
                      const Result<>& answer);
+  void judge_failure(const ConfigurationChange& step, NodeId asked, const std::string& why);
   Before look_before(NodeId node, NodeId asked);
   // Empty: the command has kept its promises.
   std::string broken_promise(const ConfigurationChange& step, NodeId asked, const Before& before);

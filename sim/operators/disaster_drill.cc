@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <array>
+#include <string_view>
 #include "engine/keyspace/databases.h"
 #include "engine/keyspace/snapshot_format.h"
 #include "engine/server/admin/administrator.h"
@@ -20,17 +22,25 @@ Error wrong(std::string what) {
   return {ErrorCode::kInvalid, std::move(what)};
 }
 
-// Keys that expire are left out.
+// Keys that expire before the year 2100 are left out.
 void add_lasting_keys(const Replica& replica, std::map<std::string, std::string>& keys) {
+  constexpr std::int64_t kFarMs = 4'102'444'800'000;
   const ShardState& shards = replica.state_machine().shards();
   replica.state_machine().keys().for_each([&](std::size_t database, const Keyspace& space) {
     space.scan({}, [&](const Record& record) {
       const bool served = shards.map.owner(hash_slot(record.key())) == replica.group();
-      if (served && record.expiry_ms == 0)
+      if (served && (record.expiry_ms == 0 || record.expiry_ms > kFarMs))
         put_record(record, keys[name_in(database, record.key())]);
       return true;
     });
   });
+}
+
+void add_functions(const Replica& replica, std::map<std::string, std::string>& keys) {
+  constexpr std::array<std::string_view, 3> kList{"function", "list", "withcode"};
+  const Reply libraries = replica.state_machine().read(kList);
+  if (libraries.has_elements() && !libraries.elements().empty())
+    keys["(functions)"] = to_string(libraries);
 }
 
 }  // namespace
@@ -49,6 +59,7 @@ Result<> DisasterDrill::run() {
   for (GroupId id = kMetaGroup; id.value <= cluster_.groups(); id = id.next()) {
     add_lasting_keys(*cluster_.leader(id)->replica(id), before);
   }
+  add_functions(*cluster_.leader(kMetaGroup)->replica(kMetaGroup), before);
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) unused_.push_back(&cluster_[i]);
   machine_.random.shuffle(unused_);
   Process& witness = *unused_machine(true);
@@ -158,6 +169,7 @@ Result<> DisasterDrill::judge(const Keys& before) {
   for (const BareServer* member : members_) {
     Keys after;
     add_lasting_keys(*member->parts()->meta_replica(), after);
+    add_functions(*member->parts()->meta_replica(), after);
     const auto [lost, found] = std::ranges::mismatch(before, after);
     if (lost == before.end() && found == after.end()) continue;
     return wrong(host_of(member->machine().id()) + " of the new cluster has " +

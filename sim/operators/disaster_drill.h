@@ -50,7 +50,8 @@ class DisasterDrill {
   bool can_lose_folders(Process& witness);
   Result<> lose_folders(Process& witness);
   Result<> await_fences(const std::vector<BareServer*>& empty);
-  Result<> mount_volumes();
+  Result<> mount_volumes(BareServer& survivor);
+  Result<> refuse_removal(const BareServer& asked, const BareServer& needed);
 
   // Of a machine that no server of the drill runs on yet.
   BareServer& take(Process& machine, bool with_its_folder);

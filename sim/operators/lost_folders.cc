@@ -3,6 +3,7 @@
 // it.
 #include <algorithm>
 
+#include "engine/server/admin/administrator.h"
 #include "sim/base/marks.h"
 #include "sim/operators/disaster_drill.h"
 
@@ -74,7 +75,7 @@ Result<> DisasterDrill::lose_folders(Process& witness) {
   SOMETIMES(true, "a majority with empty folders was kept out");
   members_ = std::move(empty);
   start_as_founder(survivor);
-  return mount_volumes();
+  return mount_volumes(survivor);
 }
 
 Result<> DisasterDrill::await_fences(const std::vector<BareServer*>& empty) {
@@ -88,8 +89,25 @@ Result<> DisasterDrill::await_fences(const std::vector<BareServer*>& empty) {
   return {};
 }
 
-Result<> DisasterDrill::mount_volumes() {
+// A bare majority takes part, and one more voter answers but is kept out.
+Result<> DisasterDrill::refuse_removal(const BareServer& asked, const BareServer& needed) {
+  if (Result<> ready = await_ready(needed); !ready) return ready;
+  const NodeId node = needed.machine().id();
+  const auto removed = machine_.call(asked.machine().id(), [node](const ServerParts& parts) {
+    return Administrator(parts).remove(node);
+  });
+  if (removed && !*removed &&
+      removed->error().message.find("othing was changed") != std::string::npos)
+    return {};
+  return Error{ErrorCode::kInvalid, "the removal of " + host_of(node) +
+                                        " was not refused, although no majority is left"};
+}
+
+Result<> DisasterDrill::mount_volumes(BareServer& survivor) {
   for (BareServer* member : members_) {
+    if (member == members_.back() && old_members_.voters.size() % 2 == 1) {
+      if (Result<> refused = refuse_removal(survivor, *members_.front()); !refused) return refused;
+    }
     stop(*member);
     machine_.on_event_loop([member] { member->copy_folder(); });
     start_as_founder(*member);

@@ -52,9 +52,15 @@ void ShardOperator::found_and_move(Client& client) {
   const std::uint64_t groups = world_.oracles.groups();
   if (option_value(plan_, "founded-split") != 0) await_founding();
   pause(milliseconds(option_value(plan_, "split-after-ms")));
-  for (; !stopped_ && cluster_.groups() < groups; pause(milliseconds(100))) {
-    ask(client, {groups, cluster_.configuration(kMetaGroup).voters, spread_evenly({}, groups)});
+  const auto split = [&](std::uint64_t count) {
+    for (; !stopped_ && cluster_.groups() < count; pause(milliseconds(100)))
+      ask(client, {count, cluster_.configuration(kMetaGroup).voters, spread_evenly({}, count)});
+  };
+  if (groups > 2 && option_value(plan_, "split-twice") != 0) {
+    split(groups - 1);
+    pause(seconds(1));
   }
+  split(groups);
   const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
   for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) {
     world_.counters.offer(FaultKind::kSlotMove);

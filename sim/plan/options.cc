@@ -129,6 +129,9 @@ constexpr std::array kOptions{
                "memory-limit aim; the last one, if there are fewer"},
     OptionSpec{"split-after-ms", "ms", 0, 0, 600'000'000,
                "the cluster runs with one group for about so long before the others are founded"},
+    OptionSpec{
+        "split-twice", "", 0, 0, 1,
+        "with three groups or more, the last one is founded about a second after the others"},
     OptionSpec{"slot-move-ms", "ms", 0, 0, 600'000,
                "with several groups, the fault slot-move strikes about so often throughout the "
                "run; 0: never"},

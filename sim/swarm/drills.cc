@@ -5,6 +5,7 @@
 #include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
+#include "sim/swarm/sizes.h"
 
 namespace synchrodb::sim {
 
@@ -17,7 +18,9 @@ void draw_drills(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   for (const OptionSpec& option : option_table()) {
     if (!option.name.starts_with("drill-")) continue;
     Draw draw(seed, option.name);
-    if (draw.coin()) set_unless_fixed(shape, plan, std::string(option.name), draw.pick({50, 200}));
+    if (!draw.coin()) continue;
+    const std::int64_t pause_ms = draw.pick({50, 200}) * stretch_of(shape, plan);
+    set_unless_fixed(shape, plan, std::string(option.name), pause_ms);
   }
 }
 

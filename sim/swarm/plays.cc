@@ -48,6 +48,7 @@ class Play {
   void crash_loop();
   void rotting_disk();
   void echoes();
+  void wrong_clock();
   void lost_answers();
   void maintenance();
 
@@ -364,6 +365,23 @@ void Play::echoes() {
   }
 }
 
+// Once the cluster has agreed on the time.
+void Play::wrong_clock() {
+  const Aim victim{{}, {shuffled_nodes().front()}};
+  const std::int64_t from = draw_.between(6'500, 8'000);
+  to_the_end(FaultKind::kClockOffset, from, victim,
+             draw_parameters(FaultKind::kClockOffset, plan_, draw_));
+  for (std::int64_t at = from + election_; at < end_;
+       at += draw_.between(election_, 3 * election_)) {
+    if (draw_.coin()) {
+      add(FaultKind::kCrash, at, 0, {"leader"}, {{"down-ms", 3 * election_}});
+      at += 3 * election_;
+    } else {
+      add(FaultKind::kLeadershipTransfer, at, 0, draw_.coin() ? victim : Aim{});
+    }
+  }
+}
+
 void Play::lost_answers() {
   for (std::int64_t at = draw_.between(1'000, 3'000); at < end_;) {
     const std::int64_t lasting = draw_.between(2 * election_, 5 * election_);
@@ -394,6 +412,7 @@ void Play::maintenance() {
     } else {
       add(FaultKind::kMembershipChange, at, 0, {},
           {{"kind", draw_.between(1, 2)}, {"min-voters", smallest_membership(plan_.nodes)}});
+      if (draw_.chance(1, 3)) interrupt(at, "configuration");
       at += draw_.between(6'000, 7'000);
     }
   }
@@ -427,6 +446,8 @@ void Play::perform(Situation situation) {
       return rotting_disk();
     case Situation::kEchoes:
       return echoes();
+    case Situation::kWrongClock:
+      return wrong_clock();
     case Situation::kLostAnswers:
       return lost_answers();
     case Situation::kMaintenance:

@@ -9,6 +9,7 @@
 #include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
+#include "sim/swarm/sizes.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -76,9 +77,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const auto set = [&](const char* name, std::int64_t value) {
     if (value > 0) set_unless_fixed(shape, plan, name, value);
   };
-  // A long run is there for its faults. It has no more moves and drills than a short one.
-  const std::int64_t stretch =
-      shape.draw_time ? std::max<std::int64_t>(plan.time.ns / seconds(8).ns, 1) : 1;
+  const std::int64_t stretch = stretch_of(shape, plan);
   const auto move_ms = stretch * draw.pick<std::int64_t>({50, 50, 200, 1'000});
   if (allows_moves(shape)) set("slot-move-ms", move_ms);
   set("flush-ms", stretch * draw.pick<std::int64_t>({0, 0, 300, 3'000}));
@@ -87,6 +86,8 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const std::int64_t late = draw.between(0, plan.faulty_time.ns / 2'000'000);
   set("split-after-ms", draw.chance(1, 4) ? late : 0);
   set("founded-split", option_value(plan, "split-after-ms") == 0 ? 1 : 0);
+  set("split-twice",
+      option_value(plan, "split-after-ms") > 0 && Draw(seed, "split-twice").coin() ? 1 : 0);
   set("auto-rebalance", Draw(seed, "auto-rebalance").chance(1, 6) ? 1 : 0);
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
   // Otherwise few entries would meet a lock when they are applied.

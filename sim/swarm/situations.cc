@@ -16,6 +16,11 @@ namespace {
 // In the order of Situation: of so many runs, so many.
 constexpr std::uint64_t kRuns = 48;
 constexpr std::array<std::uint64_t, 14> kShares{0, 2, 3, 2, 2, 1, 3, 2, 2, 2, 2, 3, 1, 2};
+// Of as many runs, these are taken beforehand.
+constexpr std::array kFirstChoices{Situation::kMaintenance, Situation::kMaintenance,
+                                   Situation::kLostAnswers, Situation::kLostAnswers,
+                                   Situation::kLostAnswers, Situation::kLostAnswers,
+                                   Situation::kWrongClock};
 
 // Nothing odd but what the situation itself asks for.
 void keep_options(const PlanShape& shape, Plan& plan,
@@ -133,11 +138,11 @@ void scene_of_lost_answers(Draw& draw, const PlanShape& shape, Plan& plan) {
   const auto timeout = draw.pick<std::int64_t>({150, 400, 1'000});
   set_unless_fixed(shape, plan, "client-timeout-ms", timeout);
   set_unless_fixed(shape, plan, "client-attempt-ms", timeout / 2);
-  if (shape.workload.empty() && draw.coin()) set_unless_fixed(shape, plan, "typed-ms", 30);
+  if (shape.workload.empty() && draw.coin()) set_unless_fixed(shape, plan, "typed-ms", 50);
   plan.buggify["requests.answer-lost"] = draw.doubling(10'000, 100'000);
-  plan.buggify["requests.turned-away"] = draw.doubling(5'000, 50'000);
-  plan.buggify["requests.turned-away-again"] = draw.pick<std::int64_t>({850'000, 950'000, 990'000});
-  if (draw.chance(1, 4)) plan.buggify["replica.memory-full"] = draw.doubling(20'000, 200'000);
+  plan.buggify["requests.turned-away"] = draw.doubling(5'000, 150'000);
+  plan.buggify["requests.turned-away-again"] = draw.pick<std::int64_t>({850'000, 950'000, 995'000});
+  if (draw.coin()) plan.buggify["replica.memory-full"] = draw.doubling(20'000, 200'000);
 }
 
 void scene_of_maintenance(Draw& draw, const PlanShape& shape, Plan& plan) {
@@ -163,8 +168,8 @@ void set_unless_fixed(const PlanShape& shape, Plan& plan, const std::string& opt
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   if (!shape.faults.empty() || shape.beyond_budget) return Situation::kNone;
-  const std::uint64_t of_server = Draw(seed, "situation/server").below(24);
-  if (of_server < 3) return of_server == 0 ? Situation::kMaintenance : Situation::kLostAnswers;
+  const std::uint64_t first = Draw(seed, "situation/server").below(kRuns);
+  if (first < kFirstChoices.size()) return kFirstChoices[first];
   std::uint64_t drawn = Draw(seed, "situation").below(kRuns);
   for (std::size_t i = 0; i < kShares.size(); ++i) {
     if (drawn < kShares[i]) return static_cast<Situation>(i);
@@ -205,6 +210,14 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
       return scene_of_small_files(draw, shape, plan);
     case Situation::kEchoes:
       return scene_of_echoes(draw, shape, plan);
+    case Situation::kLongPartition:
+      keep_options(shape, plan, {"lease"});
+      // Subscribers are sent away from a node that has been cut off for long.
+      if (draw.coin()) set_unless_fixed(shape, plan, "drill-pubsub-ms", 1'000);
+      return;
+    case Situation::kWrongClock:
+      keep_options(shape, plan, {"lease"});
+      return set_unless_fixed(shape, plan, "election-timeout-ms", 300);
     case Situation::kLostAnswers:
       return scene_of_lost_answers(draw, shape, plan);
     case Situation::kMaintenance:

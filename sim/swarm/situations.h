@@ -46,6 +46,8 @@ enum class Situation : std::uint8_t {
   kRottingDisk,
   // Messages arrive, or arrive again, several terms late, and clients give up early.
   kEchoes,
+  // One node's clock goes far wrong, and that node campaigns and leads while keys expire.
+  kWrongClock,
   // Single requests lose their answers or are turned away until their callers give up, and now and
   // then the leader is lost for longer than clients wait.
   kLostAnswers,

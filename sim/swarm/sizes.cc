@@ -21,9 +21,11 @@ constexpr std::array<Share, 9> kNodes{
 
 // The first leader is elected, and a play has time for a few rounds.
 constexpr Duration kShortestPlay = seconds(8);
-// Service is overdue only after ten seconds of faults.
-constexpr Duration kShortestLongPartition = seconds(30);
-constexpr Duration kLengthOfMaintenance = seconds(20);
+// Service is overdue after ten seconds of faults, and subscribers are sent away after twenty.
+constexpr Duration kLongPartition = seconds(42);
+constexpr Duration kLongRun = seconds(30);
+// For what takes seconds: calm, agreement on the time, the timeouts of moves and transactions.
+constexpr Duration kSlowPlay = seconds(20);
 constexpr std::int64_t kLightMilliRate = 25'000;
 
 std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
@@ -35,16 +37,26 @@ std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
   return shares.back().value;
 }
 
+bool is_slow(std::uint64_t seed, Situation situation) {
+  return situation == Situation::kMaintenance || situation == Situation::kWrongClock ||
+         (situation == Situation::kLostAnswers && Draw(seed, "size/slow").chance(1, 3));
+}
+
 Duration draw_time(std::uint64_t seed, Situation situation, const PlanShape& shape,
                    const Plan& plan) {
   Duration time = seconds(draw_share(Draw(seed, "size/time"), kSeconds));
   if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(16));
-  if (situation == Situation::kLongPartition) return std::max(time, kShortestLongPartition);
-  if (situation == Situation::kMaintenance) return kLengthOfMaintenance;
+  if (situation == Situation::kLongPartition) return kLongPartition;
+  if (is_slow(seed, situation)) return kSlowPlay;
+  if (situation == Situation::kLostAnswers) return kShortestPlay;
   return situation == Situation::kNone ? time : std::max(time, kShortestPlay);
 }
 
 }  // namespace
+
+std::int64_t stretch_of(const PlanShape& shape, const Plan& plan) {
+  return shape.draw_time ? std::max<std::int64_t>(plan.time.ns / kShortestPlay.ns, 1) : 1;
+}
 
 // A situation is written for the usual number of nodes and clients.
 void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, Plan& plan) {
@@ -57,8 +69,7 @@ void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, 
   if (!shape.draw_rate) return;
   Draw rate(seed, "size/rate");
   if (open && rate.coin()) plan.workload.milli_rate = rate.doubling(1'000, 300'000);
-  if (situation == Situation::kMaintenance ||
-      (plan.time >= kShortestLongPartition && rate.coin())) {
+  if (is_slow(seed, situation) || (plan.time >= kLongRun && rate.coin())) {
     plan.workload.milli_rate = std::min(plan.workload.milli_rate, kLightMilliRate);
   }
   Draw clients(seed, "size/clients");

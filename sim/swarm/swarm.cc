@@ -91,6 +91,7 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, Situation situati
       asks_for_groups(shape) ? draw_sharded_spec(seed) : draw_spec(seed, draw);
   const WorkloadSpec* named = find_workload(shape.workload);
   if (named == nullptr && situation == Situation::kLostAnswers) named = draw_redis_spec(seed);
+  if (named == nullptr && situation == Situation::kWrongClock) named = find_workload("expiry");
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;
   const auto clients = static_cast<std::uint32_t>(draw.between(3, 10));

@@ -132,6 +132,8 @@ std::string World::unsettled(GroupId group) {
     if (process == nullptr || !process->running()) continue;
     const Protocol* protocol = process->protocol(group);
     if (protocol == nullptr || protocol->status().applied < at_leader.commit) return apart;
+    if (process->replica(group)->snapshot_in_progress())
+      return about_group(group, oracles_.groups()) + host_of(id) + " never ended its snapshot";
   }
   return left_over_in(leader->replica(group)->state_machine());
 }
