@@ -11,6 +11,7 @@
 #include "sim/plan/buggify_sites.h"
 #include "sim/plan/plan.h"
 #include "sim/swarm/schedule.h"
+#include <vector>
 
 namespace synchrodb::sim {
 namespace {
@@ -105,7 +106,7 @@ TEST(DurationText, IsExactBothWays) {
   }
 }
 
-// The sites that plans may name are those that the engine asks for.
+// The sites that plans may name are those that the engine and the simulator ask for.
 TEST(BuggifySites, AreThoseInTheSources) {
   std::set<std::string> expected(buggify_sites().begin(), buggify_sites().end());
   EXPECT_TRUE(std::is_sorted(buggify_sites().begin(), buggify_sites().end()));
@@ -113,9 +114,12 @@ TEST(BuggifySites, AreThoseInTheSources) {
   constexpr std::string_view kCall = "buggify(";
   const std::filesystem::path root = std::filesystem::path(SYNCHRODB_TEST_DATA) / "../../engine";
   ASSERT_TRUE(std::filesystem::exists(root));
+  std::vector<std::filesystem::path> files{root / "../sim/cluster/lossy_requests.cc"};
   for (const auto& file : std::filesystem::recursive_directory_iterator(root)) {
-    if (file.path().extension() != ".cc") continue;
-    std::ifstream stream(file.path());
+    if (file.path().extension() == ".cc") files.push_back(file.path());
+  }
+  for (const std::filesystem::path& file : files) {
+    std::ifstream stream(file);
     std::stringstream text;
     text << stream.rdbuf();
     const std::string source = text.str();
