@@ -20,6 +20,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import signal
 import statistics
 import subprocess
 import sys
@@ -105,7 +106,7 @@ def detect(options, name):
                     break
             return None, cpu_seconds(process.pid)
         finally:
-            process.terminate()
+            os.killpg(process.pid, signal.SIGKILL)
 
 
 def table(options):

@@ -7,11 +7,11 @@
 #include <set>
 #include <sstream>
 
+#include <vector>
 #include "sim/base/duration_text.h"
 #include "sim/plan/buggify_sites.h"
 #include "sim/plan/plan.h"
 #include "sim/swarm/schedule.h"
-#include <vector>
 
 namespace synchrodb::sim {
 namespace {
