@@ -58,6 +58,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
         client,
         examples,
         generators,
+        maelstrom,
         nemesis,
         protocol,
         store,
@@ -71,6 +72,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from .exploration.campaigns import Campaign, campaign
     from .histories.history import History
     from .histories.table import Table
+    from .maelstrom import Maelstrom
     from .nemesis import Nemesis
     from .protocol import Protocol
     from .runs.explaining import Explanation, explain
@@ -110,6 +112,7 @@ _LAZY = {
     "Explanation": "runs.explaining",
     "History": "histories.history",
     "LocalCluster": "servers.cluster",
+    "Maelstrom": "maelstrom",
     "Nemesis": "nemesis",
     "NotRepeatable": "simulation.repeats",
     "Program": "apps.app",
@@ -132,7 +135,7 @@ _LAZY = {
     "simulate": "runs.run",
 }
 _MODULES = ("checkers", "client", "cluster", "examples", "generators", "nemesis", "protocol",
-            "store", "strategies", "workloads")
+            "store", "strategies", "workloads", "maelstrom")
 
 # Written out, for type checkers.
 __all__ = [
@@ -144,7 +147,7 @@ __all__ = [
     "SimulatedCluster", "Store", "Table", "Test", "campaign", "check", "explain", "invariant",
     "likelihood", "live_nemesis", "shrink", "simulate", "checkers", "client", "cluster", "examples", "generators", "nemesis",
     "protocol", "store", "strategies", "workloads",
-    "Cluster", "Etcd", "RedisCluster", "RedisSentinel", "App", "Program",
+    "Cluster", "Etcd", "RedisCluster", "RedisSentinel", "App", "Program", "Maelstrom", "maelstrom",
 ]
 
 

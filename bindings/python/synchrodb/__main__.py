@@ -1,4 +1,4 @@
-"""The command line: `python3 -m synchrodb app FILE.py`, `run`, `report`, `serve`.
+"""The command line: `python3 -m synchrodb app FILE.py`, `maelstrom`, `run`, `report`, `serve`.
 
 Exit codes: 0 ok, 1 a violation, 2 what was asked for makes no sense, 3 nothing can be said,
 4 Python code or a server failed, 130 Ctrl-C.
@@ -17,7 +17,7 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-from . import _core, app_command
+from . import _core, app_command, maelstrom_command
 
 _OK, _VIOLATION, _USAGE, _UNKNOWN, _FAILED, _INTERRUPTED = 0, 1, 2, 3, 4, 130
 _CODES = {"ok": _OK, "violation": _VIOLATION, "unknown": _UNKNOWN, "error": _FAILED}
@@ -36,6 +36,9 @@ def _parser() -> argparse.ArgumentParser:
     app_command.add_arguments(
         commands.add_parser("app", help="test a program that uses Redis",
                             description=app_command.DESCRIPTION), _natural, _seeds)
+    maelstrom_command.add_arguments(
+        commands.add_parser("maelstrom", help="test a node that was written for Maelstrom",
+                            description=maelstrom_command.DESCRIPTION), _natural, _seeds)
     run = commands.add_parser("run", help="run a test", description=_RUN)
     run.add_argument("file", metavar="FILE.py")
     seeds = run.add_mutually_exclusive_group()
@@ -283,13 +286,16 @@ def main(arguments: list[str] | None = None) -> int:
     """What the command line asks for; the exit code."""
     parser = _parser()
     words = sys.argv[1:] if arguments is None else arguments
-    end = words.index("--") if words[:1] == ["app"] and "--" in words else len(words)
+    has_program = words[:1] in (["app"], ["maelstrom"])
+    end = words.index("--") if has_program and "--" in words else len(words)
     asked, rest = parser.parse_known_args(words[:end])
     if rest and asked.command != "run":
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
     try:
         if asked.command == "app":
             return _CODES[app_command.run(asked, words[end + 1:], _say)]
+        if asked.command == "maelstrom":
+            return _CODES[maelstrom_command.run(asked, words[end + 1:], _say)]
         if asked.command == "run":
             return _run(asked, rest)
         return _report(asked) if asked.command == "report" else _serve(asked)

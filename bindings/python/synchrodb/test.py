@@ -192,11 +192,18 @@ class Test:
             made: Run = applications.simulate(self.workload, plan, **wishes)
         elif self.plain:
             made = self._run_builtin(plan, wishes)
+        elif self._host is not None:
+            made = self._host.simulate(self, plan, wishes)
         else:
             made = self._run_scripted(plan, wishes)
             repeats.sample(self, made, lambda: self._run_scripted(plan, {}))
         made.test = self
         return told(made)
+
+    @property
+    def _host(self) -> Any:
+        """What starts and ends the nodes' processes, if the protocol is a `Maelstrom` program."""
+        return getattr(self.protocol, "_host", None)
 
     def _run_builtin(self, plan: _core.Plan, wishes: dict) -> Run:
         made = simulate_plan(plan, **wishes)
@@ -221,6 +228,8 @@ class Test:
     def _state_at(self, plan: _core.Plan, time: float | str) -> list:
         if isinstance(self.workload, App):
             return applications.state_at(self.workload, plan, time)
+        if self._host is not None:
+            return self._host.state_at(self, plan, time)
         return scripted.state_at(plan, time, self.workload if self.scripted else None,
                                  generator=self.generator, nodes=self._protocol_nodes(plan))
 

@@ -6,11 +6,13 @@
 """
 
 from .base import Checker, Operation, Verdict, operations
+from .kafka import KafkaChecker
 from .linearizable import linearizable
 from .lock import LockChecker
 from .models import IMPOSSIBLE, Model, answers
 from .monotonic import MonotonicChecker
 from .objects import BankChecker, CounterChecker, QueueChecker, SetChecker
+from .replies import AvailabilityChecker, EchoChecker, UniqueIdsChecker
 from .stats import stats
 from .transactions import list_append, transactions
 from .unfractured import unfractured
@@ -20,4 +22,5 @@ __all__ = [
     "MonotonicChecker", "Operation", "QueueChecker", "SetChecker", "Verdict", "answers",
     "linearizable", "list_append", "operations", "stats",
     "transactions", "unfractured",
+    "AvailabilityChecker", "EchoChecker", "KafkaChecker", "UniqueIdsChecker",
 ]

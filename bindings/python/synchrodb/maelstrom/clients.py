@@ -1,0 +1,119 @@
+"""What Maelstrom's workloads share: requests, error codes, and the shapes of replies."""
+
+from __future__ import annotations
+
+import copy
+import math
+import random
+from collections.abc import Callable, Generator
+from dataclasses import dataclass
+from typing import Any, ClassVar, NamedTuple
+
+from .. import _core
+from ..protocol import answer, ask
+from ..workloads.base import Call, ErrorReply, Outcome, Workload
+
+Op = dict[str, Any]
+Body = dict[str, Any]
+#: Performs an operation, as `Workload.invoke`.
+Steps = Generator[Call, Outcome, Op]
+
+#: A message's sender and receiver travel in its body, unless they are the nodes at both ends.
+SRC, DEST = "@src", "@dest"
+KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = "key-does-not-exist", "precondition-failed"
+#: The error codes of requests that were certainly not executed.
+_DEFINITE = {1: "node-not-found", 10: "not-supported", 11: "temporarily-unavailable",
+             12: "malformed-request", 14: "abort", 20: KEY_DOES_NOT_EXIST,
+             21: "key-already-exists", 22: PRECONDITION_FAILED, 30: "txn-conflict"}
+
+
+class Field(NamedTuple):
+    """What a reply must have."""
+
+    name: str
+    words: str = "any value"
+    fits: Callable[[Any], bool] = lambda _: True
+
+
+def is_integer(value: Any) -> bool:
+    """Whether it is an integer of 64 bits."""
+    return type(value) is int and abs(value) < 1 << 63
+
+
+def are_integers(value: Any) -> bool:
+    """Whether it is a list of integers. Go writes an empty list as null."""
+    return value is None or isinstance(value, list) and all(map(is_integer, value))
+
+
+def node_name(index: int) -> str:
+    """What the programs call a node."""
+    return f"n{index}"
+
+
+class Keys:
+    """A few keys at a time. Each is replaced after so many writes, so that checking stays fast."""
+
+    def __init__(self, count: int, max_writes: int) -> None:
+        self.active = list(range(count))
+        self._writes = [0] * count
+        self._max_writes = max_writes
+
+    def pick(self, rng: random.Random, write: bool) -> int:
+        """The key of a read or a write."""
+        place = rng.randrange(len(self.active))
+        if self._writes[place] >= self._max_writes:
+            self.active[place], self._writes[place] = max(self.active) + 1, 0
+        self._writes[place] += write
+        return self.active[place]
+
+
+@dataclass(frozen=True, kw_only=True)
+class MaelstromWorkload(Workload):
+    """Client `i` asks node `i` modulo the number of nodes. `timeout`: seconds for each request."""
+
+    rate: float = 10.0
+    clients: int = 10
+    timeout: float = 5.0
+
+    #: By the request's type.
+    _REPLIES: ClassVar[dict[str, Field]] = {}
+    #: Set in the copy that a run uses.
+    _nodes: ClassVar[int] = 0
+    _memory: ClassVar[dict[Any, Any]]
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        for name in ("timeout", "max_writes_per_key", "max_txn_length"):
+            if not 0 < getattr(self, name, 1) < math.inf:
+                raise _core.InvalidInput(f"{name}: {getattr(self, name)} is not a positive number")
+
+    def _for_run(self, nodes: int) -> MaelstromWorkload:
+        bound = copy.copy(self)
+        vars(bound).update(_nodes=nodes, _memory={})
+        return bound
+
+    def _setup(self) -> list[Body]:
+        """The requests that each process gets after `init`."""
+        return []
+
+    def _complaint(self, request: Body, reply: Body) -> str:
+        """What is wrong with the fields of a successful reply; empty: nothing."""
+        field = self._REPLIES.get(request["type"])
+        if field is None or field.name in reply and field.fits(reply[field.name]):
+            return ""
+        return f'"{field.name}" must be {field.words}' if field.name in reply else (
+            f'"{field.name}" is missing')
+
+    def _rpc(self, op: Op, body: Body) -> Generator[Call, Outcome, Outcome]:
+        """One request. The outcome's reply is the body, or an `ErrorReply` if it is definite."""
+        if not self._nodes:
+            raise _core.InvalidInput(f"workload: {self.name} needs protocol=Maelstrom(…)")
+        node = op.setdefault("node", op["client"] % self._nodes)
+        outcome = yield ask({**body, SRC: f"c{op['process'] + 1}"}, node, self.timeout)
+        reply = answer(outcome)
+        if reply is None:
+            return outcome
+        if reply["type"] != "error":
+            return Outcome("ok", reply)
+        definite = _DEFINITE.get(reply["code"])
+        return Outcome("ok", ErrorReply(definite)) if definite else Outcome("unknown")

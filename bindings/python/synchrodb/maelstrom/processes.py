@@ -1,0 +1,231 @@
+"""A node's process, from the tester's side: Python and Node in virtual time, others in real time."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import os
+import re
+import select
+import shutil
+import signal
+import tempfile
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from .. import _core
+from ..apps import endings
+from ..apps.app import App, packed
+from ..apps.children import Child, Zygote
+from ..apps.guest import machine, stdio
+from ..servers.supervisor import LOG, OLDER_LOG, Supervised
+
+SHIM = Path(__file__).with_name("shim.cjs")
+_MAX_LOG_BYTES = 1 << 20
+#: Real time is limited to this many times the `cpu_limit`, for a loaded machine's sake.
+_WALL_FACTOR = 3
+#: Ends the output of each step of the shim, with the time of its next timer.
+_STEP_END = re.compile(rb"\0(\d*)\0\Z")
+_FLOOD = f"printed more than {stdio.MAX_STEP_BYTES >> 20} MiB at once"
+#: A real process is polled this often after a message, and at least that often.
+_FIRST_POLL_NS, _LAST_POLL_NS = 1_000_000, 10_000_000
+#: By how much a run in real time may speed up after the tester was late.
+_MAX_CATCH_UP = 0.02
+
+
+class Broken(Exception):
+    """A node's process has violated a property. The words follow the node's name."""
+
+    def __init__(self, violated: str, words: str) -> None:
+        super().__init__(words)
+        self.violated = violated
+
+
+class Step(NamedTuple):
+    """What a process printed, when it next wants to run, and why it cannot."""
+
+    output: bytes
+    deadline: int | None
+    broken: Broken | None = None
+
+
+def _exited(code: int) -> Broken:
+    return Broken("node-exit", f"exited with status {code}" if code >= 0 else
+                  f"was ended by a signal: {signal.strsignal(-code)}")
+
+
+class Process:
+    """A program that runs a step at a time. Times are nanoseconds on the node's clocks."""
+
+    def step(self, now: int, wall: int, data: bytes) -> Step:
+        """Gives it input, and lets it run."""
+        raise NotImplementedError
+
+    def end(self) -> bytes:
+        """Kills it; returns the end of its standard error."""
+        raise NotImplementedError
+
+
+class PythonProcess(Process):
+    """A process of the application layer, whose standard streams are simulated."""
+
+    def __init__(self, zygote: Zygote, app: App, seed: int, number: int) -> None:
+        self._app, self._log = app, bytearray()
+        entry = functools.partial(stdio.run, packed(app.processes[0]))
+        self._child = Child(zygote, app, entry, url="", seed=seed, number=number,
+                            hostname=f"node{number}")
+        self._started = False
+
+    def step(self, now: int, wall: int, data: bytes) -> Step:
+        if self._started:
+            return self._step(now, wall, data)
+        self._started = True
+        first = self._step(now, wall, b"")  # sets up the streams
+        if first.broken:
+            return first
+        second = self._step(now, wall, data)
+        return second._replace(output=first.output + second.output)
+
+    def _step(self, now: int, wall: int, data: bytes) -> Step:
+        self._child.send((now, wall - machine._EPOCH_NS - now,
+                          [(stdio.STDIN, "open", data)] if data else []))
+        limit = self._app.cpu_limit * _WALL_FACTOR
+        answer = self._child.receive(limit)
+        if answer is None:
+            return Step(b"", None, Broken("node-hang", f"was blocked for {limit:g} s of real time"))
+        actions, deadline, ending = answer
+        written = {action[0]: action[1] for action in actions}
+        self._log += written.get(2, b"")
+        del self._log[:-_MAX_LOG_BYTES]
+        if "open" in written:
+            raise _core.Unsupported("a connection is not available to a node in virtual time")
+        return Step(written.get(1, b""), deadline, ending and self._broken(ending))
+
+    def _broken(self, ending: dict[str, Any]) -> Broken:
+        kind, sources = ending["kind"], endings.Sources(self._app)
+        if kind == "flood":
+            return Broken("node-flood", _FLOOD)
+        if kind == "done":
+            return _exited(0)
+        if kind == "endless":
+            return Broken("node-hang", f"computed for {self._app.cpu_limit:g} s without waiting, "
+                          f"last at {sources.cited(ending['site'])}")
+        if kind == "deadlock":
+            return Broken("node-hang", "waits for neither input nor a timer\n"
+                          + endings.waiting_lines(sources, "node", ending))
+        if kind == "refused":
+            raise _core.Unsupported(
+                f"{ending['what']} is not available in virtual time, at "
+                f"{sources.cited(ending['site'])}; run the program in real time")
+        finding = endings.finding_of(self._app, "the node", ending)
+        assert finding is not None
+        if kind == "internal":
+            raise _core.Error(finding.detail)
+        return Broken("node-assertion" if kind == "assertion" else "node-exit",
+                      f"ended: {finding.detail}")
+
+    def end(self) -> bytes:
+        self._child.end()
+        return bytes(self._log)
+
+
+class _Piped(Process):
+    """A supervised program. Its input, on the descriptor `input_at`, and output are named pipes."""
+
+    def __init__(self, command: Sequence[str], input_at: int, cpu_limit: float) -> None:
+        self._cpu_limit, self._unsent = cpu_limit, bytearray()
+        with contextlib.ExitStack() as stack:
+            self._folder = Path(tempfile.mkdtemp(prefix="synchrodb-node-"))
+            stack.callback(shutil.rmtree, self._folder, ignore_errors=True)
+            self._input, self._output = (self._pipe(stack, name) for name in ("in", "out"))
+            script = f'exec {input_at}<in >out && cd -- "$0" && exec "$@"'
+            self._supervised = Supervised([["sh", "-c", script, os.getcwd(), *command]],
+                                          self._folder)
+            stack.callback(self._supervised.kill)
+            self._supervised.start()
+            self._stack = stack.pop_all()
+
+    def _pipe(self, stack: contextlib.ExitStack, name: str) -> int:
+        os.mkfifo(self._folder / name)
+        descriptor = os.open(self._folder / name, os.O_RDWR | os.O_NONBLOCK)
+        stack.callback(os.close, descriptor)
+        return descriptor
+
+    def _exchange(self, output: bytearray, wait: float) -> Broken | None:
+        """Writes and reads what the pipes take and have, after at most `wait` seconds."""
+        waiting = select.poll()
+        waiting.register(self._output, select.POLLIN)
+        waiting.register(self._input, select.POLLOUT if self._unsent else 0)
+        code = None if waiting.poll(wait * 1e3) else self._supervised.exit_code
+        with contextlib.suppress(BlockingIOError):
+            if self._unsent:
+                del self._unsent[:os.write(self._input, self._unsent)]
+        with contextlib.suppress(BlockingIOError):
+            while len(output) <= stdio.MAX_STEP_BYTES:
+                output += os.read(self._output, 1 << 16)
+            return Broken("node-flood", _FLOOD)
+        if len(self._unsent) > stdio.MAX_STEP_BYTES:
+            return Broken("node-hang", "does not read its input")
+        return None if code is None else _exited(code)
+
+    def _await(self, output: bytearray, done: Any, seconds: float, words: str) -> Broken | None:
+        until = time.monotonic() + seconds
+        while not done(output):
+            if broken := self._exchange(output, 0.05):
+                return broken
+            if time.monotonic() > until and not done(output):
+                return Broken("node-hang", f"{words} {seconds:g} s of real time")
+        return None
+
+    def end(self) -> bytes:
+        with self._stack:
+            self._supervised.kill()
+            files = [self._folder / name for name in (OLDER_LOG, LOG)]
+            return b"".join(file.read_bytes() for file in files if file.exists())[-_MAX_LOG_BYTES:]
+
+
+class NodeJsProcess(_Piped):
+    """Node, whose timers, clocks, random numbers and standard input are those of `shim.cjs`."""
+
+    def __init__(self, command: Sequence[str], cpu_limit: float, seed: int) -> None:
+        super().__init__([command[0], "--require", str(SHIM), *command[1:]], 3, cpu_limit)
+        self._unsent += b'"%d"\n' % seed
+
+    def step(self, now: int, wall: int, data: bytes) -> Step:
+        self._unsent += json.dumps([str(now), wall // 1_000_000, data.decode()]).encode() + b"\n"
+        output = bytearray()
+        broken = self._await(output, lambda _: _STEP_END.search(output[-32:]),
+                             self._cpu_limit * _WALL_FACTOR,
+                             "did not wait for input or a timer within")
+        end = _STEP_END.search(output[-32:])
+        if broken or not end:
+            return Step(bytes(output), None, broken)
+        return Step(bytes(output[:-len(end[0])]), int(end[1]) if end[1] else None)
+
+
+class RealProcess(_Piped):
+    """Any program. Each step waits until as much real time has passed as virtual time."""
+
+    def __init__(self, command: Sequence[str], cpu_limit: float) -> None:
+        super().__init__(command, 0, cpu_limit)
+        self._last: tuple[int, float] | None = None  # the last step in virtual and in real time
+        self._interval = _FIRST_POLL_NS
+
+    def step(self, now: int, wall: int, data: bytes) -> Step:
+        self._unsent += data
+        output = bytearray()
+        if self._last is None:  # the time that it takes to start does not count
+            broken = self._await(output, len, self._cpu_limit * _WALL_FACTOR,
+                                 "did not answer init within")
+            due = time.monotonic()
+        else:
+            due = self._last[1] + (now - self._last[0]) / 1e9
+            time.sleep(max(0, due - time.monotonic()))
+            broken = self._exchange(output, 0)
+        self._last = now, max(due, time.monotonic() - _MAX_CATCH_UP)
+        busy = data or output or self._unsent
+        self._interval = _FIRST_POLL_NS if busy else min(self._interval * 2, _LAST_POLL_NS)
+        return Step(bytes(output), now + self._interval, broken)
