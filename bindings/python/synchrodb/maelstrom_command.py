@@ -92,7 +92,7 @@ def _workload_of(asked: argparse.Namespace) -> Any:
     kind = WORKLOADS[asked.workload]
     clients = re.fullmatch(r"(\d{1,6})(n?)", asked.concurrency)
     if clients is None:
-        raise _core.InvalidInput(f"--concurrency: {asked.concurrency!r} is neither 10 nor 2n in form")
+        raise _core.InvalidInput(f"--concurrency: {asked.concurrency!r} is not like 10 or 2n")
     fields: dict[str, Any] = {"clients": int(clients[1]) * (asked.node_count if clients[2] else 1),
                               "timeout": max(kind.timeout, asked.latency / 100)}
     for flag, name in _FIELDS.items():
@@ -219,8 +219,9 @@ class _Command:
             self._say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
             count = sum(run.counts.values())
-            self._say(f"ok: seed {run.seed} has {count:,} operations, with "
-                      f"{vars(run)['peer_messages'] / count:.1f} messages between servers for each")
+            each = vars(run)["_peer_messages"] / count
+            self._say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
+                      "between servers for each")
             return run.verdict
         explained = (run.verdict == "violation" and run.repeatable
                      and not run.violated.startswith("node-"))

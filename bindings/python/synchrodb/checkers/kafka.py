@@ -73,10 +73,12 @@ class _Logs:
     def contradictions(self) -> Iterator[_Anomaly]:
         placed: dict[tuple[str, str], _Entry] = {}
         for entry in self.entries:
-            for kind, other in (("inconsistent-offsets", self.at[entry.key, entry.offset]),
-                                ("duplicate", placed.setdefault((entry.key, entry.message), entry))):
+            rivals = {"inconsistent-offsets": self.at[entry.key, entry.offset],
+                      "duplicate": placed.setdefault((entry.key, entry.message), entry)}
+            for kind, other in rivals.items():
                 if (other.offset, other.message) != (entry.offset, entry.message):
-                    yield kind, f"{other.by} has {other}, but {entry.by} has {entry}", [other, entry]
+                    words = f"{other.by} has {other}, but {entry.by} has {entry}"
+                    yield kind, words, [other, entry]
             ends = self.sends.get((entry.key, entry.message))
             if ends is None:
                 yield "unexpected", f"{entry.by} has {entry}, which was never sent", [entry]

@@ -24,10 +24,10 @@ echo, unique_ids, lin_kv, kafka = Echo, UniqueIds, LinKv, Kafka
 broadcast, g_set, g_counter, pn_counter = Broadcast, GSet, GCounter, PnCounter
 txn_list_append, txn_rw_register = TxnListAppend, TxnRwRegister
 
+_ALL: list[type[MaelstromWorkload]] = [Echo, UniqueIds, Broadcast, GSet, GCounter, PnCounter, LinKv,
+                                       Kafka, TxnListAppend, TxnRwRegister]
 #: By Maelstrom's names.
-WORKLOADS: dict[str, type[MaelstromWorkload]] = {each.name: each for each in (
-    Echo, UniqueIds, Broadcast, GSet, GCounter, PnCounter, LinKv, Kafka, TxnListAppend,
-    TxnRwRegister)}
+WORKLOADS = {each.name: each for each in _ALL}
 
 __all__ = ["Maelstrom", "WORKLOADS", "broadcast", "echo", "g_counter", "g_set", "kafka", "lin_kv",
            "pn_counter", "txn_list_append", "txn_rw_register", "unique_ids"]

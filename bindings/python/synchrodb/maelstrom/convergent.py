@@ -62,7 +62,7 @@ class Recovering(MaelstromWorkload):
     def __post_init__(self) -> None:
         super().__post_init__()
         if not 0 <= self.recovery <= MAX_RECOVERY:
-            raise _core.InvalidInput(f"recovery: {self.recovery} is outside 0 to {MAX_RECOVERY:g} s")
+            raise _core.InvalidInput(f"recovery: {self.recovery} is outside 0 to {MAX_RECOVERY:g}")
 
     def _final_read(self) -> Op:
         return {"f": "read", "value": None}

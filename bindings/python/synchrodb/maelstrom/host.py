@@ -49,9 +49,11 @@ class Host:
         run.plan = run.plan.replace(options=plan.options)
         run.logs = {node_name(index): log.decode(errors="replace")
                     for index, log in sorted(session.logs.items())}
-        vars(run).update(peer_messages=session.peer_messages)
+        vars(run).update(_peer_messages=session.peer_messages)
         if run.verdict == "unknown" or run.violated in ("liveness", "availability"):
             run.detail += session.unanswered()
+        if self.real_time and not run.ok:
+            run.detail += "\nThe program ran in real time, so this run is not repeatable."
         run._replay = None if self.real_time else lambda **again: self.simulate(test, plan, again)
         return run
 
@@ -78,7 +80,8 @@ class Host:
             raise session.error
 
     def _spawner(self, stack: contextlib.ExitStack) -> Callable[[int, int], Process]:
-        if (app := self.app) is not None:
+        if self.app is not None:
+            app = self.app
             zygote = stack.enter_context(zygote_for(app, "simulated"))
             return lambda seed, number: PythonProcess(zygote, app, seed, number)
         if self.real_time:
@@ -96,6 +99,19 @@ def _refuse_faults(plan: _core.Plan) -> None:
             raise _core.Unsupported(
                 f"nemesis: {action.fault} cannot strike a program that runs in real time; it can "
                 "have network faults, crashes and restarts")
+
+
+def _read(path: str) -> tuple[bytes, str]:
+    """A file's first line and its checksum."""
+    if os.path.exists(path) and not os.path.isfile(path):
+        raise _core.InvalidInput(f"{path}: is not a file")
+    try:
+        with open(path, "rb") as file:
+            checksum = hashlib.file_digest(file, "sha256").hexdigest()
+            file.seek(0)
+            return file.readline(200), checksum
+    except OSError as error:
+        raise _core.InvalidInput(f"{path}: {error.strerror}") from None
 
 
 def _language(path: str, first_line: bytes) -> str:
@@ -122,9 +138,9 @@ def Maelstrom(path: str | os.PathLike[str], arguments: Sequence[str] = (), *,
     Python and Node programs run in virtual time, so their runs repeat and shrink. Other programs,
     and any with `real_time`, run in real time, and their runs are not `repeatable`.
 
-    `cpu_limit`: seconds that Python may compute without waiting. A step in virtual time, and the
-    start of a program in real time, may take three times as long. `max_rate`: messages that a node
-    may send in a second; each KiB counts as one more. A run's `logs` have the nodes' standard error.
+    `cpu_limit`: seconds that a program in virtual time may compute without waiting; one in real
+    time has three times as long to start. `max_rate`: messages that a node may send in a second;
+    each KiB counts as one more. A run's `logs` have the nodes' standard error.
 
     >>> Maelstrom("no-such-node")
     Traceback (most recent call last):
@@ -136,19 +152,12 @@ def Maelstrom(path: str | os.PathLike[str], arguments: Sequence[str] = (), *,
     for name, limit in (("cpu_limit", cpu_limit), ("max_rate", max_rate)):
         if not 0 < limit < 1e9:
             raise _core.InvalidInput(f"{name}: {limit} is not a positive number below a billion")
-    try:
-        if os.path.exists(path) and not os.path.isfile(path):
-            raise _core.InvalidInput(f"{path}: is not a file")
-        with open(path, "rb") as file:
-            language = _language(path, file.readline(200))
-            file.seek(0)
-            checksum = hashlib.file_digest(file, "sha256").hexdigest()
-    except OSError as error:
-        raise _core.InvalidInput(f"{path}: {error.strerror}") from None
+    first_line, checksum = _read(path)
+    language = _language(path, first_line)
     command, app = [os.path.abspath(path), *map(str, arguments)], None
     if language == "python" and not real_time:
         app = App(processes=[Program(path, arguments)], cpu_limit=cpu_limit)
-    elif language and not (real_time and os.access(path, os.X_OK)):
+    elif language and not (real_time and first_line[:2] == b"#!" and os.access(path, os.X_OK)):
         command.insert(0, _interpreter("node" if language == "node" else "python3", path))
     elif not os.access(path, os.X_OK):
         raise _core.InvalidInput(f"{path}: is not executable, and neither Python nor JavaScript")

@@ -14,7 +14,7 @@ from .. import _core
 from ..apps.guest.stdio import MAX_STEP_BYTES
 from ..protocol import Protocol
 from .clients import DEST, SRC, Body, MaelstromWorkload, node_name
-from .processes import Broken, Process
+from .processes import MAX_LOG_BYTES, Broken, Process
 from .services import services
 
 #: The client that sends `init` and `topology`.
@@ -25,7 +25,9 @@ _SETUP_TICK, _SETUP_TICKS = 0.5, 10
 #: The resolution of a program's timers, and the range of a service's round trip.
 _SHORTEST_TIMER_NS = 1_000_000
 _SERVICE_NS = (500_000, 5_000_000)
-_SHOWN_LINES, _SHOWN_CHARACTERS = 12, 300
+_SHOWN_LINES, _SHOWN_CHARACTERS = 20, 300
+#: Empty lines, and Node's own stack frames.
+_NOISE = re.compile(rb"|    at .*node:.*")
 
 
 def _refuse_constant(word: str) -> NoReturn:
@@ -67,7 +69,7 @@ class Session:
         self.peer_messages = 0
         #: Why the program cannot run here at all.
         self.error: Exception | None = None
-        #: By node, the standard error of its last process that has ended, and its last output.
+        #: By node, the standard error of its processes that have ended, and its last output.
         self.logs: dict[int, bytes] = {}
         self.printed: dict[int, collections.deque[bytes]] = {}
         self._spawn, self._numbers = spawn, itertools.count()
@@ -83,12 +85,14 @@ class Session:
     def end(self, index: int) -> None:
         """Ends a node's process, if it has one."""
         if index in self._processes:
-            self.logs[index] = self._processes.pop(index).end()
+            log = self.logs.get(index, b"") + self._processes.pop(index).end()
+            self.logs[index] = log[-MAX_LOG_BYTES:]
 
     def output_of(self, index: int) -> str:
         """The last lines of a process that has ended."""
-        streams = {"output": list(self.printed.get(index, ())),
-                   "error": self.logs.get(index, b"").splitlines()[-_SHOWN_LINES:]}
+        logged = [line for line in self.logs.get(index, b"").splitlines()
+                  if not _NOISE.fullmatch(line)]
+        streams = {"output": list(self.printed.get(index, ())), "error": logged[-_SHOWN_LINES:]}
         return "".join(f"\nIts standard {name} ends with:\n"
                        + "\n".join(f"  {_shown(line)}" for line in lines)
                        for name, lines in streams.items() if lines)

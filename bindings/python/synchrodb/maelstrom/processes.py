@@ -1,4 +1,4 @@
-"""A node's process, from the tester's side: Python and Node in virtual time, others in real time."""
+"""A node's process from the tester's side: Python and Node in virtual time, others in real time."""
 
 from __future__ import annotations
 
@@ -24,9 +24,10 @@ from ..apps.guest import machine, stdio
 from ..servers.supervisor import LOG, OLDER_LOG, Supervised
 
 SHIM = Path(__file__).with_name("shim.cjs")
-_MAX_LOG_BYTES = 1 << 20
-#: Real time is limited to this many times the `cpu_limit`, for a loaded machine's sake.
-_WALL_FACTOR = 3
+MAX_LOG_BYTES = 1 << 20
+#: A step in virtual time may take this many seconds of real time, beyond three `cpu_limit`s.
+_MAX_BLOCKED = 30
+_POLL_SECONDS = 0.05
 #: Ends the output of each step of the shim, with the time of its next timer.
 _STEP_END = re.compile(rb"\0(\d*)\0\Z")
 _FLOOD = f"printed more than {stdio.MAX_STEP_BYTES >> 20} MiB at once"
@@ -55,6 +56,19 @@ class Step(NamedTuple):
 def _exited(code: int) -> Broken:
     return Broken("node-exit", f"exited with status {code}" if code >= 0 else
                   f"was ended by a signal: {signal.strsignal(-code)}")
+
+
+def _blocked(seconds: float) -> Broken:
+    return Broken("node-hang", f"was blocked for {seconds:g} s of real time")
+
+
+def _cpu_seconds(pids: list[int]) -> float:
+    ticks = 0
+    for pid in pids:
+        with contextlib.suppress(OSError):  # it has just ended
+            fields = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+            ticks += sum(map(int, fields[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 class Process:
@@ -92,14 +106,14 @@ class PythonProcess(Process):
     def _step(self, now: int, wall: int, data: bytes) -> Step:
         self._child.send((now, wall - machine._EPOCH_NS - now,
                           [(stdio.STDIN, "open", data)] if data else []))
-        limit = self._app.cpu_limit * _WALL_FACTOR
+        limit = 3 * self._app.cpu_limit + _MAX_BLOCKED
         answer = self._child.receive(limit)
         if answer is None:
-            return Step(b"", None, Broken("node-hang", f"was blocked for {limit:g} s of real time"))
+            return Step(b"", None, _blocked(limit))
         actions, deadline, ending = answer
         written = {action[0]: action[1] for action in actions}
         self._log += written.get(2, b"")
-        del self._log[:-_MAX_LOG_BYTES]
+        del self._log[:-MAX_LOG_BYTES]
         if "open" in written:
             raise _core.Unsupported("a connection is not available to a node in virtual time")
         return Step(written.get(1, b""), deadline, ending and self._broken(ending))
@@ -135,8 +149,8 @@ class PythonProcess(Process):
 class _Piped(Process):
     """A supervised program. Its input, on the descriptor `input_at`, and output are named pipes."""
 
-    def __init__(self, command: Sequence[str], input_at: int, cpu_limit: float) -> None:
-        self._cpu_limit, self._unsent = cpu_limit, bytearray()
+    def __init__(self, command: Sequence[str], input_at: int) -> None:
+        self._unsent = bytearray()
         with contextlib.ExitStack() as stack:
             self._folder = Path(tempfile.mkdtemp(prefix="synchrodb-node-"))
             stack.callback(shutil.rmtree, self._folder, ignore_errors=True)
@@ -171,46 +185,49 @@ class _Piped(Process):
             return Broken("node-hang", "does not read its input")
         return None if code is None else _exited(code)
 
-    def _await(self, output: bytearray, done: Any, seconds: float, words: str) -> Broken | None:
-        until = time.monotonic() + seconds
-        while not done(output):
-            if broken := self._exchange(output, 0.05):
-                return broken
-            if time.monotonic() > until and not done(output):
-                return Broken("node-hang", f"{words} {seconds:g} s of real time")
-        return None
-
     def end(self) -> bytes:
         with self._stack:
             self._supervised.kill()
             files = [self._folder / name for name in (OLDER_LOG, LOG)]
-            return b"".join(file.read_bytes() for file in files if file.exists())[-_MAX_LOG_BYTES:]
+            log = b"".join(file.read_bytes() for file in files if file.exists())
+        return log[-MAX_LOG_BYTES:]
 
 
 class NodeJsProcess(_Piped):
     """Node, whose timers, clocks, random numbers and standard input are those of `shim.cjs`."""
 
     def __init__(self, command: Sequence[str], cpu_limit: float, seed: int) -> None:
-        super().__init__([command[0], "--require", str(SHIM), *command[1:]], 3, cpu_limit)
+        super().__init__([command[0], "--require", str(SHIM), *command[1:]], 3)
+        self._cpu_limit = cpu_limit
         self._unsent += b'"%d"\n' % seed
 
     def step(self, now: int, wall: int, data: bytes) -> Step:
         self._unsent += json.dumps([str(now), wall // 1_000_000, data.decode()]).encode() + b"\n"
         output = bytearray()
-        broken = self._await(output, lambda _: _STEP_END.search(output[-32:]),
-                             self._cpu_limit * _WALL_FACTOR,
-                             "did not wait for input or a timer within")
-        end = _STEP_END.search(output[-32:])
-        if broken or not end:
-            return Step(bytes(output), None, broken)
-        return Step(bytes(output[:-len(end[0])]), int(end[1]) if end[1] else None)
+        began, cpu_before = time.monotonic(), None
+        while not (broken := self._exchange(output, _POLL_SECONDS)):
+            if end := _STEP_END.search(output[-32:]):
+                return Step(bytes(output[:-len(end[0])]), int(end[1]) if end[1] else None)
+            if (elapsed := time.monotonic() - began) > _POLL_SECONDS:
+                cpu = _cpu_seconds(self._supervised.pids)
+                cpu_before = cpu if cpu_before is None else cpu_before
+                if broken := self._overdue(elapsed, cpu - cpu_before):
+                    break
+        return Step(bytes(output), None, broken)
+
+    def _overdue(self, elapsed: float, computed: float) -> Broken | None:
+        if computed > self._cpu_limit:
+            return Broken("node-hang", f"computed for {self._cpu_limit:g} s without waiting")
+        limit = 3 * self._cpu_limit + _MAX_BLOCKED
+        return _blocked(limit) if elapsed > limit else None
 
 
 class RealProcess(_Piped):
     """Any program. Each step waits until as much real time has passed as virtual time."""
 
     def __init__(self, command: Sequence[str], cpu_limit: float) -> None:
-        super().__init__(command, 0, cpu_limit)
+        super().__init__(command, 0)
+        self._start_limit = 3 * cpu_limit
         self._last: tuple[int, float] | None = None  # the last step in virtual and in real time
         self._interval = _FIRST_POLL_NS
 
@@ -218,8 +235,7 @@ class RealProcess(_Piped):
         self._unsent += data
         output = bytearray()
         if self._last is None:  # the time that it takes to start does not count
-            broken = self._await(output, len, self._cpu_limit * _WALL_FACTOR,
-                                 "did not answer init within")
+            broken = self._await_output(output)
             due = time.monotonic()
         else:
             due = self._last[1] + (now - self._last[0]) / 1e9
@@ -229,3 +245,10 @@ class RealProcess(_Piped):
         busy = data or output or self._unsent
         self._interval = _FIRST_POLL_NS if busy else min(self._interval * 2, _LAST_POLL_NS)
         return Step(bytes(output), now + self._interval, broken)
+
+    def _await_output(self, output: bytearray) -> Broken | None:
+        until = time.monotonic() + self._start_limit
+        while not (broken := self._exchange(output, _POLL_SECONDS)) and not output:
+            if time.monotonic() > until:
+                return Broken("node-hang", f"did not answer init within {self._start_limit:g} s")
+        return broken

@@ -133,7 +133,7 @@ class _Transactions(MaelstromWorkload):
             return isinstance(done, list) and len(done) == 3 and done[:2] == asked[:2] and (
                 self._READ.fits(done[2]) if asked[0] == "r" else done[2] == asked[2])
 
-        if complaint := super()._complaint(request, reply):
+        if (complaint := super()._complaint(request, reply)) or request["type"] != "txn":
             return complaint
         if len(reply["txn"]) == len(request["txn"]) and all(
                 map(matches, request["txn"], reply["txn"])):
