@@ -6,6 +6,7 @@ import random
 import shlex
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ import synchrodb as sdb
 from synchrodb import maelstrom
 from synchrodb.__main__ import main
 from synchrodb.examples import maelstrom_node
+from synchrodb.maelstrom.processes import SHIM
 from synchrodb.maelstrom.services import services
 from synchrodb.servers.supervisor import descendants
 
@@ -59,6 +61,14 @@ def test_a_workload_passes_a_correct_node_and_fails_a_broken_one(name, violated)
         assert (run.verdict, run.violated) == expected, run.detail
         assert run.counts["ok"] > 50
         assert sdb.check(run.history.to_edn()).valid is run.ok
+
+
+@pytest.mark.parametrize("workload, violated", [
+    (maelstrom.echo(rate=50), ""), (maelstrom.lin_kv(rate=50), "availability")])
+def test_a_partition_costs_only_a_node_that_needs_its_peers_its_availability(workload, violated):
+    test = make("threaded.py", workload.name, workload=workload, nodes=2, nemesis=PARTITION)
+    run = test.replace(checker=sdb.checkers.AvailabilityChecker()).simulate(0)
+    assert run.violated == violated and run.verdict != "unknown", run.detail
 
 
 @pytest.mark.parametrize("topology, neighbours", [
@@ -137,12 +147,17 @@ def test_a_restarted_node_is_set_up_again_and_has_forgotten_all():
     assert [node.view.running for node in run.at(1)][0]
 
 
+def test_the_shim_is_installed_with_the_package():
+    project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())
+    assert any(map(SHIM.match, project["tool"]["setuptools"]["package-data"]["synchrodb"]))
+
+
 def test_the_command_shrinks_a_failure_and_prints_how_to_repeat_it(capsys, tmp_path, monkeypatch):
     monkeypatch.setattr("synchrodb.maelstrom_command._SHRINK_RUNS", 5)
     words = ["maelstrom", "-w", "broadcast", maelstrom_node.__file__, "--node-count", "2",
              "--time-limit", "2", "--recovery", "1", "--nemesis", "partition", "--nemesis-interval",
              "0.6", "--seeds", "1", "--jobs", "1", "--store", str(tmp_path)]
-    assert main(words) == 0
+    assert main([*words[:3], "test", "--bin", *words[3:]]) == 0
     assert main([*words, "--", "--once"]) == 1
     printed = capsys.readouterr().out
     assert "shrunk from" in printed and (tmp_path / "latest/explanation.html").exists()
@@ -238,6 +253,7 @@ def test_what_cannot_run_is_refused(tmp_path):
     ("", "--workload: give one of echo"), ("-w echo --topology line", "echo has no such setting"),
     ("-w broadcast --topology ring", "none of grid"), ("-w echo --concurrency n", "--concurrency"),
     ("-w txn-rw-register --consistency-models strong", "strong"), ("-w echo --rate 0", "rate"),
+    ("-w echo --bin other", "either one program"),
     ("-w echo --nemesis flood", "flood"), ("-w echo --availability 2", "outside 0 to 1")])
 def test_the_command_refuses_bad_flags(capsys, flags, words):
     assert main(["maelstrom", maelstrom_node.__file__, *flags.split()]) == 2

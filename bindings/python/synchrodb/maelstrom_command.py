@@ -42,10 +42,9 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
                   seeds: Callable[[str], range]) -> None:
     """The command's arguments. `natural` and `seeds` convert texts."""
     add = parser.add_argument
-    what = parser.add_mutually_exclusive_group(required=True).add_argument
-    what("program", nargs="?", metavar="PROGRAM")
-    what("--bin", metavar="PROGRAM", help="the same, as Maelstrom names it")
-    what("--check", metavar="history.edn", help="judge a run that Maelstrom recorded instead")
+    add("program", nargs="?", metavar="PROGRAM")
+    add("--bin", metavar="PROGRAM", help="the same; Maelstrom's `test --bin PROGRAM` works too")
+    add("--check", metavar="history.edn", help="judge a run that Maelstrom recorded instead")
     add("-w", "--workload", metavar="NAME", help="echo, unique-ids, broadcast, g-set, g-counter, "
         "pn-counter, lin-kv, kafka, txn-list-append or txn-rw-register")
     which = parser.add_mutually_exclusive_group().add_argument
@@ -254,7 +253,11 @@ def _check(asked: argparse.Namespace, say: Callable[[object], None]) -> str:
 
 def run(asked: argparse.Namespace, arguments: list[str], say: Callable[[object], None]) -> str:
     """Does what was asked; returns the verdict. `arguments`: the program's own."""
+    if asked.bin is not None and asked.program == "test":
+        asked.program = None
+    if [asked.program, asked.bin, asked.check].count(None) != 2:
+        raise _core.InvalidInput("give either one program, or --check with a history")
     if asked.check is not None:
         return _check(asked, say)
-    asked.program = asked.bin or asked.program
+    asked.program = asked.program if asked.bin is None else asked.bin
     return _Command(asked, arguments, say).run()

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar, NamedTuple
 
 from .. import _core
+from ..generators import sleep
 from ..protocol import answer, ask
 from ..workloads.base import Call, ErrorReply, Outcome, Workload
 
@@ -25,6 +26,8 @@ KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = "key-does-not-exist", "precondition-fa
 _DEFINITE = {1: "node-not-found", 10: "not-supported", 11: "temporarily-unavailable",
              12: "malformed-request", 14: "abort", 20: KEY_DOES_NOT_EXIST,
              21: "key-already-exists", 22: PRECONDITION_FAILED, 30: "txn-conflict"}
+#: A request to a machine that is still starting is lost, which would count against availability.
+_START_SECONDS = 0.1
 
 
 class Field(NamedTuple):
@@ -86,6 +89,10 @@ class MaelstromWorkload(Workload):
         for name in ("timeout", "max_writes_per_key", "max_txn_length"):
             if not 0 < getattr(self, name, 1) < math.inf:
                 raise _core.InvalidInput(f"{name}: {getattr(self, name)} is not a positive number")
+
+    def generator(self) -> Any:
+        """The operations at the workload's rate, once the nodes have started."""
+        return [sleep(_START_SECONDS), super().generator()]
 
     def _for_run(self, nodes: int) -> MaelstromWorkload:
         bound = copy.copy(self)
