@@ -41,7 +41,7 @@ Client Administrator::make_client(Duration patience, std::optional<Duration> of_
 
 const Replica& Administrator::replica() const {
   const Replica* replica = parts_.meta_replica();
-  require(replica != nullptr, "the node is recovering: try again in a moment");
+  if (replica == nullptr) refuse("the node is recovering: try again in a moment");
   return *replica;
 }
 
