@@ -39,7 +39,8 @@ LEAST_MESSAGE_MS = 0.1
 #: followers' timers, whatever its network did.
 SYNCHRONISED_MESSAGE_MS = 0.1
 
-QUICK_TRIALS, TRIALS, TRIALS_WITHOUT_RANDOMNESS = 200, 1_000, 100
+#: A test compares the quick run with the paper, and percentiles of 200 trials are too noisy for it.
+QUICK_TRIALS, TRIALS, TRIALS_WITHOUT_RANDOMNESS = 400, 1_000, 100
 MEDIUM_TRIALS = 200
 
 

@@ -61,7 +61,7 @@ def test_the_papers_election_timeouts_are_reproduced(rows):
     assert lines["150-155 ms"]["median"] == pytest.approx(287, rel=0.10)
     assert lines["12-24 ms"]["mean"] == pytest.approx(35, rel=0.10)
     assert lines["12-24 ms"]["worst"] < 1.1 * 152
-    # A third split vote in a row, as in 2 or 3 of 1,000 trials, takes longer than the paper's worst.
+    # A third split vote, as in 2 or 3 of 1,000 trials, takes longer than the paper's worst.
     assert lines["150-200 ms"]["99 %"] < 1.1 * 513
     assert lines["150-150 ms"]["over 10 s (%)"] > 90
     # The smallest possible downtime is about half of the least timeout.
@@ -82,9 +82,9 @@ def test_the_lines_of_the_papers_plot_are_reproduced(rows):
     bounds = {"10 %": 20, "25 %": 20, "50 %": 10, "75 %": 10}
     for line, row in differences.items():
         for share, bound in bounds.items():
-            # With 1 ms of randomness a crash takes several rounds of elections, and two hundred
-            # trials know their median no better than this: it lies between 1,180 and 1,410 ms.
-            most = 25 if line == "150-151 ms" else bound
+            # With 1 ms of randomness a crash takes several rounds of elections, and four hundred
+            # trials know their median no better than this.
+            most = 20 if line == "150-151 ms" else bound
             assert abs(row[share]) < most, (line, share)
 
 
