@@ -44,6 +44,7 @@ class Client::NamedWrite {
     }
     std::optional<Outcome> outcome;
     while (!outcome) outcome = judge(attempt());
+    outcome->repeated = outcome->repeated || repeated_;
     return outcomes::conclude(*std::move(outcome), lost_ ? Sent::kEarlierToo : Sent::kByLastCall);
   }
 
@@ -70,6 +71,7 @@ class Client::NamedWrite {
     if (outcome.kind != Outcome::Kind::kOk) return outcome;
     bool goes_on = false;
     if (outcome.error == InternalError::kSessionExpired) {
+      repeated_ = repeated_ || outcome.repeated;
       // A place is closed once the session's first one knows of a later one.
       if (place_ == home_ || place_ == lost_) return outcome;
       lost_ = place_;
@@ -144,7 +146,8 @@ class Client::NamedWrite {
   const RoutingScope scope_;
   const SessionPlace home_;
   SessionPlace place_;
-  bool refused_ = false;  // the write's name is used up at `place_`
+  bool refused_ = false;   // the write's name is used up at `place_`
+  bool repeated_ = false;  // a place may have executed an attempt before it expired
   // A place that was gone, and may have executed the write before.
   std::optional<SessionPlace> lost_;
   Retry retry_{client_};

@@ -204,7 +204,11 @@ TypedResult TypedService::write(Request& request, typed::WriteName name) {
   request.session = SessionId{name.session};
   request.sequence = name.sequence;
   Gateway& gateway = parts_.gateway;
-  return result_of(request.session ? gateway.write_for(request) : gateway.write(request), request);
+  Outcome outcome = request.session ? gateway.write_for(request) : gateway.write(request);
+  // The session may have executed this node's first attempt, and forgotten that before the last.
+  if (outcome.repeated && outcome.error == InternalError::kSessionExpired)
+    outcome = outcomes::give_up(std::move(outcome), true);
+  return result_of(std::move(outcome), request);
 }
 
 TypedResult TypedService::open_session() {
