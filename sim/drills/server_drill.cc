@@ -17,6 +17,7 @@ namespace {
 struct Inquiry {
   std::string_view command;
   std::string_view answer;  // a part of the reply's beginning
+  bool is_new = false;      // and is answered by the leader, which may not know it yet
 };
 
 constexpr std::array kInquiries{
@@ -39,8 +40,8 @@ constexpr std::array kInquiries{
     Inquiry{"CONFIG SET slowlog-log-slower-than 1000 latency-monitor-threshold 1", "OK"},
     Inquiry{"CONFIG GET *", ""},
     Inquiry{"CONFIG SET slowlog-max-len 4 proto-max-bulk-len 64mb", "OK"},
-    Inquiry{"SCRIPT EXISTS 0000000000000000000000000000000000000000", "(integer) 0"},
-    Inquiry{"RANDOMKEY", ""},
+    Inquiry{"SCRIPT EXISTS 0000000000000000000000000000000000000000", "(integer) 0", true},
+    Inquiry{"RANDOMKEY", "", true},
     Inquiry{"RESET", "RESET"},
     Inquiry{"CONFIG RESETSTAT", "OK"},
     Inquiry{"COMMAND INFO get", "readonly"},
@@ -85,6 +86,7 @@ class ServerDrill final : public Drill {
   }
 
   void inquire(const Inquiry& inquiry) {
+    if (inquiry.is_new && !site_.upgraded()) return;
     Words command;
     for_each_word(inquiry.command, [&](std::string_view word) { command.emplace_back(word); });
     const std::optional<Reply> reply = client_->ask(command);
