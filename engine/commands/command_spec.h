@@ -92,6 +92,9 @@ enum CommandFlag : CommandFlags {
   kDangerousCategory = 1ULL << 35,
   kAdminCategory = 1ULL << 36,
   kSortableCategories = 1ULL << 37,  // set, sortedset and list
+
+  kInternal = 1ULL << 38,  // sent by nodes alone: to clients and scripts it is an unknown command
+  kKeyRange = 1ULL << 39,  // reads the values of all keys from argv[2] up to argv[3]
 };
 
 // Of CommandSpec::key_count_at: the keys are the first half of what follows the word STREAMS.
@@ -125,6 +128,8 @@ struct CommandSpec {
   int arity = 0;          // with the name; negative: at least that many
   // The feature level that it came with (feature_level.h): below, no node knows it.
   std::uint32_t feature_level = 0;
+  // Below this level it takes no optional arguments.
+  std::uint32_t options_level = 0;
   CommandFlags flags = 0;
   Read read = nullptr;    // null for session commands, and for what always writes
   Write write = nullptr;  // null for reads and session commands
@@ -160,6 +165,10 @@ struct CommandSpec {
     return arity >= 0 ? argc == static_cast<std::size_t>(arity)
                       : argc >= static_cast<std::size_t>(-arity);
   }
+  // The feature level of a call that it accepts.
+  constexpr std::uint32_t level_of_call(std::size_t argc) const {
+    return options_level > 0 && accepts(argc - 1) ? options_level : feature_level;
+  }
   constexpr std::span<const KeySpec> key_specs() const {
     return {key_spec_slots.data(), key_spec_count};
   }
@@ -179,6 +188,11 @@ struct CommandSpec {
   constexpr CommandSpec with_subcommands(std::span<const CommandSpec> all) const {
     CommandSpec copy = *this;
     copy.subcommands = all;
+    return copy;
+  }
+  constexpr CommandSpec with_options_from(std::uint32_t level) const {
+    CommandSpec copy = *this;
+    copy.options_level = level;
     return copy;
   }
   constexpr CommandSpec with_first_option(std::size_t index) const {

@@ -8,18 +8,23 @@
 
 namespace synchrodb {
 
-std::optional<Reply> parse_scan_options(Args args, ScanOptions& options) {
-  for (std::size_t i = 0; i < args.size(); i += 2) {
-    if (i + 1 >= args.size()) return errors::syntax();
-    const std::string_view value = args[i + 1];
-    if (equals_ignoring_case(args[i], "count")) {
+std::optional<Reply> parse_scan_options(Args args, ScanOptions& options, bool takes_novalues) {
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    const std::string_view option = args[i];
+    if (takes_novalues && equals_ignoring_case(option, "novalues")) {
+      options.values = false;
+      continue;
+    }
+    if (++i == args.size()) return errors::syntax();
+    const std::string_view value = args[i];
+    if (equals_ignoring_case(option, "count")) {
       const auto count = parse_integer(value);
       if (!count) return errors::not_integer();
       if (*count < 1) return errors::syntax();
       options.count = static_cast<std::size_t>(*count);
-    } else if (equals_ignoring_case(args[i], "match")) {
+    } else if (equals_ignoring_case(option, "match")) {
       options.pattern = value;
-    } else if (equals_ignoring_case(args[i], "type")) {
+    } else if (equals_ignoring_case(option, "type")) {
       options.type = value;
     } else {
       return errors::syntax();

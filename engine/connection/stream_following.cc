@@ -50,7 +50,12 @@ Reply Connection::read_when_there_is_more(FollowStep& step, Instant until) {
     if (!first && found.has_error_code("WRONGTYPE")) found = Reply::nil_array();
     if (!found.is_nil() || clock_.now() >= until) return found;
     if (tracks()) tracking_->settle();  // there may be no reply for long
-    if (first) on_block_();
+    if (first) {
+      // Those streams are empty, so whatever comes is wanted, and not only the last of it.
+      std::vector<std::string>& argv = step.request.commands.front();
+      std::ranges::replace(std::span(argv).last(step.keys.size()), std::string("+"), "0-0");
+      on_block_();
+    }
     if (!await_news(*news, until)) return found;
   }
 }

@@ -57,6 +57,10 @@ void Node::note_placement(const Replica& changed) {
   const ShardState& shards = changed.state_machine().shards();
   if (shards.in_use()) routes_.learn(shards.map);
   if (!routes_.sharded || replica(kMetaGroup) == nullptr) return;
+  const std::uint32_t level = replica(kMetaGroup)->state_machine().feature_level();
+  for (Replica* hosted : replicas_) {
+    if (hosted == &changed || changed.group() == kMetaGroup) hosted->follow_feature_level(level);
+  }
   if (shard_services_ == nullptr) {
     ShardHost& host = *this;
     shard_services_ =

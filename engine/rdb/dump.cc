@@ -292,11 +292,12 @@ void put_end(char version, const Step& step, std::string& out) {
   put_fixed64(checksum(out, step), out);
 }
 
-std::optional<std::string_view> without_end(std::string_view dump, const Step& step) {
+std::optional<std::string_view> without_end(std::string_view dump, const Step& step,
+                                            Versions versions) {
   if (dump.size() < kTailBytes) return std::nullopt;
   const std::size_t end = dump.size() - kTailBytes;
   Input last(dump.substr(end));
-  if (last.little_endian(2) > kReadable) return std::nullopt;
+  if (last.little_endian(2) > kReadable && versions != Versions::kAll) return std::nullopt;
   if (last.little_endian(8) != checksum(dump.substr(0, dump.size() - 8), step)) return std::nullopt;
   return dump.substr(0, end);
 }
@@ -310,10 +311,16 @@ std::string dump(const Value& value, const Step& step) {
   return out;
 }
 
-std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault) {
+std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault,
+                             Versions versions) {
   fault = Fault::kNotADump;
-  const std::optional<std::string_view> whole = without_end(dump, step);
+  const std::optional<std::string_view> whole = without_end(dump, step, versions);
   if (!whole || whole->empty()) return std::nullopt;
+  const bool is_newer = Input(dump.substr(whole->size())).little_endian(2) > kReadable;
+  if (is_newer && static_cast<Form>(whole->front()) > Form::kStream3) {
+    fault = Fault::kUnknownForm;
+    return std::nullopt;
+  }
   Reader reader(*whole, step);
   Found value = reader.value();
   fault = value ? Fault::kNone : reader.fault();

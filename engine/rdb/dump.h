@@ -3,8 +3,8 @@
 //
 //   dump = type:1 value version:2 crc64:8
 //
-// Whatever Redis up to 7.2 dumps is read; what is written, every Redis since 4.0 reads, and streams
-// since 7.0.
+// All encodings of Redis up to 7.2 are read, which later versions and Valkey still use for most
+// values. What is written, every Redis since 4.0 reads, and streams since 7.0.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,12 @@ namespace synchrodb::rdb {
 
 std::string dump(const Value& value, const Step& step);
 
-enum class Fault : std::uint8_t { kNone, kNotADump, kBadData, kTooManyGroups };
+enum class Fault : std::uint8_t { kNone, kNotADump, kBadData, kTooManyGroups, kUnknownForm };
+// The versions of the format that are accepted.
+enum class Versions : std::uint8_t { kUpToRedis72, kAll };
 // Nothing, and why, if the bytes are no dump.
-std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault);
+std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault,
+                             Versions versions = Versions::kAll);
 
 // ---- Of streams, without type and end.
 void put_stream(const Value& value, const Step& step, std::string& out);
@@ -36,6 +39,7 @@ void put_big_endian(std::uint64_t value, std::string& out);
 // The end of a dump that Redis reads if it knows this version of its format, or a later one.
 void put_end(char version, const Step& step, std::string& out);
 // What is before a sound end.
-std::optional<std::string_view> without_end(std::string_view dump, const Step& step);
+std::optional<std::string_view> without_end(std::string_view dump, const Step& step,
+                                            Versions versions);
 
 }  // namespace synchrodb::rdb

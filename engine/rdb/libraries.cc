@@ -28,7 +28,7 @@ std::string dump_libraries(const std::vector<std::string_view>& codes, const Ste
 }
 
 Result<std::vector<std::string>> read_libraries(std::string_view dump, const Step& step) {
-  const std::optional<std::string_view> whole = without_end(dump, step);
+  const std::optional<std::string_view> whole = without_end(dump, step, Versions::kUpToRedis72);
   if (!whole) return unreadable("DUMP payload version or checksum are wrong");
   std::vector<std::string> codes;
   Allowance allowance(step);

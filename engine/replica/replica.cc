@@ -52,6 +52,11 @@ void Replica::hear(NodeId from) {
   input_.set();
 }
 
+void Replica::follow_feature_level(std::uint32_t level) {
+  admission_.set_meta_level(level);
+  if (state_machine_.feature_level() < level) input_.set();
+}
+
 void Replica::request_snapshot() {
   snapshot_wanted_ = visible();
   snapshots_.request();

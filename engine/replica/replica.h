@@ -52,7 +52,8 @@ class Replica final : public WriterClient {
   // The same from the next entry on, at any time.
   void listen_next(ChangeListener* changes) { clients_.blocked.pass_on_to(changes); }
   ChangeListener* listener() const { return clients_.blocked.passes_on_to(); }
-  // Called when an entry or a snapshot has changed where slots are, or are to move; must not park.
+  // With several groups: called when an entry or a snapshot has changed where slots are, or are to
+  // move, or the feature level. Must not park.
   std::function<void()> on_placement = [] {};
 
   // Loads the state machine from the node's snapshot. A damaged snapshot is an error: recovery
@@ -79,6 +80,9 @@ class Replica final : public WriterClient {
   void before_next_input(std::function<void()> prepare) { prepare_ = std::move(prepare); }
   // See GroupClock::copy.
   void keep_time_by(const GroupClock& awake) { stamps_.keep_time_by(awake); }
+  // The meta group has this feature level, so this group may have it too.
+  void follow_feature_level(std::uint32_t level);
+
   // Makes a snapshot of what is visible(), soon.
   void request_snapshot();
   // See Snapshots::hold.

@@ -22,7 +22,7 @@
 namespace synchrodb {
 
 // What this build knows. One higher than the last release, as soon as there is anything new.
-inline constexpr std::uint32_t kFeatureLevel = 1;
+inline constexpr std::uint32_t kFeatureLevel = 2;
 
 // What is new besides commands, which say it in their table; for people.
 struct Feature {
@@ -35,6 +35,9 @@ inline constexpr Feature kFeatures[] = {
     {1, "commands that wait"},
     {1, "databases beside the first"},
     {1, "several groups"},
+    {2, "ZRANK WITHSCORE, HSCAN NOVALUES, XREAD + and newer dumps"},
+    {2, "ACL users"},
+    {2, "eviction"},
 };
 
 constexpr std::uint32_t feature_level_of(RequestKind kind) {
@@ -56,6 +59,11 @@ inline constexpr std::uint32_t kWaitingLevel = 1;
 inline constexpr std::uint32_t kDatabasesLevel = 1;
 // Of shard operations.
 inline constexpr std::uint32_t kShardsLevel = 1;
+// Of what Redis 7.2 and 7.4 added to older commands.
+inline constexpr std::uint32_t kNewerOptionsLevel = 2;
+// Of the table of users, and of requests that carry permissions.
+inline constexpr std::uint32_t kUsersLevel = 2;
+inline constexpr std::uint32_t kEvictionLevel = 2;
 
 // The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
 inline std::string encode_feature_level(std::uint32_t level) {

@@ -22,7 +22,7 @@ const CommandSpec* find_in(const RequestViews& views, Predicate&& such) {
   std::size_t at = 0;
   for (const std::size_t count : views.counts) {
     const CommandSpec* command = find_command(views.arguments[at]);
-    if (command != nullptr && such(*command)) return command;
+    if (command != nullptr && such(*command, count)) return command;
     at += count;
   }
   return nullptr;
@@ -140,10 +140,12 @@ std::string_view StateMachine::feature_gated(std::string_view payload) const {
   RequestViews views;
   if (!read_request(payload, head, views)) return {};
   if (feature_level_of(head.kind) > state_->feature_level) return "request";
-  if (shard_ops::begins_with_operation(views)) return "groups";
+  if (shard_ops::begins_with_operation(views) && state_->feature_level < kShardsLevel)
+    return "groups";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
-  const CommandSpec* command = find_in(
-      views, [this](const CommandSpec& one) { return one.feature_level > state_->feature_level; });
+  const CommandSpec* command = find_in(views, [this](const CommandSpec& one, std::size_t argc) {
+    return one.level_of_call(argc) > state_->feature_level;
+  });
   return command != nullptr ? command->name : std::string_view();
 }
 
@@ -262,14 +264,15 @@ bool StateMachine::may_need_memory(std::string_view payload) const {
   if (!read_request(payload, head, views) || head.kind != RequestKind::kExecute) return false;
   if (head.waiting == Waiting::kOver) return false;
   if (head.session && state_->sessions.has_applied(head.session, head.sequence)) return false;
-  return find_in(views, [](const CommandSpec& one) { return one.has(kDenyOom); }) != nullptr;
+  return find_in(views, [](const CommandSpec& one, std::size_t) { return one.has(kDenyOom); }) !=
+         nullptr;
 }
 
 bool StateMachine::runs_scripts(std::string_view payload) const {
   RequestHead head;
   RequestViews views;
   if (!read_request(payload, head, views)) return false;
-  const auto is_script = [](const CommandSpec& one) {
+  const auto is_script = [](const CommandSpec& one, std::size_t) {
     return one.group == CommandGroup::kScripting;
   };
   return find_in(views, is_script) != nullptr;

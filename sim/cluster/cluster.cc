@@ -33,6 +33,10 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
     processes_.push_back(std::make_unique<Process>(world_, i, NodeId{i + 1}, server_tuning(plan),
                                                    i < founders_ ? founding : Configuration{},
                                                    disk));
+    if (i < older_) {
+      processes_.back()->options().replica.feature_level =
+          static_cast<std::uint32_t>(option_value(plan, "older-level"));
+    }
     processes_.back()->members_to_join = [this] { return ids(); };
     processes_.back()->is_member = [this](NodeId id) {
       return configuration(kMetaGroup).contains(id);
@@ -45,7 +49,6 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
 
 void Cluster::start_all() {
   for (std::uint32_t i = 0; i < older_; ++i) {
-    processes_[i]->options().replica.feature_level = 0;
     // An operator who upgrades by readiness has until the end of the faults.
     const Duration at =
         by_operator_ ? faulty_time_ * 99 / 100 : faulty_time_ / (older_ + 1) * (i + 1);

@@ -121,8 +121,9 @@ constexpr std::array kOptions{
                "so many different values are written to registers, again and again; 0: each is "
                "written once"},
     OptionSpec{"older-nodes", "nodes", 0, 0, 100,
-               "so many founding members begin as the first release and are upgraded one after "
+               "so many founding members begin as an earlier release and are upgraded one after "
                "another, by a restart, before the faults end"},
+    OptionSpec{"older-level", "", 0, 0, 1, "the feature level that those nodes know"},
     OptionSpec{"groups", "groups", 1, 1, 64, "the slots are spread over so many Raft groups"},
     OptionSpec{"faulted-group", "", 1, 1, 64,
                "the group at which partition-isolate-leader, leadership-transfer, snapshot-now and "

@@ -113,7 +113,10 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
   if (sessions.chance(1, 6)) options["max-sessions"] = sessions.pick<std::int64_t>({3, 4, 6, 10});
   if (stream(seed, "pre-vote").chance(1, 4)) options["pre-vote"] = 0;
   Draw older = stream(seed, "older-nodes");
-  if (older.chance(1, 4)) options["older-nodes"] = older.between(1, 5);
+  if (older.chance(1, 4)) {
+    options["older-nodes"] = older.between(1, 5);
+    if (older.coin()) options["older-level"] = 1;
+  }
   // The classical lease needs followers that refuse to vote while they hear a leader.
   if (lease != 1 && stream(seed, "check-quorum").chance(1, 3)) options["check-quorum"] = 0;
 }

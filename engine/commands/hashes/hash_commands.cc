@@ -218,7 +218,9 @@ Reply hscan(const ReadContext& context, Args args) {
   if (!suits(record, Type::kHash)) return errors::wrong_type();
   if (record == nullptr) return scan_reply(0, {});
   ScanOptions options;
-  if (auto error = parse_scan_options(args.subspan(3), options)) return std::move(*error);
+  const bool takes_novalues = context.feature_level >= kNewerOptionsLevel;
+  if (auto error = parse_scan_options(args.subspan(3), options, takes_novalues))
+    return std::move(*error);
   if (options.type) return errors::syntax();
 
   std::vector<Reply> found;
@@ -226,7 +228,7 @@ Reply hscan(const ReadContext& context, Args args) {
     context.step();
     if (!options.matches(field)) return;
     add_bulk(context.budget, found, field);
-    add_bulk(context.budget, found, value);
+    if (options.values) add_bulk(context.budget, found, value);
   };
   std::uint64_t rest = 0;
   if (record->value.packed() != nullptr) {
@@ -282,7 +284,7 @@ constexpr CommandSpec kHashRows[] = {
                 "6.2.0", "O(N) where N is the number of fields returned",
                 "nondeterministic_output"),
     command_row(CommandGroup::kHash, "hscan", -3, kRead, {key_at(1, "RO access")}, &hscan, 1,
-                "key cursor [MATCH pattern] [COUNT count]",
+                "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
                 "Iterates over hash fields and associated values.", "2.8.0",
                 "O(1) for every call, O(N) for a complete iteration", "nondeterministic_output"),
     command_row(CommandGroup::kHash, "hset", -4, kWrite | kFast | kDenyOom,

@@ -18,7 +18,7 @@ struct Restoration {
   bool absolute = false;
 };
 
-// Redis' own hints for eviction, which is not done here, are checked and forgotten.
+// The hints for eviction are checked and forgotten: a restored key counts as just used.
 std::optional<Reply> check_hint(std::string_view text, bool idle) {
   const auto number = parse_integer(text);
   if (!number) return errors::not_integer();
@@ -53,6 +53,21 @@ Reply dump(const ReadContext& context, Args args) {
   return Reply::bulk(rdb::dump(record->value, [&] { context.step(); }));
 }
 
+Reply unreadable_dump(rdb::Fault fault, std::string_view dump) {
+  switch (fault) {
+    case rdb::Fault::kTooManyGroups:
+      return errors::too_many_groups();
+    case rdb::Fault::kNotADump:
+      return Reply::error("ERR DUMP payload version or checksum are wrong");
+    case rdb::Fault::kUnknownForm:
+      return Reply::error("ERR the dump has RDB type " +
+                          std::to_string(static_cast<unsigned char>(dump.front())) +
+                          ", which is newer than Redis 7.2: use 'synchrodb-cli import'");
+    default:
+      return Reply::error("ERR Bad data format");
+  }
+}
+
 Reply restore(WriteContext& context, Args args) {
   Restoration wanted;
   if (auto error = parse(args, wanted)) return std::move(*error);
@@ -65,13 +80,10 @@ Reply restore(WriteContext& context, Args args) {
   if (*ttl < 0) return Reply::error("ERR Invalid TTL value, must be >= 0");
   rdb::Fault fault = rdb::Fault::kNone;
   std::optional<Value> value = rdb::restore(
-      args[3], [&] { count_bulk_write(context); }, fault);
-  if (!value) {
-    if (fault == rdb::Fault::kTooManyGroups) return errors::too_many_groups();
-    return Reply::error(fault == rdb::Fault::kNotADump
-                            ? "ERR DUMP payload version or checksum are wrong"
-                            : "ERR Bad data format");
-  }
+      args[3], [&] { count_bulk_write(context); }, fault,
+      context.feature_level >= kNewerOptionsLevel ? rdb::Versions::kAll
+                                                  : rdb::Versions::kUpToRedis72);
+  if (!value) return unreadable_dump(fault, args[3]);
   const auto expiry = *ttl == 0         ? kNoExpiry
                       : wanted.absolute ? *ttl
                                         : checked_add(*ttl, context.now_ms).value_or(kNoExpiry);

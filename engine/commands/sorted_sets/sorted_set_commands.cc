@@ -106,13 +106,18 @@ Reply add(WriteContext& context, std::string_view key, Args pairs, const AddOpti
 }
 
 Reply rank(const ReadContext& context, Args args, bool reverse) {
+  if (args.size() > 4) return errors::wrong_arity(reverse ? "zrevrank" : "zrank");
+  const bool with_score = args.size() == 4;
+  if (with_score && !equals_ignoring_case(args[3], "withscore")) return errors::syntax();
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kSortedSet)) return errors::wrong_type();
   const auto score = record != nullptr ? sorted_set::score(record->value, args[2]) : std::nullopt;
-  if (!score) return Reply::nil();
+  if (!score) return with_score ? Reply::nil_array() : Reply::nil();
   const std::size_t before = sorted_set::rank_of(record->value, {*score, false, args[2]});
   const std::size_t found = reverse ? record->value.size() - 1 - before : before;
-  return Reply::integer(static_cast<std::int64_t>(found));
+  Reply place = Reply::integer(static_cast<std::int64_t>(found));
+  if (!with_score) return place;
+  return Reply::array(replies_of(std::move(place), Reply::real(*score)));
 }
 
 enum class Layout : std::uint8_t { kFlat, kNested };
@@ -364,19 +369,21 @@ constexpr CommandSpec kSortedSetRows[] = {
                 &zrandmember, 1, "key [count [WITHSCORES]]",
                 "Gets one or multiple random elements from a sorted set.", "6.2.0",
                 "O(N) where N is the number of elements returned", "nondeterministic_output"),
-    command_row(CommandGroup::kSortedSet, "zrank", 3, kRead | kFast, {key_at(1, "RO access")},
-                &zrank, 1, "key member", "Determines the index of a member in a sorted set.",
-                "2.0.0", "O(log(N))"),
+    command_row(CommandGroup::kSortedSet, "zrank", -3, kRead | kFast, {key_at(1, "RO access")},
+                &zrank, 1, "key member [WITHSCORE]",
+                "Determines the index of a member in a sorted set.", "2.0.0", "O(log(N))")
+        .with_options_from(kNewerOptionsLevel),
     command_row(CommandGroup::kSortedSet, "zrem", -3, kWrite | kFast, {key_at(1, "RW delete")},
                 &zrem, 1, "key member [member ...]",
                 "Removes one or more members from a sorted set.", "1.2.0",
                 "O(M*log(N)) with N being the number of elements in the sorted set and M the "
                 "number of elements to be removed"),
     command_row(
-        CommandGroup::kSortedSet, "zrevrank", 3, kRead | kFast, {key_at(1, "RO access")}, &zrevrank,
-        1, "key member",
+        CommandGroup::kSortedSet, "zrevrank", -3, kRead | kFast, {key_at(1, "RO access")},
+        &zrevrank, 1, "key member [WITHSCORE]",
         "Determines the index of a member in a sorted set, with scores ordered from high to low.",
-        "2.0.0", "O(log(N))"),
+        "2.0.0", "O(log(N))")
+        .with_options_from(kNewerOptionsLevel),
     command_row(CommandGroup::kSortedSet, "zscan", -3, kRead, {key_at(1, "RO access")}, &zscan, 1,
                 "key cursor [MATCH pattern] [COUNT count]",
                 "Iterates over the members of a sorted set and their scores.", "2.8.0",

@@ -260,6 +260,16 @@ Reply xsetid(WriteContext& context, Args args) {
   return Reply::ok();
 }
 
+// What "+" stands for: only the last entry comes after it.
+StreamId before_last_entry(const Stream& all) {
+  StreamId before = all.last_id();
+  stream::for_entries(all, StreamId{}, all.last_id(), false, [&](const StreamId& id, const auto&) {
+    before = id.previous().value_or(StreamId{});
+    return false;
+  });
+  return before;
+}
+
 Reply xread(const ReadContext& context, Args args) {
   StreamReading wanted;
   if (auto error = parse_reading(args, false, wanted)) return std::move(*error);
@@ -269,6 +279,11 @@ Reply xread(const ReadContext& context, Args args) {
     if (!suits(record, Type::kStream)) return errors::wrong_type();
     if (wanted.ids[i] == "$") {
       after.push_back(record != nullptr ? stream::of(record->value).last_id() : StreamId{});
+      continue;
+    }
+    if (wanted.ids[i] == "+" && context.feature_level >= kNewerOptionsLevel) {
+      after.push_back(record != nullptr ? before_last_entry(stream::of(record->value))
+                                        : StreamId{});
       continue;
     }
     if (wanted.ids[i] == ">") {

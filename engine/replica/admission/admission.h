@@ -52,6 +52,7 @@ class Admission {
     preconditions_.raise_feature_level_if_due(now);
   }
 
+  void set_meta_level(std::uint32_t level) { preconditions_.set_meta_level(level); }
   // When a turn is due even if nothing arrives.
   Instant deadline() const {
     return std::min({queue_.deadline(), large_writes_.deadline(), unlocks_due_});

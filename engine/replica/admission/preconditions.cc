@@ -66,11 +66,15 @@ bool Preconditions::has_stale_voters(const std::string& plan_payload) const {
 
 void Preconditions::raise_feature_level_if_due(const Now& now) {
   const std::uint32_t level = state_.feature_level();
-  if (level >= feature_level_ || level_proposed_ > state_.applied()) return;
-  const std::uint32_t common = protocol_.common_feature_level();
+  if (level >= feature_level_) return;
+  const bool under_way = level_proposed_.index > state_.applied() &&
+                         protocol_.term_at(level_proposed_.index) == level_proposed_.term;
+  if (under_way) return;
+  const std::uint32_t common =
+      state_.shards().self == kMetaGroup ? protocol_.common_feature_level() : meta_level_;
   if (common <= level) return;
   const ProposeResult result = protocol_.propose_feature_level(now, encode_feature_level(common));
-  if (const auto* at = std::get_if<Proposed>(&result)) level_proposed_ = at->index;
+  if (const auto* at = std::get_if<Proposed>(&result)) level_proposed_ = *at;
 }
 
 }  // namespace synchrodb

@@ -32,8 +32,10 @@ class Preconditions {
   // The same for a blocking command.
   std::optional<ClientReply> check_blocking(const std::string& payload) const;
 
-  // Proposes a higher level once every member knows it (engine/requests/feature_level.h).
+  // Proposes a higher level (engine/requests/feature_level.h): in the meta group once every member
+  // knows it, and in the others once the meta group has it.
   void raise_feature_level_if_due(const Now& now);
+  void set_meta_level(std::uint32_t level) { meta_level_ = level; }
 
  private:
   bool leads() const { return protocol_.status().role == Role::kLeader; }
@@ -47,7 +49,8 @@ class Preconditions {
   const StateMachine& state_;
   const Applier& applier_;
   std::uint32_t feature_level_;
-  Index level_proposed_;  // the entry that carries the last proposed level
+  std::uint32_t meta_level_ = 0;
+  Proposed level_proposed_;  // the entry that carries the last proposed level
 };
 
 }  // namespace synchrodb

@@ -129,8 +129,8 @@ void Applier::answer(const Entry& entry, Reply&& reply) {
 void Applier::note_locks_and_placement() {
   const ShardState& shards = state_.shards();
   clients_.locked_writes.on_applied(state_.applied(), shards.transactions);
-  if (!shards.in_use() || shards.placement_digest() == placement_) return;
-  placement_ = shards.placement_digest();
+  const std::uint64_t placement = shards.placement_digest() + state_.feature_level();
+  if (!shards.in_use() || std::exchange(placement_, placement) == placement) return;
   if (shards.phase == ShardState::Phase::kSealed || shards.phase == ShardState::Phase::kIdle) {
     clients_.blocked.look_again();
   }

@@ -219,7 +219,8 @@ bool MachineState::conditions_hold(const ReadContext& context) const {
 Reply MachineState::execute(WriteContext& context, Args args) {
   const CommandSpec* command = known_command(args[0]);
   if (command == nullptr) return errors::unknown_command(args);
-  if (!command->accepts(args.size())) return errors::wrong_arity(command->name);
+  if (!command->accepts(args.size()) || command->level_of_call(args.size()) > feature_level)
+    return errors::wrong_arity(command->name);
   ++context.entropy;  // two draws of one transaction differ
   if (command->write != nullptr) return command->write(context, args);
   // Memory is not the same on every node, and this reply would be part of the state.

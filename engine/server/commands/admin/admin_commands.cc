@@ -90,9 +90,9 @@ Reply role(ServerCall& call) {
 // How many members beside the leader hold the connection's last write. An acknowledged write is on
 // a majority already.
 Reply wait(ServerCall& call) {
-  const Number enough = parse_number(call[1]);
+  const Number enough = parse_number(call[call.size() - 2]);
   if (enough.error) return *enough.error;
-  const Number timeout = parse_timeout(call[2]);
+  const Number timeout = parse_timeout(call.argv.back());
   if (timeout.error) return *timeout.error;
   const bool waits = enough.value > 0 && !call.in_transaction;
   const std::optional<std::size_t> holding = call.context.wait_for_members(
@@ -100,6 +100,19 @@ Reply wait(ServerCall& call) {
       milliseconds(timeout.value));
   if (!holding) return Reply::error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
   return Reply::integer(static_cast<std::int64_t>(*holding));
+}
+
+// A member holds a write only once it has synced it, so WAIT counts disks already.
+Reply waitaof(ServerCall& call) {
+  const Number local = parse_number(call[1]);
+  if (local.error) return *local.error;
+  if (local.value < 0 || local.value > 1)
+    return Reply::error("ERR value is out of range, value must between 0 and 1");
+  if (call.context.option("persistence") == "none")
+    return Reply::error("ERR WAITAOF cannot be used when persistence is none");
+  Reply replicas = wait(call);
+  if (replicas.is_error()) return replicas;
+  return Reply::array({Reply::integer(1), std::move(replicas)});
 }
 
 // The client is shown what others ask from here on.
@@ -141,6 +154,10 @@ constexpr ServerCommand kCommands[] = {
                    "Wait for the synchronous replication of all the write commands sent in the "
                    "context of the current connection.",
                    "3.0.0", "O(1)", "request_policy:all_shards response_policy:agg_min"),
+    server_command(CommandGroup::kGeneric, "waitaof", 4, kNoScript | kConnectionCategory | kMayPark,
+                   &waitaof, "numlocal numreplicas timeout",
+                   "Wait until the connection's writes are on the disks of so many nodes.", "7.2.0",
+                   "O(1)", "request_policy:all_shards response_policy:agg_min"),
 };
 
 }  // namespace admin_table

@@ -153,6 +153,11 @@ class ServerContext {
   // Those whose names match any of the glob patterns, each once, by name.
   virtual std::vector<std::pair<std::string, std::string>> config_get(
       const std::vector<std::string>& patterns) = 0;
+  // The value of one of them; empty if there is no such option.
+  std::string option(const std::string& name) {
+    const auto found = config_get({name});
+    return found.empty() ? "" : found.front().second;
+  }
   // All or none. The error's message is the reply, without its "ERR ".
   virtual Result<> config_set(const std::vector<std::pair<std::string, std::string>>& pairs) = 0;
   virtual Result<> config_rewrite() = 0;
