@@ -186,6 +186,8 @@ enum class Defect : std::uint8_t {
   kLostFolderLetIn,
   kRemovalMiscounts,
   kRestoreKeepsClusterId,
+  kHintEndsClassicalLease,
+  kHintNotPassedOn,
   kCount,
 };
 

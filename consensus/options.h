@@ -29,6 +29,9 @@ struct RaftOptions {
   bool pre_vote = true;  // thesis 9.6
   bool check_quorum =
       true;  // thesis 6.2: a leader without a quorum for an election timeout resigns
+  // Protocol::on_unreachable() ends the wait for the election timeout. It needs the two above, and
+  // does nothing with the classical lease.
+  bool fast_failover = false;
   LeaseKind lease = LeaseKind::kLog;
   Duration lease_duration = milliseconds(720);  // kLog: delta; kClassical: at most election_timeout
   // The greatest rate error, in parts per million, that a lease allows a monotonic clock.

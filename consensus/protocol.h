@@ -116,6 +116,10 @@ class Protocol {
   // This node lives, although no whole message of the protocol has come: part of a large one has,
   // or its node heartbeat.
   virtual void on_sign_of_life(const Now&, NodeId /*from*/) {}
+  // A hint that this node's process has died: its connections have closed, and a new one has
+  // failed. It may be wrong. If the node led, its followers campaign one after the other; `turn`,
+  // the same at all of them, says who is first.
+  virtual void on_unreachable(const Now&, NodeId /*node*/, std::uint64_t /*turn*/) {}
   // This node has been busy, or stopped, past its deadline and until now: what others sent
   // meanwhile may be unread, so that their silence proves nothing yet. To be told before any other
   // input.

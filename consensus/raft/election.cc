@@ -34,6 +34,33 @@ bool Raft::leader_is_fresh(const Now& now) const {
   return heard_leader_ && now.mono - *heard_leader_ < options_.election_timeout;
 }
 
+Raft::Succession Raft::succession(std::uint64_t turn) const {
+  std::uint64_t rivals = 0;
+  std::uint64_t before = 0;
+  for (const NodeId node : configuration().voters) {
+    if (node == leader_) continue;
+    ++rivals;
+    if (node < self_) ++before;
+  }
+  rivals = std::max<std::uint64_t>(rivals, 1);
+  return {static_cast<std::int64_t>((before + turn) % rivals), static_cast<std::int64_t>(rivals)};
+}
+
+// The hint only lets this node start and grant a pre-vote early. Voters that still hear the leader
+// refuse theirs, so it takes a majority that has lost it. A successor waits out the log's lease as
+// after any election, but the classical lease is the very promise not to vote yet.
+void Raft::on_unreachable(const Now& now, NodeId node, std::uint64_t turn) {
+  if (!options_.fast_failover || !options_.pre_vote || !options_.check_quorum) return;
+  if (options_.lease == LeaseKind::kClassical && !defect(Defect::kHintEndsClassicalLease)) return;
+  if (node != leader_ || !std::holds_alternative<role::Follower>(role_)) return;
+  wake(now);
+  heard_leader_.reset();
+  // Even the first waits a little, until the others have had their hints.
+  const Duration step = options_.heartbeat_interval;
+  election_deadline_ =
+      std::min(election_deadline_, now.mono + step / 2 + step * succession(turn).place);
+}
+
 // A node that was busy must not take its own lateness for the others' silence: all that arrived
 // meanwhile is read, and a living leader's next heartbeats come, before a timeout counts. A node
 // that is late again and again is excused a few times only, for its leader may be gone.

@@ -113,6 +113,7 @@ class Raft final : public Protocol {
   void step(const Now& now, NodeId from, Message message) override;
   void timeout(const Now& now) override;
   void on_sign_of_life(const Now& now, NodeId from) override;
+  void on_unreachable(const Now& now, NodeId node, std::uint64_t turn) override;
   void on_absence(const Now& now) override;
   ProposeResult propose(const Now& now, std::string payload) override;
   ProposeResult propose_feature_level(const Now& now, const std::string& payload) override;
@@ -170,6 +171,11 @@ class Raft final : public Protocol {
     Index last;         // the log is durable up to here once `id` is
     std::size_t bytes;  // of its entries
   };
+  // This follower's place among the voters that could succeed its leader.
+  struct Succession {
+    std::int64_t place;
+    std::int64_t rivals;  // at least one
+  };
   struct Staging {
     SnapshotInbox chunks;
     Term term = {};  // in which the last chunk came, and its round
@@ -180,6 +186,7 @@ class Raft final : public Protocol {
   bool may_campaign() const;
   void reset_election_timer(const Now& now);
   bool leader_is_fresh(const Now& now) const;
+  Succession succession(std::uint64_t turn) const;
   void become_follower(const Now& now, Term term, NodeId leader);
   void rehearse(const Now& now);
   void campaign(const Now& now, bool transfer);

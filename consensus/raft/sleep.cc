@@ -39,16 +39,7 @@ bool Raft::is_level(const role::Leader& leader, const Progress& peer) const {
 // Random timeouts would not do: among a thousand groups some draw late, and some split their votes.
 bool Raft::sleep_as_follower(Instant heard, std::uint64_t turn) {
   if (!std::holds_alternative<role::Follower>(role_) || !leader_ || recovering()) return false;
-  std::int64_t rivals = 0;
-  std::uint64_t before = 0;
-  for (const NodeId node : configuration().voters) {
-    if (node == leader_) continue;
-    ++rivals;
-    if (node < self_) ++before;
-  }
-  rivals = std::max<std::int64_t>(rivals, 1);
-  const auto place =
-      static_cast<std::int64_t>((before + turn) % static_cast<std::uint64_t>(rivals));
+  const auto [place, rivals] = succession(turn);
   const Duration step = options_.election_spread.value_or(options_.election_timeout) / rivals;
   heard_leader_ = std::max(heard, heard_leader_.value_or(heard));
   // Even the first waits a little: the others may have heard the leader a moment later.

@@ -110,6 +110,8 @@ class PeerHandler {
   // Part of something large has arrived from this node, and more is on its way: it lives, although
   // its messages wait behind. Told now and then; must not park.
   virtual void on_sign_of_life(NodeId /*from*/) {}
+  // There is no connection to this node, and an attempt to make one has failed. Must not park.
+  virtual void on_unreachable(NodeId /*node*/) {}
 };
 
 class Transport {

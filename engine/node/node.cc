@@ -155,6 +155,12 @@ void Node::on_sign_of_life(NodeId from) {
   if (shard_services_ != nullptr) shard_services_->quiescence().on_sign_of_life(from);
 }
 
+void Node::on_unreachable(NodeId node) {
+  if (!options_.raft.fast_failover) return;
+  for (Replica* replica : replicas_) replica->on_unreachable(node);
+  if (shard_services_ != nullptr) shard_services_->quiescence().on_unreachable(node);
+}
+
 void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) {
   if (request.kind == ClientRequest::Kind::kStatus && request.target) {
     relay_status(env_.transport, std::move(request), env_.clock.now() + kStatusTimeout,

@@ -69,6 +69,7 @@ class Node final : public PeerHandler, private ShardHost {
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;
   void on_sign_of_life(NodeId from) override;
+  void on_unreachable(NodeId node) override;
 
  private:
   Result<> recover();

@@ -52,6 +52,12 @@ void Replica::hear(NodeId from) {
   input_.set();
 }
 
+void Replica::on_unreachable(NodeId node) {
+  if (protocol_->status().leader != node) return;
+  driver_.on_unreachable(node);
+  input_.set();
+}
+
 void Replica::follow_feature_level(std::uint32_t level) {
   admission_.set_meta_level(level);
   if (state_machine_.feature_level() < level) input_.set();

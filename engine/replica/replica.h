@@ -68,6 +68,8 @@ class Replica final : public WriterClient {
   // This node lives, as part of a large message or its node heartbeat shows; see
   // Protocol::on_sign_of_life.
   void hear(NodeId from);
+  // See Protocol::on_unreachable.
+  void on_unreachable(NodeId node);
   void request(ClientRequest&& request, std::unique_ptr<Responder> responder);
   // What the message says of the time; before receive().
   void hear_time(const PeerMessage& message);

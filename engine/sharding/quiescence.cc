@@ -79,6 +79,11 @@ void Quiescence::on_sign_of_life(NodeId from) {
   if (peer != peers_.end() && peer->second.said != nullptr) peer->second.heard = env_.clock.now();
 }
 
+void Quiescence::on_unreachable(NodeId node) {
+  const auto peer = peers_.find(node);
+  if (peer != peers_.end() && std::exchange(peer->second.said, nullptr) != nullptr) news_ = true;
+}
+
 void Quiescence::follow_members() {
   const Protocol& meta = host_.replica(kMetaGroup)->protocol();
   const Configuration& members = meta.configuration();

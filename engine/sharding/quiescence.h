@@ -26,6 +26,8 @@ class Quiescence {
   // Neither parks.
   void hear(NodeId from, std::shared_ptr<const NodeHeartbeat> heartbeat);
   void on_sign_of_life(NodeId from);
+  // Its last heartbeat does not count any more, so its followers stay awake.
+  void on_unreachable(NodeId node);
   // See ShardHost::summary.
   GroupSummary summary(std::size_t position) const;
 

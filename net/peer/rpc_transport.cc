@@ -87,7 +87,9 @@ void RpcTransport::run_link(Link& link) {
     } catch (const kj::Exception& exception) {
       failure = words_of(exception);
     }
+    const bool was_connected = link.peer != nullptr;
     link.disconnect();
+    if (!was_connected) note_failed_dial(link.node);
     abandon_waits(link.node);
     schedule_flush();  // what waits for the other's connection
     if (!failure.empty()) on_refused(link.node, failure);

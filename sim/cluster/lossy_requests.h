@@ -35,6 +35,7 @@ class LossyRequests final : public Transport, private PeerHandler {
 
   void on_message(PeerMessage message) override { handler_->on_message(std::move(message)); }
   void on_sign_of_life(NodeId from) override { handler_->on_sign_of_life(from); }
+  void on_unreachable(NodeId node) override { handler_->on_unreachable(node); }
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;
   bool turns_away(const std::string& payload);
   void doom(std::string payload);

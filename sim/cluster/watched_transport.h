@@ -44,6 +44,7 @@ class WatchedTransport final : public Transport, private PeerHandler {
     handler_->on_message(std::move(message));
   }
   void on_sign_of_life(NodeId from) override { handler_->on_sign_of_life(from); }
+  void on_unreachable(NodeId node) override { handler_->on_unreachable(node); }
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override {
     work_.charge_request();
     const BrokenRule& broken = broken_.at(request.group.value - 1);

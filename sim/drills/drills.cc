@@ -27,6 +27,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-expiry-ms", &add_expiry_drill},
     DrillRow{"drill-atomicity-ms", &add_atomicity_drill},
     DrillRow{"drill-blocking-ms", &add_shutdown_drills},
+    DrillRow{"drill-failover-ms", &add_failover_drill},
 };
 
 // The workload pubsub has no subscribers of its own.

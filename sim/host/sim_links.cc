@@ -114,6 +114,7 @@ void SimLinks::keep_dialling(NodeId node, Link& link) {
       pause = kFirstRedial;
     } else {
       if (ended.error().code == ErrorCode::kInvalid) link.admitted = false;
+      note_failed_dial(node);
       on_refused(node, ended.error().message);
     }
     sleep_until(machine_.fibers, machine_.clock.now() + machine_.noise.between(pause / 2, pause));

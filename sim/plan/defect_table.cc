@@ -400,6 +400,12 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kRestoreKeepsClusterId, "restore-keeps-cluster-id",
                "a restored cluster has the id of the old one, whose nodes then talk to it",
                "none known"},
+    DefectName{Defect::kHintEndsClassicalLease, "hint-ends-classical-lease",
+               "followers that cannot reach their leader vote before its classical lease has ended",
+               "none known"},
+    DefectName{Defect::kHintNotPassedOn, "hint-not-passed-on",
+               "followers wait for the election timeout although their leader's process is gone",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

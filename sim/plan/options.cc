@@ -22,6 +22,9 @@ constexpr std::array kOptions{
                "instead it campaigns after the election timeout and up to this; by default as much "
                "as the timeout"},
     OptionSpec{"pre-vote", "", 1, 0, 1, "rehearse elections first (thesis 9.6)"},
+    OptionSpec{"fast-failover", "", 0, 0, 1,
+               "followers campaign as soon as their leader refuses connections, as the server does "
+               "by default"},
     OptionSpec{"check-quorum", "", 1, 0, 1,
                "a leader without a quorum for an election timeout resigns (thesis 6.2)"},
     OptionSpec{"lease", "", 1, 0, 2,
@@ -213,6 +216,10 @@ constexpr std::array kOptions{
     OptionSpec{"drill-atomicity-ms", "ms", 0, 0, 600'000,
                "about so often a client writes keys of several slots at once, while another reads "
                "them; 0: never"},
+    OptionSpec{
+        "drill-failover-ms", "ms", 0, 0, 600'000,
+        "with fast-failover, the followers of a killed leader are timed, and the next leader "
+        "is watched about so much later; 0: never"},
     OptionSpec{"parcel-bytes", "bytes", 512 * kKiB, 1, 16 * kMiB,
                "so much of the keys of moving slots is in one entry"},
     OptionSpec{
@@ -309,6 +316,7 @@ RaftOptions raft_options(const Plan& plan) {
   }
   raft.pre_vote = option_value(plan, "pre-vote") != 0;
   raft.check_quorum = option_value(plan, "check-quorum") != 0;
+  raft.fast_failover = option_value(plan, "fast-failover") != 0;
   raft.lease = static_cast<LeaseKind>(option_value(plan, "lease"));
   raft.lease_duration = ms_option(plan, "lease-duration-ms");
   raft.clock_drift_bound_ppm =

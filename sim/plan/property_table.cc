@@ -148,6 +148,10 @@ constexpr std::array kProperties{
     PropertySpec{"expired-key-read",
                  "no read finds a key once its leader's time is past its expiry"},
     PropertySpec{"atomicity", "no read sees a part of a write to several keys, after READONLY too"},
+    PropertySpec{
+        "fast-failover",
+        "followers stop following a leader whose process has died, without waiting for the "
+        "election timeout"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

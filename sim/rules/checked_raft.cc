@@ -70,6 +70,12 @@ class CheckedRaft final : public Protocol {
     if (from == raft_->leader()) elections_.excuse_silence(now.mono);
     raft_->on_sign_of_life(now, from);
   }
+  void on_unreachable(const Now& now, NodeId node, std::uint64_t turn) override {
+    const Transition step(*raft_, now);
+    if (node == raft_->leader()) elections_.on_leader_unreachable();
+    raft_->on_unreachable(now, node, turn);
+    check(step);
+  }
   void on_absence(const Now& now) override {
     elections_.excuse_silence(now.mono);
     raft_->on_absence(now);

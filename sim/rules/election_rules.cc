@@ -95,6 +95,12 @@ void ElectionRules::check_campaign(const Transition& step) {
   }
 }
 
+void ElectionRules::on_leader_unreachable() {
+  const RaftOptions& options = raft_.options();
+  if (options.pre_vote && options.check_quorum && options.lease != LeaseKind::kClassical)
+    heard_leader_.reset();
+}
+
 void ElectionRules::check_timer(Instant now, Instant deadline) {
   const bool eligible = may_campaign();
   const bool waits = eligible && std::holds_alternative<role::Follower>(raft_.role_state());

@@ -17,6 +17,8 @@ class ElectionRules {
   // `durable`: the hard state that is on the disk.
   void check(const Transition& step, const HardState& durable);
   void check_timer(Instant now, Instant deadline);
+  // The node may campaign early, if a wrong hint can do no harm with its options.
+  void on_leader_unreachable();
   // The node has a reason to let its election timer run anew.
   void excuse_silence(Instant now) { quiet_since_ = now; }
   void excuse_silence_until(Instant then) { quiet_since_ = std::max(quiet_since_, then); }

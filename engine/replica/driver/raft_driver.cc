@@ -64,6 +64,8 @@ void RaftDriver::take_messages(const Now& now) {
     if (!must_drop(now, message)) protocol_.step(now, from, std::move(message));
   }
   stepping_.clear();
+  // After the messages, whose last heartbeat would undo the hint.
+  if (unreachable_) protocol_.on_unreachable(now, std::exchange(unreachable_, {}), group_.value);
 }
 
 // The sender repeats such a message. A piece would overwrite the file that is being loaded, or pile

@@ -48,6 +48,8 @@ class RaftDriver {
   void receive(NodeId from, Message message) { inbox_.emplace_back(from, std::move(message)); }
   // See Protocol::on_sign_of_life.
   void hear(NodeId from);
+  // See Protocol::on_unreachable.
+  void on_unreachable(NodeId leader) { unreachable_ = leader; }
   // The writer has made everything up to `last` durable.
   void on_written(IoId last) { written_ = last; }
 
@@ -87,6 +89,7 @@ class RaftDriver {
   std::vector<std::pair<NodeId, Message>> inbox_;
   std::vector<std::pair<NodeId, Message>> stepping_;
   std::vector<NodeId> heard_;
+  NodeId unreachable_;
 
   Effects effects_;
   Instant deadline_ = kNever;

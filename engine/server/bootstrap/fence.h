@@ -28,6 +28,7 @@ class Fence final : public Transport, public PeerHandler {
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;
   void on_sign_of_life(NodeId from) override;
+  void on_unreachable(NodeId node) override { handler_->on_unreachable(node); }
 
  private:
   Transport& transport_;

@@ -31,6 +31,14 @@ constexpr std::array kRows{
                .example = "50",
                .help = "pause between a leader's heartbeats, less than a third of "
                        "election-timeout-ms; auto: a tenth of it"},
+    OptionSpec{.name = "fast-failover",
+               .group = kConsensus,
+               .domain = kSwitch,
+               .field = at<&S::consensus, &ConsensusSettings::fast_failover>,
+               .example = "no",
+               .help =
+                   "elect a new leader as soon as a majority cannot connect to the old one. It "
+                   "needs pre-vote and check-quorum, and does nothing with the classical lease"},
     OptionSpec{.name = "pre-vote",
                .group = kConsensus,
                .domain = kSwitch,

@@ -120,6 +120,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.raft.election_timeout = milliseconds(consensus.election_timeout_ms);
   node.raft.pre_vote = consensus.pre_vote;
   node.raft.check_quorum = consensus.check_quorum;
+  node.raft.fast_failover = consensus.fast_failover;
   node.raft.lease = consensus.lease;
   node.raft.lease_duration = milliseconds(lease_duration_ms(options));
   node.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(consensus.clock_drift_bound_ppm);

@@ -123,6 +123,7 @@ struct ConsensusSettings {
   std::optional<std::int64_t> heartbeat_interval_ms;  // a tenth of the election timeout
   bool pre_vote = true;
   bool check_quorum = true;
+  bool fast_failover = true;
   LeaseKind lease = LeaseKind::kLog;
   std::optional<std::int64_t> lease_duration_ms;  // nine tenths of the election timeout
   std::int64_t clock_drift_bound_ppm = 500;

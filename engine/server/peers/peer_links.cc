@@ -63,6 +63,12 @@ Result<> PeerLinks::take_answer(NodeId node, const Hello& hello) {
   return {};
 }
 
+// Closed connections alone prove little: a proxy that restarts closes them all.
+void PeerLinks::note_failed_dial(NodeId node) {
+  if (defect(Defect::kHintNotPassedOn)) return;
+  if (handler_ != nullptr && !connected(node)) handler_->on_unreachable(node);
+}
+
 std::optional<Duration> PeerLinks::silence_of(NodeId node) const {
   const auto heard = heard_.find(node);
   if (heard == heard_.end()) return std::nullopt;

@@ -65,6 +65,8 @@ class PeerLinks : public Transport {
   Hello hello_to(NodeId node) const { return make_hello(identity_, node, book_); }
   Result<> take_answer(NodeId node, const Hello& hello);
 
+  // Dialling the node has failed.
+  void note_failed_dial(NodeId node);
   // A whole message of this node has arrived.
   void note_message(NodeId from) { heard_[from] = turn_began(); }
   // Ends a call, unless it has ended.
