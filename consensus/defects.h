@@ -188,6 +188,7 @@ enum class Defect : std::uint8_t {
   kRestoreKeepsClusterId,
   kHintEndsClassicalLease,
   kHintNotPassedOn,
+  kEvictionIgnoresRewrite,
   kCount,
 };
 

@@ -35,6 +35,8 @@ constexpr CommandRows (*kRowsOfSources[])() = {
     &commands::hyperloglog_rows,  &commands::lcs_rows,
     &commands::string_set_rows,   &commands::string_rows};
 
+constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows};
+
 // Names are found through a hash table that is at most half full.
 constexpr std::size_t kBuckets = 512;
 
@@ -114,6 +116,16 @@ std::span<const CommandSpec> command_table() {
 
 const CommandSpec* find_command(std::string_view name) {
   return command_index().find(name);
+}
+
+const CommandSpec* find_any_command(std::string_view name) {
+  if (const CommandSpec* command = command_index().find(name)) return command;
+  for (const auto rows_of_source : kInternalRows) {
+    for (const CommandSpec& command : rows_of_source()) {
+      if (command.name == name) return &command;
+    }
+  }
+  return nullptr;
 }
 
 std::vector<std::string> features_above(std::uint32_t level) {

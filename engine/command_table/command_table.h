@@ -12,11 +12,14 @@
 
 namespace synchrodb {
 
-// Every command of the engine, in alphabetical order; subcommands only within their containers.
+// Every command that clients may send to the engine, in alphabetical order; subcommands only within
+// their containers.
 std::span<const CommandSpec> command_table();
 
 // Case-insensitive; null if there is no such command. The result points into command_table().
 const CommandSpec* find_command(std::string_view name);
+// The same for a command in a request, which may also be one that only nodes send.
+const CommandSpec* find_any_command(std::string_view name);
 
 // Commands, in capitals, and features that came after `level` (feature_level.h); for people.
 std::vector<std::string> features_above(std::uint32_t level);

@@ -39,7 +39,7 @@ Footprint footprint_of(const RequestViews& request) {
   for (const auto& [key, version] : request.watched) footprint.read.push_back(key);
   Args rest(request.arguments);
   for (const std::size_t count : request.counts) {
-    const CommandSpec* command = find_command(rest[0]);
+    const CommandSpec* command = find_any_command(rest[0]);
     if (command != nullptr && command->accepts(count)) {
       add_to_footprint(*command, rest.first(count), footprint);
     }

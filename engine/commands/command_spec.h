@@ -93,8 +93,7 @@ enum CommandFlag : CommandFlags {
   kAdminCategory = 1ULL << 36,
   kSortableCategories = 1ULL << 37,  // set, sortedset and list
 
-  kInternal = 1ULL << 38,  // sent by nodes alone: to clients and scripts it is an unknown command
-  kKeyRange = 1ULL << 39,  // reads the values of all keys from argv[2] up to argv[3]
+  kKeyRange = 1ULL << 38,  // reads the values of all keys from argv[2] up to argv[3]
 };
 
 // Of CommandSpec::key_count_at: the keys are the first half of what follows the word STREAMS.

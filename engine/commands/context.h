@@ -92,6 +92,7 @@ struct ReadContext {
   const Record* find(const KeyRef& key) const {
     const Record* record = peek(key);
     if (statistics != nullptr) ++(record != nullptr ? statistics->hits : statistics->misses);
+    if (record != nullptr) keys.usage().note(*record);
     // Most who ask for a key copy its value.
     if (budget != nullptr && record != nullptr && record->value.is_text()) {
       budget->worked(record->value.text().size() / WorkBudget::kBytesPerUnit);

@@ -42,6 +42,7 @@ class Databases {
     if (keys == nullptr) {
       keys = std::make_unique<Keyspace>();
       end_ = std::max(end_, number + 1);
+      keys->usage() = all_[0]->usage();
       if (most_noted_) begin_notes(number);
     }
     return *keys;

@@ -21,9 +21,9 @@ enum class EventClass : std::uint32_t {
   kHash = 1u << 4,       // h
   kSortedSet = 1u << 5,  // z
   kExpired = 1u << 6,    // x
-  kEvicted = 1u << 7,    // e: never happens here
+  kEvicted = 1u << 7,    // e
   kStream = 1u << 8,     // t
-  kModule = 1u << 9,     // d: likewise
+  kModule = 1u << 9,     // d: never happens here
   kNew = 1u << 10,       // n
   kMiss = 1u << 11,      // m: somebody asked for a key that is not there
 };

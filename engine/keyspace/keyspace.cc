@@ -50,6 +50,16 @@ std::uint64_t hash_of_value(const Value& value) {
   return hash_mix(static_cast<std::uint64_t>(value.type()), value.large()->hash());
 }
 
+// The key of that rank. Counting would take long in a large table, where it is one near a random
+// hash.
+const Record& sample_from(const SlotTable& table, std::size_t rank, std::uint64_t random) {
+  constexpr std::size_t kMaxSteps = 16;
+  const auto wrapped = [&](std::size_t at) { return at == table.end() ? table.begin() : at; };
+  std::size_t at = wrapped(table.lower_bound(table.size() > kMaxSteps ? random : 0));
+  for (rank %= kMaxSteps; rank > 0; --rank) at = wrapped(table.next(at + 1));
+  return table.record_at(at);
+}
+
 std::uint64_t hash_of_record(const Record& record, std::uint64_t key_hash) {
   std::uint64_t h = hash_mix(key_hash, hash_of_value(record.value));
   h = hash_mix(h, static_cast<std::uint64_t>(record.expiry_ms));
@@ -139,6 +149,7 @@ void Keyspace::count_out(const Record& record, std::uint64_t hash) {
 void Keyspace::count_in(const Record& record, std::uint64_t hash) {
   digest_ += hash_of_record(record, hash);
   record_bytes_ += memory_of(record);
+  usage_.note(record);
 }
 
 Record& Keyspace::insert(const KeyRef& key, Value value, std::int64_t expiry_ms,
@@ -416,6 +427,31 @@ const Record& Keyspace::at_rank(std::size_t rank) const {
   }
   SYNCHRODB_ASSERT(false, "the counts of keys do not add up");
   __builtin_unreachable();
+}
+
+std::vector<const Record*> Keyspace::sample(std::size_t count, std::uint64_t seed) const {
+  std::vector<const Record*> found;
+  const std::size_t stride = std::max<std::size_t>(size_ / count, 1);
+  std::size_t skip = seed % stride;  // keys before the next one that is taken
+  for (const auto& page : pages_) {
+    if (!page || page->keys <= skip) {
+      skip -= page ? page->keys : 0;
+      continue;
+    }
+    for (const SlotTable& table : page->slots) {
+      for (; skip < table.size(); skip += stride)
+        found.push_back(&sample_from(table, skip, hash_mix(seed, found.size())));
+      skip -= table.size();
+    }
+  }
+  return found;
+}
+
+std::vector<const Record*> Keyspace::first_to_expire(std::size_t count) const {
+  std::vector<const Record*> found;
+  for (auto at = by_expiry_.begin(); at != by_expiry_.end() && found.size() < count; ++at)
+    found.push_back(find(KeyRef(at->key)));
+  return found;
 }
 
 std::uint64_t Keyspace::hash_after_empty_page(std::uint64_t from) {

@@ -18,6 +18,7 @@
 
 #include "engine/base/hash_slot.h"
 #include "engine/keyspace/changes.h"
+#include "engine/keyspace/key_usage.h"
 #include "engine/keyspace/leftovers.h"
 #include "engine/keyspace/slot_table.h"
 
@@ -170,6 +171,13 @@ class Keyspace {
   // The key with `rank` keys before it; rank < size().
   const Record& at_rank(std::size_t rank) const;
 
+  // About `count` keys, spread evenly over all; a key may be among them twice.
+  std::vector<const Record*> sample(std::size_t count, std::uint64_t seed) const;
+  std::vector<const Record*> first_to_expire(std::size_t count) const;
+  // Writes are noted by themselves; readers note what a client has asked for.
+  KeyUsage& usage() { return usage_; }
+  const KeyUsage& usage() const { return usage_; }
+
  private:
   friend class KeyspaceSnapshot;
 
@@ -244,6 +252,7 @@ class Keyspace {
   KeyEvents* events_ = nullptr;
   std::size_t database_ = 0;  // of the events
   Undo* undo_ = nullptr;
+  KeyUsage usage_;
 };
 
 template <class Visit>

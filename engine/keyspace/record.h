@@ -37,6 +37,7 @@ class Record {
   Value value;
   std::int64_t expiry_ms = kNoExpiry;  // absolute; gone once the stamp is past it
   std::uint64_t version = 0;           // of the entry that wrote it last
+  mutable std::uint32_t usage = 0;     // see key_usage.h; 0: never noted
 
  private:
   struct Tail {
@@ -51,17 +52,12 @@ class Record {
     return ::operator new(block_bytes(tail.bytes));
   }
   [[gnu::always_inline]] static std::size_t block_bytes(std::size_t key_size) {
-    return sizeof(Record) - kKeyInside + (key_size < kKeyInside ? kKeyInside : key_size);
+    return sizeof(Record) + key_size;
   }
-  const char* key_place() const {
-    return reinterpret_cast<const char*>(this) + sizeof(Record) - kKeyInside;
-  }
+  const char* key_place() const { return reinterpret_cast<const char*>(this) + sizeof(Record); }
   static void operator delete(void* record, Tail) { ::operator delete(record); }
 
-  static constexpr std::size_t kKeyInside = 4;
-
   std::uint32_t key_size_;
-  [[maybe_unused]] char key_begins_[kKeyInside];  // and goes on behind the record
 };
 
 }  // namespace synchrodb

@@ -30,6 +30,10 @@ struct ShardState {
   bool in_use() const { return self != kMetaGroup || !directory.initial_voters.empty(); }
   bool serves(std::uint16_t slot) const { return map.owner(slot) == self; }
   bool serves(std::string_view key) const { return !in_use() || serves(hash_slot(key)); }
+  // It is served, and no transaction has locked it.
+  bool may_write(std::uint16_t slot) const {
+    return !in_use() || (serves(slot) && !transactions.locks_all() && !transactions.locks(slot));
+  }
   // Nothing: the request may run.
   std::optional<Refusal> refusal_of(const RoutingScope& scope) const;
   Refusal elsewhere() const { return {Refusal::Why::kElsewhere, layout()}; }

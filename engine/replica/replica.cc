@@ -24,9 +24,10 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
                 .serve_others = [this](Duration after) { serve_others(after); },
                 .drain = [this] { drain(env_.clock.both()); },
                 .on_placement = [this] { on_placement(); }}),
+      evictor_(env, *protocol_, state_machine_, applier_),
       admission_(env, options.admission, *protocol_, state_machine_, clients_, stamps_, applier_,
-                 options.feature_level) {
-  applier_.set_max_memory(options.max_memory_bytes);
+                 evictor_, options.feature_level) {
+  set_max_memory(options.max_memory_bytes, options.eviction);
   writer.attach(group_, this);
 }
 
@@ -61,6 +62,12 @@ void Replica::on_unreachable(NodeId node) {
 void Replica::follow_feature_level(std::uint32_t level) {
   admission_.set_meta_level(level);
   if (state_machine_.feature_level() < level) input_.set();
+}
+
+void Replica::set_max_memory(std::size_t bytes, EvictionPolicy eviction) {
+  applier_.set_max_memory(bytes);
+  evictor_.set_policy(eviction);
+  if (evictor_.deadline() < due_) input_.set();
 }
 
 void Replica::request_snapshot() {
@@ -122,6 +129,7 @@ void Replica::run() {
     driver_.hand_over_if_stalled(now);
     stamps_.propose_if_due();
     admission_.raise_feature_level_if_due(now);
+    evictor_.take_turn(now);
     drain(now);
     if (defect(Defect::kPendingWritesCalledFailed) && protocol_->status().role != Role::kLeader) {
       for (auto& writer : clients_.writes.take_up_to(protocol_->status().last)) {
@@ -136,7 +144,8 @@ void Replica::run() {
     const bool more = snapshots_.tidy() || has_work_left();
     due_ = more ? now.mono
                 : std::min({driver_.deadline(), stamps_.deadline(), admission_.deadline(),
-                            clients_.deadline(), snapshots_.deadline()});
+                            clients_.deadline(), snapshots_.deadline(),
+                            std::max(evictor_.deadline(), now.mono)});
     input_.wait(due_);
   }
 }

@@ -32,6 +32,8 @@ struct ReplicaOptions {
   // the log by then is executed, so that the limit may be exceeded by as much as may be
   // uncommitted.
   std::size_t max_memory_bytes = 0;
+  // While this finds keys to evict, they go instead.
+  EvictionPolicy eviction = EvictionPolicy::kNone;
   // What this node knows (engine/requests/feature_level.h): less than the build does where it
   // stands for an earlier release, in simulations.
   std::uint32_t feature_level = kFeatureLevel;
@@ -91,7 +93,7 @@ class Replica final : public WriterClient {
   void hold_snapshots() { snapshots_.hold(); }
   void release_snapshots() { snapshots_.release(); }
   // See ReplicaOptions::max_memory_bytes; at once.
-  void set_max_memory(std::size_t bytes) { applier_.set_max_memory(bytes); }
+  void set_max_memory(std::size_t bytes, EvictionPolicy eviction = EvictionPolicy::kNone);
 
   // What the newest snapshot stands for, as far as this replica has heard; 0: none.
   Index snapshot_index() const { return snapshots_.current().index; }
@@ -149,6 +151,7 @@ class Replica final : public WriterClient {
   Stamps stamps_;
   RaftDriver driver_;
   Applier applier_;
+  Evictor evictor_;
   Admission admission_;
 
   std::function<void()> prepare_;

@@ -169,7 +169,8 @@ void Server::watch_options() {
   };
   limit_commands(options());
   config_.on_change("command-timeout-ms", limit_commands);
-  config_.on_change("maxmemory", [this](const ServerOptions&) { share_out_memory(*parts_); });
+  for (const char* name : {"maxmemory", "maxmemory-policy"})
+    config_.on_change(name, [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();
   for (const char* name :
        {"slowlog-log-slower-than", "slowlog-max-len", "latency-monitor-threshold"}) {

@@ -21,7 +21,7 @@ template <class Predicate>
 const CommandSpec* find_in(const RequestViews& views, Predicate&& such) {
   std::size_t at = 0;
   for (const std::size_t count : views.counts) {
-    const CommandSpec* command = find_command(views.arguments[at]);
+    const CommandSpec* command = find_any_command(views.arguments[at]);
     if (command != nullptr && such(*command, count)) return command;
     at += count;
   }
@@ -249,6 +249,10 @@ std::size_t StateMachine::memory_bytes() const {
   return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
          state_->parts.memory_bytes() + state_->scripts.memory_bytes() +
          state_->functions.memory_bytes() + state_->shards.transactions.memory_bytes();
+}
+
+void StateMachine::note_usage(KeyUsage::Measure measure, Instant now) {
+  state_->databases.for_each([&](std::size_t, Keyspace& keys) { keys.usage().set(measure, now); });
 }
 
 std::optional<std::size_t> StateMachine::memory_of(std::string_view key) const {

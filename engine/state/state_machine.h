@@ -33,6 +33,7 @@
 #include "engine/base/work_budget.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/key_statistics.h"
+#include "engine/keyspace/key_usage.h"
 #include "engine/requests/command.h"
 #include "engine/requests/encoded_reply.h"
 #include "engine/requests/reply.h"
@@ -188,6 +189,8 @@ class StateMachine {
   // What keys, values, tables and sessions take: a running count, near enough for a limit, without
   // what a snapshot keeps aside.
   std::size_t memory_bytes() const;
+  // See KeyUsage::set. It has no influence on the state, its digest or any reply.
+  void note_usage(KeyUsage::Measure measure, Instant now);
   // What a key takes of it; nothing if there is no such key.
   std::optional<std::size_t> memory_of(std::string_view key) const;
   // Whether applying this payload may need more memory: it holds a command that Redis refuses when

@@ -217,6 +217,8 @@ void add_keys(Families& out, const ServerParts& parts) {
               keys.misses);
   out.counter("synchrodb_keys_expired_total", "Keys removed because their time had come.",
               keys.expired);
+  out.counter("synchrodb_keys_evicted_total", "Keys removed to stay within maxmemory.",
+              keys.evicted);
 }
 
 // The synchrodb_raft_ gauges are those of the first group.

@@ -406,6 +406,9 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kHintNotPassedOn, "hint-not-passed-on",
                "followers wait for the election timeout although their leader's process is gone",
                "none known"},
+    DefectName{Defect::kEvictionIgnoresRewrite, "eviction-ignores-rewrite",
+               "a key is evicted although it lost its expiry after the leader chose it",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

@@ -152,6 +152,9 @@ constexpr std::array kProperties{
         "fast-failover",
         "followers stop following a leader whose process has died, without waiting for the "
         "election timeout"},
+    PropertySpec{
+        "eviction",
+        "a leader above maxmemory evicts, and a volatile policy spares keys without an expiry"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include <algorithm>
+#include <array>
 #include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
@@ -9,12 +11,28 @@
 
 namespace synchrodb::sim {
 
+namespace {
+
+// Eviction would take the expiring keys of other drills and workloads for its own.
+bool draws_eviction(std::uint64_t seed, const Plan& plan) {
+  constexpr std::array<std::string_view, 7> kWithoutExpiry{
+      "cas-register", "register", "counter", "append", "list-append", "rw-register", "queues"};
+  if (plan.options.contains("eviction-ms")) return option_value(plan, "eviction-ms") > 0;
+  const auto is_drill = [](const auto& option) { return option.first.starts_with("drill-"); };
+  return std::ranges::count(kWithoutExpiry, plan.workload.name) > 0 &&
+         std::ranges::none_of(plan.options, is_drill) && Draw(seed, "eviction").chance(1, 5);
+}
+
+}  // namespace
+
 // Half of the runs have none, because a drill's writes fill the silences that some bugs need.
 void draw_drills(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const bool wanted = is_about_the_server(draw_situation(seed, shape));
   if (shape.beyond_budget || (Draw(seed, "drills").coin() && !wanted)) return;
   // The drills' sessions would evict each session of the workload before its first command.
   if (option_value(plan, "max-sessions") < 100) return;
+  if (draws_eviction(seed, plan))
+    return set_unless_fixed(shape, plan, "eviction-ms", 200 * stretch_of(shape, plan));
   for (const OptionSpec& option : option_table()) {
     if (!option.name.starts_with("drill-")) continue;
     Draw draw(seed, option.name);

@@ -7,6 +7,7 @@ namespace synchrodb::commands {
 
 CommandRows connection_rows();
 CommandRows dump_rows();
+CommandRows evict_rows();
 CommandRows expiry_rows();
 CommandRows key_rows();
 CommandRows publish_rows();

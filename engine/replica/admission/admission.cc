@@ -44,7 +44,7 @@ bool may_accept(ClientRequest::Kind kind, RequestClass of, std::size_t pending, 
 
 Admission::Admission(Env& env, const AdmissionOptions& options, Protocol& protocol,
                      const StateMachine& state, WaitingClients& clients, Stamps& stamps,
-                     const Applier& applier, std::uint32_t feature_level)
+                     const Applier& applier, const Evictor& evictor, std::uint32_t feature_level)
     : env_(env),
       options_(options),
       protocol_(protocol),
@@ -52,7 +52,7 @@ Admission::Admission(Env& env, const AdmissionOptions& options, Protocol& protoc
       clients_(clients),
       stamps_(stamps),
       applier_(applier),
-      preconditions_(env.buggify, protocol, state, applier, feature_level),
+      preconditions_(env.buggify, protocol, state, applier, evictor, feature_level),
       large_writes_(protocol, clients.writes, options.part_bytes) {}
 
 // ---- arrival ---------------------------------------------------------------------------------

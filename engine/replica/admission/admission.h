@@ -37,7 +37,7 @@ class Admission {
   // All references outlive this. `feature_level`: the highest that this node knows.
   Admission(Env& env, const AdmissionOptions& options, Protocol& protocol,
             const StateMachine& state, WaitingClients& clients, Stamps& stamps,
-            const Applier& applier, std::uint32_t feature_level);
+            const Applier& applier, const Evictor& evictor, std::uint32_t feature_level);
 
   // From any fiber. True: the request waits for take_requests(). False: it was refused.
   bool accept(ClientRequest&& request, std::unique_ptr<Responder> responder);

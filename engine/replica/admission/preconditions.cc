@@ -17,6 +17,8 @@ std::optional<ClientReply> Preconditions::check_write(AcceptedRequest& write) co
     if (state_.may_need_memory(payload))
       return refused(std::string(error_text(InternalError::kOutOfMemory)), false);
     if (state_.runs_scripts(payload)) forbid_growth(payload);
+  } else if (outruns_eviction(payload)) {
+    return refused("keys are being evicted to make room", false);
   }
   if (const std::string_view command = feature_gated(payload); !command.empty()) {
     return refuse_feature_gated(command);
@@ -38,7 +40,14 @@ std::optional<ClientReply> Preconditions::check_blocking(const std::string& payl
 }
 
 bool Preconditions::memory_is_full() const {
-  return (buggify_.buggify("replica.memory-full") || applier_.exceeds_max_memory()) && leads();
+  const bool full = applier_.exceeds_max_memory() && !evictor_.can_make_room();
+  return (buggify_.buggify("replica.memory-full") || full) && leads();
+}
+
+// The client tries again after a pause.
+bool Preconditions::outruns_eviction(const std::string& payload) const {
+  return applier_.exceeds_max_memory() && evictor_.is_behind() &&
+         (state_.may_need_memory(payload) || state_.runs_scripts(payload));
 }
 
 // Of a request that may not enter the log yet. An earlier release would let it in: there, as

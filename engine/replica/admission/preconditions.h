@@ -9,6 +9,7 @@
 
 #include "consensus/protocol.h"
 #include "engine/env/env.h"
+#include "engine/replica/admission/evictor.h"
 #include "engine/replica/apply/applier.h"
 #include "engine/replica/clients/accepted_request.h"
 #include "engine/state/state_machine.h"
@@ -19,11 +20,12 @@ class Preconditions {
  public:
   // All references outlive this. `feature_level`: the highest that this node knows.
   Preconditions(Buggify& buggify, Protocol& protocol, const StateMachine& state,
-                const Applier& applier, std::uint32_t feature_level)
+                const Applier& applier, const Evictor& evictor, std::uint32_t feature_level)
       : buggify_(buggify),
         protocol_(protocol),
         state_(state),
         applier_(applier),
+        evictor_(evictor),
         feature_level_(feature_level) {}
 
   // Nothing: the write may be proposed. While memory is full, its scripts are forbidden to use
@@ -40,6 +42,7 @@ class Preconditions {
  private:
   bool leads() const { return protocol_.status().role == Role::kLeader; }
   bool memory_is_full() const;
+  bool outruns_eviction(const std::string& payload) const;
   std::string_view feature_gated(const std::string& payload) const;
   ClientReply refuse_feature_gated(std::string_view command) const;
   bool has_stale_voters(const std::string& plan_payload) const;
@@ -48,6 +51,7 @@ class Preconditions {
   Protocol& protocol_;
   const StateMachine& state_;
   const Applier& applier_;
+  const Evictor& evictor_;
   std::uint32_t feature_level_;
   std::uint32_t meta_level_ = 0;
   Proposed level_proposed_;  // the entry that carries the last proposed level

@@ -67,6 +67,7 @@ class Applier {
 
   // 0: no limit.
   void set_max_memory(std::size_t bytes) { max_memory_bytes_ = bytes; }
+  std::size_t max_memory() const { return max_memory_bytes_; }
   // Counts the committed entries that are not applied yet, too.
   bool exceeds_max_memory() const;
 

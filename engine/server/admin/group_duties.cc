@@ -120,18 +120,44 @@ void keep_slots_even(const ServerParts& parts) {
   }
 }
 
+namespace {
+
+// The size to which the largest groups must shrink, or may grow, for all to fit into `room`. If
+// each evicted what the node has too much, they would evict it several times over.
+std::size_t fair_size(std::vector<std::size_t> sizes, std::size_t room) {
+  std::ranges::sort(sizes, std::greater());
+  for (; sizes.size() > 1 && sizes.back() * sizes.size() < room; sizes.pop_back())
+    room -= sizes.back();
+  return std::max<std::size_t>(room / std::max<std::size_t>(sizes.size(), 1), 1);
+}
+
+}  // namespace
+
 void share_out_memory(const ServerParts& parts) {
   const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
+  const EvictionPolicy policy = parts.options().limits.maxmemory_policy;
   if (limit == 0) {
-    for (Replica* replica : parts.node.replicas()) replica->set_max_memory(0);
+    for (Replica* replica : parts.node.replicas()) replica->set_max_memory(0, policy);
     return;
   }
-  std::size_t used = 0;
-  for (const Replica* replica : parts.node.replicas())
-    used += replica->state_machine().memory_bytes();
+  const auto can_shrink = [policy](const Replica* replica) {
+    return evictable_keys(replica->state_machine().keys(), policy) > 0;
+  };
+  std::size_t fixed = 0;
+  std::vector<std::size_t> flexible;
+  for (const Replica* replica : parts.node.replicas()) {
+    const std::size_t own = replica->state_machine().memory_bytes();
+    if (can_shrink(replica)) {
+      flexible.push_back(own);
+    } else {
+      fixed += own;
+    }
+  }
+  const auto room_beside = [limit](std::size_t used) { return limit - std::min(used, limit - 1); };
+  const std::size_t fair = fair_size(std::move(flexible), room_beside(fixed));
   for (Replica* replica : parts.node.replicas()) {
-    const std::size_t others = used - replica->state_machine().memory_bytes();
-    replica->set_max_memory(limit - std::min(others, limit - 1));
+    const std::size_t own = replica->state_machine().memory_bytes();
+    replica->set_max_memory(can_shrink(replica) ? fair : room_beside(fixed - own), policy);
   }
 }
 

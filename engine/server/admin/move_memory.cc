@@ -122,7 +122,8 @@ void share_out_memory_during_moves(const ServerParts& parts, Event& limit_change
     const bool moved = std::exchange(
         moving,
         limited && parts.meta_replica()->state_machine().shards().directory.move.has_value());
-    if (moving || moved) share_out_memory(parts);
+    const bool evicts = limited && parts.options().limits.maxmemory_policy != EvictionPolicy::kNone;
+    if (moving || moved || evicts) share_out_memory(parts);
     const Duration pause = moving ? kBetweenShares : limited ? kBetweenLooksForMoves : seconds(1);
     limit_changed.wait(parts.host.now() + pause);
   }

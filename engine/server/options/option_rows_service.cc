@@ -111,15 +111,23 @@ constexpr std::array kRows{
                .example = "16mb",
                .help = "longest argument of a command; a whole command has at most 32mb, whatever "
                        "is set here"},
+    OptionSpec{.name = "maxmemory",
+               .group = kLimits,
+               .domain = memory(0, kAny),
+               .field = at<&S::limits, &LimitSettings::maxmemory_bytes>,
+               .runtime = true,
+               .example = "100mb",
+               .help = "memory of the data beyond which maxmemory-policy applies; 0: no limit"},
     OptionSpec{
-        .name = "maxmemory",
+        .name = "maxmemory-policy",
         .group = kLimits,
-        .domain = memory(0, kAny),
-        .field = at<&S::limits, &LimitSettings::maxmemory_bytes>,
+        .domain = choice("volatile-lru, volatile-lfu, volatile-random, volatile-ttl, "
+                         "allkeys-lru, allkeys-lfu, allkeys-random, noeviction"),
+        .field = at<&S::limits, &LimitSettings::maxmemory_policy>,
         .runtime = true,
-        .example = "100mb",
-        .help =
-            "memory beyond which writes are refused with -OOM; nothing is evicted; 0: no limit"},
+        .example = "allkeys-lru",
+        .help = "which keys are evicted above maxmemory, as in Redis. If there are none, "
+                "writes are refused with -OOM. The leader's value counts, so set it on every node"},
     OptionSpec{
         .name = "max-pending-requests",
         .group = kLimits,

@@ -149,12 +149,6 @@ constexpr std::array kParameters{
     standard_only(text("maxmemory-clients", "0"),
                   "clients are not evicted: client-output-buffer-limit and maxclients bound them"),
     number("maxmemory-eviction-tenacity", "10", 0, 100),
-    standard_only(
-        one_of(
-            "maxmemory-policy", "noeviction",
-            "volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, "
-            "allkeys-random, noeviction"),
-        "nothing is evicted: above maxmemory, commands that may need more are refused"),
     number("maxmemory-samples", "5", 1, kMaxInt),
     number("min-replicas-max-lag", "10", 0, kMaxInt),
     standard_only(number("min-replicas-to-write", "0", 0, kMaxInt),

@@ -1,7 +1,7 @@
 // Redis 7.0's configuration parameters that mean nothing here. CONFIG SET accepts them as Redis
 // does, they are remembered until the server stops, and CONFIG GET shows them: tools that tune
-// Redis go on working. Those that promise something which is not so here, such as eviction, keep
-// their default: CONFIG SET accepts that, and refuses all else with the reason.
+// Redis go on working. Those that promise something which is not so here, such as activedefrag,
+// keep their default: CONFIG SET accepts that, and refuses all else with the reason.
 #pragma once
 
 #include <span>

@@ -148,6 +148,7 @@ NodeOptions node_options(const ServerOptions& options) {
   node.shard_services.lock_timeout = milliseconds(options.requests.lock_patience_ms);
   node.shard_services.sleep_after = milliseconds(250);
   node.replica.max_memory_bytes = as_size(options.limits.maxmemory_bytes);
+  node.replica.eviction = options.limits.maxmemory_policy;
   node.replica.admission.repeated_writes_wait = true;
   node.replica.admission.max_pending_requests = as_size(options.limits.max_pending_requests);
   return node;

@@ -112,6 +112,7 @@ struct LimitSettings {
   std::int64_t client_output_buffer_limit_bytes = 1LL << 30;  // 0: none
   std::int64_t proto_max_bulk_len_bytes = 32LL << 20;
   std::int64_t maxmemory_bytes = 0;  // 0: none
+  EvictionPolicy maxmemory_policy = EvictionPolicy::kNone;
   std::int64_t max_pending_requests = 65'536;
   std::int64_t tracking_table_max_keys = 1'000'000;  // 0: no limit
 

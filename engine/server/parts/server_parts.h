@@ -65,6 +65,7 @@ struct ServerParts {
       all.hits += own.hits;
       all.misses += own.misses;
       all.expired += own.expired;
+      all.evicted += own.evicted;
     }
     return all;
   }

@@ -79,7 +79,7 @@ WallTime saturating_add(WallTime time, Duration span) {
 
 Reply run_read(const ReadContext& context, Args argv) {
   if (argv.empty()) return Reply::error("ERR empty command");
-  const CommandSpec* command = find_command(argv[0]);
+  const CommandSpec* command = find_any_command(argv[0]);
   if (command == nullptr) return errors::unknown_command(argv);
   if (command->feature_level > context.feature_level) {
     return Reply::error(errors::feature_gated(command->name));

@@ -75,7 +75,7 @@ struct MachineState {
   Reply read(const ReadContext& context, const RequestViews& request, std::size_t most_bytes);
   // Null, too, for a command that an older member does not know.
   const CommandSpec* known_command(std::string_view name) const {
-    const CommandSpec* command = find_command(name);
+    const CommandSpec* command = find_any_command(name);
     return command != nullptr && command->feature_level <= feature_level ? command : nullptr;
   }
   void raise_feature_level(std::string_view payload);

@@ -36,6 +36,7 @@ struct TrafficFacts {
   std::uint64_t keyspace_hits = 0;
   std::uint64_t keyspace_misses = 0;
   std::uint64_t expired_keys = 0;
+  std::uint64_t evicted_keys = 0;
   std::uint64_t snapshots = 0;
   // Of the last second.
   double commands_per_second = 0;

@@ -80,7 +80,7 @@ void info_memory(ServerCall& call, InfoWriter& out) {
   out.put_bytes("total_system_memory", process.system_bytes);
   out.put("used_memory_lua", 0);
   out.put_bytes("maxmemory", process.memory_limit_bytes);
-  out.put("maxmemory_policy", "noeviction");
+  out.put("maxmemory_policy", call.context.option("maxmemory-policy"));
   out.put_fixed("mem_fragmentation_ratio", ratio(process.resident_bytes, process.heap_bytes), 2);
   out.put("mem_fragmentation_bytes", static_cast<std::int64_t>(process.resident_bytes) -
                                          static_cast<std::int64_t>(process.heap_bytes));

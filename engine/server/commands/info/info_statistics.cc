@@ -17,7 +17,7 @@ void info_stats(ServerCall& call, InfoWriter& out) {
   out.put_fixed("instantaneous_output_kbps", traffic.output_kib_per_second, 2);
   out.put("rejected_connections", traffic.rejected_connections);
   out.put("expired_keys", traffic.expired_keys);
-  out.put("evicted_keys", 0);
+  out.put("evicted_keys", traffic.evicted_keys);
   out.put("evicted_clients", 0);
   out.put("keyspace_hits", traffic.keyspace_hits);
   out.put("keyspace_misses", traffic.keyspace_misses);

@@ -23,12 +23,14 @@ Reply object_refcount(ServerCall& call) {
   return about(call, [](const ValueFacts&) { return Reply::integer(1); });
 }
 
-// Reads leave no trace here.
+// What a leader notes for eviction is not reported.
 Reply object_idletime(ServerCall& call) {
   return about(call, [](const ValueFacts&) { return Reply::integer(0); });
 }
 
 Reply object_freq(ServerCall& call) {
+  if (call.context.option("maxmemory-policy").ends_with("lfu"))
+    return Reply::error("ERR OBJECT FREQ is not supported: frequencies serve eviction alone");
   return about(call, [](const ValueFacts&) {
     return Reply::error(
         "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note "
