@@ -189,6 +189,9 @@ enum class Defect : std::uint8_t {
   kHintEndsClassicalLease,
   kHintNotPassedOn,
   kEvictionIgnoresRewrite,
+  kQueuedScriptUnrestricted,
+  kConnectionKeepsOldRules,
+  kRestartTrustsOldUsers,
   kCount,
 };
 

@@ -66,10 +66,14 @@ Result<> DataSession::connect() {
 
 Result<> DataSession::greet() {
   const std::string& password = context_.options.password;
+  const std::string& user = context_.options.user;
   std::vector<std::string> greeting;
   if (context_.options.resp3) {
     greeting = {"HELLO", "3"};
-    if (!password.empty()) greeting.insert(greeting.end(), {"AUTH", "default", password});
+    if (!password.empty() || !user.empty())
+      greeting.insert(greeting.end(), {"AUTH", user.empty() ? "default" : user, password});
+  } else if (!user.empty()) {
+    greeting = {"AUTH", user, password};
   } else if (!password.empty()) {
     greeting = {"AUTH", password};
   } else {

@@ -117,6 +117,7 @@ int run_watch(const Context& context, std::span<const std::string> words) {
   }
   net::DatabaseOptions options;
   options.password = context.options.password;
+  options.user = context.options.user;
   net::Database database(context.dialer, {context.options.rpc}, options);
   kj::Own<net::DatabaseWatch> watch = database.watch(net::KeysOf::prefix(prefix), from);
   if (!begins(context, *watch)) return kExitNoConnection;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "consensus/assert.h"
+#include "engine/acl/user_commands.h"
 #include "engine/base/ascii.h"
 #include "engine/commands/hashes/rows.h"
 #include "engine/commands/keys/rows.h"
@@ -35,7 +36,7 @@ constexpr CommandRows (*kRowsOfSources[])() = {
     &commands::hyperloglog_rows,  &commands::lcs_rows,
     &commands::string_set_rows,   &commands::string_rows};
 
-constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows};
+constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows, &acl::user_rows};
 
 // Names are found through a hash table that is at most half full.
 constexpr std::size_t kBuckets = 512;

@@ -93,7 +93,9 @@ enum CommandFlag : CommandFlags {
   kAdminCategory = 1ULL << 36,
   kSortableCategories = 1ULL << 37,  // set, sortedset and list
 
-  kKeyRange = 1ULL << 38,  // reads the values of all keys from argv[2] up to argv[3]
+  kKeyRange = 1ULL << 38,    // reads the values of all keys from argv[2] up to argv[3]
+  kAsksLeader = 1ULL << 39,  // of the server's: it fails without a leader
+  kFreshUsers = 1ULL << 40,  // of the server's: it runs, and is authorized, with the leader's users
 };
 
 // Of CommandSpec::key_count_at: the keys are the first half of what follows the word STREAMS.

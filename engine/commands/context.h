@@ -23,6 +23,9 @@ class FunctionLibraries;
 class ScriptCache;
 struct CommandSpec;
 struct ShardState;
+namespace acl {
+class UserTable;
+}
 
 // The command's name first, as in Redis' argv. The bytes live for the duration of the call.
 using Args = std::span<const std::string_view>;
@@ -66,6 +69,8 @@ struct ReadContext {
   ScriptGuard* guard = nullptr;
   const ShardState* shards = nullptr;    // what a script may touch; null: everything
   CommandLookup find_command = nullptr;  // for the commands that a script calls
+  std::string_view permissions = {};     // of those: Request's
+  const acl::UserTable* users = nullptr;
 
   // Before each key that is visited.
   void step() const {
@@ -120,6 +125,8 @@ struct WriteContext {
   ScriptGuard* guard = nullptr;
   const ShardState* shards = nullptr;    // as ReadContext's
   CommandLookup find_command = nullptr;  // as ReadContext's
+  std::string_view permissions = {};     // as ReadContext's
+  acl::UserTable* users = nullptr;
 
   // Others wait for what this entry does, at any node.
   void announce() const {
@@ -143,6 +150,8 @@ struct WriteContext {
     context.guard = guard;
     context.shards = shards;
     context.find_command = find_command;
+    context.permissions = permissions;
+    context.users = users;
     return context;
   }
 

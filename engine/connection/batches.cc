@@ -87,6 +87,7 @@ void Connection::finish() {
 void Connection::execute_batch() {
   if (pending_.commands.empty() || lost_) return;
   Request request = std::exchange(pending_, Request{});
+  restrict_scripts(request);
   pending_bytes_ = 0;
   const bool writes = std::exchange(pending_writes_, false);
   const std::size_t reads = std::exchange(pending_reads_, 0);
@@ -151,8 +152,9 @@ void Connection::conclude(Request& batch, bool writes, Reply&& reply, Places pla
     std::vector<Reply> each;
     std::optional<Outcome> outage;
     for (std::vector<std::string>& argv : batch.commands) {
-      const std::string one = encode(one_command(argv, batch.database));
-      Outcome outcome = outage ? *outage : gateway_.read(one, consistency_, led_here_);
+      Request one = one_command(argv, batch.database);
+      restrict_scripts(one);
+      Outcome outcome = outage ? *outage : gateway_.read(encode(one), consistency_, led_here_);
       if (is_unserved(outcome)) outage = outcome;
       each.push_back(reply_to_read(std::move(outcome)));
     }
@@ -180,6 +182,7 @@ void Connection::execute_singly(Request& batch, Places places) {
   std::optional<Outcome> outage;
   for (std::size_t i = 0; i < batch.commands.size() && !lost_; ++i) {
     Request one = one_command(std::move(batch.commands[i]), batch.database);
+    restrict_scripts(one);
     const Instant begin = clock_.now();
     Outcome outcome = outage ? *outage : gateway_.write(one);
     if (is_unserved(outcome)) outage = outcome;

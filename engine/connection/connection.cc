@@ -57,6 +57,16 @@ void Connection::track(const Request& request) {
   for (const std::vector<std::string>& argv : request.commands) tracking_->ask(argv);
 }
 
+void Connection::restrict_scripts(Request& request) const {
+  if (login_ == nullptr || !login_->is_restricted()) return;
+  const auto runs_script = [](const std::vector<std::string>& argv) {
+    const CommandSpec& command = *find_command(argv[0]);
+    return command.group == CommandGroup::kScripting && command.subcommands.empty();
+  };
+  if (std::ranges::any_of(request.commands, runs_script))
+    request.permissions = login_->user->permissions.text();
+}
+
 void Connection::transaction(Request request) {
   execute_batch();
   if (lost_) return;
@@ -64,6 +74,7 @@ void Connection::transaction(Request request) {
   replies_.emplace_back();
   const std::size_t place = replies_.size() - 1;
   if (defect(Defect::kExecIgnoresSelect)) request.database = 0;
+  if (!defect(Defect::kQueuedScriptUnrestricted)) restrict_scripts(request);
   Reply reply = write(request, place);
   if (lost_) return;
   if (is_refused_before_the_log(internal_error_in(reply))) {

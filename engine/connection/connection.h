@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/acl/known_users.h"
 #include "engine/connection/gateway.h"
 #include "engine/connection/pipeline_order.h"
 #include "engine/connection/session.h"
@@ -60,6 +61,8 @@ class Connection {
   // Who notes what the client reads, and so may keep; null: nobody. Outlives the connection.
   void set_tracking(TrackingClient* tracking) { tracking_ = tracking; }
 
+  // Whose permissions bind the scripts of this connection; null: nobody's. Outlives the connection.
+  void set_login(const acl::Login* login) { login_ = login; }
   void set_consistency(ReadConsistency consistency) { consistency_ = consistency; }
   void set_pipeline_order(PipelineOrder order) { order_ = order; }
   // For cluster clients, which ask every master and add up: Gateway::read's `led_here`.
@@ -85,6 +88,7 @@ class Connection {
 
   bool tracks() const { return tracking_ != nullptr && tracking_->on(); }
   void track(const Request& request);
+  void restrict_scripts(Request& request) const;
   void transaction(Request request);
   void wait(WaitStep step);
   void follow(FollowStep step);
@@ -107,6 +111,7 @@ class Connection {
   WaitOptions wait_options_;
   std::function<void()> on_block_ = [] {};
   TrackingClient* tracking_ = nullptr;
+  const acl::Login* login_ = nullptr;
   ReadConsistency consistency_ = ReadConsistency::kLinearizable;
   PipelineOrder order_ = PipelineOrder::kStrict;
   std::vector<Reply> replies_;

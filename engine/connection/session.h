@@ -73,6 +73,7 @@ class Session {
 
   bool in_transaction() const { return in_transaction_; }
   std::size_t queued() const { return queue_.size(); }
+  const std::vector<std::vector<std::string>>& queue() const { return queue_; }
   bool queued_writes() const;  // a write is among them
   const std::vector<WatchedKey>& watched() const { return watched_; }
 

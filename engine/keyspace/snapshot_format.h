@@ -1,9 +1,10 @@
 // The bytes of a serialized state machine. Numbers are varints (codec.h).
 //
-//   state    = "SDKV" version:1 level? applied stamp shards? parts? scripts? libraries? count
-//              session* keys others? digest:8
+//   state    = "SDKV" version:1 level? applied stamp shards? users? parts? scripts? libraries?
+//              count session* keys others? digest:8
 //   shards   = string                             ShardState::encode(); in version 3 alone, which
 //                                                 only a cluster of several groups writes
+//   users    = string                             acl::UserTable::encode(); from feature level 2 on
 //   keys     = count record*                      of the first database
 //   others   = count { number keys }*             of other databases
 //   parts    = count string*                      of the request that is half in the log
@@ -46,7 +47,8 @@ inline constexpr std::uint8_t kStateVersionWithLevel = 2;
 inline constexpr std::uint8_t kStateVersionWithShards = 3;
 
 inline void put_state_head(Index applied, WallTime stamp, std::uint32_t feature_level,
-                           std::size_t parts, std::string& out, std::string_view shards = {}) {
+                           std::size_t parts, std::string& out, std::string_view shards = {},
+                           std::string_view users = {}) {
   out.append(kStateMagic);
   const std::uint8_t version = feature_level == 0 ? kStateVersion : kStateVersionWithLevel;
   out.push_back(static_cast<char>(shards.empty() ? version : kStateVersionWithShards));
@@ -54,6 +56,7 @@ inline void put_state_head(Index applied, WallTime stamp, std::uint32_t feature_
   put_varint(applied.value, out);
   put_signed(stamp.ns, out);
   if (!shards.empty()) put_string(shards, out);
+  if (!users.empty()) put_string(users, out);
   if (feature_level > 0) put_varint(parts, out);
 }
 

@@ -10,10 +10,10 @@
 namespace synchrodb {
 namespace {
 
-std::uint8_t flags_of(bool transaction, Waiting waiting, bool may_grow) {
-  return static_cast<std::uint8_t>((transaction ? kTransactionFlag : 0) |
-                                   static_cast<std::uint8_t>(waiting) << 1 |
-                                   (may_grow ? 0 : kNoGrowthFlag));
+std::uint8_t flags_of(bool transaction, Waiting waiting, bool may_grow, bool restricted) {
+  return static_cast<std::uint8_t>(
+      (transaction ? kTransactionFlag : 0) | static_cast<std::uint8_t>(waiting) << 1 |
+      (may_grow ? 0 : kNoGrowthFlag) | (restricted ? kRestrictedFlag : 0));
 }
 
 // Appends into room that has been counted, without a string's check for each byte.
@@ -49,8 +49,10 @@ void put_arguments(const std::vector<std::string>& argv, Out& out, WorkBudget* b
 
 template <class Out>
 void put_request(const Request& request, Out& out, WorkBudget* budget) {
+  const bool restricted = !request.permissions.empty();
   put_head(request.kind, request.session, request.sequence,
-           flags_of(request.transaction, request.waiting, request.may_grow), out, request.database);
+           flags_of(request.transaction, request.waiting, request.may_grow, restricted), out,
+           request.database);
   put_varint(request.commands.size(), out);
   for (const auto& argv : request.commands) put_arguments(argv, out, budget);
   put_varint(request.watched.size(), out);
@@ -58,13 +60,14 @@ void put_request(const Request& request, Out& out, WorkBudget* budget) {
     put_string(watched.key, out);
     put_varint(watched.version, out);
   }
+  if (restricted) put_string(request.permissions, out);
 }
 
 // No fewer than its encoding has.
 std::size_t most_bytes_of(const Request& request) {
   constexpr std::size_t kCount = 5;
   constexpr std::size_t kNumber = 10;
-  std::size_t bytes = 3 + 2 * kNumber + 2 * kCount;
+  std::size_t bytes = 3 + 2 * kNumber + 3 * kCount + request.permissions.size();
   for (const auto& argv : request.commands) {
     bytes += kCount;
     for (const std::string& argument : argv) bytes += kCount + argument.size();
@@ -128,13 +131,13 @@ std::string encode_command(const std::vector<std::string>& argv, SessionId sessi
 void set_waiting(std::string& payload, Waiting waiting) {
   RequestHead head;
   char& flags = flags_in(payload, head);
-  flags = static_cast<char>(flags_of(head.transaction, waiting, head.may_grow));
+  flags = static_cast<char>(flags_of(head.transaction, waiting, head.may_grow, head.restricted));
 }
 
 void forbid_growth(std::string& payload) {
   RequestHead head;
   char& flags = flags_in(payload, head);
-  flags = static_cast<char>(flags_of(head.transaction, head.waiting, false));
+  flags = static_cast<char>(flags_of(head.transaction, head.waiting, false, head.restricted));
 }
 
 std::optional<RequestName> name_of(std::string_view payload) {
@@ -159,6 +162,7 @@ Result<Request> decode(std::string_view payload) {
   request.database = head.database;
   request.waiting = head.waiting;
   request.may_grow = head.may_grow;
+  request.permissions = head.permissions;
   return request;
 }
 

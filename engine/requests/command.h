@@ -4,6 +4,7 @@
 //   version(=1) kind session sequence flags      flags: 1 transaction, 2 to 8 waiting, 16 no growth
 //   count { count { string } }     commands, each a list of arguments
 //   count { string version }       watched keys
+//   string                         permissions, if there is the flag 32
 // The upper half of the kind's byte is the database.
 #pragma once
 
@@ -68,6 +69,8 @@ struct Request {
   Waiting waiting = Waiting::kNot;
   // False: memory was full when it came, so its scripts may not call what needs more.
   bool may_grow = true;
+  // What its scripts may call, as acl::Permissions::text() has it. Empty: everything.
+  std::string permissions;
 
   bool operator==(const Request&) const = default;
 };

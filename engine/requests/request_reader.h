@@ -17,6 +17,7 @@ inline constexpr std::uint8_t kTransactionFlag = 1;
 inline constexpr int kDatabaseShift = 4;           // in the same byte as the kind
 inline constexpr std::uint8_t kWaitingFlags = 14;  // a Waiting, one bit up
 inline constexpr std::uint8_t kNoGrowthFlag = 16;
+inline constexpr std::uint8_t kRestrictedFlag = 32;
 
 struct RequestHead {
   RequestKind kind = RequestKind::kExecute;
@@ -26,6 +27,8 @@ struct RequestHead {
   std::uint8_t database = 0;
   Waiting waiting = Waiting::kNot;
   bool may_grow = true;
+  bool restricted = false;
+  std::string_view permissions;  // if so. They come last, and only read_request() finds them
 };
 
 inline bool read_head(ByteReader& in, RequestHead& head) {
@@ -41,7 +44,8 @@ inline bool read_head(ByteReader& in, RequestHead& head) {
   head.transaction = (flags & kTransactionFlag) != 0;
   head.waiting = static_cast<Waiting>((flags & kWaitingFlags) >> 1);
   head.may_grow = (flags & kNoGrowthFlag) == 0;
-  return (flags & ~(kTransactionFlag | kWaitingFlags | kNoGrowthFlag)) == 0 &&
+  head.restricted = (flags & kRestrictedFlag) != 0;
+  return (flags & ~(kTransactionFlag | kWaitingFlags | kNoGrowthFlag | kRestrictedFlag)) == 0 &&
          head.waiting <= Waiting::kOver && in.ok();
 }
 
@@ -66,6 +70,7 @@ bool read_request(std::string_view payload, RequestHead& head, Sink& sink) {
     const std::string_view key = in.string();
     sink.watch(key, in.varint());
   }
+  head.permissions = head.restricted ? in.string() : std::string_view();
   if (!in.ok() || !in.at_end()) return false;
 
   // Meaningless combinations are malformed too: a request has one encoding.
@@ -77,6 +82,7 @@ bool read_request(std::string_view payload, RequestHead& head, Sink& sink) {
   const bool alone = executes && head.session && commands == 1 && watched == 0 && !head.transaction;
   if (head.waiting != Waiting::kNot && !alone) return false;
   if (!executes && !head.may_grow) return false;
+  if (head.restricted && (!executes || head.permissions.empty())) return false;
   return true;
 }
 

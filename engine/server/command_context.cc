@@ -7,6 +7,7 @@
 #include "engine/placement/shard_state.h"
 #include "engine/server/admin/shard_administration.h"
 #include "engine/server/clients/client_wait.h"
+#include "engine/server/commands/call/replies.h"
 #include "engine/server/options/host_port.h"
 #include "engine/server/parts/copy_count.h"
 
@@ -247,6 +248,15 @@ Reply CommandContext::read(const std::vector<std::string>& argv, std::uint8_t da
   Outcome outcome = parts_.gateway.read(encode(request), ReadConsistency::kLinearizable);
   if (outcome.kind == Outcome::Kind::kOk) return std::move(outcome.reply);
   return Reply::error("CLUSTERDOWN The cluster is down: no leader in time");
+}
+
+std::optional<Reply> CommandContext::write(std::vector<std::string> argv) {
+  Request request = one_command(std::move(argv));
+  Outcome outcome = parts_.gateway.write(request);
+  if (outcome.kind == Outcome::Kind::kUnknown) return std::nullopt;
+  if (outcome.kind == Outcome::Kind::kOk || outcome.reply.is_error())
+    return std::move(outcome.reply);
+  return errors::no_leader();
 }
 
 std::optional<std::size_t> CommandContext::wait_for_members(ClientState& client, Index index,

@@ -32,6 +32,10 @@ class CommandContext final : public ServerContext {
   Subscriptions& subscriptions() override { return parts_.subscriptions; }
   Tracking& tracking() override { return parts_.tracking; }
   KeyNotifications& notifications() override { return parts_.notifications; }
+  const acl::KnownUsers& users() override { return parts_.users->known(); }
+  Result<std::string> random_bytes(std::size_t count) override {
+    return parts_.host.random_bytes(count);
+  }
   bool has_key(std::string_view key, std::size_t database) override;
   void pause_changed() override {}  // connections that wait look again soon
 
@@ -49,6 +53,12 @@ class CommandContext final : public ServerContext {
   void release_memory() override;
 
   Reply read(const std::vector<std::string>& argv, std::uint8_t database) override;
+  std::optional<Reply> write(std::vector<std::string> argv) override;
+  bool confirm_users() override { return parts_.users->confirm(); }
+  void refresh_users() override { parts_.users->refresh(); }
+  std::optional<acl::Login> log_in(std::string_view name, std::string_view password) override {
+    return parts_.users->log_in(name, password);
+  }
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;
   void sleep(ClientState& client, Duration duration) override;

@@ -59,11 +59,13 @@ Result<> Server::find_cluster() {
 
 Result<> Server::start() {
   if (Result<> settled = settle(bootstrap(), membership_); !settled) return settled;
+  Result<acl::UserTable> users = load_users(env_.folder.identity);
+  if (!users) return users.error();
   open_links();
   raise_guard();
   make_node();
   make_gateway();
-  make_parts();
+  make_parts(std::move(users).value());
   watch_options();
   start_duties(!membership_.settled && !membership_.founders.voters.empty());
   return {};
@@ -141,13 +143,16 @@ void Server::make_gateway() {
       [this] { return parts_->meta_leader(); }, gateway);
 }
 
-void Server::make_parts() {
+void Server::make_parts(acl::UserTable saved_users) {
   parts_ = std::make_unique<ServerParts>(
       ServerParts{env_.host, config_, membership_.identity, membership_.book, *links_, env_.greeter,
                   *fence_, *node_, *masters_, *gateway_, observer_, env_.random, subscriptions_,
                   notifications_, tracking_, histories_, env_.host.now()});
   parts_->addresses_changed = [this] { addresses_changed_.set(); };
   parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
+  users_ = std::make_unique<UserSync>(*parts_, env_.folder.identity, std::move(saved_users));
+  parts_->users = users_.get();
+  observer_.on_meta_state = [this] { users_->follow_log(); };
   context_ = std::make_unique<CommandContext>(*parts_);
   commands_ = std::make_unique<ServerCommands>(*context_);
   resp_ = std::make_unique<RespServer>(env_.host, *gateway_, *commands_, options(),
@@ -204,6 +209,7 @@ void Server::start_duties(bool is_founder) {
   config_.on_change("maxmemory", [limit_changed](const ServerOptions&) { limit_changed->set(); });
   fibers.spawn("move memory",
                [this, limit_changed] { share_out_memory_during_moves(*parts_, *limit_changed); });
+  fibers.spawn("users", [this] { users_->run(); });
   links_->learn(membership_.book.all());
   if (!membership_.settled) return;
   fibers.spawn("moved peers", [this] {

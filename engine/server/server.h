@@ -67,7 +67,7 @@ class Server {
   void raise_guard();
   void make_node();
   void make_gateway();
-  void make_parts();
+  void make_parts(acl::UserTable saved_users);
   void watch_options();
   void watch_news_options();
   void start_duties(bool is_founder);
@@ -100,6 +100,7 @@ class Server {
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
   std::unique_ptr<Health> health_;
+  std::unique_ptr<UserSync> users_;
   std::unique_ptr<CommandContext> context_;
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<RespServer> resp_;

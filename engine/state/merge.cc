@@ -92,6 +92,7 @@ MergedGroups merge_groups(std::vector<StateMachine> groups) {
     for (const auto& script : (*state)->scripts.kept()) one.scripts.add(script->text);
   }
   one.functions = std::move(states.front()->functions);
+  one.users = std::move(states.front()->users);
   for (MachineState* state : states) {
     one.applied = std::max(one.applied, Index{state->version()});
     one.stamp = std::max(one.stamp, state->stamp);

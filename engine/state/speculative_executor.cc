@@ -225,7 +225,7 @@ std::optional<Reply> SpeculativeExecutor::read(std::string_view request, WallTim
   state.statistics = base_.statistics;
   bool due = false;
   std::optional<Reply> reply =
-      attempt([&] { return state.read(state.reading(keys, now, due, this), views); });
+      attempt([&] { return state.read(state.reading(head, keys, now, due, this), views); });
   if (!reply || due) return std::nullopt;
   base_.statistics = state.statistics;  // unlike an entry, a read is not executed again
   return reply;

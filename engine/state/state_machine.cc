@@ -99,11 +99,11 @@ Reply StateMachine::read_encoded(std::string_view request, WallTime now, bool& d
   if (!read_request(request, head, views)) return Reply::error("ERR malformed read");
   const Keyspace& keys = std::as_const(state_->databases).at(head.database);
   if (shard_ops::begins_with_operation(views)) {
-    return shard_ops::read(*state_, state_->reading(keys, now, due, budget), views);
+    return shard_ops::read(*state_, state_->reading(head, keys, now, due, budget), views);
   }
   const std::optional<Refusal> refusal = state_->refusal_of(views, head.transaction);
   if (refusal && !defect(Defect::kReadIgnoresOwnership)) return refusal->reply();
-  return state_->read(state_->reading(keys, now, due, budget), views);
+  return state_->read(state_->reading(head, keys, now, due, budget), views);
 }
 
 const EncodedReply* StateMachine::reply_to(SessionId session, std::uint64_t sequence) const {
@@ -143,6 +143,7 @@ std::string_view StateMachine::feature_gated(std::string_view payload) const {
   if (shard_ops::begins_with_operation(views) && state_->feature_level < kShardsLevel)
     return "groups";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
+  if (head.restricted && state_->feature_level < kUsersLevel) return "acl";
   const CommandSpec* command = find_in(views, [this](const CommandSpec& one, std::size_t argc) {
     return one.level_of_call(argc) > state_->feature_level;
   });
@@ -163,6 +164,10 @@ const Databases& StateMachine::keys() const {
 
 const ScriptCache& StateMachine::scripts() const {
   return state_->scripts;
+}
+
+const acl::UserTable& StateMachine::users() const {
+  return state_->users;
 }
 
 std::uint64_t StateMachine::version() const {
@@ -248,7 +253,8 @@ void StateMachine::clear() {
 std::size_t StateMachine::memory_bytes() const {
   return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
          state_->parts.memory_bytes() + state_->scripts.memory_bytes() +
-         state_->functions.memory_bytes() + state_->shards.transactions.memory_bytes();
+         state_->functions.memory_bytes() + state_->users.bytes() +
+         state_->shards.transactions.memory_bytes();
 }
 
 void StateMachine::note_usage(KeyUsage::Measure measure, Instant now) {

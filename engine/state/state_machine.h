@@ -48,6 +48,9 @@ struct MergedGroups;
 struct ShardState;
 class Databases;
 class ScriptCache;
+namespace acl {
+class UserTable;
+}
 
 class StateMachine {
  public:
@@ -113,6 +116,7 @@ class StateMachine {
   // All keys, also of slots that are not served.
   const Databases& keys() const;
   const ScriptCache& scripts() const;
+  const acl::UserTable& users() const;
   // What the last entry has given to the keys that it wrote: its index, until slots arrive.
   std::uint64_t version() const;
 

@@ -22,8 +22,9 @@ interface Node {
   # loopback, and for who shows a certificate, alone.
   administration @1 (password :Data) -> (administration :Administration);
   # For client programs. `password`: of Redis clients too (`requirepass`); not looked at where there is
-  # none, with protected mode as above.
-  database @2 (password :Data) -> (database :Database);
+  # none, with protected mode as above. With `user`, it is a password of that ACL user. A call that the
+  # user may not make is refused as invalid, and the reason begins with NOPERM or NOAUTH.
+  database @2 (password :Data, user :Data) -> (database :Database);
 }
 
 # Who is at this end of a connection between nodes.

@@ -88,7 +88,7 @@ struct Database::State {
       : dialer(the_dialer),
         nodes(std::move(the_nodes)),
         options(std::move(the_options)),
-        link(dialer, nodes, options.password, options.attempt_timeout),
+        link(dialer, nodes, options.user, options.password, options.attempt_timeout),
         client(settings_of(options), link.choice()) {}
 
   Instant now() { return from_kj(dialer.timer().now()); }

@@ -38,7 +38,7 @@
 namespace synchrodb::net {
 
 struct DatabaseOptions {
-  std::string password;  // the server's `requirepass`
+  std::string password;  // the server's `requirepass`, or one of `user`
   // Until a call is answered, or given up.
   kj::Duration call_timeout = 10 * kj::SECONDS;
   // Until a node that says nothing is given up for another. Doubles after each timeout.
@@ -50,6 +50,7 @@ struct DatabaseOptions {
   // Calls go to the leader, if it is among the nodes under the address that the cluster knows it
   // by. That saves a hop; stale reads then go there too.
   bool follow_leader = false;
+  std::string user = {};  // an ACL user; empty: the default one
 };
 
 using typed::Answer;     // how a call ended

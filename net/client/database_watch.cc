@@ -118,7 +118,7 @@ WatchClient::WatchClient(Dialer& dialer, std::vector<Destination> nodes,
                          Quiet quiet)
     : timer_(dialer.timer()),
       pause_(options.pause),
-      link_(dialer, std::move(nodes), options.password, options.attempt_timeout),
+      link_(dialer, std::move(nodes), options.user, options.password, options.attempt_timeout),
       state_(settings_of(options), link_.choice(), std::move(start)),
       keys_(std::move(keys)),
       quiet_(quiet) {

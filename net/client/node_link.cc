@@ -45,10 +45,11 @@ wire::Node::Client NodeLink::Connection::node() {
   return rpc.bootstrap(vat).castAs<wire::Node>();
 }
 
-NodeLink::NodeLink(Dialer& dialer, std::vector<Destination> nodes, std::string password,
-                   kj::Duration patience)
+NodeLink::NodeLink(Dialer& dialer, std::vector<Destination> nodes, std::string user,
+                   std::string password, kj::Duration patience)
     : dialer_(dialer),
       nodes_(std::move(nodes)),
+      user_(std::move(user)),
       password_(std::move(password)),
       patience_(patience),
       choice_(addresses_of(nodes_), from_kj(patience),
@@ -82,6 +83,7 @@ kj::Promise<kj::Own<NodeLink::Connection>> NodeLink::log_in(const Destination& n
     auto connection = kj::refcounted<Connection>(kj::mv(stream), dialer_.timer());
     auto request = connection->node().databaseRequest();
     request.setPassword({reinterpret_cast<const kj::byte*>(password_.data()), password_.size()});
+    request.setUser({reinterpret_cast<const kj::byte*>(user_.data()), user_.size()});
     auto sent = request.send();
     return sent.then([connection = kj::mv(connection)](auto&& response) mutable {
       connection->database = response.getDatabase();

@@ -29,7 +29,7 @@ class NodeLink {
   };
 
   // The dialer outlives the link, and that the promises that it gave.
-  NodeLink(Dialer& dialer, std::vector<Destination> nodes, std::string password,
+  NodeLink(Dialer& dialer, std::vector<Destination> nodes, std::string user, std::string password,
            kj::Duration patience);
 
   // A connection: the one there is, or one to the next node. Rejected if that node cannot be had;
@@ -47,6 +47,7 @@ class NodeLink {
 
   Dialer& dialer_;
   std::vector<Destination> nodes_;
+  std::string user_;
   std::string password_;
   kj::Duration patience_;
   typed::NodeChoice choice_;

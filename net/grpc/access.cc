@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "engine/server/commands/connection/secrets.h"
+#include "engine/acl/secrets.h"
 #include "net/grpc/statuses.h"
 
 namespace synchrodb::net {

@@ -34,6 +34,7 @@ constexpr kj::Duration kProbePatience = 3 * kj::SECONDS;
 DatabaseOptions database_options(const GrpcOptions& options) {
   DatabaseOptions database;
   database.password = options.requirepass;
+  database.user = options.user;
   database.call_timeout = options.limits.patience;
   // Each write under way has one; they are kept for the next.
   database.idle_sessions = options.limits.calls;
@@ -162,8 +163,10 @@ void GrpcServer::probe() {
   while (!shutting_down_) {
     CallOptions call;
     call.timeout = kProbePatience;
-    const GetAnswer answer =
-        loop_.await(database_->get("synchrodb-grpc:probe", Freshness::kLease, call));
+    Answer answer = loop_.await(database_->get("synchrodb-grpc:probe", Freshness::kLease, call));
+    // Any user may make a transaction that does nothing.
+    if (answer.why.starts_with("NOPERM"))
+      answer = loop_.await(database_->transact({}, {}, call));
     if (shutting_down_) return;
     if (serves_ != answer.ok()) {
       serves_ = answer.ok();

@@ -50,6 +50,8 @@ void add_security(CLI::App& app, GrpcOptions& options) {
       "--requirepass", options.requirepass,
       "password of the cluster (its requirepass), which clients must give, too. Others on "
       "this machine can see arguments: prefer the environment or the file");
+  app.add_option("--user", options.user,
+                 "the ACL user as which all calls are made; requirepass is then its password");
   app.add_option("--protected-mode", options.protected_mode,
                  "without requirepass, serve this machine only")
       ->capture_default_str();

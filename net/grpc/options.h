@@ -20,6 +20,7 @@ struct GrpcOptions {
   std::uint16_t http_port = 27479;     // 0: off
 
   std::string requirepass;  // of the cluster, and of clients
+  std::string user;         // whose password that is; empty: the default user
   bool protected_mode = true;
 
   std::string tls_cert_file;  // empty: no TLS

@@ -48,6 +48,10 @@ grpc::Status status_of(const Answer& answer, grpc::ServerContext& context) {
     case Answer::Kind::kOk:
       return grpc::Status::OK;
     case Answer::Kind::kNotExecuted:
+      if (answer.why.starts_with("NOPERM"))
+        return not_executed(context, grpc::StatusCode::PERMISSION_DENIED, answer.why);
+      if (answer.why.starts_with("NOAUTH"))
+        return not_executed(context, grpc::StatusCode::UNAUTHENTICATED, answer.why);
       return not_executed(context, code_of(answer.reason), answer.why);
     case Answer::Kind::kUnknown:
       break;

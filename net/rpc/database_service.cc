@@ -57,7 +57,8 @@ bool write_outcome(const typed::CallOutcome& outcome, wire::Outcome::Builder out
 // The database as one client sees it.
 class DatabaseService final : public wire::Database::Server {
  public:
-  DatabaseService(Loop& loop, TypedService& service) : loop_(loop), service_(service) {}
+  DatabaseService(Loop& loop, TypedService& service, acl::Login login)
+      : loop_(loop), service_(service), connection_{std::move(login)} {}
 
  protected:
   kj::Promise<void> get(GetContext context) override;
@@ -78,6 +79,13 @@ class DatabaseService final : public wire::Database::Server {
     return kj::READY_NOW;
   }
 
+  // True: the refusal is written. Parks.
+  template <class Context>
+  bool is_denied(Context& context, const Request& request,
+                 ReadConsistency consistency = ReadConsistency::kLinearizable) {
+    const auto denial = service_.authorize(connection_, request, consistency);
+    return denial && !write_outcome(*denial, context.getResults().initOutcome());
+  }
   // A call of reads, or of a write, as all of them go: check, execute, write the results.
   template <class Context, class Write>
   kj::Promise<void> read_call(Context context, Result<Request> request, Write write_reply);
@@ -123,6 +131,7 @@ kj::Promise<void> DatabaseService::read_call(Context context, Result<Request> re
     bool begins_scan = false;
     if constexpr (kScans) begins_scan = context.getParams().getCursor() == 0;
     context.releaseParams();
+    if (is_denied(context, request, level)) return;
     const TypedResult result = kScans ? service_.scan(request, level, begins_scan)
                                : std::is_same_v<Context, GetContext>
                                    ? service_.get(request, level)
@@ -144,10 +153,12 @@ kj::Promise<void> DatabaseService::write_call(Context context, Result<Request> r
                                               Write write_reply) {
   if (!request) return refuse_invalid(context, request.error().message);
   const auto id = context.getParams().getRequest();
-  const typed::WriteName name{id.getSession(), id.getSequence()};
+  typed::WriteName name{id.getSession(), id.getSequence()};
   return admit(context,
                [this, context, request = std::move(request).value(), name, write_reply]() mutable {
                  context.releaseParams();
+                 if (is_denied(context, request)) return;
+                 name.session = session_as_meant(connection_.login, name.session);
                  const TypedResult result = service_.write(request, name);
                  auto results = context.getResults();
                  if (!write_outcome(result.outcome, results.initOutcome())) return;
@@ -202,17 +213,21 @@ kj::Promise<void> DatabaseService::transaction(TransactionContext context) {
 
 kj::Promise<void> DatabaseService::openSession(OpenSessionContext context) {
   return admit(context, [this, context]() mutable {
+    if (is_denied(context, {})) return;
     const TypedResult result = service_.open_session();
     auto results = context.getResults();
     if (!write_outcome(result.outcome, results.initOutcome())) return;
     KJ_REQUIRE(result.reply.kind() == Reply::Kind::kInteger, "the answer was not understood");
-    results.setSession(static_cast<std::uint64_t>(result.reply.number()));
+    const auto session = static_cast<std::uint64_t>(result.reply.number());
+    results.setSession(session_as_shown(connection_.login, session));
   });
 }
 
 kj::Promise<void> DatabaseService::closeSession(CloseSessionContext context) {
   return admit(context, [this, context]() mutable {
-    const TypedResult result = service_.close_session(SessionId{context.getParams().getSession()});
+    if (is_denied(context, {})) return;
+    const SessionId session{session_as_meant(connection_.login, context.getParams().getSession())};
+    const TypedResult result = service_.close_session(session);
     write_outcome(result.outcome, context.getResults().initOutcome());
   });
 }
@@ -246,8 +261,18 @@ void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
 
 }  // namespace
 
-wire::Database::Client make_database_service(Loop& loop, TypedService& service) {
-  return kj::heap<DatabaseService>(loop, service);
+ClientGate make_client_gate(Loop& loop, const ServerParts& parts) {
+  const auto log_in = [&loop, &parts](const std::string& user, const std::string& password) {
+    const auto login = std::make_shared<std::optional<acl::Login>>();
+    return in_fiber(
+               loop, "login",
+               [&parts, login, user, password] { *login = parts.users->log_in(user, password); })
+        .then([&loop, &parts, login]() -> kj::Maybe<wire::Database::Client> {
+          if (!*login) return nullptr;
+          return wire::Database::Client(kj::heap<DatabaseService>(loop, *parts.typed, **login));
+        });
+  };
+  return {[&parts] { return parts.commands->is_open(); }, log_in};
 }
 
 }  // namespace synchrodb::net

@@ -4,10 +4,11 @@
 #include "engine/server/typed/typed_service.h"
 #include "engine/wire/database.capnp.h"
 #include "net/loop/loop.h"
+#include "net/rpc/node_service.h"
 
 namespace synchrodb::net {
 
-// For a client who may read and write. Both outlive the capability.
-wire::Database::Client make_database_service(Loop& loop, TypedService& service);
+// Gives that service to clients that log in. Both outlive the gate and its capabilities.
+ClientGate make_client_gate(Loop& loop, const ServerParts& parts);
 
 }  // namespace synchrodb::net

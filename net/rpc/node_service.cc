@@ -28,12 +28,12 @@ std::string protected_words(const std::string& whom, const std::string& option) 
 NodeService::NodeService(const ClusterIdentity& identity, RpcTransport& transport,
                          std::function<const SecuritySettings&()> security,
                          std::function<wire::Administration::Client()> administration,
-                         std::function<wire::Database::Client()> database, Visitor visitor)
+                         ClientGate clients, Visitor visitor)
     : identity_(identity),
       transport_(transport),
       security_(std::move(security)),
       administration_(std::move(administration)),
-      database_(std::move(database)),
+      clients_(std::move(clients)),
       visitor_(std::move(visitor)) {}
 
 NodeService::~NodeService() noexcept {
@@ -85,18 +85,24 @@ kj::Promise<void> NodeService::administration(AdministrationContext context) {
 }
 
 kj::Promise<void> NodeService::database(DatabaseContext context) {
-  const std::string& wanted = security_().requirepass;
-  if (wanted.empty() && keeps_out()) {
+  if (clients_.is_open() && keeps_out()) {
     log_event(LogLevel::kWarning, "database", "refused a client: protected mode");
     return refusal(protected_words("clients", "requirepass"));
   }
-  if (!wanted.empty() && !same_secret(text(context.getParams().getPassword()), wanted)) {
-    log_event(LogLevel::kWarning, "database", "refused a client: wrong password");
-    return refusal("the password is wrong: clients need the server's requirepass");
-  }
-  visitor_.admitted(Caller::kClient);
-  context.getResults().setDatabase(database_());
-  return kj::READY_NOW;
+  const auto params = context.getParams();
+  const std::string user(params.getUser().size() > 0 ? text(params.getUser()) : acl::kDefaultUser);
+  return clients_.log_in(user, std::string(text(params.getPassword())))
+      .then([this, context](kj::Maybe<wire::Database::Client> found) mutable -> kj::Promise<void> {
+        if (found == nullptr) {
+          log_event(LogLevel::kWarning, "database", "refused a client: wrong password");
+          return refusal(
+              "the password is wrong: clients need the server's requirepass, or the name and a "
+              "password of an enabled user");
+        }
+        visitor_.admitted(Caller::kClient);
+        context.getResults().setDatabase(KJ_ASSERT_NONNULL(found));
+        return kj::READY_NOW;
+      });
 }
 
 }  // namespace synchrodb::net

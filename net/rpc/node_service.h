@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "engine/acl/known_users.h"
 #include "engine/server/options/server_options.h"
 #include "engine/wire/node.capnp.h"
 #include "net/peer/rpc_transport.h"
@@ -11,16 +12,27 @@
 
 namespace synchrodb::net {
 
+// How client programs are let in.
+struct ClientGate {
+  // Whether they need no password.
+  std::function<bool()> is_open;
+  // Null for a wrong name or password.
+  std::function<kj::Promise<kj::Maybe<wire::Database::Client>>(const std::string& user,
+                                                               const std::string& password)>
+      log_in;
+};
+
 class NodeService final : public wire::Node::Server {
  public:
   // One a connection, with which it ends. All outlive the service.
   // `security`: as it is now. `administration`: for an operator who knows the cluster-secret.
-  // `database`: for a client who knows requirepass. Where there is no such password, protected mode
-  // keeps either to visitors on this machine or with a certificate; peers are no concern of it.
+  // `clients`: for a client who knows a user's password. Where there is no such password, protected
+  // mode keeps either to visitors on this machine or with a certificate; peers are no concern of
+  // it.
   NodeService(const ClusterIdentity& identity, RpcTransport& transport,
               std::function<const SecuritySettings&()> security,
-              std::function<wire::Administration::Client()> administration,
-              std::function<wire::Database::Client()> database, Visitor visitor);
+              std::function<wire::Administration::Client()> administration, ClientGate clients,
+              Visitor visitor);
   ~NodeService() noexcept;
 
  protected:
@@ -36,7 +48,7 @@ class NodeService final : public wire::Node::Server {
   RpcTransport& transport_;
   std::function<const SecuritySettings&()> security_;
   std::function<wire::Administration::Client()> administration_;
-  std::function<wire::Database::Client()> database_;
+  ClientGate clients_;
   Visitor visitor_;
   NodeId peer_;                  // who called peer() last, and ...
   std::uint64_t answering_ = 0;  // ... what the transport made of it

@@ -246,7 +246,7 @@ void ServerProcess::serve_at_doors() {
               const RealParts real{loop_, clock_, *transport_, faulty_.get()};
               return kj::heap<AdministrationService>(parts(), real, metrics);
             },
-            [this] { return make_database_service(loop_, *parts().typed); }, std::move(visitor));
+            make_client_gate(loop_, parts()), std::move(visitor));
       });
   http_ = std::make_unique<HttpServer>(
       loop_, HttpAnswers{metrics, [this] { return parts().health->why_not_ready(); }});

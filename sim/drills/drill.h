@@ -63,5 +63,6 @@ void add_atomicity_drill(DrillSite& site, DrillList& drills);
 void add_shutdown_drills(DrillSite& site, DrillList& drills);
 void add_failover_drill(DrillSite& site, DrillList& drills);
 void add_eviction_drill(DrillSite& site, DrillList& drills);
+void add_users_drill(DrillSite& site, DrillList& drills);
 
 }  // namespace synchrodb::sim

@@ -28,6 +28,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-atomicity-ms", &add_atomicity_drill},
     DrillRow{"drill-blocking-ms", &add_shutdown_drills},
     DrillRow{"drill-failover-ms", &add_failover_drill},
+    DrillRow{"drill-users-ms", &add_users_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
 };
 

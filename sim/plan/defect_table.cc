@@ -409,6 +409,13 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kEvictionIgnoresRewrite, "eviction-ignores-rewrite",
                "a key is evicted although it lost its expiry after the leader chose it",
                "none known"},
+    DefectName{Defect::kQueuedScriptUnrestricted, "queued-script-unrestricted",
+               "a script inside MULTI runs without its user's permissions", "none known"},
+    DefectName{Defect::kConnectionKeepsOldRules, "connection-keeps-old-rules",
+               "a connection keeps the permissions that its user had at AUTH", "none known"},
+    DefectName{Defect::kRestartTrustsOldUsers, "restart-trusts-old-users",
+               "a node forwards commands by the users that it knew before its restart",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

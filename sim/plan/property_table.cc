@@ -155,6 +155,10 @@ constexpr std::array kProperties{
     PropertySpec{
         "eviction",
         "a leader above maxmemory evicts, and a volatile policy spares keys without an expiry"},
+    PropertySpec{
+        "access-control",
+        "a user reaches only its own keys, also in scripts and transactions; a node enforces "
+        "a change of its rules once it has applied it, or has started after it"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

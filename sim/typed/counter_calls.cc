@@ -51,6 +51,8 @@ TypedClient::Send increment(const std::vector<std::string>& keys,
                                                        std::to_string(*version)});
   }
   return [request = std::move(request)](const ServerParts& parts, typed::WriteName name) {
+    TypedConnection connection;
+    if (auto denial = parts.typed->authorize(connection, request)) return TypedResult{*denial};
     Request copy = request;
     return parts.typed->write(copy, name);
   };

@@ -67,6 +67,10 @@ LAYERS = {
          "locale.h", "strings.h", "sys/mman.h"],
         WORLDLY_STANDARD_HEADERS,
     ),
+    "engine/acl": Layer(
+        ["engine", "consensus"], [*_ENGINE_LIBRARIES, "openssl/cast.h", "openssl/sha.h"],
+        WORLDLY_STANDARD_HEADERS,
+    ),
     # Redis' own formats, with their checksum.
     "engine/rdb": Layer(
         ["engine", "consensus"], [*_ENGINE_LIBRARIES, "boost/crc.hpp"], WORLDLY_STANDARD_HEADERS

@@ -119,10 +119,11 @@ class Watch {
 class Database {
  public:
   Database(const std::vector<std::string>& nodes, std::string password, double call_timeout,
-           double attempt_timeout, const TlsOptions& tls) {
+           double attempt_timeout, const TlsOptions& tls, std::string user) {
     const std::vector<net::Destination> destinations = destinations_of(nodes);
     net::DatabaseOptions options;
     options.password = std::move(password);
+    options.user = std::move(user);
     options.call_timeout = duration_of(call_timeout);
     options.attempt_timeout = duration_of(attempt_timeout);
     connected_.dialer = make_dialer(tls, attempt_timeout);
@@ -220,10 +221,10 @@ void bind_database(py::module_& module) {
       .def("begun", &Watch::begun, py::arg("seconds"))
       .def("next", &Watch::next, py::arg("seconds"));
   py::class_<Database>(module, "Database", "The typed client.")
-      .def(py::init<const std::vector<std::string>&, std::string, double, double,
-                    const TlsOptions&>(),
+      .def(py::init<const std::vector<std::string>&, std::string, double, double, const TlsOptions&,
+                    std::string>(),
            py::arg("nodes"), py::arg("password"), py::arg("call_timeout"),
-           py::arg("attempt_timeout"), py::arg("tls"))
+           py::arg("attempt_timeout"), py::arg("tls"), py::arg("user") = "")
       .def("get", &Database::get)
       .def("put", &Database::put)
       .def("remove", &Database::remove)

@@ -270,7 +270,8 @@ class Client:
     a node that says nothing is given up for another; it doubles each time a call exceeds it.
     `tls`, `ca_file` (PEM; empty: the system's), `certificate_file` with `key_file` (for servers
     that ask for the client's), `server_name` (what the server's certificate must name; empty: the
-    host). It connects when it is first asked.
+    host). `user`: an ACL user, whose password `password` then is. It connects when it is first
+    asked.
 
     >>> from synchrodb import LocalCluster
     >>> with LocalCluster(1) as cluster, Client(cluster.nodes[1].rpc) as client:
@@ -290,7 +291,7 @@ class Client:
     def __init__(self, addresses: str | Iterable[str], *, password: str = "",
                  timeout: float | str = 10.0, attempt_timeout: float | str = 3.0,
                  tls: bool = False, ca_file: str = "", certificate_file: str = "",
-                 key_file: str = "", server_name: str = ""):
+                 key_file: str = "", server_name: str = "", user: str = ""):
         from . import _net
 
         several = [addresses] if isinstance(addresses, str) else list(addresses)
@@ -303,7 +304,7 @@ class Client:
         self._database = _net.Database(
             several, password, seconds(timeout, "timeout"),
             seconds(attempt_timeout, "attempt_timeout"),
-            tls_options(tls, ca_file, certificate_file, key_file, server_name))
+            tls_options(tls, ca_file, certificate_file, key_file, server_name), user)
 
     def __enter__(self) -> Client:
         return self

@@ -25,6 +25,7 @@ struct Options {
   net::Destination rpc;
   net::DialOptions dial;
   std::string password;
+  std::string user;  // empty: the default one
   bool resp3 = false;
   bool follow_moved = false;
   Format format = Format::kPretty;

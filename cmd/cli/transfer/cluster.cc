@@ -40,8 +40,8 @@ std::string scan_page(Link& link, const std::string& cursor, std::vector<std::st
 }  // namespace
 
 Cluster::Cluster(const Context& context, Progress& progress)
-    : Peer(progress, context.dialer, {context.options.resp, "", context.options.password},
-           greet_node) {}
+    : Peer(progress, context.dialer,
+           {context.options.resp, context.options.user, context.options.password}, greet_node) {}
 
 std::uint64_t Cluster::count_keys() {
   std::int64_t count = 0;

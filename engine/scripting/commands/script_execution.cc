@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/acl/permissions.h"
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/command_keys.h"
@@ -51,21 +52,45 @@ Reply read_only() {
   return Reply::error("ERR Write commands are not allowed from read-only scripts.");
 }
 
-class WritingCommands final : public ScriptCommands {
+// The commands that the script's user may call.
+class PermittedCommands : public ScriptCommands {
+ public:
+  PermittedCommands(CommandLookup find_command, std::string_view permissions)
+      : find_command_(find_command) {
+    if (!permissions.empty()) permissions_ = acl::Permissions::from_text(permissions);
+  }
+
+  bool knows(std::string_view name) const final { return find_command_(name) != nullptr; }
+  bool is_restricted() const final { return permissions_.has_value(); }
+  bool allows(Args argv) const final {
+    const CommandSpec* command = find_command_(argv[0]);
+    return command != nullptr && command->accepts(argv.size()) && !denial(*command, argv);
+  }
+
+ protected:
+  std::optional<Reply> denial(const CommandSpec& command, Args argv) const {
+    const auto denied = permissions_ ? permissions_->check(command, argv) : std::nullopt;
+    return denied ? std::optional(acl::error_in_script(*denied)) : std::nullopt;
+  }
+
+ private:
+  CommandLookup find_command_;
+  std::optional<acl::Permissions> permissions_;
+};
+
+class WritingCommands final : public PermittedCommands {
  public:
   WritingCommands(WriteContext& context, std::uint8_t flags)
-      : context_(context),
+      : PermittedCommands(context.find_command, context.permissions),
+        context_(context),
         may_write_((flags & kNoWrites) == 0),
         may_grow_(context.may_grow || (flags & kAllowOom) != 0) {}
-
-  bool knows(std::string_view name) const override {
-    return context_.find_command(name) != nullptr;
-  }
 
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) return time_of(context_.now_ms);
     const CommandSpec* command = context_.find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (auto wrong = denial(*command, argv)) return *std::move(wrong);
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);
     WriteContext context = context_;
@@ -85,13 +110,10 @@ class WritingCommands final : public ScriptCommands {
   bool may_grow_;
 };
 
-class ReadingCommands final : public ScriptCommands {
+class ReadingCommands final : public PermittedCommands {
  public:
-  explicit ReadingCommands(const ReadContext& context) : context_(context) {}
-
-  bool knows(std::string_view name) const override {
-    return context_.find_command(name) != nullptr;
-  }
+  explicit ReadingCommands(const ReadContext& context)
+      : PermittedCommands(context.find_command, context.permissions), context_(context) {}
 
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) {
@@ -100,6 +122,7 @@ class ReadingCommands final : public ScriptCommands {
     }
     const CommandSpec* command = context_.find_command(argv[0]);
     if (auto wrong = refusal(command, argv, context_.feature_level)) return *std::move(wrong);
+    if (auto wrong = denial(*command, argv)) return *std::move(wrong);
     if (command->write != nullptr) return read_only();
     if (auto wrong = refuse_in_script(context_.shards, *command, argv)) return *std::move(wrong);
     if (context_.guard != nullptr) context_.guard->admit(*command, argv);

@@ -313,7 +313,6 @@ int debug(lua_State*) {
   return 0;
 }
 
-// Whoever may send a script may use all commands.
 int acl_check_cmd(lua_State* lua) {
   if (lua_gettop(lua) == 0) {
     return raise(lua,
@@ -323,7 +322,11 @@ int acl_check_cmd(lua_State* lua) {
   if (name == nullptr || !ScriptRun::current()->commands().knows(name)) {
     return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
   }
-  lua_pushboolean(lua, 1);
+  const ScriptCommands& commands = ScriptRun::current()->commands();
+  Arguments arguments;
+  const bool allowed =
+      !commands.is_restricted() || (arguments.read(lua) && commands.allows(arguments.views()));
+  lua_pushboolean(lua, allowed ? 1 : 0);
   return 1;
 }
 

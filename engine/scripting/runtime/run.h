@@ -26,6 +26,9 @@ class ScriptCommands {
   virtual ~ScriptCommands() = default;
   // Whether there is a command of this name.
   virtual bool knows(std::string_view name) const = 0;
+  // Whether the script's user has rules at all, and whether they allow a call of a known command.
+  virtual bool is_restricted() const { return false; }
+  virtual bool allows(Args /*argv*/) const { return true; }
   // `budget`: the script's, for the command's own pauses.
   virtual Reply call(Args argv, WorkBudget& budget) = 0;
 };

@@ -82,6 +82,7 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
   client_.push = [this](Reply message) { deliveries_->push(std::move(message)); };
   client_.tracking = &tracking_;
   connection_.set_tracking(&tracking_);
+  connection_.set_login(&client_.login);
   server_.commands_.greet(client_);
   parser_.set_authenticated(client_.authenticated);
   server_.connections_.emplace(id, this);
@@ -222,7 +223,7 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
   if (connection_.lost()) return;
   if (!about_next && !client_.session.in_transaction()) tracking_.end_exception();
   note_manner();
-  parser_.set_authenticated(client_.authenticated || server_.options_.security.requirepass.empty());
+  parser_.set_authenticated(!server_.commands_.needs_password(client_));
 }
 
 // A browser that a hostile page makes talk to this port, most likely: it must not get so far as to

@@ -31,8 +31,7 @@ RespServer::~RespServer() = default;
 
 std::string_view RespServer::refusal(bool from_loopback, std::size_t pending) {
   const auto most = static_cast<std::size_t>(options_.limits.maxclients);
-  const SecuritySettings& security = options_.security;
-  const bool open_to_all = !security.protected_mode || !security.requirepass.empty();
+  const bool open_to_all = !options_.security.protected_mode || !commands_.is_open();
   const std::string_view reply = connections_.size() + pending >= most ? kTooManyClients
                                  : open_to_all || from_loopback        ? std::string_view()
                                                                        : kProtected;

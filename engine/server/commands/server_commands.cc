@@ -28,6 +28,13 @@ bool parks(const ServerCommand& command, const std::vector<std::string>& argv) {
   return command.has(kMayPark) && command.spec.accepts(argv.size());
 }
 
+// A node without a leader still serves the other commands, by the users that it knew last.
+bool needs_leader(const ClientState& client, const CommandSpec& command) {
+  if (client.session.in_transaction()) return command.name == "exec";
+  return command.has(kWrite | kAsksLeader) || (command.has(kRead) && !client.readonly) ||
+         command.name == "watch";
+}
+
 bool selects_another(const Session& session, const std::string& database) {
   const std::optional<std::int64_t> number = parse_integer(database);
   return number && *number >= 0 && *number < static_cast<std::int64_t>(kDatabases) &&
@@ -36,8 +43,32 @@ bool selects_another(const Session& session, const std::string& database) {
 
 }  // namespace
 
-bool ServerCommands::needs_password(const ClientState& client) {
-  return !client.authenticated && !context_.password().empty();
+// The rest of a pipeline does not wait again.
+bool ServerCommands::await_users(ClientState& client) {
+  if (client.gave_up_on_users != client.last_interaction && context_.confirm_users()) return true;
+  client.gave_up_on_users = client.last_interaction;
+  return false;
+}
+
+std::optional<Reply> ServerCommands::authorize(ClientState& client, const CommandSpec& command,
+                                               const std::vector<std::string>& argv) {
+  if (command.has(kNoAuth)) return std::nullopt;
+  const bool unsure = !context_.users().confirmed() && !needs_password(client);
+  if (unsure && needs_leader(client, command) && !await_users(client)) return errors::no_leader();
+  if (command.has(kFreshUsers) && !needs_password(client)) context_.refresh_users();
+  if (needs_password(client)) return errors::no_auth();
+  if (!client.login.is_restricted()) return std::nullopt;
+
+  const acl::Permissions& permissions = client.login.user->permissions;
+  std::optional<acl::Denial> denial = permissions.check(command, argv);
+  // The rules may have changed since these were queued.
+  for (const std::vector<std::string>& queued : client.session.queue()) {
+    if (denial || command.name != "exec") break;
+    denial = permissions.check(*find_command(queued[0]), queued);
+  }
+  if (!denial) return std::nullopt;
+  note_denial(client, acl::DenialLog::reason_of(*denial), denial->object, client.login.name);
+  return acl::error_for(*denial);
 }
 
 std::optional<Reply> ServerCommands::execute(ClientState& client,
@@ -50,9 +81,11 @@ std::optional<Reply> ServerCommands::execute(ClientState& client,
   }
   if (const CommandSpec* spec = find_command(argv[0])) {
     client.last_command = spec->name;
-    if (!spec->accepts(argv.size()) || !needs_password(client)) return std::nullopt;
+    if (!spec->accepts(argv.size())) return std::nullopt;
+    std::optional<Reply> denied = authorize(client, *spec, argv);
+    if (!denied) return std::nullopt;
     statistics_.rejected(*spec);
-    return refuse(client, argv, errors::no_auth());
+    return refuse(client, argv, *std::move(denied));
   }
   const Named named = look_up(argv);
   if (named.parent != nullptr) {
@@ -66,7 +99,7 @@ std::optional<Reply> ServerCommands::execute(ClientState& client,
     return refuse(client, argv, std::move(error));
   };
   if (!command.spec.accepts(argv.size())) return reject(errors::wrong_arity(command.spec.name));
-  if (!command.has(kNoAuth) && needs_password(client)) return reject(errors::no_auth());
+  if (auto denied = authorize(client, command.spec, argv)) return reject(*std::move(denied));
   if (client.session.in_transaction() && !command.has(kNeverQueued)) {
     if (command.has(kNoMulti)) {
       return reject(Reply::error("ERR Command not allowed inside a transaction"));
@@ -98,12 +131,12 @@ void ServerCommands::show(const ClientState& client, const std::vector<std::stri
 // In a transaction, the session must hear of the error as well, so that EXEC is refused.
 Reply ServerCommands::refuse(ClientState& client, const std::vector<std::string>& argv,
                              Reply error) {
-  if (client.session.in_transaction() && find_command(argv[0]) == nullptr) {
-    error = client.session.refuse(std::move(error));
-  }
+  error = client.session.refuse(std::move(error));
   // A refused EXEC ends the transaction.
   if (equals_ignoring_case(argv[0], "exec")) {
+    const std::uint8_t database = client.session.database();
     client.session.reset();
+    client.session.select(database);
     client.queued.clear();
     error = Reply::error("EXECABORT Transaction discarded because of: " + error.text());
   }
@@ -116,8 +149,10 @@ Reply ServerCommands::run(ClientState& client, const ServerCommand& command,
   ++client.commands;
   ServerCall call{*this, context_, client, argv, in_transaction, server_commands()};
   const Instant before = context_.now();
+  client.executing = true;
   Reply reply =
       command.handler == nullptr ? errors::wrong_arity(command.spec.name) : command.handler(call);
+  client.executing = false;
   // What waits on purpose is not slow.
   const Duration elapsed = parks(command, argv) ? Duration{} : context_.now() - before;
   account(client, command.spec, argv, elapsed, reply);
@@ -134,6 +169,7 @@ Reply ServerCommands::finish(ClientState& client, const QueuedCommands& queued, 
   return queued.finish(std::move(answer), [&](const std::vector<std::string>& argv) {
     const ServerCommand* command = look_up(argv).command;
     SYNCHRODB_ASSERT(command != nullptr, "only commands that were found are queued");
+    if (auto denied = authorize(client, command->spec, argv)) return *std::move(denied);
     return run(client, *command, argv, true);
   });
 }

@@ -17,7 +17,7 @@
 // runs when EXEC's answer has come, see queued_commands.h; WAIT does not wait then.
 //
 // Everything belongs to the loop's thread. execute() and finish() run on a fiber if may_park(argv)
-// or a queued command says so; else they never park.
+// or a queued command says so, or until the node's users are confirmed; else they never park.
 #pragma once
 
 #include <optional>
@@ -36,8 +36,8 @@ class ServerCommands : public CommandState {
   // `context` must outlive this.
   explicit ServerCommands(ServerContext& context) : CommandState(context) {}
 
-  // The reply, or nothing if the command is the session's. `client` must have no password to give,
-  // have given it, or be asking to; everybody else is told NOAUTH here, whatever the command.
+  // The reply, or nothing if the command is the session's. A client that owes a password is told
+  // NOAUTH here, and one whose user lacks a permission NOPERM, whatever the command.
   std::optional<Reply> execute(ClientState& client, const std::vector<std::string>& argv);
 
   // What client.session has just let go of. Empty while a transaction is open.
@@ -59,7 +59,10 @@ class ServerCommands : public CommandState {
   Reply refuse(ClientState& client, const std::vector<std::string>& argv, Reply error);
   Reply run(ClientState& client, const ServerCommand& command, const std::vector<std::string>& argv,
             bool in_transaction);
-  bool needs_password(const ClientState& client);
+  // Nothing: the client may make this call, which has a right number of arguments.
+  std::optional<Reply> authorize(ClientState& client, const CommandSpec& command,
+                                 const std::vector<std::string>& argv);
+  bool await_users(ClientState& client);
   void show(const ClientState& client, const std::vector<std::string>& argv);
   void tell_misses(const ClientState& client, const CommandSpec& command,
                    const std::vector<std::string>& argv);

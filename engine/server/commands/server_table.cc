@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "engine/server/commands/acl/families.h"
 #include "engine/server/commands/admin/families.h"
 #include "engine/server/commands/cluster/families.h"
 #include "engine/server/commands/connection/families.h"

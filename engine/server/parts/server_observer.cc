@@ -64,10 +64,12 @@ void ServerObserver::on_appended(GroupId group, const std::vector<EntryRef>& ent
 void ServerObserver::on_applied(GroupId group, const Entry& entry, std::uint64_t state) {
   next_.on_applied(group, entry, state);
   ++counters_.entries_applied;
+  if (group == kMetaGroup) on_meta_state();
 }
 
 void ServerObserver::on_restored(GroupId group, const SnapshotMeta& meta, std::uint64_t state) {
   next_.on_restored(group, meta, state);
+  if (group == kMetaGroup) on_meta_state();
   host_.log(LogLevel::kInfo, topic_of("storage", group), "restored from a snapshot",
             {{"index", meta.index.value}, {"term", meta.term.value}});
 }

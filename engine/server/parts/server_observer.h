@@ -33,6 +33,9 @@ class ServerObserver final : public Observer {
   ServerObserver(Host& host, Observer& next, std::function<void(GroupId)> on_leader)
       : host_(host), next_(next), on_leader_(std::move(on_leader)) {}
 
+  // The meta group has applied an entry, or loaded a snapshot.
+  std::function<void()> on_meta_state = [] {};
+
   const NodeCounters& counters() const { return counters_; }
   // Civil seconds of the last snapshot; 0: none since the start.
   std::int64_t last_snapshot_unix() const { return last_snapshot_unix_; }

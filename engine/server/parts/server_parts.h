@@ -20,6 +20,7 @@
 #include "engine/server/options/runtime_config.h"
 #include "engine/server/parts/health.h"
 #include "engine/server/parts/server_observer.h"
+#include "engine/server/parts/user_sync.h"
 #include "engine/server/peers/greeter.h"
 #include "engine/server/peers/peer_links.h"
 
@@ -52,6 +53,7 @@ struct ServerParts {
   std::function<void(bool hand_over)> shut_down = {};
   Health* health = nullptr;
   TypedService* typed = nullptr;
+  UserSync* users = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
   // Of the meta group, which has the cluster's members. Null while the node recovers.

@@ -145,6 +145,16 @@ std::optional<CallOutcome> TypedService::explain_misfit(typed::WriteName name,
                 "the session has used this sequence number for another write: take the next one");
 }
 
+std::optional<CallOutcome> TypedService::authorize(TypedConnection& connection,
+                                                   const Request& request,
+                                                   ReadConsistency consistency) {
+  if (consistency != ReadConsistency::kStale && !parts_.users->confirm())
+    return refuse(Answer::Reason::kNoLeader, "no leader was found in time");
+  std::string why = why_denied(parts_, connection.login, request);
+  if (why.empty()) return std::nullopt;
+  return refuse(Answer::Reason::kInvalid, std::move(why));
+}
+
 // ---- Reads -------------------------------------------------------------------------------------
 
 Outcome TypedService::execute_reads(const Request& request, ReadConsistency consistency) {
@@ -238,13 +248,22 @@ BegunWatch TypedService::watch(TypedConnection& connection, KeyRange range,
   if (recovering()) return {{refuse(Answer::Reason::kNoLeader, kNodeRecovers)}};
   BegunWatch begun{find_beginning(start)};
   if (!begun.response.outcome.ok()) return begun;
+  if (!parts_.users->known().confirmed()) parts_.users->refresh();
+  // A watch shows what a scan of its range would.
+  const auto denial = [this,
+                       scan = one_command({"SYNCHRODB.SCAN", "0", range.from, range.to, "1"})](
+                          acl::Login& login) { return why_denied(parts_, login, scan); };
+  if (std::string why = denial(connection.login); !why.empty())
+    return {{refuse(Answer::Reason::kInvalid, std::move(why))}};
+  auto permitted = [denial, login = connection.login]() mutable { return denial(login).empty(); };
   // Others may have come while this one waited.
   if (!has_room_for_watch(connection)) {
     return {{refuse(Answer::Reason::kOverloaded, "too many watches, or a shutdown")}};
   }
   ++*connection.watches;
-  begun.handle = watches_.start(std::move(range), log_position_of(begun.response.position),
-                                std::move(watcher), [count = connection.watches] { --*count; });
+  begun.handle =
+      watches_.start(std::move(range), log_position_of(begun.response.position), std::move(watcher),
+                     std::move(permitted), [count = connection.watches] { --*count; });
   return begun;
 }
 

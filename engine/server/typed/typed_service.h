@@ -1,6 +1,6 @@
 // What programs may ask of a node by the typed API. engine/wire/database.capnp says what each call
-// promises. An adapter turns a call's parameters into a request, gets an Admission, calls the
-// method in a fiber of its own, and turns the reply into results.
+// promises. An adapter turns a call's parameters into a request, gets an Admission, calls
+// authorize() and the method in a fiber of its own, and turns the reply into results.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 
 #include "engine/requests/command.h"
 #include "engine/server/parts/server_parts.h"
+#include "engine/server/typed/typed_access.h"
 #include "engine/server/typed/typed_limits.h"
 #include "engine/server/typed/watch_registry.h"
 #include "engine/typed_client/call_outcome.h"
@@ -20,6 +21,7 @@ namespace synchrodb {
 
 // What the service knows of one client's connection.
 struct TypedConnection {
+  acl::Login login;
   // Shared with the watches, which may outlive the connection.
   std::shared_ptr<std::size_t> watches = std::make_shared<std::size_t>(0);
 };
@@ -66,6 +68,11 @@ class TypedService {
 
   // ---- The calls. All park.
 
+  // Nothing: the connection may make the call. One without commands has an empty request. watch()
+  // asks by itself.
+  std::optional<typed::CallOutcome> authorize(
+      TypedConnection& connection, const Request& request,
+      ReadConsistency consistency = ReadConsistency::kLinearizable);
   TypedResult get(const Request& request, ReadConsistency consistency);
   TypedResult read(const Request& request, ReadConsistency consistency);
   TypedResult scan(const Request& request, ReadConsistency consistency, bool first_page);

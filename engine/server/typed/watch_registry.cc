@@ -21,11 +21,13 @@ constexpr Duration kEndTimeout = seconds(5);
 // Shared by its fiber and by the client's handle.
 class RunningWatch {
  public:
-  RunningWatch(WatchRegistry& registry, WatchCursor cursor, std::unique_ptr<Watcher> watcher)
+  RunningWatch(WatchRegistry& registry, WatchCursor cursor, std::unique_ptr<Watcher> watcher,
+               std::function<bool()> permitted)
       : registry_(registry),
         host_(registry.parts_.host),
         cursor_(std::move(cursor)),
         watcher_(std::move(watcher)),
+        permitted_(std::move(permitted)),
         news_(host_.fibers()) {}
   ~RunningWatch() { std::erase(registry_.sleeping_, this); }
   RunningWatch(const RunningWatch&) = delete;
@@ -53,6 +55,7 @@ class RunningWatch {
   Host& host_;
   WatchCursor cursor_;
   std::unique_ptr<Watcher> watcher_;
+  std::function<bool()> permitted_;
   Event news_;
   Instant leader_seen_;
   bool dropped_ = false;
@@ -78,6 +81,8 @@ void RunningWatch::run() {
 
 std::optional<RunningWatch::End> RunningWatch::reason_to_end() {
   if (registry_.closed()) return End{Watcher::End::kShutdown, "the node shuts down"};
+  // The client begins anew, as after a shutdown, and is then refused for good.
+  if (!permitted_()) return End{Watcher::End::kShutdown, "the user has lost its permission"};
   if (cursor_.fell_behind()) {
     return End{Watcher::End::kFellBehind, "the changes that come next are not remembered any more"};
   }
@@ -130,9 +135,11 @@ bool WatchRegistry::remembers(const LogPosition& position) const {
 
 std::unique_ptr<WatchHandle> WatchRegistry::start(KeyRange range, LogPosition after,
                                                   std::unique_ptr<Watcher> watcher,
+                                                  std::function<bool()> permitted,
                                                   std::function<void()> ended) {
-  auto watch = std::make_shared<RunningWatch>(
-      *this, make_cursor(std::move(range), std::move(after)), std::move(watcher));
+  auto watch =
+      std::make_shared<RunningWatch>(*this, make_cursor(std::move(range), std::move(after)),
+                                     std::move(watcher), std::move(permitted));
   parts_.histories.set_readers(++count_);
   // Counted while the fiber lives, however it ends.
   auto counted = std::shared_ptr<void>(nullptr, [this, ended = std::move(ended)](void*) {

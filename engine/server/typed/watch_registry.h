@@ -41,9 +41,11 @@ class WatchRegistry {
   // Whether the node remembers all changes behind the position.
   bool remembers(const LogPosition& position) const;
   // Begins to tell `watcher` of the range's changes behind `after`. If the node ends the watch,
-  // the watcher is told why. `ended` is called once when the watch is over.
+  // the watcher is told why; it does so once `permitted` is false. `ended` is called once when the
+  // watch is over.
   std::unique_ptr<WatchHandle> start(KeyRange range, LogPosition after,
-                                     std::unique_ptr<Watcher> watcher, std::function<void()> ended);
+                                     std::unique_ptr<Watcher> watcher,
+                                     std::function<bool()> permitted, std::function<void()> ended);
   // Ends all watches.
   void shut_down();
   bool closed() const { return closed_; }

@@ -109,6 +109,7 @@ std::uint64_t MachineState::digest() const {
   if (parts.digest() != 0) h = hash_mix(h, parts.digest());
   if (scripts.digest() != 0) h = hash_mix(h, scripts.digest());
   if (functions.digest() != 0) h = hash_mix(h, functions.digest());
+  if (users.version() != 0) h = hash_mix(h, users.digest());
   if (shards.in_use()) h = hash_mix(h, shards.digest());
   return feature_level == 0 ? h : hash_mix(h, feature_level);  // 0: as the first release has it
 }
@@ -139,6 +140,7 @@ std::optional<RequestHead> MachineState::parse(std::string_view payload) {
   const bool sound = read_request(payload, head, views) &&
                      feature_level_of(head.kind) <= feature_level &&
                      (head.waiting == Waiting::kNot || kWaitingLevel <= feature_level) &&
+                     (!head.restricted || kUsersLevel <= feature_level) &&
                      (head.database == 0 || kDatabasesLevel <= feature_level);
   return sound ? std::optional(head) : std::nullopt;
 }
@@ -163,6 +165,8 @@ WriteContext MachineState::writing(const RequestHead& head) {
   context.functions = &functions;
   context.find_command = &find_command;
   context.may_grow = head.may_grow;
+  context.permissions = head.permissions;
+  context.users = &users;
   context.databases = &databases;
   context.published = &published;
   context.announced = &announced;
@@ -243,15 +247,18 @@ Reply MachineState::read(Args argv) {
   context.scripts = &scripts;
   context.functions = &functions;
   context.find_command = &find_command;
+  context.users = &users;
   return run_read(context, argv);
 }
 
-ReadContext MachineState::reading(const Keyspace& keys, WallTime now, bool& due,
-                                  WorkBudget* read_budget) {
+ReadContext MachineState::reading(const RequestHead& head, const Keyspace& keys, WallTime now,
+                                  bool& due, WorkBudget* read_budget) {
   ReadContext context{keys, now_ms(), entropy_of_reads(), &statistics, feature_level};
   context.clock_ms = std::max(context.now_ms, now.ns / kNanosPerMilli);
   context.due = &due;
   context.budget = read_budget;
+  context.permissions = head.permissions;
+  context.users = &users;
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;

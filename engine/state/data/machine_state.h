@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "consensus/hash.h"
+#include "engine/acl/user_table.h"
 #include "engine/command_table/command_table.h"
 #include "engine/commands/context.h"
 #include "engine/keyspace/changes.h"
@@ -68,7 +69,8 @@ struct MachineState {
   Reply execute(WriteContext& context, Args args);
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
-  ReadContext reading(const Keyspace& keys, WallTime now, bool& due, WorkBudget* read_budget);
+  ReadContext reading(const RequestHead& head, const Keyspace& keys, WallTime now, bool& due,
+                      WorkBudget* read_budget);
   // `context` is one of reading(). A batch of more than 64 MiB is answered with kReplyTooLarge.
   Reply read(const ReadContext& context, const RequestViews& request);
   // The same beyond `most_bytes`, also for a single command.
@@ -85,6 +87,7 @@ struct MachineState {
   RequestParts parts;
   ScriptCache scripts;
   FunctionLibraries functions;
+  acl::UserTable users;  // of the meta group
   ShardState shards;
   WallTime stamp;
   Index applied;

@@ -205,9 +205,13 @@ StateReader::Step StateReader::step_head(ByteReader& in) {
   stamp_ = WallTime{in.signed_varint()};
   const bool sharded = version == kStateVersionWithShards;
   const std::string_view shards = sharded ? in.string() : "";
+  std::optional<acl::UserTable> users =
+      feature_level_ >= kUsersLevel ? acl::UserTable::decode(in.string()) : acl::UserTable();
   left_ = feature_level_ > 0 ? in.varint() : 0;
   if (!in.ok()) return Step::kShort;
   stage_ = Stage::kParts;
+  if (!users) return Step::kBad;
+  users_ = *std::move(users);
   return !sharded || shards_.restore(shards) ? Step::kDone : Step::kBad;
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "engine/acl/user_table.h"
 #include "engine/base/result.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/shard_state.h"
@@ -72,14 +73,16 @@ class StateWriter {
 class StateReader {
  public:
   StateReader(Databases& databases, ClientSessions& sessions, RequestParts& parts,
-              ScriptCache& scripts, FunctionLibraries& libraries, ShardState& shards)
+              ScriptCache& scripts, FunctionLibraries& libraries, ShardState& shards,
+              acl::UserTable& users)
       : databases_(databases),
         keys_(&databases.at(0)),
         sessions_(sessions),
         parts_(parts),
         scripts_(scripts),
         libraries_(libraries),
-        shards_(shards) {}
+        shards_(shards),
+        users_(users) {}
 
   // The next bytes. An item that is not whole yet waits for the rest.
   Result<> add(std::string_view bytes);
@@ -140,6 +143,7 @@ class StateReader {
   ScriptCache& scripts_;
   FunctionLibraries& libraries_;
   ShardState& shards_;
+  acl::UserTable& users_;
   Stage stage_ = Stage::kHead;
   std::string waiting_;     // bytes that are not a whole item yet
   std::uint64_t left_ = 0;  // sessions or keys

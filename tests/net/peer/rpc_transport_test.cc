@@ -46,8 +46,8 @@ struct TestPeer final : PeerHandler {
           };
           return kj::heap<NodeService>(
               identity, transport, [this]() -> const SecuritySettings& { return security; },
-              []() -> wire::Administration::Client { return nullptr; },
-              []() -> wire::Database::Client { return nullptr; }, std::move(visitor));
+              []() -> wire::Administration::Client { return nullptr; }, ClientGate{},
+              std::move(visitor));
         }) {
     auto port = loop.await(loop.io().provider->getNetwork().parseAddress("127.0.0.1"))->listen();
     address = "127.0.0.1:" + std::to_string(port->getPort());

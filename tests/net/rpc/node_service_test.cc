@@ -36,7 +36,8 @@ class Door {
     return kj::heap<NodeService>(
         identity, transport_, [this]() -> const SecuritySettings& { return security; },
         []() -> wire::Administration::Client { return nullptr; },
-        []() -> wire::Database::Client { return nullptr; },
+        ClientGate{[this] { return users_.is_open(security.requirepass); },
+                   std::bind_front(&Door::log_in, this)},
         Visitor{vouched_for, [this](Caller caller) { admitted.push_back(caller); }});
   }
   std::string client(bool vouched_for, const std::string& password = "") {
@@ -61,6 +62,10 @@ class Door {
   std::vector<Caller> admitted;
 
  private:
+  kj::Maybe<wire::Database::Client> log_in(const std::string& user, const std::string& password) {
+    if (!users_.log_in(user, password, security.requirepass)) return nullptr;
+    return wire::Database::Client(nullptr);
+  }
   std::string refusal_of(kj::Promise<void> call) {
     try {
       loop_.await(kj::mv(call));
@@ -71,6 +76,7 @@ class Door {
   }
 
   Loop& loop_;
+  acl::KnownUsers users_;
   AddressBook book_;
   SeededStream dice_;
   PeerDialer dialer_{loop_, nullptr, ""};

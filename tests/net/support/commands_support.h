@@ -47,6 +47,7 @@ class FakeContext : public ServerContext {
   std::vector<std::unique_ptr<ClientState>> connections;
   std::map<std::string, std::string> options;
   StateMachine machine;
+  acl::KnownUsers known_users;
   Subscriptions all_subscriptions;
   KeyNotifications key_notifications{all_subscriptions};
   std::string stale;             // what connections were told to forget: "2: a b; "
@@ -73,6 +74,14 @@ class FakeContext : public ServerContext {
   KeyNotifications& notifications() override { return key_notifications; }
   bool has_key(std::string_view key, std::size_t database) override {
     return machine.version_of(key, database) != 0;
+  }
+  const acl::KnownUsers& users() override { return known_users; }
+  Result<std::string> random_bytes(std::size_t count) override { return std::string(count, 'r'); }
+  std::optional<Reply> write(Argv argv) override { return apply(one_command(std::move(argv))); }
+  bool confirm_users() override { return true; }
+  void refresh_users() override { known_users.replace(machine.users()); }
+  std::optional<acl::Login> log_in(std::string_view name, std::string_view given) override {
+    return known_users.log_in(name, given, password());
   }
   void pause_changed() override { note("pause changed"); }
   std::vector<std::pair<std::string, std::string>> config_get(

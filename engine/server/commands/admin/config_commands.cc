@@ -19,6 +19,11 @@ Reply config_set(ServerCall& call) {
   if (call.size() % 2 != 0) return errors::syntax();
   std::vector<std::pair<std::string, std::string>> pairs;
   for (std::size_t i = 2; i < call.size(); i += 2) pairs.emplace_back(call[i], call[i + 1]);
+  const auto sets_password = [](const auto& pair) { return is(pair.first, "requirepass"); };
+  if (std::ranges::any_of(pairs, sets_password) && !call.context.users().anonymous().user->nopass) {
+    return Reply::error(
+        "ERR requirepass would have no effect: ACL SETUSER has set the default user's passwords");
+  }
   const Result<> done = call.context.config_set(pairs);
   if (!done) return errors::failed(done.error().message);
   call.commands.reload_options();

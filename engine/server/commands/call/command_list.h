@@ -12,8 +12,6 @@
 
 namespace synchrodb {
 
-inline constexpr std::string_view kDefaultUser = "default";
-
 class CommandState;
 class ServerContext;
 struct ClientState;

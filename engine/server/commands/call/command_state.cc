@@ -4,13 +4,29 @@
 
 namespace synchrodb {
 
+namespace {
+
+bool may_keep_channels(const ClientState& client) {
+  if (client.subscriber == nullptr) return true;
+  for (const Topic topic : {Topic::kChannel, Topic::kPattern, Topic::kShardChannel}) {
+    for (const std::string& name : client.subscriber->names(topic)) {
+      if (!client.login.user->permissions.allows_channel(name, topic == Topic::kPattern))
+        return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
 CommandState::CommandState(ServerContext& context) : context_(context) {
   reload_options();
 }
 
 void CommandState::reload_options() {
-  const auto options = context_.config_get({"slowlog-log-slower-than", "slowlog-max-len",
-                                            "latency-monitor-threshold", "latency-tracking"});
+  const auto options =
+      context_.config_get({"slowlog-log-slower-than", "slowlog-max-len",
+                           "latency-monitor-threshold", "latency-tracking", "acllog-max-len"});
   for (const auto& [name, value] : options) {
     if (name == "latency-tracking") {
       statistics_.track_latency(value == "yes");
@@ -20,12 +36,45 @@ void CommandState::reload_options() {
     if (!number) continue;
     if (name == "slowlog-log-slower-than") slow_log_.set_threshold_us(*number);
     if (name == "slowlog-max-len") slow_log_.set_capacity(static_cast<std::size_t>(*number));
+    if (name == "acllog-max-len") denials_.set_capacity(static_cast<std::size_t>(*number));
     if (name == "latency-monitor-threshold") latency_monitor_.set_threshold_ms(*number);
   }
 }
 
 void CommandState::greet(ClientState& client) {
-  client.authenticated = context_.password().empty();
+  client.login = context_.users().anonymous();
+  client.authenticated = is_open();
+}
+
+// As in Redis, a connection outlives its password. But one that was let in before this node knew
+// the cluster's users may never have had a right to.
+void CommandState::on_users_changed() {
+  const acl::KnownUsers& users = context_.users();
+  for (ClientState* client : context_.clients()) {
+    const acl::UserRef user = users.find(client->login);
+    if (user == client->login.user) continue;
+    client->login.user = user != nullptr ? user : std::make_shared<const acl::User>();
+    const bool intrudes = !users.confirmed() && client->authenticated &&
+                          !acl::KnownUsers::accepts(client->login, context_.password());
+    if (user != nullptr && !intrudes && may_keep_channels(*client)) continue;
+    if (intrudes) {
+      client->authenticated = false;
+      client->login = users.anonymous();
+      const bool tracks = client->tracking != nullptr && client->tracking->on();
+      if (!is_subscribed(*client) && !client->monitors && !tracks && !client->blocked) continue;
+    }
+    take_leave(*client);
+    (client->executing && !client->blocked ? client->close_after_reply : client->close_at_once) =
+        true;
+    context_.close(*client);
+  }
+}
+
+void CommandState::note_denial(const ClientState& client, std::string_view reason,
+                               std::string object, std::string user) {
+  const Instant now = context_.now();
+  denials_.add({reason, client.session.in_transaction() ? "multi" : "toplevel", std::move(object),
+                std::move(user), client_line(client, now), now});
 }
 
 void CommandState::take_leave(ClientState& client) {

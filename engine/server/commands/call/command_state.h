@@ -2,6 +2,7 @@
 // ServerCall::commands.
 #pragma once
 
+#include "engine/acl/denial_log.h"
 #include "engine/server/commands/call/command_list.h"
 #include "engine/server/commands/call/server_context.h"
 #include "engine/server/commands/clients/client_pause.h"
@@ -22,15 +23,24 @@ class CommandState {
   void greet(ClientState& client);
   // The connection ends.
   void take_leave(ClientState& client);
+  // Whether a client needs no password.
+  bool is_open() { return context_.users().is_open(context_.password()); }
+  bool needs_password(const ClientState& client) { return !client.authenticated && !is_open(); }
+  // Gives each connection its user's new rules, and closes those that lose their user or a channel.
+  void on_users_changed();
+  void note_denial(const ClientState& client, std::string_view reason, std::string object,
+                   std::string user);
 
   Tracking& tracking() { return context_.tracking(); }
   ClientPause& pause() { return pause_; }
   Monitors& monitors() { return monitors_; }
   SlowLog& slow_log() { return slow_log_; }
+  acl::DenialLog& denials() { return denials_; }
   LatencyMonitor& latency_monitor() { return latency_monitor_; }
   CommandStatistics& statistics() { return statistics_; }
   // Takes over the options that matter here: slowlog-log-slower-than, slowlog-max-len,
-  // latency-monitor-threshold, latency-tracking. Called at the start and after CONFIG SET.
+  // latency-monitor-threshold, latency-tracking, acllog-max-len. Called at the start and after
+  // CONFIG SET.
   void reload_options();
 
  protected:
@@ -38,6 +48,7 @@ class CommandState {
   ClientPause pause_;
   Monitors monitors_;
   SlowLog slow_log_;
+  acl::DenialLog denials_;
   LatencyMonitor latency_monitor_;
   CommandStatistics statistics_;
 };

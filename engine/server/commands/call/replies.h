@@ -20,6 +20,9 @@ namespace errors {
 inline Reply no_auth() {
   return Reply::error("NOAUTH Authentication required.");
 }
+inline Reply no_leader() {
+  return Reply::error("CLUSTERDOWN The cluster is down: no leader in time; nothing was executed");
+}
 inline Reply wrong_password() {
   return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
 }

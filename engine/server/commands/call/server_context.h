@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "engine/acl/known_users.h"
 #include "engine/base/result.h"
 #include "engine/connection/key_notifications.h"
 #include "engine/connection/masters.h"
@@ -147,6 +148,8 @@ class ServerContext {
   virtual Subscriptions& subscriptions() = 0;
   virtual Tracking& tracking() = 0;
   virtual KeyNotifications& notifications() = 0;
+  virtual const acl::KnownUsers& users() = 0;
+  virtual Result<std::string> random_bytes(std::size_t count) = 0;
   // In the state that this node has applied.
   virtual bool has_key(std::string_view key, std::size_t database) = 0;
 
@@ -180,6 +183,12 @@ class ServerContext {
   // ---- May park.
   // A linearizable read of the state machine: what a client would get.
   virtual Reply read(const std::vector<std::string>& argv, std::uint8_t database) = 0;
+  // Nothing: its outcome is unknown.
+  virtual std::optional<Reply> write(std::vector<std::string> argv) = 0;
+  // As UserSync's of these names (engine/server/parts/user_sync.h).
+  virtual bool confirm_users() = 0;
+  virtual void refresh_users() = 0;
+  virtual std::optional<acl::Login> log_in(std::string_view name, std::string_view password) = 0;
   // Both of these wait on behalf of `client`, and unwind if it goes away meanwhile.
   //
   // How many members beside the leader hold everything up to `index`, as soon as it is `enough`, or

@@ -88,7 +88,7 @@ std::string client_line(const ClientState& client, Instant now) {
   line.put_number("tot-mem", client.total_bytes);
   line.put("events", client.output_bytes > 0 ? "rw" : "r");
   line.put("cmd", client.last_command);
-  line.put("user", client.user);
+  line.put("user", client.login.name);
   line.put_number("redir", redirect_of(client));
   line.put_number("resp", client.resp);
   line.put("lib-name", client.library_name);

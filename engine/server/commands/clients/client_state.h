@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "engine/acl/known_users.h"
 #include "engine/connection/session.h"
 #include "engine/connection/subscriptions.h"
 #include "engine/connection/tracking.h"
@@ -90,9 +91,12 @@ struct ClientState {
   std::string name;
   std::string library_name;
   std::string library_version;
-  std::string user = "default";
-  bool authenticated = false;  // meaningless while no password is set
-  int resp = 2;                // the protocol's version, for the replies from now on
+  acl::Login login;
+  bool authenticated = false;  // meaningless while the default user needs no password
+  bool executing = false;      // a command of the server's is running, or parked
+  // The last_interaction after which it has waited for the users in vain.
+  Instant gave_up_on_users = kNever;
+  int resp = 2;  // the protocol's version, for the replies from now on
   ReplyGate replies;
   bool readonly = false;    // READONLY: stale reads from this node are welcome
   bool asking = false;      // ASKING, for the next command

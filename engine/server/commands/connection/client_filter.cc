@@ -4,6 +4,7 @@
 
 #include "engine/base/numbers.h"
 #include "engine/server/commands/call/replies.h"
+#include "engine/server/commands/call/server_context.h"
 
 namespace synchrodb {
 
@@ -61,7 +62,8 @@ std::optional<Reply> ClientFilter::parse_kill(const ServerCall& call) {
     } else if (is(option, "LADDR")) {
       local_address = value;
     } else if (is(option, "USER")) {
-      if (value != "default") return errors::failed("No such user '" + value + "'");
+      if (call.context.users().find(value) == nullptr)
+        return errors::failed("No such user '" + value + "'");
       user = value;
     } else if (is(option, "SKIPME") && (is(value, "yes") || is(value, "no"))) {
       skip_me = is(value, "yes");
@@ -77,7 +79,7 @@ bool ClientFilter::matches(const ClientState& client, const ClientState& caller)
   if (!ids.empty() && std::find(ids.begin(), ids.end(), client.id) == ids.end()) return false;
   if (address && client.address != *address) return false;
   if (local_address && client.local_address != *local_address) return false;
-  return !user || client.user == *user;
+  return !user || client.login.name == *user;
 }
 
 }  // namespace synchrodb

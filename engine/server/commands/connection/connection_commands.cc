@@ -5,19 +5,18 @@
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/client_filter.h"
 #include "engine/server/commands/connection/families.h"
-#include "engine/server/commands/connection/secrets.h"
 
 namespace synchrodb {
 namespace {
 
-// There is one user. While no password is set, any will do for it.
 bool authenticate(ServerCall& call, std::string_view user, std::string_view password) {
-  const std::string secret = call.context.password();
-  const bool known = user == kDefaultUser;
-  const bool right = secret.empty() || equal_secrets(secret, password);
-  if (!known || !right) return false;
+  std::optional<acl::Login> login = call.context.log_in(user, password);
+  if (!login) {
+    call.commands.note_denial(call.client, "auth", "AUTH", std::string(user));
+    return false;
+  }
   call.client.authenticated = true;
-  call.client.user = kDefaultUser;
+  call.client.login = *std::move(login);
   return true;
 }
 
@@ -26,12 +25,13 @@ Reply auth(ServerCall& call) {
   if (call.size() == 3) {
     return authenticate(call, call[1], call[2]) ? Reply::ok() : errors::wrong_password();
   }
-  if (call.context.password().empty()) {
+  if (call.commands.is_open()) call.context.refresh_users();
+  if (call.commands.is_open()) {
     return Reply::error(
         "ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?");
   }
-  return authenticate(call, kDefaultUser, call[1]) ? Reply::ok() : errors::wrong_password();
+  return authenticate(call, acl::kDefaultUser, call[1]) ? Reply::ok() : errors::wrong_password();
 }
 
 // What follows the version in HELLO.
@@ -87,7 +87,7 @@ Reply hello(ServerCall& call) {
   if (options.user != nullptr && !authenticate(call, *options.user, *options.password)) {
     return errors::wrong_password();
   }
-  if (!call.client.authenticated && !call.context.password().empty()) {
+  if (call.commands.needs_password(call.client)) {
     return Reply::error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
         "AUTH <user> <pass> option can be used to authenticate the client and select the RESP "
@@ -127,7 +127,6 @@ Reply reset(ServerCall& call) {
   client.queued.clear();
   client.replies.reset();
   client.name.clear();
-  client.user = kDefaultUser;
   client.resp = 2;
   client.migrating_slot = -1;
   client.readonly = client.asking = client.no_evict = client.no_touch = false;
@@ -178,12 +177,12 @@ namespace connection_table {
 constexpr ServerCommand kCommands[] = {
     server_command(CommandGroup::kConnection, "auth", -2,
                    kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy |
-                       kConnectionCategory | kUncounted,
+                       kConnectionCategory | kUncounted | kMayPark,
                    &auth, "[username] password", "Authenticate to the server.", "1.0.0",
                    "O(N) where N is the number of passwords defined for the user"),
     server_command(CommandGroup::kConnection, "hello", -1,
                    kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy |
-                       kConnectionCategory | kUncounted,
+                       kConnectionCategory | kUncounted | kMayPark,
                    &hello, "[protover [AUTH username password] [SETNAME clientname]]",
                    "Handshake with Redis.", "6.0.0", "O(1)"),
     server_command(CommandGroup::kConnection, "select", 2,

@@ -34,50 +34,6 @@ constexpr FlagWord kFlagWords[] = {
     {kAllowBusy, "allow_busy"},
 };
 
-// A command is in a category by one of these flags or by its group. "slow" is what is not fast.
-struct CategoryWord {
-  std::string_view word;
-  CommandFlags flags;
-  std::optional<CommandGroup> group = {};
-};
-
-constexpr CategoryWord kCategoryWords[] = {
-    {"keyspace", kKeyspaceCategory},
-    {"read", kRead},
-    {"write", kWrite},
-    {"set", kSortableCategories, CommandGroup::kSet},
-    {"sortedset", kSortableCategories, CommandGroup::kSortedSet},
-    {"list", kSortableCategories, CommandGroup::kList},
-    {"hash", 0, CommandGroup::kHash},
-    {"string", 0, CommandGroup::kString},
-    {"bitmap", 0, CommandGroup::kBitmap},
-    {"hyperloglog", 0, CommandGroup::kHyperLogLog},
-    {"geo", 0, CommandGroup::kGeo},
-    {"stream", 0, CommandGroup::kStream},
-    {"pubsub", kPubSub},
-    {"admin", kAdmin | kAdminCategory},
-    {"fast", kFast},
-    {"slow", 0},
-    {"blocking", kBlocking | kBlockOption},
-    {"dangerous", kDangerousCategory | kAdmin},
-    {"connection", kConnectionCategory},
-    {"transaction", 0, CommandGroup::kTransactions},
-    {"scripting", 0, CommandGroup::kScripting},
-};
-
-constexpr auto kCategories = [] {
-  std::array<std::string_view, std::size(kCategoryWords)> names;
-  for (std::size_t i = 0; i < names.size(); ++i) names[i] = kCategoryWords[i].word;
-  return names;
-}();
-
-// Redis calls a command a write only if it changes keys itself, and leaves it to the subcommands of
-// a container to say what they do.
-CommandFlags reported_flags(const CommandSpec& spec) {
-  if (!spec.subcommands.empty()) return 0;
-  return spec.has(kMayReplicate) ? spec.flags & ~CommandFlags{kWrite} : spec.flags;
-}
-
 CommandDescription describe(const CommandSpec& spec) {
   CommandDescription description{&spec, {}};
   for (const CommandSpec& sub : spec.subcommands) description.subcommands.push_back({&sub, {}});
@@ -134,20 +90,11 @@ std::vector<std::string_view> flag_names(const CommandDescription& command) {
 }
 
 std::vector<std::string_view> category_names(const CommandDescription& command) {
-  const CommandSpec& spec = *command.spec;
-  CommandFlags flags = reported_flags(spec);
-  if (spec.group == CommandGroup::kScripting) flags &= ~CommandFlags{kRead};  // as in Redis
   std::vector<std::string_view> names;
-  for (const CategoryWord& category : kCategoryWords) {
-    const bool slow = category.word == "slow" && !spec.has(kFast);
-    const bool of_group = category.group == spec.group && command.subcommands.empty();
-    if (slow || of_group || (flags & category.flags) != 0) names.push_back(category.word);
+  for (std::size_t i = 0; i < all_categories().size(); ++i) {
+    if (is_in_category(*command.spec, i)) names.push_back(all_categories()[i]);
   }
   return names;
-}
-
-std::span<const std::string_view> all_categories() {
-  return kCategories;
 }
 
 std::span<const KeySpec> reported_key_specs(const CommandDescription& command) {

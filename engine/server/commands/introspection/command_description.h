@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/command_table/command_table.h"
+#include "engine/commands/categories.h"
 #include "engine/server/commands/call/command_list.h"
 
 namespace synchrodb {
@@ -30,8 +31,6 @@ std::vector<CommandDescription> all_descriptions(ServerCommandTable table);
 std::vector<std::string_view> flag_names(const CommandDescription& command);
 // Without the '@': "keyspace", "read" ...
 std::vector<std::string_view> category_names(const CommandDescription& command);
-// All that there are.
-std::span<const std::string_view> all_categories();
 
 // None for a container: its subcommands have them.
 std::span<const KeySpec> reported_key_specs(const CommandDescription& command);

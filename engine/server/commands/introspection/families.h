@@ -1,4 +1,4 @@
-// The commands about what commands and users there are: the rows of each source.
+// The commands about what commands and modules there are: the rows of each source.
 #pragma once
 
 #include <span>
@@ -7,7 +7,6 @@
 
 namespace synchrodb {
 
-std::span<const ServerCommand> acl_family();
 std::span<const ServerCommand> command_family();
 std::span<const ServerCommand> module_family();
 

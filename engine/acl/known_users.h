@@ -1,0 +1,66 @@
+// One node's copy of the users, against which its clients log in.
+//
+// The default user exists even if the table lacks it, and may then do everything. While it is
+// `nopass`, the node's option `requirepass` is its password.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "engine/acl/user.h"
+#include "engine/acl/user_table.h"
+
+namespace synchrodb::acl {
+
+using UserRef = std::shared_ptr<const User>;
+
+// The default user of a cluster that has never changed it.
+const UserRef& initial_default_user();
+
+// Who a connection is.
+struct Login {
+  std::string name{kDefaultUser};
+  std::string password_hash = {};  // empty: it has given none
+  UserRef user = initial_default_user();
+
+  bool is_restricted() const { return !user->permissions.allows_everything(); }
+};
+
+class KnownUsers {
+ public:
+  using Users = std::map<std::string, UserRef, std::less<>>;
+
+  // A user that has not changed stays the same object.
+  void replace(UserTable table);
+  const UserTable& table() const { return table_; }
+
+  // Whether this copy has been the cluster's newest at some time since the node's start.
+  bool confirmed() const { return confirmed_; }
+  void confirm() { confirmed_ = true; }
+
+  const Users& all() const { return users_; }
+  // Null if there is no such user.
+  UserRef find(std::string_view name) const;
+  // The same, and null too if the name is another user's by now.
+  UserRef find(const Login& login) const;
+
+  // The default user, without a password.
+  Login anonymous() const { return {.user = find(kDefaultUser)}; }
+  // Whether that login is accepted.
+  bool is_open(std::string_view requirepass) const { return accepts(anonymous(), requirepass); }
+  std::optional<Login> log_in(std::string_view name, std::string_view password,
+                              std::string_view requirepass) const;
+  // Whether the login's user is enabled, and its password right.
+  static bool accepts(const Login& login, std::string_view requirepass);
+
+ private:
+  UserTable table_;
+  Users users_{{std::string(kDefaultUser), initial_default_user()}};
+  bool confirmed_ = false;
+};
+
+}  // namespace synchrodb::acl

@@ -1,0 +1,55 @@
+// Keeps a node's copy of the users fresh. The copy follows the meta group's state on this node; a
+// node that is behind reads it from the leader. It is also saved in the data folder, so that a node
+// knows it from its start, long before it has applied its log.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "engine/acl/known_users.h"
+#include "engine/env/disk.h"
+#include "engine/env/sync.h"
+
+namespace synchrodb {
+
+struct ServerParts;
+
+// The copy that was saved last; an empty one if there is none. Parks.
+Result<acl::UserTable> load_users(Disk& folder);
+
+class UserSync {
+ public:
+  // References outlive this.
+  UserSync(const ServerParts& parts, Disk& folder, acl::UserTable saved);
+
+  const acl::KnownUsers& known() const { return known_; }
+
+  // After the meta group has applied something. Never parks.
+  void follow_log();
+  // A fiber's body; ends only by cancellation.
+  void run();
+
+  // ---- These park.
+
+  // Before a node forwards its first command, it must know what has changed while it was down.
+  // False: no leader has answered within the command timeout.
+  bool confirm();
+  // Takes the leader's users, if one is known and answers soon.
+  void refresh();
+  // By those.
+  std::optional<acl::Login> log_in(std::string_view name, std::string_view password);
+
+ private:
+  void confirm_if_level();
+  bool fetch(Duration timeout);
+  void adopt(const acl::UserTable& table);
+  void save();
+
+  const ServerParts& parts_;
+  Disk& folder_;
+  acl::KnownUsers known_;
+  std::uint64_t saved_;  // the digest of what the folder has
+  Event changed_;
+};
+
+}  // namespace synchrodb
