@@ -131,13 +131,16 @@ ClusterFacts CommandContext::cluster() {
   ClusterFacts facts;
   facts.id = parts_.identity.cluster;
   facts.self = parts_.identity.node;
+  const RequestSettings& requests = parts_.options().requests;
+  facts.redirects = requests.follower_mode == FollowerMode::kMoved;
+  facts.standalone = requests.redis_mode == RedisMode::kStandalone;
+  facts.sentinel_masters = requests.sentinel_masters;
   const Replica* replica = parts_.meta_replica();
   if (replica == nullptr) return facts;
   const Protocol& protocol = replica->protocol();
   facts.leader = protocol.status().leader;
   facts.last_leader = parts_.masters.of(kMetaGroup);
   if (parts_.sharded()) facts.ranges = parts_.masters.ranges();
-  facts.redirects = parts_.options().requests.follower_mode == FollowerMode::kMoved;
   facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
     return other != replica && other->protocol().status().leader;
   });

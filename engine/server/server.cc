@@ -8,6 +8,7 @@
 #include "engine/server/admin/group_duties.h"
 #include "engine/server/admin/move_memory.h"
 #include "engine/server/bootstrap/founding.h"
+#include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/folder/data_directory.h"
 #include "engine/server/redirect.h"
 #include "engine/server/typed/typed_service.h"
@@ -31,14 +32,7 @@ Server::Server(ServerEnv env, RuntimeConfig& config, ServerTuning tuning)
       config_(config),
       tuning_(std::move(tuning)),
       addresses_changed_(env_.host.fibers()),
-      observer_(env_.host, env_.observer,
-                [this](GroupId group) {
-                  links_->abandon_requests(group, parts_->leader(group));
-                  // Clients may fill their caches now, and the leader may be gone by the next look.
-                  if (group.value > looks_without_leader_.size()) return;
-                  int& looks = looks_without_leader_[group.value - 1];
-                  looks = std::min(looks, 1);
-                }),
+      observer_(env_.host, env_.observer, [this](GroupId group) { on_leader(group); }),
       histories_(tuning_.watch_history_bytes) {}
 
 Server::~Server() = default;
@@ -218,6 +212,17 @@ void Server::start_duties(bool is_founder) {
       addresses_changed_.set();
     });
   });
+}
+
+void Server::on_leader(GroupId group) {
+  const NodeId leader = parts_->leader(group);
+  links_->abandon_requests(group, leader);
+  if (group == kMetaGroup && leader && leader != master_)
+    announce_new_master(*context_, std::exchange(master_, leader));
+  // Clients may fill their caches now, and the leader may be gone by the next look.
+  if (group.value > looks_without_leader_.size()) return;
+  int& looks = looks_without_leader_[group.value - 1];
+  looks = std::min(looks, 1);
 }
 
 void Server::keep_addresses() {

@@ -71,6 +71,7 @@ class Server {
   void watch_options();
   void watch_news_options();
   void start_duties(bool is_founder);
+  void on_leader(GroupId group);
   void keep_addresses();
   void keep_house();
   void dial_members();
@@ -106,6 +107,7 @@ class Server {
   std::unique_ptr<RespServer> resp_;
   std::unique_ptr<TypedService> typed_;
   std::vector<int> looks_without_leader_;  // in a row, for each group
+  NodeId master_;                          // as Sentinel clients were told
   bool shutting_down_ = false;
 };
 

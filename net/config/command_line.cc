@@ -11,6 +11,7 @@
 #include "engine/server/options/option_table.h"
 #include "engine/server/options/validate.h"
 #include "net/config/option_documents.h"
+#include "net/config/redis_conf.h"
 #include "net/config/service_variables.h"
 #include "net/config/toml_file.h"
 
@@ -34,9 +35,17 @@ Error misuse(std::string why) {
 
 Error unexpected_argument(const std::string& argument) {
   if (!argument.starts_with("--")) {
+    // redis-server takes its file this way.
+    if (ServerOptions unused; argument.ends_with(".conf")) {
+      if (const Result<> read = apply_toml_file(argument, unused); !read) return read.error();
+      return misuse("'" + argument.substr(0, 100) +
+                    "' is not expected here; put --config before it");
+    }
     return misuse("'" + argument.substr(0, 100) + "' is not expected here; see --help");
   }
   const std::string name = argument.substr(2, argument.find('=') - 2);
+  if (const std::string advice = advice_on_redis_directive(name); !advice.empty())
+    return misuse("--" + name.substr(0, 100) + ": no such option; " + advice);
   const std::string_view nearest = nearest_option(name);
   return misuse("--" + name.substr(0, 100) + ": no such option; " +
                 (nearest.empty() ? "see --help" : "did you mean --" + std::string(nearest) + "?"));

@@ -14,6 +14,7 @@
 
 #include "engine/server/options/key_length.h"
 #include "engine/server/options/option_table.h"
+#include "net/config/redis_conf.h"
 
 namespace synchrodb::net {
 namespace {
@@ -175,7 +176,9 @@ class FileReader {
   void report_misplaced(const toml::key& key, const std::string& where) {
     const OptionSpec* spec = find_option(key.str());
     if (spec == nullptr) {
-      report(key, where + shown(key) + ": no such option" + guess(nearest_option(key.str())));
+      const std::string advice = advice_on_redis_directive(key.str());
+      report(key, where + shown(key) + ": no such option" +
+                      (advice.empty() ? guess(nearest_option(key.str())) : "; " + advice));
     } else {
       report(key, where + shown(key) + ": belongs in the table [" +
                       std::string(group_spec(spec->group).table) + "]");
@@ -219,6 +222,8 @@ Result<> apply_toml(std::string_view text, const std::string& name, ServerOption
     return Error{ErrorCode::kInvalid, name + ":1: is written in " + std::string(encoding) +
                                           ": save it as UTF-8, as TOML wants it"};
   }
+  if (std::string advice = advice_on_redis_conf(text, name); !advice.empty())
+    return Error{ErrorCode::kInvalid, std::move(advice)};
   if (const std::optional<std::size_t> line = line_of_long_key(text)) {
     return Error{ErrorCode::kInvalid, name + ":" + std::to_string(*line) + ": a key of more than " +
                                           std::to_string(kMaxKeyParts) +

@@ -53,8 +53,13 @@ void RespListener::serve_connection(kj::Own<kj::AsyncIoStream> stream, Renewable
     if (tls == nullptr) send_what_fits(fd, refusal);
     return;
   }
-  set_up_client_socket(*stream, settings_.tcp_keepalive_s);
   ClientOrigin origin{peer_name(*stream), local_name(*stream), fd, tls != nullptr, forwards};
+  origin.unix_socket = origin.local_address.empty();
+  if (origin.unix_socket) {
+    origin.address = origin.local_address = settings_.unixsocket + ":0";
+  } else {
+    set_up_client_socket(*stream, settings_.tcp_keepalive_s);
+  }
   std::unique_ptr<ClientStream> client = tls != nullptr
                                              ? stream_of(loop_, secure(kj::mv(stream), *tls), fd)
                                              : plain_stream(sockets_, kj::mv(stream), origin.fd);

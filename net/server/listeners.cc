@@ -9,6 +9,7 @@
 
 #include "engine/server/options/host_port.h"
 #include "net/loop/refusal.h"
+#include "net/server/unix_socket.h"
 
 namespace synchrodb::net {
 namespace {
@@ -53,6 +54,10 @@ void Listeners::resp(const ServeResp& serve) const {
   // A server that accepts only TLS must not get a plain port by this one.
   open_resp("forward-port", options_.network.forward_port,
             {.with_tls = options_.network.port == 0, .forwards = true});
+  if (options_.network.unixsocket.empty()) return;
+  auto receiver = std::make_shared<kj::Own<kj::ConnectionReceiver>>(
+      listen_at_unix_socket(loop_, options_.network));
+  loop_.spawn("unixsocket", [serve, receiver] { serve(kj::mv(*receiver), {.forwards = true}); });
 }
 
 void Listeners::http(const Serve& serve) const {

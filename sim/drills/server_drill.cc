@@ -50,6 +50,8 @@ constexpr std::array kInquiries{
     Inquiry{"COMMAND LIST FILTERBY PATTERN blmov*", "blmove"},
     Inquiry{"ACL WHOAMI", "default"},
     Inquiry{"ACL LIST", "user default"},
+    Inquiry{"ACL LOG 1", ""},
+    Inquiry{"SENTINEL MASTERS", ""},
     Inquiry{"SLOWLOG GET 2", ""},
     Inquiry{"LATENCY LATEST", ""},
     Inquiry{"LATENCY HISTOGRAM set", ""},

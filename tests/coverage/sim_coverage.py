@@ -14,7 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The handlers of single commands. Unit tests and the comparison with Redis cover those.
 HANDLERS = re.compile(
     r"engine/commands/\w+/|engine/scripting/(commands|libraries)/"
-    r"|engine/server/commands/(admin|cluster|connection|info|introspection|keys)/"
+    r"|engine/server/commands/(acl|admin|cluster|connection|info|introspection|keys)/"
 )
 # Only synchrodb-cli reads and writes RDB files.
 NOT_IN_SERVER = "engine/rdb_file/"

@@ -69,6 +69,7 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
   client_.fd = origin.fd;
   client_.id = id;
   client_.tls = origin.tls;
+  client_.unix_socket = origin.unix_socket;
   client_.forwarded = origin.forwarded;
   client_.address = std::move(origin.address);
   client_.local_address = std::move(origin.local_address);

@@ -4,6 +4,7 @@
 #include "engine/base/numbers.h"
 #include "engine/keyspace/databases.h"
 #include "engine/server/commands/call/replies.h"
+#include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/commands/subscriber_mode.h"
 
 namespace synchrodb {
@@ -56,6 +57,7 @@ std::optional<Reply> ServerCommands::authorize(ClientState& client, const Comman
   const bool unsure = !context_.users().confirmed() && !needs_password(client);
   if (unsure && needs_leader(client, command) && !await_users(client)) return errors::no_leader();
   if (command.has(kFreshUsers) && !needs_password(client)) context_.refresh_users();
+  if (open_sentinel_ && is_sentinel_discovery(command, argv)) return std::nullopt;
   if (needs_password(client)) return errors::no_auth();
   if (!client.login.is_restricted()) return std::nullopt;
 
@@ -100,6 +102,8 @@ std::optional<Reply> ServerCommands::execute(ClientState& client,
   };
   if (!command.spec.accepts(argv.size())) return reject(errors::wrong_arity(command.spec.name));
   if (auto denied = authorize(client, command.spec, argv)) return reject(*std::move(denied));
+  if (command.spec.name.starts_with("cluster") && context_.cluster().looks_standalone(client))
+    return reject(Reply::error("ERR This instance has cluster support disabled"));
   if (client.session.in_transaction() && !command.has(kNeverQueued)) {
     if (command.has(kNoMulti)) {
       return reject(Reply::error("ERR Command not allowed inside a transaction"));

@@ -20,7 +20,7 @@ std::vector<const ServerCommand*> gather() {
        {acl_family(), admin_family(), client_family(), cluster_family(), command_family(),
         config_family(), connection_family(), debug_family(), info_family(), latency_family(),
         memory_family(), object_family(), pubsub_family(), refused_family(), module_family(),
-        slow_log_family()}) {
+        sentinel_family(), slow_log_family()}) {
     for (const ServerCommand& command : family) all.push_back(&command);
   }
   std::sort(all.begin(), all.end(), [](const ServerCommand* a, const ServerCommand* b) {

@@ -23,6 +23,7 @@ struct ClientOrigin {
   int fd = -1;                // for CLIENT LIST
   bool tls = false;
   bool forwarded = false;  // by the forward port: it is never redirected
+  bool unix_socket = false;
 };
 
 // All calls park the calling fiber. They throw ConnectionBroken.

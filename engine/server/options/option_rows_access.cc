@@ -127,6 +127,19 @@ constexpr std::array kRows{
                    "a further port for Redis clients, on which commands are forwarded whatever "
                    "follower-mode says: for plain clients beside cluster clients. It speaks TLS "
                    "if port is 0. 0: none"},
+    OptionSpec{.name = "unixsocket",
+               .group = kNetwork,
+               .domain = kText,
+               .field = at<&S::network, &NetworkSettings::unixsocket>,
+               .example = "/run/synchrodb/redis.sock",
+               .help = "path of a Unix socket for Redis clients, whose commands are always "
+                       "forwarded; empty: none"},
+    OptionSpec{.name = "unixsocketperm",
+               .group = kNetwork,
+               .domain = integer(0, 777),
+               .field = at<&S::network, &NetworkSettings::unixsocketperm>,
+               .example = "770",
+               .help = "its permissions, as for chmod; 0: what the umask leaves"},
     OptionSpec{.name = "http-bind",
                .group = kNetwork,
                .domain = kList,
@@ -202,6 +215,16 @@ constexpr std::array kRows{
                .example = "0",
                .help = "accepted for compatibility; it has no effect"},
 
+    OptionSpec{
+        .name = "sentinel-auth",
+        .group = kSecurity,
+        .domain = kSwitch,
+        .field = at<&S::security, &SecuritySettings::sentinel_auth>,
+        .runtime = true,
+        .example = "no",
+        .help =
+            "Sentinel clients must log in to ask for the master. Turn it off for clients "
+            "that have no password for their sentinels: anybody then learns the nodes' addresses"},
     OptionSpec{.name = "requirepass",
                .group = kSecurity,
                .domain = kText,

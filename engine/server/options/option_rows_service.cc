@@ -33,6 +33,22 @@ constexpr std::array kRows{
                .help = "what a follower does with a client's command. forward: passes it to the "
                        "leader. moved: answers -MOVED, as Redis Cluster does, so that cluster "
                        "clients learn at once who leads. See forward-port"},
+    OptionSpec{.name = "redis-mode",
+               .group = kRequests,
+               .domain = choice("cluster, standalone"),
+               .field = at<&S::requests, &RequestSettings::redis_mode>,
+               .runtime = true,
+               .example = "standalone",
+               .help = "what INFO, HELLO and ROLE tell clients whose commands are forwarded. "
+                       "standalone: that this node is a single master, without CLUSTER commands"},
+    OptionSpec{
+        .name = "sentinel-masters",
+        .group = kRequests,
+        .domain = kList,
+        .field = at<&S::requests, &RequestSettings::sentinel_masters>,
+        .runtime = true,
+        .example = "cache,jobs",
+        .help = "the names by which Sentinel clients ask for their master; each means the leader"},
     OptionSpec{.name = "pipeline-order",
                .group = kRequests,
                .domain = choice("strict, per-slot"),

@@ -228,8 +228,6 @@ constexpr std::array kParameters{
     number("tls-session-cache-size", "20480", 0, kMaxInt),
     number("tls-session-cache-timeout", "300", 0, kMaxInt),
     yes_or_no("tls-session-caching", "yes"),
-    fixed("unixsocket", ""),
-    fixed("unixsocketperm", "0"),
     number("zset-max-listpack-entries", "128", 0, kAny),
     bytes("zset-max-listpack-value", "64", 0),
     renamed("zset-max-ziplist-entries", "zset-max-listpack-entries"),

@@ -28,6 +28,7 @@ namespace synchrodb {
 enum class Persistence : std::uint8_t { kLog, kNone };
 enum class ReadPolicy : std::uint8_t { kLinearizable, kLease };
 enum class FollowerMode : std::uint8_t { kForward, kMoved };
+enum class RedisMode : std::uint8_t { kCluster, kStandalone };
 
 // One entry of initial-cluster.
 struct FoundingMember {
@@ -56,13 +57,15 @@ struct ClusterSettings {
 
 struct NetworkSettings {
   std::vector<std::string> bind = {"127.0.0.1"};
-  std::uint16_t port = 7379;                        // 0: no plain RESP
-  std::uint16_t forward_port = 0;                   // 0: none
-  std::vector<std::string> rpc_bind;                // empty: as bind
-  std::optional<std::uint16_t> rpc_port;            // port + 10000
-  std::vector<std::string> http_bind;               // empty: as bind
-  std::optional<std::uint16_t> http_port;           // port + 20000; 0: off
-  std::string advertise_host;                       // empty: see advertised_rpc()
+  std::uint16_t port = 7379;               // 0: no plain RESP
+  std::uint16_t forward_port = 0;          // 0: none
+  std::string unixsocket;                  // empty: none
+  std::int64_t unixsocketperm = 0;         // its decimal digits are the octal ones; 0: by the umask
+  std::vector<std::string> rpc_bind;       // empty: as bind
+  std::optional<std::uint16_t> rpc_port;   // port + 10000
+  std::vector<std::string> http_bind;      // empty: as bind
+  std::optional<std::uint16_t> http_port;  // port + 20000; 0: off
+  std::string advertise_host;              // empty: see advertised_rpc()
   std::optional<std::uint16_t> advertise_port;      // port, or tls-port where that is 0
   std::optional<std::uint16_t> advertise_tls_port;  // tls-port
   std::optional<std::uint16_t> advertise_rpc_port;  // rpc-port
@@ -78,6 +81,7 @@ struct SecuritySettings {
   std::string requirepass;     // empty: none
   std::string cluster_secret;  // empty: none
   bool protected_mode = true;
+  bool sentinel_auth = true;
 
   bool operator==(const SecuritySettings&) const = default;
 };
@@ -97,6 +101,8 @@ struct TlsSettings {
 struct RequestSettings {
   ReadPolicy reads = ReadPolicy::kLinearizable;
   FollowerMode follower_mode = FollowerMode::kForward;
+  RedisMode redis_mode = RedisMode::kCluster;
+  std::vector<std::string> sentinel_masters = {"mymaster"};
   PipelineOrder pipeline_order = PipelineOrder::kStrict;
   std::int64_t command_timeout_ms = 5'000;
   std::int64_t lock_patience_ms = 1'000;

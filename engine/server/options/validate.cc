@@ -71,6 +71,18 @@ Result<> check_ports(const ServerOptions& options) {
   return {};
 }
 
+Result<> check_redis_clients(const ServerOptions& options) {
+  const NetworkSettings& network = options.network;
+  const RequestSettings& requests = options.requests;
+  if (std::to_string(network.unixsocketperm).find_first_of("89") != std::string::npos)
+    return invalid("unixsocketperm: must be octal, such as 770");
+  const bool forwards = requests.follower_mode == FollowerMode::kForward ||
+                        network.forward_port != 0 || !network.unixsocket.empty();
+  if (requests.redis_mode == RedisMode::kStandalone && !forwards)
+    return invalid("redis-mode standalone needs follower-mode forward, or a forward-port");
+  return {};
+}
+
 Result<> check_founders(const ServerOptions& options) {
   const std::vector<FoundingMember>& members = options.cluster.initial_cluster;
   if (members.empty()) return {};
@@ -184,8 +196,8 @@ void advise_on_strangers(const ServerOptions& options, std::vector<std::string>&
 }  // namespace
 
 Result<> validate(const ServerOptions& options) {
-  for (const auto check :
-       {check_addresses, check_ports, check_cluster, check_tls, check_consensus}) {
+  for (const auto check : {check_addresses, check_ports, check_redis_clients, check_cluster,
+                           check_tls, check_consensus}) {
     if (Result<> ok = check(options); !ok) return ok;
   }
   if (options.node.dir.empty()) return invalid("dir: must name a folder");

@@ -70,6 +70,8 @@ Reply shutdown(ServerCall& call) {
 Reply role(ServerCall& call) {
   const ClusterFacts cluster = call.context.cluster();
   const auto applied = static_cast<std::int64_t>(call.context.replica().applied.value);
+  if (cluster.looks_standalone(call.client))
+    return Reply::array({bulk("master"), Reply::integer(applied), Reply::array({})});
   if (!cluster.leads()) {
     const MemberFacts* leader = cluster.find(cluster.leader);
     return Reply::array({bulk("slave"), bulk(leader == nullptr ? "" : leader->host),

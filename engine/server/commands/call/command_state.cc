@@ -24,6 +24,7 @@ CommandState::CommandState(ServerContext& context) : context_(context) {
 }
 
 void CommandState::reload_options() {
+  open_sentinel_ = context_.option("sentinel-auth") == "no";
   const auto options =
       context_.config_get({"slowlog-log-slower-than", "slowlog-max-len",
                            "latency-monitor-threshold", "latency-tracking", "acllog-max-len"});

@@ -26,6 +26,8 @@ class CommandState {
   // Whether a client needs no password.
   bool is_open() { return context_.users().is_open(context_.password()); }
   bool needs_password(const ClientState& client) { return !client.authenticated && !is_open(); }
+  // Whether a client may ask for the master without one.
+  bool has_open_sentinel() const { return open_sentinel_; }
   // Gives each connection its user's new rules, and closes those that lose their user or a channel.
   void on_users_changed();
   void note_denial(const ClientState& client, std::string_view reason, std::string object,
@@ -38,9 +40,7 @@ class CommandState {
   acl::DenialLog& denials() { return denials_; }
   LatencyMonitor& latency_monitor() { return latency_monitor_; }
   CommandStatistics& statistics() { return statistics_; }
-  // Takes over the options that matter here: slowlog-log-slower-than, slowlog-max-len,
-  // latency-monitor-threshold, latency-tracking, acllog-max-len. Called at the start and after
-  // CONFIG SET.
+  // Takes over the options that matter here. Called at the start and after CONFIG SET.
   void reload_options();
 
  protected:
@@ -51,6 +51,7 @@ class CommandState {
   acl::DenialLog denials_;
   LatencyMonitor latency_monitor_;
   CommandStatistics statistics_;
+  bool open_sentinel_ = false;
 };
 
 }  // namespace synchrodb

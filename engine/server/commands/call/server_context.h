@@ -75,6 +75,13 @@ struct ClusterFacts {
   bool other_group_is_led = false;  // as far as this node knows
   bool redirects = false;           // follower-mode moved
 
+  bool standalone = false;  // redis-mode standalone
+  std::vector<std::string> sentinel_masters = {};
+
+  // Whether this client is told that the node is a single master.
+  bool looks_standalone(const ClientState& client) const {
+    return standalone && (!redirects || client.forwarded);
+  }
   // False: this node is cut off, or no group can serve.
   bool serves() const { return leader || other_group_is_led; }
   // Who is shown to clients as the master. Redis shows a failed one until it is replaced, and

@@ -8,5 +8,6 @@
 namespace synchrodb {
 
 std::span<const ServerCommand> cluster_family();
+std::span<const ServerCommand> sentinel_family();
 
 }  // namespace synchrodb

@@ -58,14 +58,15 @@ std::optional<Reply> parse_hello(const ServerCall& call, HelloOptions& options) 
 }
 
 Reply greeting(ServerCall& call) {
-  const bool replica = !call.context.cluster().leads();
+  const ClusterFacts cluster = call.context.cluster();
+  const bool standalone = cluster.looks_standalone(call.client);
   return MapReply()
       .put("server", "redis")  // what clients look for
       .put("version", kRedisVersion)
       .put("proto", call.client.resp)
       .put("id", static_cast<std::int64_t>(call.client.id))
-      .put("mode", "cluster")
-      .put("role", replica ? "replica" : "master")
+      .put("mode", standalone ? "standalone" : "cluster")
+      .put("role", standalone || cluster.leads() ? "master" : "replica")
       .put("modules", Reply::array({}))
       .take();
 }
@@ -87,7 +88,7 @@ Reply hello(ServerCall& call) {
   if (options.user != nullptr && !authenticate(call, *options.user, *options.password)) {
     return errors::wrong_password();
   }
-  if (call.commands.needs_password(call.client)) {
+  if (call.commands.needs_password(call.client) && !call.commands.has_open_sentinel()) {
     return Reply::error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
         "AUTH <user> <pass> option can be used to authenticate the client and select the RESP "

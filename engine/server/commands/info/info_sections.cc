@@ -16,7 +16,8 @@ void info_server(ServerCall& call, InfoWriter& out) {
   out.put("redis_version", kRedisVersion);  // what clients look for
   out.put("redis_git_sha1", "00000000");
   out.put("redis_git_dirty", 0);
-  out.put("redis_mode", "cluster");
+  out.put("redis_mode",
+          call.context.cluster().looks_standalone(call.client) ? "standalone" : "cluster");
   out.put("synchrodb_version", server.version);
   out.put("os", server.os);
   out.put("arch_bits", 64);
@@ -155,7 +156,9 @@ void info_replication(ServerCall& call, InfoWriter& out) {
   const ClusterFacts cluster = call.context.cluster();
   const ReplicaFacts replica = call.context.replica();
   out.section("Replication");
-  if (cluster.leads()) {
+  if (cluster.looks_standalone(call.client)) {
+    put_followers(call.client, ClusterFacts(), out);
+  } else if (cluster.leads()) {
     put_followers(call.client, cluster, out);
   } else {
     put_leader(call.client, cluster, replica, out);
@@ -190,9 +193,9 @@ void info_modules(ServerCall&, InfoWriter& out) {
   out.section("Modules");
 }
 
-void info_cluster(ServerCall&, InfoWriter& out) {
+void info_cluster(ServerCall& call, InfoWriter& out) {
   out.section("Cluster");
-  out.put("cluster_enabled", 1);
+  out.put("cluster_enabled", !call.context.cluster().looks_standalone(call.client));
 }
 
 // Not by default: clients ask INFO when they connect, and there may be a thousand groups.
