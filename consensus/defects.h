@@ -192,6 +192,8 @@ enum class Defect : std::uint8_t {
   kQueuedScriptUnrestricted,
   kConnectionKeepsOldRules,
   kRestartTrustsOldUsers,
+  kStaleReadOverGroups,
+  kReadAwaitsOlderStamp,
   kCount,
 };
 

@@ -104,7 +104,8 @@ std::optional<Outcome> Client::read_over_groups(const Request& request,
   const std::optional<SplitRead> read = SplitRead::of(request, routes());
   if (!read) return std::nullopt;
   // Each replica lags by its own measure: together they could show half of a transaction.
-  if (consistency == ReadConsistency::kStale) consistency = ReadConsistency::kLinearizable;
+  if (consistency == ReadConsistency::kStale && !defect(Defect::kStaleReadOverGroups))
+    consistency = ReadConsistency::kLinearizable;
   for (int i = 0; i < kAttempts; ++i) {
     std::optional<Outcome> outcome =
         OptimisticRead(*this, *read, request.database, consistency).run();

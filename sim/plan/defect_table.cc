@@ -416,6 +416,13 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kRestartTrustsOldUsers, "restart-trusts-old-users",
                "a node forwards commands by the users that it knew before its restart",
                "none known"},
+    DefectName{
+        Defect::kStaleReadOverGroups, "stale-read-over-groups",
+        "after READONLY, a read joins what the node's replicas of several groups have applied",
+        "none known"},
+    DefectName{Defect::kReadAwaitsOlderStamp, "read-awaits-older-stamp",
+               "a read of an expired key waits for a stamp that was proposed before its expiry",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

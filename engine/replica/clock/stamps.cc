@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "consensus/defects.h"
 #include "engine/requests/command.h"
 
 namespace synchrodb {
@@ -51,7 +52,8 @@ void Stamps::catch_up() {
 }
 
 std::optional<Index> Stamps::bring_up() {
-  if ((!under_way() || stamp_ < time_) && !propose()) return std::nullopt;
+  const bool too_old = stamp_ < time_ && !defect(Defect::kReadAwaitsOlderStamp);
+  if ((!under_way() || too_old) && !propose()) return std::nullopt;
   return proposed_.index;
 }
 
