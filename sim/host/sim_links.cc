@@ -16,6 +16,8 @@ constexpr Duration kLongestRedial = seconds(1);
 constexpr Duration kBetweenProbes = seconds(1);
 constexpr int kMaxBlockedProbes = 5;
 
+constexpr Duration kUntilRejected = milliseconds(100);
+
 // From the node that has dialled: it has checked the answer to its hello.
 struct LetIn {};
 
@@ -124,6 +126,7 @@ void SimLinks::keep_dialling(NodeId node, Link& link) {
 Result<> SimLinks::connect(NodeId node, Link& link) {
   const NodeId there = node_at(book().find(node)->rpc);
   std::shared_ptr<Socket> socket = machine_.sockets.connect(self(), there, kRpcPort, false);
+  if (rejecting_ && socket->blocked()) return Error{ErrorCode::kUnavailable, "connection refused"};
   const Result<Hello> answer = exchange_hellos(machine_, *socket, {hello_to(node), true}, {});
   if (!answer) return answer.error();
   if (Result<> taken = take_answer(node, answer.value()); !taken) return taken;
@@ -147,12 +150,14 @@ void SimLinks::serve_peer(const PeerGreeting& greeting, const std::shared_ptr<So
 // The kernel ends a connection whose other side has vanished.
 void SimLinks::probe_connections() {
   while (true) {
-    sleep_until(machine_.fibers, machine_.clock.now() + kBetweenProbes);
+    rejecting_ = machine_.buggify.buggify("links.partitions-reject");
+    sleep_until(machine_.fibers,
+                machine_.clock.now() + (rejecting_ ? kUntilRejected : kBetweenProbes));
     for (const auto& [node, link] : links_) {
       for (const auto& open : {link.dialled.lock(), link.accepted.lock()}) {
         if (open == nullptr) continue;
         open->blocked_probes = open->socket->blocked() ? open->blocked_probes + 1 : 0;
-        if (open->blocked_probes > kMaxBlockedProbes) open->socket->reset();
+        if (open->blocked_probes > (rejecting_ ? 0 : kMaxBlockedProbes)) open->socket->reset();
       }
     }
   }

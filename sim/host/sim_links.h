@@ -65,6 +65,8 @@ class SimLinks final : public PeerLinks, private PeerHandler {
 
   const ServerMachine& machine_;
   std::map<NodeId, Link> links_;
+  // A partition acts as a firewall that rejects packets, so a living peer looks like a dead one.
+  bool rejecting_ = false;
 };
 
 }  // namespace synchrodb::sim

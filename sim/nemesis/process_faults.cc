@@ -21,7 +21,10 @@ void Nemesis::begin_process(Active& active) {
     switch (active.kind) {
       case FaultKind::kCrash:
         world_.counters.offer(active.kind);
-        if (const Duration later = microseconds(parameter(active, "later-us")); later.ns > 0) {
+        if (parameter(active, "power-loss") == 0) {
+          crash_and_restart(process, false, down(), active.kind);
+        } else if (const Duration later = microseconds(parameter(active, "later-us"));
+                   later.ns > 0) {
           world_.kernel.after(later, [this, victim, down = down()] {
             if (!healed_) crash_and_restart(cluster_[victim], true, down, FaultKind::kCrash);
           });

@@ -5,7 +5,8 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 16> kSites{
+constexpr std::array<std::string_view, 17> kSites{
+    "links.partitions-reject",
     "mover.slow",
     "replica.long-commands",
     "replica.memory-full",

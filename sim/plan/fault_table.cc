@@ -60,7 +60,8 @@ constexpr std::array kDiskFullParameters{FaultParameter{"free-bytes", 4'096, 0, 
 constexpr std::array kDiskErrorParameters{FaultParameter{"ppm", 20'000, 0, 1'000'000}};
 constexpr std::array kCrashParameters{FaultParameter{"down-ms", 1'000, 1, 600'000},
                                       FaultParameter{"while-writing-percent", 60, 0, 100},
-                                      FaultParameter{"later-us", 0, 0, 10'000'000}};
+                                      FaultParameter{"later-us", 0, 0, 10'000'000},
+                                      FaultParameter{"power-loss", 1, 0, 1}};
 constexpr std::array kRestartParameters{FaultParameter{"down-ms", 300, 1, 600'000}};
 constexpr std::array kSlowNodeParameters{FaultParameter{"extra-us", 2'000, 1, 10'000'000}};
 constexpr std::array kWipeAndRejoinParameters{FaultParameter{"down-ms", 1'000, 1, 600'000}};
@@ -269,7 +270,8 @@ constexpr std::array kFaults{
               kDiskErrorParameters},
     FaultSpec{FaultKind::kCrash, "crash", "process",
               "the process dies at once, more likely while a write is pending, or after later-us, "
-              "and starts again after up to down-ms",
+              "and starts again after up to down-ms; power-loss 0 is an immediate kill -9, which "
+              "closes its connections and loses no write",
               "etcd#13766: killed under load, 3.5 came back with state and applied index apart",
               kCrashParameters},
     FaultSpec{FaultKind::kRestart, "restart", "process",

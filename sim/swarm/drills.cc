@@ -1,9 +1,9 @@
 #include "sim/swarm/drills.h"
 
-#include <string>
-
 #include <algorithm>
 #include <array>
+#include <string>
+
 #include "sim/plan/options.h"
 #include "sim/swarm/draw.h"
 #include "sim/swarm/situations.h"
@@ -15,8 +15,8 @@ namespace {
 
 // Eviction would take the expiring keys of other drills and workloads for its own.
 bool draws_eviction(std::uint64_t seed, const Plan& plan) {
-  constexpr std::array<std::string_view, 7> kWithoutExpiry{
-      "cas-register", "register", "counter", "append", "list-append", "rw-register", "queues"};
+  constexpr std::array<std::string_view, 6> kWithoutExpiry{"cas-register", "register",    "counter",
+                                                           "append",       "list-append", "queues"};
   if (plan.options.contains("eviction-ms")) return option_value(plan, "eviction-ms") > 0;
   const auto is_drill = [](const auto& option) { return option.first.starts_with("drill-"); };
   return std::ranges::count(kWithoutExpiry, plan.workload.name) > 0 &&

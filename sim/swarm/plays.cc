@@ -406,7 +406,10 @@ void Play::lost_answers() {
 // What an operator may expect of a command is judged only after seconds of calm.
 void Play::maintenance() {
   for (std::int64_t at = draw_.between(5'500, 6'500); at < end_;) {
-    if (draw_.coin()) {
+    if (draw_.chance(1, 3)) {
+      add(FaultKind::kCrash, at, 0, {"leader"}, {{"down-ms", 1'500}, {"power-loss", 0}});
+      at += draw_.between(6'000, 7'000);
+    } else if (draw_.coin()) {
       add(FaultKind::kRestart, at, 0, {draw_.pick({"leader", "random"})}, {{"down-ms", 100}});
       at += draw_.between(3'800, 6'000);
     } else {

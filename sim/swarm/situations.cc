@@ -22,11 +22,11 @@ constexpr std::array kFirstChoices{Situation::kMaintenance, Situation::kMaintena
                                    Situation::kLostAnswers, Situation::kLostAnswers,
                                    Situation::kWrongClock};
 
-// Nothing odd but what the situation itself asks for.
+// Nothing odd but what the situation itself asks for. Fast failover is the server's default.
 void keep_options(const PlanShape& shape, Plan& plan,
                   std::initializer_list<std::string_view> kept) {
   std::erase_if(plan.options, [&](const auto& option) {
-    return !shape.options.contains(option.first) &&
+    return !shape.options.contains(option.first) && option.first != "fast-failover" &&
            std::find(kept.begin(), kept.end(), option.first) == kept.end();
   });
 }
@@ -62,6 +62,7 @@ void scene_of_leases(Draw& draw, const PlanShape& shape, Plan& plan) {
   // Many applications read far more than they write. Then a node that was away is not behind, and
   // can lead at once.
   trust_leases(plan, draw.coin() ? 40 : 1);
+  if (draw.chance(1, 3)) plan.buggify["links.partitions-reject"] = 1'000'000;
 }
 
 void scene_of_far_behind(Draw& draw, const PlanShape& shape, Plan& plan) {
@@ -149,6 +150,7 @@ void scene_of_maintenance(Draw& draw, const PlanShape& shape, Plan& plan) {
   keep_options(shape, plan, {"lease", "membership", "snapshot-every-bytes", "compaction-tail"});
   set_unless_fixed(shape, plan, "election-timeout-ms", draw.pick<std::int64_t>({300, 1'000}));
   set_unless_fixed(shape, plan, "operator-commands", 1);
+  set_unless_fixed(shape, plan, "drill-failover-ms", 200);
 }
 
 }  // namespace
