@@ -130,6 +130,20 @@ void append_sample(std::string& out, const OptionSpec& spec, const ServerOptions
   }
 }
 
+// Choices that do not fit beside the flag are listed in its description.
+void append_option(std::string& out, const OptionSpec& spec) {
+  constexpr std::size_t kLongestValue = 60;
+  std::string value = value_word(spec);
+  std::string help(spec.help);
+  if (value.size() > kLongestValue) {
+    value = "CHOICE";
+    help += ". One of:";
+    for (const std::string& word : split_list(spec.domain.choices)) help += " " + word;
+  }
+  append_flag(out, "--" + std::string(spec.name) + " " + value + (spec.runtime ? " *" : ""),
+              help + default_text(spec));
+}
+
 }  // namespace
 
 std::string help_text() {
@@ -166,9 +180,7 @@ std::string help_text() {
     out += "\n" + std::string(group.title) + "\n";
     for (const OptionSpec& spec : option_table()) {
       if (spec.group != group.group) continue;
-      append_flag(
-          out, "--" + std::string(spec.name) + " " + value_word(spec) + (spec.runtime ? " *" : ""),
-          std::string(spec.help) + default_text(spec));
+      append_option(out, spec);
     }
   }
   return out;

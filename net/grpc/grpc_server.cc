@@ -165,8 +165,7 @@ void GrpcServer::probe() {
     call.timeout = kProbePatience;
     Answer answer = loop_.await(database_->get("synchrodb-grpc:probe", Freshness::kLease, call));
     // Any user may make a transaction that does nothing.
-    if (answer.why.starts_with("NOPERM"))
-      answer = loop_.await(database_->transact({}, {}, call));
+    if (answer.why.starts_with("NOPERM")) answer = loop_.await(database_->transact({}, call));
     if (shutting_down_) return;
     if (serves_ != answer.ok()) {
       serves_ = answer.ok();

@@ -263,9 +263,8 @@ Reply xsetid(WriteContext& context, Args args) {
 // What "+" stands for: only the last entry comes after it.
 StreamId before_last_entry(const Stream& all) {
   StreamId before = all.last_id();
-  stream::for_entries(all, StreamId{}, all.last_id(), false, [&](const StreamId& id, const auto&) {
+  for_entries(all, StreamId{}, all.last_id(), false, 1, [&](const StreamId& id, const auto&) {
     before = id.previous().value_or(StreamId{});
-    return false;
   });
   return before;
 }

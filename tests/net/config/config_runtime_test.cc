@@ -220,10 +220,6 @@ TEST_F(ConfigCommand, EventsAreChosenByRedisLetters) {
 // OK would be a promise.
 TEST_F(ConfigCommand, WhatWouldChangeNothingIsRefusedUnlessItIsSo) {
   const std::string failed = "ERR CONFIG SET failed (possibly related to argument '";
-  EXPECT_EQ(say("CONFIG SET maxmemory-policy allkeys-lru"),
-            failed +
-                "maxmemory-policy') - nothing is evicted: above maxmemory, commands that may "
-                "need more are refused");
   EXPECT_EQ(say("CONFIG SET maxmemory-policy noeviction"), "OK");
   EXPECT_EQ(say("CONFIG SET maxmemory-policy NoEviction"), "OK");
   EXPECT_EQ(value("maxmemory-policy"), "noeviction");

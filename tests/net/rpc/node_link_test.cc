@@ -50,7 +50,7 @@ class NodeLinkTest : public ::testing::Test {
     return node(kj::Exception(type, "somewhere", 1, kj::heapString(words)));
   }
   void know(std::vector<Destination> nodes) {
-    link_ = std::make_unique<NodeLink>(*dialer_, std::move(nodes), "", 5 * kj::SECONDS);
+    link_ = std::make_unique<NodeLink>(*dialer_, std::move(nodes), "", "", 5 * kj::SECONDS);
   }
 
   enum Outcome { kConnected, kTryAgain, kGiveUp };

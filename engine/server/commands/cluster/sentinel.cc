@@ -169,6 +169,8 @@ constexpr ServerCommand kSentinel[] = {
 constexpr std::string_view kHelp =
     "CKQUORUM <master-name>\n"
     "    Check that this node reaches a majority.\n"
+    "FAILOVER <master-name>\n"
+    "    Refused: use synchrodb-cli cluster transfer-leader.\n"
     "GET-MASTER-ADDR-BY-NAME <master-name>\n"
     "    Return the leader's address. The option sentinel-masters has its names.\n"
     "MASTER <master-name>\n"
@@ -180,7 +182,9 @@ constexpr std::string_view kHelp =
     "REPLICAS <master-name>\n"
     "    List the followers.\n"
     "SENTINELS <master-name>\n"
-    "    List the other nodes.";
+    "    List the other nodes.\n"
+    "SLAVES <master-name>\n"
+    "    The same as REPLICAS.";
 
 constexpr ServerCommand kCommands[] = {
     container(CommandGroup::kServer, "sentinel",
