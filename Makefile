@@ -143,6 +143,10 @@ bench-shards: $(server_build) ## What several groups cost: a move, a transaction
 	$(call built,release,binaries)
 	@tests/bench/shards.py $(server_option) $(ARGS)
 
+.PHONY: bench-eviction
+bench-eviction: setup build ## The hit rate of each eviction policy on a Zipf trace, beside Redis
+	@tests/bench/eviction.py $(ARGS)
+
 .PHONY: redis-suite
 redis-suite: build ## Redis' own test suite against a node: make redis-suite [ARGS="--basic --names"; ARGS=--help]
 	@.ci/setup build peers

@@ -15,12 +15,13 @@ set(redis_7 ${CMAKE_BINARY_DIR}/clients/redis_7)
 add_test(NAME clients.redis_7 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_redis_7 ${redis_7})
 set_tests_properties(clients.redis_7 PROPERTIES LABELS clients TIMEOUT 300 FIXTURES_SETUP redis_7)
 foreach(subject survey data_survey command_table collections pubsub key_news streams dump blocking
-                scripts functions)
+                scripts functions acl)
   client_test(${subject} ${subject}_test.py ${server})
   set_tests_properties(clients.${subject} PROPERTIES FIXTURES_REQUIRED redis_7
                        ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${redis_7})
 endforeach()
 client_test(job_queues job_queues_test.py ${server})
+client_test(sentinel sentinel_test.py ${server})
 
 find_library(HIREDIS libhiredis.a REQUIRED)
 add_executable(hiredis_test hiredis_test.cc)

@@ -17,6 +17,7 @@ DIFFERENCES = {
        for prefix in ("", "p", "s") for name in ("subscribe", "unsubscribe")},
     **{(name, "flags"): (["write"], "accepted while memory is full")
        for name in ("xgroup|create", "xgroup|createconsumer")},
+    **{(name, "arity"): (-3, "WITHSCORE, as in Redis 7.2") for name in ("zrank", "zrevrank")},
     "pfmerge a": ([["a", ["RW", "access", "insert"]]],
                   "the call is valid, but Redis 7.0 finds no keys without a source"),
     "set a b ifeq c": ([["a", ["RW", "access", "update"]]],
@@ -27,7 +28,6 @@ DIFFERENCES = {
 
 # The commands of Redis that have no row here.
 LACKING = """
-    acl|deluser acl|dryrun acl|genpass acl|load acl|log acl|save acl|setuser
     cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|delslots cluster|delslotsrange
     cluster|flushslots cluster|saveconfig cluster|set-config-epoch
     module|load module|loadex module|unload script|debug
@@ -137,7 +137,8 @@ class CommandTable(BesideRedis):
             arity = self.theirs[name]["arity"]
             words = name.split("|")
             least = max(abs(arity), 2)  # COMMAND GETKEYS takes no name alone
-            for count in (least, least + 1, least + 4):
+            longer = () if (name, "arity") in DIFFERENCES else (least + 1, least + 4)
+            for count in (least, *longer):
                 self.compare_keys(" ".join(words + list("abcdefghijkl"[:count - len(words)])))
 
     def test_keys_that_depend_on_arguments(self):

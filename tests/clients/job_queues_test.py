@@ -134,9 +134,9 @@ class Sidekiq(Library):
 class JobQueues(ClusterTest):
     """All three libraries go through the same fail-over, since an election takes seconds."""
 
-    def start(self, producers: int, workers: int) -> None:
+    def start(self, producers: int, workers: int, libraries=(Rq, Celery, Sidekiq)) -> None:
         """Connects them to these ports."""
-        self.libraries = [library(producers) for library in (Rq, Celery, Sidekiq)]
+        self.libraries = [library(producers) for library in libraries]
         for library in self.libraries:
             self.addCleanup(library.close)
             self.start_worker(library, workers)
@@ -200,6 +200,20 @@ class JobQueues(ClusterTest):
         self.wait_until_idle(workers)
         self.push(range(JOBS // 2))
         self.cluster.kill(leader)
+        self.push(range(JOBS // 2, JOBS))
+        self.assert_each_job_succeeded_once()
+
+    def test_the_nodes_as_sentinels(self) -> None:
+        """The workers, and Celery's producer, find the leader by name, then its successor."""
+        os.environ["SENTINEL_PORTS"] = " ".join(map(str, self.ports))
+        self.addCleanup(os.environ.pop, "SENTINEL_PORTS")
+        leader, follower = self.cluster.leader(), self.follower()
+        self.start(producers=self.ports[follower], workers=0, libraries=(Celery, Sidekiq))
+        self.push(range(JOBS // 2))
+        self.wait_until_done()
+        self.wait_until_idle(leader)
+        self.cluster.kill(leader)
+        self.cluster.wait_until_node_serves(follower)
         self.push(range(JOBS // 2, JOBS))
         self.assert_each_job_succeeded_once()
 

@@ -114,6 +114,8 @@ class Survey(BesideRedis):
             for name in sorted(names):
                 for _ in range(cases_per_command):
                     argv = [name.encode()] + rng.choices(self.WORDS, k=rng.choice([0, 1, 1, 2, 2, 3, 3, 4, 5]))
+                    if name in ("zrank", "zrevrank") and len(argv) == 4:
+                        continue  # the place of WITHSCORE, which Redis 7.0 lacks
                     case = [[b"DISCARD"], [b"UNWATCH"], [b"FLUSHALL"],
                             [b"MSET", b"text", b"hello", b"number", b"10", b"k", b"v"],
                             [b"EXPIRE", b"text", b"5000"], argv, *self.state()]

@@ -9,6 +9,7 @@ import signal
 from itertools import chain
 
 import grpc
+import redis
 from grpc_support import Authority, Case, GrpcServer, main, v1
 
 Code = grpc.StatusCode
@@ -47,6 +48,29 @@ class Security(Case):
         self.eventually(lambda: "does not answer" in server.log(), server.log)
         self.assertEqual(self.code(server.database().Get, metadata=bearer("wrong")),
                          Code.UNAVAILABLE)
+
+    def test_calls_are_those_of_an_acl_user(self) -> None:
+        node = self.server()
+        everybody = GrpcServer(self, [node.rpc]).started().database()
+        admin = redis.Redis(port=node.port, single_connection_client=True)
+        admin.execute_command("ACL SETUSER app on >secret +@all ~app:*")
+        login = ("--user", "app", "--requirepass", "secret")
+        app = GrpcServer(self, [node.rpc], *login).started().database()
+        as_app = {"metadata": bearer("secret")}
+        self.assertEqual(self.code(app.Get, **as_app), Code.PERMISSION_DENIED)
+
+        def put(session):
+            return v1.PutRequest(key=b"app:k", id=v1.WriteId(session=session, sequence=1))
+
+        own = put(app.OpenSession(v1.OpenSessionRequest(), **as_app).session)
+        self.assertEqual(app.Put(own, **as_app), app.Put(own, **as_app))
+        foreign = put(everybody.OpenSession(v1.OpenSessionRequest()).session)
+        everybody.Put(foreign)
+        with self.assertRaisesRegex(grpc.RpcError, "SESSIONEXPIRED"):
+            app.Put(foreign, **as_app)
+
+        admin.execute_command("ACL SETUSER default off")
+        self.assertEqual(self.code(everybody.Get), Code.UNAUTHENTICATED)
 
     def test_tls_shows_and_asks_for_certificates(self) -> None:
         authority = Authority(self.folder)

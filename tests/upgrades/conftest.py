@@ -27,5 +27,5 @@ def pytest_configure():
 
 @pytest.fixture(scope="session")
 def released():
-    """The path of the last release's server."""
+    """The path of the first release's server."""
     return released_server()

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The server of the last release: from the folder in SYNCHRODB_RELEASED, or built from git's
-history.
+"""The servers of the releases, built from git's history. SYNCHRODB_RELEASED may name a folder with
+that of the first.
 
-usage: released.py    builds it, says where it is and how long that took
+usage: released.py    builds them, says where they are and how long that took
 """
 
 import os
@@ -11,10 +11,11 @@ import sys
 import time
 from pathlib import Path
 
-RELEASE = "a381003"
+FIRST = "a381003"
+SECOND = "e963e3c1"
 ROOT = Path(__file__).resolve().parents[2]
 # Under the build folder, so that it goes with it.
-FOLDER = ROOT / "build/released" / RELEASE
+FOLDER = ROOT / "build/released"
 
 
 def _run(*command, **options):
@@ -24,55 +25,57 @@ def _run(*command, **options):
         raise RuntimeError(f"{' '.join(map(str, command))}:\n{done.stdout[-4000:]}")
 
 
-def _unpack(source):
-    known = subprocess.run(["git", "-C", str(ROOT), "cat-file", "-e", f"{RELEASE}^{{commit}}"],
+def _unpack(release, source):
+    known = subprocess.run(["git", "-C", str(ROOT), "cat-file", "-e", f"{release}^{{commit}}"],
                            capture_output=True, check=False)
     if known.returncode != 0:
-        raise RuntimeError(
-            f"this clone does not have commit {RELEASE}, the last release: fetch the whole history "
-            "(git fetch --unshallow), or name a folder with its synchrodb-server in "
-            "SYNCHRODB_RELEASED")
+        raise RuntimeError(f"this clone does not have commit {release}, a release: fetch the whole "
+                           "history (git fetch --unshallow)")
     source.mkdir(parents=True, exist_ok=True)
-    archive = subprocess.run(["git", "-C", str(ROOT), "archive", RELEASE, "CMakeLists.txt",
-                              ".ci/cmake", "consensus", "engine", "net", "sim", "cmd"],
+    archive = subprocess.run(["git", "-C", str(ROOT), "archive", release],
                              capture_output=True, check=True).stdout
     subprocess.run(["tar", "-x", "-C", str(source)], input=archive, check=True)
 
 
-def _hasten(lists):
+def _hasten(release, lists):
     """Half the time of a build is the optimiser's, and this one need not be quick."""
     text = lists.read_text(encoding="utf-8")
     assert "-O2 -DNDEBUG" in text
     flags = "-O0 -w -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/="
-    lists.write_text(text.replace("-O2 -DNDEBUG", flags) + """
+    text = text.replace("-O2 -DNDEBUG", flags)
+    if release == FIRST:
+        text += """
 set_target_properties(synchrodb_net PROPERTIES UNITY_BUILD OFF)
 set_source_files_properties(
   kv/state_machine.cc DIRECTORY engine PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-""", encoding="utf-8")
+"""
+    lists.write_text(text, encoding="utf-8")
 
 
-def released_server():
+def released_server(release=FIRST):
     """Its path. Built once: a tenth of a second from then on."""
     given = os.environ.get("SYNCHRODB_RELEASED")
-    if given:
+    if given and release == FIRST:
         server = Path(given) / "synchrodb-server"
         if not server.is_file():
             raise RuntimeError(f"SYNCHRODB_RELEASED: there is no {server}")
         return str(server.resolve())
-    source, build = FOLDER / "source", FOLDER / "build"
+    source, build = FOLDER / release / "source", FOLDER / release / "build"
     server = build / "bin/synchrodb-server"
     if not server.is_file():
-        _unpack(source)
-        _hasten(source / "CMakeLists.txt")
+        _unpack(release, source)
+        _hasten(release, source / "CMakeLists.txt")
         _run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DSYNCHRODB_TESTS=OFF",
-             "-DSYNCHRODB_PYTHON=OFF", "-DCMAKE_UNITY_BUILD=ON")
+             "-DSYNCHRODB_PYTHON=OFF",
+             "-DCMAKE_UNITY_BUILD=ON" if release == FIRST else "-DSYNCHRODB_GRPC=OFF")
         # With relative paths, here and in __FILE__, ccache has the objects of another clone.
         _run("cmake", "--build", build, "--target", "synchrodb-server",
-             env={**os.environ, "CCACHE_BASEDIR": str(FOLDER)})
+             env={**os.environ, "CCACHE_BASEDIR": str(FOLDER / release)})
     return str(server)
 
 
 if __name__ == "__main__":
     start = time.monotonic()
-    print(released_server())
+    for name in (FIRST, SECOND):
+        print(released_server(name))
     print(f"{time.monotonic() - start:.1f} s", file=sys.stderr)

@@ -1,4 +1,4 @@
-"""A loaded cluster of the last release is upgraded node by node, and back again as long as that may
+"""A loaded cluster of a release is upgraded node by node, and back again as long as that may
 be."""
 
 import subprocess
@@ -8,6 +8,7 @@ import pytest
 
 from load import Load
 from local_cluster import LocalCluster, Node
+from released import SECOND, released_server
 from shards_support import slot_counts
 from wire import ServerError
 
@@ -116,6 +117,37 @@ def test_a_released_cluster_is_split_once_its_last_node_is_upgraded(cluster, bin
         assert sorted(slot_counts(cluster)) == [5461, 5461, 5462]
 
 
+def test_a_sharded_cluster_of_the_second_release(cluster, binaries, seed):
+    second = released_server(SECOND)
+    cluster.options["groups"] = 3
+    cluster.begin_with(second)
+    node = cluster.nodes[1]
+    keys = ("{a}ranks", "{b}ranks", "{c}ranks")  # one in each group
+    with cluster:
+        with Load(cluster, seed, clients=1) as load:
+            for node_id in (1, 2):
+                load.run_for(WRITES)
+                cluster.change_version(node_id, binaries.server)
+            assert "UPGRADING 'acl'" in refusal(node, "ACL", "SETUSER", "app")
+            assert "UPGRADING 'zrank'" in refusal(node, "ZRANK", keys[0], "m", "WITHSCORE")
+            assert node.call("DEL", *keys, timeout=20) == 0  # what the release had goes on working
+            cluster.nodes[2].cli("cluster", "snapshot")
+            for node_id, program in ((2, second), (3, binaries.server), (2, binaries.server)):
+                cluster.change_version(node_id, program)
+                load.run_for(WRITES)
+        print(load.verify())
+        cluster.wait_until_level()
+        assert node.call("ACL", "SETUSER", "app") == b"OK"
+        for key in keys:
+            node.call("ZADD", key, 7, "m")
+            script = "return redis.call('ZRANK', KEYS[1], 'm', 'WITHSCORE')"
+            assert node.call("EVAL", script, 1, key) == [0, b"7"]
+        cluster.terminate(3)
+        cluster.nodes[3].program = second
+        refusal = cluster.nodes[3].offline("--loglevel", "info").stderr
+        assert "format 3, and this software knows 2" in refusal
+
+
 def check_no_way_back(cluster, released):
     """The old release would misunderstand the log: it refuses the folder, and is refused as a
     peer."""
@@ -125,7 +157,7 @@ def check_no_way_back(cluster, released):
     done = subprocess.run(old.command(), cwd=old.folder, capture_output=True, text=True, timeout=60,
                           check=False)
     assert done.returncode == 1
-    assert "format 2, and this software knows 1: run synchrodb" in done.stderr
+    assert "format 3, and this software knows 1: run synchrodb" in done.stderr
     old.program = None
     cluster.restart(3)
 
@@ -134,7 +166,7 @@ def check_no_way_back(cluster, released):
         newcomer = cluster.new_node(4, via=1)
     finally:
         VersionedNode.program = None
-    cluster.wait(lambda: "which knows feature level 0, and its cluster uses 1" in newcomer.log(),
+    cluster.wait(lambda: "which knows feature level 0, and its cluster uses 2" in newcomer.log(),
                  "the newcomer is told why it cannot join")
     cluster.forget(4)
 

@@ -4,7 +4,14 @@ import os
 
 from celery import Celery
 
-app = Celery("tasks", broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
+url = os.environ["REDIS_URL"]
+sentinels = os.environ.get("SENTINEL_PORTS", "").split()
+if sentinels:
+    url = ";".join(f"sentinel://127.0.0.1:{port}/{url.rpartition('/')[2]}" for port in sentinels)
+app = Celery("tasks", broker=url, backend=url)
+if sentinels:
+    app.conf.broker_transport_options = {"master_name": "mymaster"}
+    app.conf.result_backend_transport_options = {"master_name": "mymaster"}
 
 
 @app.task(name="double", bind=True, max_retries=3, default_retry_delay=0)

@@ -2,7 +2,9 @@
 require 'sidekiq'
 
 Sidekiq.configure_server do |config|
-  config.redis = { url: ENV['REDIS_URL'] }
+  sentinels = ENV.fetch('SENTINEL_PORTS', '').split.map { |port| { host: '127.0.0.1', port: port.to_i } }
+  by_name = { url: ENV['REDIS_URL'].sub(%r{//[^/]+}, '//mymaster'), sentinels: sentinels, role: :master }
+  config.redis = sentinels.empty? ? { url: ENV['REDIS_URL'] } : by_name
   options = config.respond_to?(:options) ? config.options : config # Sidekiq 6, or 7
   options[:poll_interval_average] = 0.2 # seconds between looks for retries that are due
 end

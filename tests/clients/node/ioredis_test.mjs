@@ -119,6 +119,21 @@ await check('the node it is connected to fails and comes back', async (defer) =>
   await countAcross(failOver, () => client.incr('count'), () => client.get('count'));
 });
 
+await check('its Sentinel client follows the leader', async (defer) => {
+  const client = new Redis({
+    sentinels: ports.map((port) => ({host: '127.0.0.1', port})),
+    name: 'mymaster',
+    failoverDetector: true,
+    autoResendUnfulfilledCommands: false,
+    maxRetriesPerRequest: 0,
+  });
+  client.on('error', () => {});
+  defer(() => client.disconnect());
+  const failOver = async () => cluster.kill(await cluster.leader());
+  await countAcross(failOver, () => client.incr('count'), () => client.get('count'));
+  assert.equal((await client.role())[0], 'master');
+});
+
 await check('its cluster client follows the leader', async (defer) => {
   const client = new Redis.Cluster(ports.map((port) => ({host: '127.0.0.1', port})), {
     clusterRetryStrategy: () => 50,

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <string>
 
+#include "engine/base/hex.h"
 #include "engine/command_table/command_table.h"
 #include "engine/keyspace/snapshot_format.h"
+#include "engine/rdb/dump.h"
 #include "engine/requests/errors.h"
 #include "tests/engine/support/kv_support.h"
 
@@ -85,6 +87,47 @@ TEST(FeatureLevel, PeopleAreToldWhatIsAboveIt) {
   EXPECT_NE(std::find(above.begin(), above.end(), "DELEX"), above.end());
   EXPECT_EQ(std::find(above.begin(), above.end(), "DEL"), above.end());
   EXPECT_TRUE(features_above(kFeatureLevel).empty());
+}
+
+// The replies below the level are those of the second release.
+TEST(FeatureLevel, NewerOptionsAreErrorsUntilTheirLevel) {
+  const std::string from_valkey = *from_hex("000568656c6c6f5000ac5816e7fb6647fe");
+  const struct {
+    Argv call;
+    std::string before;
+    std::string after;
+  } cases[] = {
+      {{"ZREVRANK", "z", "a", "WITHSCORE"},
+       "wrong number of arguments for 'zrevrank'",
+       "[:1, ,1.500000]"},
+      {{"ZRANK", "z", "c", "withscore"}, "wrong number of arguments for 'zrank'", "nil-array"},
+      {{"EVAL", "return redis.call('zrank', 'z', 'b', 'withscore')", "0"},
+       "Wrong number of args",
+       R"([:1, "2"])"},
+      {{"HSCAN", "h", "0", "NOVALUES", "MATCH", "f*"}, "syntax error", R"(["0", ["f"]])"},
+      {{"XREAD", "STREAMS", "x", "none", "+", "+"},
+       "Invalid stream ID",
+       R"(["x", [["2-0", ["a", "b"]]]])"},
+      {{"RESTORE", "r", "0", from_valkey}, "version or checksum", R"(+"OK")"}};
+  Machine machine;
+  raise(machine, 1);
+  machine.run({"ZADD", "z", "1.5", "a", "2", "b"});
+  machine.run({"HSET", "h", "f", "v", "g", "w"});
+  for (const char* id : {"1-0", "2-0", "3-0"}) machine.run({"XADD", "x", id, "a", "b"});
+  machine.run({"XDEL", "x", "3-0"});
+  EXPECT_EQ(machine.state().feature_gated(encode_command(cases[0].call)), "zrevrank");
+  EXPECT_EQ(machine.state().feature_gated(encode_command({"ZRANK", "z", "a"})), "");
+  for (const auto& one : cases)
+    EXPECT_NE(line_of(machine.run(one.call)).find(one.before), std::string::npos) << one.before;
+  raise(machine);
+  for (const auto& one : cases) EXPECT_EQ(line_of(machine.run(one.call)), one.after);
+
+  std::string unknown_form = "\x19xyz";
+  rdb::put_end(
+      12, [] {}, unknown_form);
+  EXPECT_TRUE(machine.run({"RESTORE", "u", "0", unknown_form})
+                  .text()
+                  .starts_with("ERR the dump has RDB type 25"));
 }
 
 TEST(Delex, DeletesWhatIsAsExpected) {
