@@ -87,6 +87,23 @@ std::string to_text(const check::Judged& judged, const check::JudgedKeys& keys) 
   return std::move(out).str();
 }
 
+int print_calls(const CheckArguments& arguments, const check::Judged& judged,
+                const check::CallsJudgement& found) {
+  if (arguments.json) {
+    nlohmann::ordered_json out = json_head(arguments, judged);
+    out["verdict"] = check::name(found.verdict);
+    out["counts"] = found.counts;
+    out["words"] = found.words;
+    out["proof"] = found.proof;
+    return print_verdict(found.verdict, out);
+  }
+  std::string text = "  model " + judged.model + "\n" + notes_of(judged);
+  for (const auto& [what, count] : found.counts)
+    text += "  " + what + ": " + std::to_string(count) + "\n";
+  if (!found.words.empty()) text += "\n" + found.words + "\n";
+  return print_verdict(arguments, found.verdict, text);
+}
+
 int judge(const CheckArguments& arguments) {
   std::optional<std::string> bytes = read_input(arguments.path);
   if (!bytes) return kExitBadInput;
@@ -101,13 +118,16 @@ int judge(const CheckArguments& arguments) {
         arguments, judged, *found,
         as_keys ? to_json(arguments, judged, *found->as_keys) : json_head(arguments, judged));
   }
+  if (const auto* found = std::get_if<check::CallsJudgement>(&judged.found)) {
+    return print_calls(arguments, judged, *found);
+  }
   const auto& keys = std::get<check::JudgedKeys>(judged.found);
   if (arguments.json)
     return print_verdict(keys.judgement.verdict, to_json(arguments, judged, keys));
   return print_verdict(arguments, keys.judgement.verdict, to_text(judged, keys));
 }
 
-int run(const CheckArguments& arguments) {
+int check_command(const CheckArguments& arguments) {
   try {
     return judge(arguments);
   } catch (const std::bad_alloc&) {
@@ -132,7 +152,8 @@ void add_check_command(CLI::App& app, int& exit_code) {
                    "What the operations act on (auto: by the file's label or its operations); "
                    "list-append and rw-register: transactions")
       ->check(CLI::IsMember({"auto", "register", "cas-register", "mutex", "kv", "list-append",
-                             "rw-register", "set", "queue", "counter", "bank"}))
+                             "rw-register", "set", "queue", "counter", "bank", "echo", "unique-ids",
+                             "kafka"}))
       ->capture_default_str();
   command
       ->add_option(
@@ -180,7 +201,7 @@ void add_check_command(CLI::App& app, int& exit_code) {
       ->check(CLI::Range(1, 1 << 20))
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "Print a JSON object");
-  command->callback([arguments, &exit_code] { exit_code = run(*arguments); });
+  command->callback([arguments, &exit_code] { exit_code = check_command(*arguments); });
 }
 
 }  // namespace synchrodb::sim

@@ -1,5 +1,9 @@
 """`check` judges histories in the form in which Maelstrom records them."""
 
+import json
+import os
+import subprocess
+
 import pytest
 import synchrodb as sdb
 from synchrodb.__main__ import main
@@ -88,3 +92,19 @@ def test_the_command_checks_a_file(tmp_path, echoed, code):
     path = tmp_path / "history.edn"
     path.write_text(edn((0, "echo", '"a"', f'{{:type "echo_ok", :echo "{echoed}"}}')))
     assert main(["maelstrom", "--check", str(path)]) == code
+
+
+@pytest.mark.parametrize("operations, code, words", [
+    ([*SENT, ALL], 0, "kafka"), ([*SENT, poll(3, (5, 12))], 1, "lost-write: message 10"),
+    (SENT, 3, "no final poll"), ([(0, "generate", "nil", "nil", "info")], 3, "no operation"),
+    ([(0, "generate", "nil", 1), (1, "generate", "nil", '"1"')], 0, "unique-ids"),
+    ([(0, "generate", "nil", 1), (1, "generate", "nil", 1)], 1, "both got the id 1"),
+    ([(0, "echo", 1, 2)], 1, "but got 2 back"),
+    ([(0, "read", "nil", "[]"), (0, "broadcast", 1, 1), (1, "read", "nil", "[1]")], 0, "set"),
+    ([(0, "broadcast", 1, 1), (1, "read", "nil", "[]", "ok", ":final? true")], 1, "lost")])
+def test_the_simulator_checks_a_file(operations, code, words):
+    for flags in [], ["--json"]:
+        done = subprocess.run([os.environ["SYNCHRODB_SIM"], "check", "-", *flags], text=True,
+                              input=edn(*operations), capture_output=True)
+        assert done.returncode == code and words in done.stdout
+    assert json.loads(done.stdout)["verdict"] == {0: "valid", 1: "invalid", 3: "unknown"}[code]

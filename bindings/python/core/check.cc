@@ -73,6 +73,12 @@ py::dict describe(const check::Judged& judged) {
     facts.attr("update")(facts_of(to_json(object->history, object->judgement)));
     facts["model"] = judged.model;
     told["facts"] = facts;
+  } else if (const auto* calls = std::get_if<check::CallsJudgement>(&judged.found)) {
+    told["kind"] = "calls";
+    told["verdict"] = name(calls->verdict);
+    told["words"] = from_text(calls->words);
+    told["facts"] = calls->counts;
+    told["proof"] = calls->proof;
   } else {
     told["kind"] = "keys";
     told["facts"] = describe(std::get<check::JudgedKeys>(judged.found));

@@ -46,6 +46,10 @@ class Guess {
       transactions_ = true;
       return value == nullptr ? std::nullopt : model_of_transaction(*value);
     }
+    if (word == "broadcast") return "set";
+    if (word == "echo") return "echo";
+    if (word == "generate") return "unique-ids";
+    if (word == "send" || word == "poll" || word == "assign" || word == "crash") return "kafka";
     if (word == "transfer") return "bank";
     if (word == "enqueue" || word == "dequeue" || word == "drain") return "queue";
     const bool counts = word == "increment" || word == "decrement";

@@ -1,5 +1,6 @@
 #include "sim/check/judge/judge.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -40,6 +41,23 @@ void judge_transactions(std::string bytes, TransactionKind kind, const JudgeRequ
       JudgedTransactions{std::move(read.history), std::move(options), std::move(judgement)};
 }
 
+void judge_calls(std::string_view bytes, const std::vector<std::string_view>& functions,
+                 CallsJudgement (*checker)(const std::vector<Call>&), const JudgeRequest& request,
+                 Judged* judged) {
+  if (request.dialect != "auto")
+    return refuse_option("dialect", judged->model + " has no dialects", judged);
+  if (request.initial)
+    return refuse_option("initial", judged->model + " has no initial value", judged);
+  const CallsResult read = read_calls(bytes, request.reading, functions);
+  if (!take_events(read, judged)) return;
+  CallsJudgement judgement = checker(read.calls);
+  judged->error = judgement.error;
+  if (std::ranges::count(read.calls, Outcome::kOk, &Call::outcome) == 0) {
+    judgement = {Verdict::kUnknown, std::string(kNothingSucceeded)};
+  }
+  if (judged->error.empty()) judged->found = std::move(judgement);
+}
+
 // Whether it has options that only the model kv knows, of the two that fit adds and reads.
 bool asks_for_keys(const JudgeRequest& request) {
   return request.dialect != "auto" || (request.initial && !integer_of_word(*request.initial));
@@ -68,6 +86,12 @@ Judged judge(std::string bytes, const JudgeRequest& request) {
     judge_transactions(std::move(bytes), TransactionKind::kListAppend, request, &judged);
   } else if (judged.model == "rw-register") {
     judge_transactions(std::move(bytes), TransactionKind::kRwRegister, request, &judged);
+  } else if (judged.model == "echo") {
+    judge_calls(bytes, {"echo"}, check_echo, request, &judged);
+  } else if (judged.model == "unique-ids") {
+    judge_calls(bytes, {"generate"}, check_unique_ids, request, &judged);
+  } else if (judged.model == "kafka") {
+    judge_calls(bytes, {"send", "poll", "assign", "crash"}, check_kafka, request, &judged);
   } else if (const auto object = parse_object_model(judged.model)) {
     judge_object(std::move(bytes), *object, request, &judged);
   } else if (judged.model == "auto" || parse_model(judged.model)) {
@@ -76,7 +100,7 @@ Judged judge(std::string bytes, const JudgeRequest& request) {
     refuse_option("model",
                   "unknown model \"" + judged.model +
                       "\"; there are register, cas-register, mutex, kv, list-append, rw-register, "
-                      "set, queue, counter and bank",
+                      "set, queue, counter, bank, echo, unique-ids and kafka",
                   &judged);
   }
   return judged;

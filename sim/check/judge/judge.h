@@ -13,6 +13,7 @@
 
 #include "sim/check/check.h"
 #include "sim/check/formats/events.h"
+#include "sim/check/maelstrom/check_calls.h"
 #include "sim/check/objects/check_objects.h"
 #include "sim/check/transactions/check_transactions.h"
 
@@ -57,7 +58,8 @@ struct Judged : EventsResult {
   // The option that the error is about, or that decides between readings: "initial", "dialect",
   // "model", "consistency" or "negative-balances". Else empty.
   std::string option;
-  std::variant<std::monostate, JudgedKeys, JudgedObject, JudgedTransactions> found;  // or an error
+  std::variant<std::monostate, JudgedKeys, JudgedObject, JudgedTransactions, CallsJudgement>
+      found;  // or an error
 };
 
 // Never crashes: whatever the bytes and the words are, there is a verdict or an error. The bytes

@@ -23,6 +23,7 @@ struct Word {
 
 constexpr Word kWords[] = {
     {"add", ObjectModel::kSet, ObjectFunction::kAdd, 1},
+    {"broadcast", ObjectModel::kSet, ObjectFunction::kAdd, 1},
     {"read", ObjectModel::kSet, ObjectFunction::kRead, 1},
     {"enqueue", ObjectModel::kQueue, ObjectFunction::kEnqueue, 1},
     {"dequeue", ObjectModel::kQueue, ObjectFunction::kDequeue, 1},

@@ -6,13 +6,12 @@
 """
 
 from .base import Checker, Operation, Verdict, operations
-from .kafka import KafkaChecker
 from .linearizable import linearizable
 from .lock import LockChecker
+from .maelstrom import AvailabilityChecker, EchoChecker, KafkaChecker, UniqueIdsChecker
 from .models import IMPOSSIBLE, Model, answers
 from .monotonic import MonotonicChecker
 from .objects import BankChecker, CounterChecker, QueueChecker, SetChecker
-from .replies import AvailabilityChecker, EchoChecker, UniqueIdsChecker
 from .stats import stats
 from .transactions import list_append, transactions
 from .unfractured import unfractured

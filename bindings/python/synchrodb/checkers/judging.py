@@ -9,8 +9,7 @@ from typing import Any
 
 from .. import _core
 from ..histories.history import History
-from . import recorded
-from .base import NEMESIS, VALID, Verdict, unless_nothing_succeeded, verdict_of
+from .base import NEMESIS, VALID, Verdict, unless_nothing_succeeded
 from .models import Model
 from .sequential import judge
 
@@ -38,7 +37,8 @@ def check(history: History | str | bytes | Iterable[dict] | Any, *,
     accounts may be overdrawn. `steps` and `memory_mib` limit the search for each key: beyond them
     the verdict is unknown, as it is where no operation succeeded.
 
-    Without `model`, Maelstrom's histories of broadcast, echo, unique-ids and kafka are judged too.
+    Maelstrom's histories also have the models `"echo"`, `"unique-ids"` and `"kafka"`. A broadcast
+    is the add of a set.
 
     The verdict's `detail` has the smallest contradiction that was found, in words; its `facts` have
     the rest, `contradiction` with its `edn` too. Ctrl-C ends a long search.
@@ -75,17 +75,12 @@ def check(history: History | str | bytes | Iterable[dict] | Any, *,
             raise _core.InvalidInput("initial: a Model of your own says how it begins")
         return unless_nothing_succeeded(judge(given, model, steps, memory_mib), given)
     source = given._as_text() if isinstance(given, History) else (given, format, order)
-    try:
-        told = _core.judge(*source, model=model, dialect=dialect, initial=_word_of(initial),
-                           consistency=consistency, negative_balances=negative_balances,
-                           steps=steps, memory_mib=memory_mib)
-    except _core.InvalidInput:
-        events = recorded.events_of(*source) if model is None else []
-        if recorded.is_broadcast(events):
-            return check(recorded.as_set(events), order="lines")
-        if (checker := recorded.checker_for(events)) is None:
-            raise
-        return verdict_of(checker, events)
+    told = _core.judge(*source, model=model, dialect=dialect, initial=_word_of(initial),
+                       consistency=consistency, negative_balances=negative_balances,
+                       steps=steps, memory_mib=memory_mib)
+    if told["kind"] == "calls":
+        return Verdict(told["model"], VALID.get(told["verdict"]), told["words"], told["facts"],
+                       tuple(sorted(set(told["proof"]))))
     facts = {"model": told["model"], "notes": told["notes"], "contradiction": None, **told["facts"]}
     valid = VALID.get(facts["verdict"])
     if told["kind"] == "transactions":

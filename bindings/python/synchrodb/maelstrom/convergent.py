@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 
 from .. import _core
 from .. import generators as gen
-from ..checkers import Checker, Verdict, judging, operations, recorded
+from ..checkers import Checker, Verdict, judging, operations
 from ..checkers.base import of_clients
 from ..workloads.base import completed, completed_read
 from .clients import Body, Field, MaelstromWorkload, Op, Steps, are_integers, is_integer, node_name
@@ -46,7 +46,7 @@ class Converges(Checker):
         ops = list(operations(history))
         if all(op.f == "read" for op in ops) or not any("final?" in event for event in history):
             return Verdict(self.name, None, "there was no update or no final read")
-        verdict = judging.check(recorded.as_set(history), initial=self._initial, order="lines")
+        verdict = judging.check(history, initial=self._initial, order="lines")
         accused = [ops[row] for row in verdict.operations]
         where = "".join(f"; that read was at the programs' {node_name(op.completion['node'])}"
                         for op in accused[:1] if op.f == "read" and op.completion)

@@ -1,64 +1,66 @@
-"""Checkers that need no order of operations: echoes, unique ids and availability."""
+"""Maelstrom's checkers: echoes, unique ids and logs (sim/check/maelstrom), and availability."""
 
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from typing import Any
 
 from .. import _core
-from .base import Checker, Operation, Verdict, of_clients, operations
+from . import judging
+from .base import Checker, Verdict, of_clients, operations
 from .stats import ANOTHER_VALUE
 
 
-class EchoChecker(Checker):
+class _ByModel(Checker):
+    """Its name is a model of `check`."""
+
+    @of_clients
+    def check(self, history: list[dict[str, Any]]) -> Verdict:
+        """Invalid: with the first anomaly."""
+        verdict = judging.check("\n".join(map(json.dumps, history)), model=self.name, order="lines")
+        asked = [event for event in history if event["type"] == "invoke"]
+        return replace(verdict, operations=[asked[row] for row in verdict.operations])
+
+
+class EchoChecker(_ByModel):
     """Each `echo` returns its value, or a message whose `"echo"` is that value.
 
     >>> EchoChecker().check([{"type": "invoke", "process": 0, "f": "echo", "value": "a"},
     ...                      {"type": "ok", "process": 0, "f": "echo", "value": {"echo": "b"}}])
-    <echo: invalid: process 0 sent 'a', but got 'b' back>
+    <echo: invalid: process 0 sent "a", but got "b" back>
     """
 
     name = "echo"
 
-    @of_clients
-    def check(self, history: list[dict[str, Any]]) -> Verdict:
-        """Invalid: with the first wrong echo."""
-        for op in operations(history):
-            sent = op.invocation.get("value")
-            got = op.value.get("echo") if isinstance(op.value, dict) else op.value
-            if op.type == "ok" and sent not in (got, op.value):
-                words = f"process {op.invocation['process']} sent {sent!r}, but got {got!r} back"
-                return Verdict(self.name, False, words, operations=[op])
-        return Verdict(self.name, True)
 
-
-class UniqueIdsChecker(Checker):
+class UniqueIdsChecker(_ByModel):
     """No two `generate` operations return the same id. An id is any JSON value.
 
     >>> UniqueIdsChecker().check([{"type": kind, "process": process, "f": "generate", "value": 7}
     ...                           for process in (0, 1) for kind in ("invoke", "ok")])
-    <unique-ids: invalid: processes 0 and 1 both got the id 7; 1 of 2 ids are repeats>
+    <unique-ids: invalid: process 0 and process 1 both got the id 7; 1 of 2 ids are repeats>
     """
 
     name = "unique-ids"
 
-    @of_clients
-    def check(self, history: list[dict[str, Any]]) -> Verdict:
-        """Invalid: with the first two operations that share an id."""
-        first: dict[str, Operation] = {}
-        repeats = []
-        for op in operations(history):
-            if op.type == "ok":
-                earlier = first.setdefault(json.dumps(op.value, sort_keys=True), op)
-                repeats += [(earlier, op)] * (earlier is not op)
-        count = len(first) + len(repeats)
-        facts = {"acknowledged": count, "duplicated": len(repeats)}
-        if not repeats:
-            return Verdict(self.name, True, "", facts)
-        one, other = repeats[0]
-        words = (f"processes {one.invocation['process']} and {other.invocation['process']} both "
-                 f"got the id {one.value!r}; {len(repeats):,} of {count:,} ids are repeats")
-        return Verdict(self.name, False, words, facts, repeats[0])
+
+class KafkaChecker(_ByModel):
+    """Each offset of a log has one message, and polls see all messages in order.
+
+    A `send` has the value `[["send", key, message]]`, and `[offset, message]` in place of the
+    message once it is ok. A `poll` returns `[["poll", {key: [[offset, message], …]}]]`. An `assign`
+    lets its process go on from any offset. Final polls follow an operation that is marked
+    `"seek-to-beginning?"`; without them, messages that no poll has seen make the verdict unknown.
+    The verdict's `facts` count the anomalies by kind.
+
+    >>> KafkaChecker().check([
+    ...     {"type": "invoke", "process": 0, "f": "poll", "value": [["poll"]]},
+    ...     {"type": "ok", "process": 0, "f": "poll", "value": [["poll", {"a": [[0, 9]]}]]}]).facts
+    {'unexpected': 1}
+    """
+
+    name = "kafka"
 
 
 class AvailabilityChecker(Checker):
