@@ -17,6 +17,7 @@ from ..histories.table import Table
 from . import explaining, shrinking, travel
 from .replayable import Replayable
 from .reproducing import call_of_simulate, call_of_test, plan_as_asked, reproducing_command
+from .tables import planned_intervals, recorded_tables, traced_intervals, with_default_group
 
 #: What runs are sampled at when samples are asked for afterwards.
 SAMPLE_EVERY = 0.1
@@ -61,6 +62,7 @@ class Run(Replayable):
     cause = ""
 
     _outdated: bool | None = None  # None: not known yet
+    _listable: list[dict] | None = None  # as of `ScriptedRun`
 
     def __init__(self, *, verdict: str, violated: str = "", detail: str = "",
                  history: History | None = None, plan: _core.Plan | None = None,
@@ -91,7 +93,7 @@ class Run(Replayable):
         self._digest = digest
         self._faults = dict(faults or {})
         self._tolerated = dict(tolerated or {})
-        self._recorded = _with_default_group(
+        self._recorded = with_default_group(
             {name: item for name, item in (recorded or {}).items() if item is not None})
         self._replay = replay
         self._log = None  # of C++, for explain()
@@ -118,7 +120,7 @@ class Run(Replayable):
             state = {"key_prefix": "", **state, "test": _packed(state["test"]), "_asked": None}
         asked = state.pop("_asked")
         self.__dict__.update(state)
-        self._recorded = _with_default_group(self._recorded)
+        self._recorded = with_default_group(self._recorded)
         self.test = test = _unpacked(state["test"])
         if asked is not None and test is not None:
             self._replay = lambda **wishes: test.simulate(plan=asked, **wishes)
@@ -296,30 +298,11 @@ class Run(Replayable):
         >>> test.simulate(seed=1).intervals
         [{'fault': 'partition-halves', 'node': -1, 'begin': 2000000000, 'end': 3000000000}]
         """
-        from ..nemesis import MOMENTARY
-
         try:
             trace = self.trace
         except AttributeError:  # stored by a version that did not keep it
-            return _planned(self.plan)
-        strokes = []
-        begun: dict[tuple[str, int], list[dict[str, Any]]] = {}
-        last = 0
-        for row in trace:
-            last = row["time"]
-            key = (row["subject"], row["node"])
-            if row["event"] == "fault-begins":
-                stroke = {"fault": key[0], "node": key[1], "begin": last,
-                          "end": last if key[0] in MOMENTARY else None}
-                strokes.append(stroke)
-                if stroke["end"] is None:
-                    begun.setdefault(key, []).append(stroke)
-            elif row["event"] == "fault-ends" and begun.get(key):
-                begun[key].pop(0)["end"] = last
-        for stroke in strokes:
-            if stroke["end"] is None:
-                stroke["end"] = last
-        return strokes
+            return planned_intervals(self.plan)
+        return traced_intervals(trace)
 
     @property
     def counts(self) -> dict[str, int]:
@@ -452,13 +435,6 @@ class Run(Replayable):
         return markup.run(self)
 
 
-def _with_default_group(recorded: dict[str, Any]) -> dict[str, Any]:
-    """A trace or messages that name no groups are those of group 1."""
-    return {name: table._with_defaults(group=1)
-            if name in ("trace", "messages") and isinstance(table, Table) else table
-            for name, table in recorded.items()}
-
-
 def _packed(test: Any) -> bytes | None:
     """A test by value, with the classes that a notebook or a script defines; None: it cannot be."""
     import pickle
@@ -482,22 +458,6 @@ def _unpacked(packed: bytes | None) -> Any:
         return pickle.loads(packed) if packed else None
     except (pickle.UnpicklingError, ImportError, AttributeError):  # its code is not here
         return None
-
-
-def _planned(plan: _core.Plan | None) -> list[dict[str, Any]]:
-    """The strokes of faults as a plan has them, for want of an event log."""
-    from ..nemesis import MOMENTARY
-
-    if plan is None:
-        return []
-    strokes = []
-    for action in plan.faults:
-        lasts = action.lasting > 0 or action.fault in MOMENTARY
-        end = action.at + action.lasting if lasts else plan.faulty_time
-        strokes.append({"fault": action.fault,
-                        "node": action.nodes[0] if len(action.nodes) == 1 else -1,
-                        "begin": round(action.at * 1e9), "end": round(end * 1e9)})
-    return strokes
 
 
 def simulate(plan: _core.Plan, *, trace: bool = False, messages: bool = False,
@@ -544,15 +504,6 @@ def from_recording(recording: Any, plan: _core.Plan, history: History,
     return concluded(run)
 
 
-def recorded_tables(recording: Any) -> dict[str, Table]:
-    """Of `trace`, `samples` and `messages` those that C++ recorded."""
-    tables = {"trace": recording.trace, "samples": recording.samples}
-    recorded = {name: Table(columns) for name, columns in tables.items() if columns is not None}
-    if recording.messages is not None:
-        recorded["messages"] = _messages(recording.messages)
-    return recorded
-
-
 def concluded(run: Run) -> Run:
     """A run of a Python workload whose world found nothing wrong: unknown where its checker cannot
     say, or where a kind of operation never succeeded. Returns it.
@@ -570,49 +521,3 @@ def concluded(run: Run) -> Run:
     if doubts:
         run.verdict, run.detail = "unknown", "\n".join(dict.fromkeys(doubts))
     return run
-
-
-def _messages(events: dict[str, Any]) -> Table:
-    """Sendings, deliveries and losses as a row a message. What arrives a second time, a duplicate,
-    has a row of its own, sent when its original was."""
-    import numpy as np
-
-    codes, words = events["event"]
-    kind_of = {word: code for code, word in enumerate(words)}
-    sent = np.flatnonzero(codes == kind_of.get("sent", -1))
-    keys = [tuple(key) for key in zip(events["from"].tolist(), events["to"].tolist(),
-                                      events["number"].tolist(), strict=True)]
-    row_of = {keys[at]: row for row, at in enumerate(sent.tolist())}
-    origin = sent.tolist()
-    delivered = [-1] * len(origin)
-    lost = [-1] * len(origin)
-    why = [-1] * len(origin)
-    times = events["time"].tolist()
-    reasons = events["why"][0].tolist()
-    for at in np.flatnonzero(codes != kind_of.get("sent", -1)).tolist():
-        row = row_of[keys[at]]
-        if delivered[row] >= 0 or lost[row] >= 0:
-            origin.append(origin[row])
-            row = len(delivered)
-            for column in (delivered, lost, why):
-                column.append(-1)
-        if codes[at] == kind_of.get("delivered", -1):
-            delivered[row] = times[at]
-        else:
-            lost[row] = times[at]
-            why[row] = reasons[at]
-    reason_words = events["why"][1]
-    nothing = reason_words.index("") if "" in reason_words else len(reason_words)
-    if nothing == len(reason_words):
-        reason_words = (*reason_words, "")
-    return Table({
-        "id": np.arange(len(origin)),
-        "type": (events["type"][0][origin], events["type"][1]),
-        "from": events["from"][origin],
-        "to": events["to"][origin],
-        "sent": events["time"][origin],
-        "delivered": np.array(delivered, np.int64),
-        "lost": np.array(lost, np.int64),
-        "why": (np.array([nothing if w < 0 else w for w in why], np.int16), reason_words),
-        **({"group": events["group"][origin]} if "group" in events else {}),
-    })

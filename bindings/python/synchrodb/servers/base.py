@@ -24,6 +24,7 @@ from . import clock_shift
 from .external_faults import ExternalFaults
 from .keyspace import Keyspace
 from .node import ProxiedNode
+from .node_group import NodeGroup
 from .processes import is_taken, quiet_ports, wait_until
 from .proxy import Proxy
 from .resp import Session
@@ -43,7 +44,7 @@ _Self = TypeVar("_Self", bound="Cluster")
 _open: weakref.WeakSet[Cluster] = weakref.WeakSet()
 
 
-class Cluster:
+class Cluster(NodeGroup):
     """Servers on this machine, for `Test.on`. Subclass it to test a system of your own.
 
     `nodes`: how many; without it, as many as the test has that starts the cluster. `binary`: the
@@ -348,47 +349,6 @@ class Cluster:
 
     # ---- What the nodes say.
 
-    def running(self) -> list[Any]:
-        """The nodes that are started, not ended, not stopped."""
-        return [node for node in list(self.nodes.values()) if node.running]
-
-    def leader_or_none(self) -> int | None:
-        """The node that a majority takes for the leader, if it runs."""
-        return self._elected(lambda node: node.status(timeout=1)["leader"])
-
-    def _elected(self, ask: Callable[[Any], int]) -> int | None:
-        votes = []
-        for node in self.running():
-            try:
-                votes.append(ask(node))
-            except _core.Error:
-                continue
-        return next((node.id for node in self.running()
-                     if 2 * votes.count(node.id) > len(self.nodes)), None)
-
-    def leader(self, seconds: float | None = None) -> int:
-        """The leader's id, once there is one."""
-        return int(self.wait(self.leader_or_none, "there is a leader", seconds))
-
-    def followers(self) -> list[int]:
-        """The ids of the other nodes that run."""
-        leader = self.leader()
-        return [node.id for node in self.running() if node.id != leader]
-
-    def status(self) -> list[dict[str, Any]]:
-        """What each node says of itself, with `node` (id), `alive` and `paused`; without more where
-        it says nothing."""
-        said = []
-        for node in list(self.nodes.values()):
-            row: dict[str, Any] = {"node": node.id, "alive": node.alive, "paused": node.paused}
-            if node.running:
-                try:
-                    row.update(node.status(timeout=1))
-                except _core.Error as error:
-                    row["error"] = str(error)
-            said.append(row)
-        return said
-
     def redis_url(self, node_id: int | None = None) -> str:
         """A URL by which a Redis client in any process of this machine reaches a node; default:
         the leader. `Unsupported` if the system does not speak Redis' protocol."""
@@ -439,57 +399,7 @@ class Cluster:
         except TimeoutError as error:
             raise ClusterError(f"{error}{last_error}\n{self.tails()}") from None
 
-    def wait(self, condition: Callable[[], Any], what: str, seconds: float | None = None) -> Any:
-        """Polls; ClusterError with the logs' last lines if it does not come to be."""
-        try:
-            return wait_until(condition, self.timeout if seconds is None else seconds, what)
-        except TimeoutError as error:
-            raise ClusterError(f"{error}\n{self.tails()}") from None
-
-    def tails(self, lines: int = 12) -> str:
-        """The last lines of every log."""
-        return "\n".join(
-            f"-- node {node.id} ({'alive' if node.alive else node.exit_code}):\n"
-            + "\n".join(line[:1000] for line in node.log().splitlines()[-lines:])
-            for node in self.nodes.values())
-
-    def logs(self) -> dict[str, str]:
-        """What the nodes wrote: `{"node-1": …}`."""
-        return {f"node-{node.id}": node.log() for node in self.nodes.values()}
-
     # ---- Faults.
-
-    def link(self, source: int, target: int, *, drop: bool = False, delay_ms: int = 0,
-             loss: float = 0.0) -> None:
-        """What becomes of the messages from `source` to `target`, this way only: dropped, later by
-        so much, lost with this probability. Nothing of it: healed."""
-        if not 0 <= loss <= 1:
-            raise _core.InvalidInput(f"loss: {loss} is not a probability")
-        self._node(source).injector().set_link(target, drop, delay_ms, round(loss * 1e6))
-
-    def cut(self, source: int, target: int) -> None:
-        """One way: nothing that `source` sends reaches `target`."""
-        self.link(source, target, drop=True)
-
-    def isolate(self, node_id: int) -> None:
-        """Both ways, from all other nodes."""
-        for other in self._injectable():
-            if other.id != node_id:
-                self.cut(other.id, node_id)
-                self.cut(node_id, other.id)
-
-    def heal(self) -> None:
-        """Restores all links."""
-        for node in self._injectable():
-            node.injector().set_link(0, False, 0, 0)
-
-    def clock(self, node_id: int, offset: float = 0.0) -> None:
-        """Moves its wall clock by so many seconds from the true time; its monotonic clock stays."""
-        self._node(node_id).injector().set_clock_offset(round(offset * 1e9))
-
-    def _injectable(self) -> list[Any]:
-        """The nodes whose faults can be changed at this moment."""
-        return [node for node in list(self.nodes.values()) if node.keeps_faults or node.running]
 
     def _network(self) -> Proxy:
         if self._proxy is None:
@@ -566,12 +476,6 @@ class Cluster:
         given = [f"{name}={value!r}" for name, value in self._arguments.items()
                  if value is not None]
         return f"{'synchrodb.' if ours else ''}{kind.__name__}({', '.join([str(nodes), *given])})"
-
-    def _node(self, node_id: int) -> Any:
-        if node_id not in self.nodes:
-            known = ", ".join(map(str, self.nodes))
-            raise _core.InvalidInput(f"node: there is no node {node_id!r}, but {known}")
-        return self.nodes[node_id]
 
     def __repr__(self) -> str:
         how = "started" if self.started else "not started"
