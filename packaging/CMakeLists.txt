@@ -1,6 +1,6 @@
 # What `cmake --install` puts into a prefix. Components: `server` is the programs with what belongs to
-# them, and all of the Debian package; `development` is the C++ client; `wheel` (only by name) is what
-# the Python package needs beside its Python files.
+# them, and all of the Debian package; `development` is the C++ client and the header for plug-ins;
+# `wheel` (only by name) is what the Python package needs beside its Python files.
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 set(programs synchrodb-server synchrodb-cli synchrodb-sim)
@@ -67,6 +67,10 @@ endforeach()
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/synchrodb)
 install(EXPORT synchrodb NAMESPACE synchrodb:: DESTINATION ${package} COMPONENT development
         FILE synchrodb-targets.cmake)
+set_target_properties(synchrodb_node PROPERTIES EXPORT_NAME node)
+install(TARGETS synchrodb_node EXPORT synchrodb-node INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+install(FILES ${CMAKE_SOURCE_DIR}/sim/plugin/synchrodb_node.h TYPE INCLUDE COMPONENT development)
+install(EXPORT synchrodb-node NAMESPACE synchrodb:: DESTINATION ${package} COMPONENT development)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/synchrodb-config-version.cmake
                                  COMPATIBILITY SameMinorVersion)
 install(FILES synchrodb-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/synchrodb-config-version.cmake

@@ -16,7 +16,13 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/spacetime_page.cc
 
 add_library(synchrodb_sim STATIC ${sources} ${CMAKE_CURRENT_BINARY_DIR}/spacetime_page.cc)
 target_link_libraries(synchrodb_sim PUBLIC synchrodb_engine synchrodb_check synchrodb_stacks
-                                           nlohmann_json::nlohmann_json)
+                                           nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
+
+# All that a plug-in needs: one header.
+add_library(synchrodb_node INTERFACE)
+add_library(synchrodb::node ALIAS synchrodb_node)
+target_include_directories(synchrodb_node INTERFACE
+                           $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/plugin>)
 
 synchrodb_batch(synchrodb_check)
 synchrodb_batch(synchrodb_sim)

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cmd/sim/shared.h"
+#include "cmd/sim/system_under_test.h"
 #include "sim/campaign/campaign.h"
 
 namespace synchrodb::sim {
@@ -12,6 +13,7 @@ namespace {
 
 struct Arguments {
   ShapeFlags flags;
+  PluginFlags plugin;
   std::string seeds;
   std::string jobs;
   std::string plan;
@@ -23,8 +25,22 @@ struct Arguments {
   bool json = false;
 };
 
-Result<> take_plan(const Arguments& arguments, CampaignOptions& options) {
-  Result<Plan> plan = arguments.flags.load_plan(arguments.plan);
+// What runs for each seed.
+Result<> take_runs(const Arguments& arguments, CampaignOptions& options) {
+  const Result<SystemUnderTest> opened = SystemUnderTest::open(arguments.plugin);
+  if (!opened) return opened.error();
+  const SystemUnderTest& system = opened.value();
+  options.runner = system;
+  options.planner = std::bind_front(&SystemUnderTest::generate_plan, system);
+  options.plugin_path = arguments.plugin.path.value_or("");
+  options.plugin_flags = system.flags();
+  if (arguments.plan.empty()) {
+    Result<PlanShape> shape = system.shape(arguments.flags);
+    if (!shape) return shape.error();
+    options.shape = std::move(shape).value();
+    return {};
+  }
+  Result<Plan> plan = system.load_plan(arguments.flags, arguments.plan);
   if (!plan) return plan.error();
   options.plan = std::move(plan).value();
   options.plan_path = arguments.plan;
@@ -40,13 +56,7 @@ Result<CampaignOptions> options_from(const Arguments& arguments) {
   const Result<unsigned> jobs = parse_jobs(arguments.jobs);
   if (!jobs) return jobs.error();
   options.jobs = jobs.value();
-  if (!arguments.plan.empty()) {
-    if (Result<> plan = take_plan(arguments, options); !plan) return plan.error();
-  } else {
-    Result<PlanShape> shape = arguments.flags.shape();
-    if (!shape) return shape.error();
-    options.shape = std::move(shape).value();
-  }
+  if (Result<> taken = take_runs(arguments, options); !taken) return taken.error();
   if (arguments.resume && arguments.out.empty()) {
     return Error{ErrorCode::kInvalid, "resume: needs --out FILE, the one to continue"};
   }
@@ -78,7 +88,7 @@ int campaign_command(const Arguments& arguments) {
                .dump(-1, ' ', false, Json::error_handler_t::replace) +
            "\n";
   } else {
-    text = result.summary.table(result.wall_seconds);
+    text = result.summary.table(result.wall_seconds, !arguments.plugin.path);
     if (result.interrupted) text += "interrupted\n";
     if (!result.resume.empty()) text += "resume         " + result.resume + "\n";
   }
@@ -107,6 +117,7 @@ void add_campaign_command(CLI::App& app, int& exit_code) {
   command->add_flag("--json", arguments->json,
                     "prints JSON: a row for each seed, unless --out takes them, and the summary");
   arguments->flags.add_to(*command);
+  arguments->plugin.add_to(*command);
   command->callback([arguments, &exit_code] { exit_code = campaign_command(*arguments); });
 }
 

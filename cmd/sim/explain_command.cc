@@ -17,6 +17,7 @@ namespace {
 
 struct ExplainArguments {
   ShapeFlags flags;
+  PluginFlags plugin;
   std::string seed;
   std::string plan;
   bool shrink = false;
@@ -34,13 +35,13 @@ Result<PlannedRun> planned_from(const ExplainArguments& arguments) {
     const std::string given = arguments.max_runs.empty() ? "out" : "max-runs";
     return Error{ErrorCode::kInvalid, given + ": belongs to --shrink"};
   }
-  return planned_run(arguments.flags, arguments.seed, arguments.plan, "explain");
+  return planned_run(arguments.flags, arguments.plugin, arguments.seed, arguments.plan, "explain");
 }
 
 // Makes the plan the smallest that fails in the same way. Whether Ctrl-C ended the search.
 Result<bool> shrink_run(const ExplainArguments& arguments, PlannedRun& planned) {
   Result<Shrinking> shrunk =
-      shrink_for_people(planned.plan, arguments.max_runs, arguments.quiet, "explain");
+      shrink_for_people(planned, arguments.max_runs, arguments.quiet, "explain");
   if (!shrunk) return shrunk.error();
   planned.plan = std::move(shrunk.value().found.plan);
   if (arguments.out.empty()) {
@@ -50,7 +51,8 @@ Result<bool> shrink_run(const ExplainArguments& arguments, PlannedRun& planned) 
     if (Result<> written = write_file(arguments.out, write_plan(planned.plan)); !written) {
       return Error{written.error().code, "out: " + written.error().message};
     }
-    planned.reproduce = "synchrodb-sim run --plan " + shell_word(arguments.out);
+    planned.reproduce =
+        "synchrodb-sim run --plan " + shell_word(arguments.out) + planned.system.flags();
   }
   return shrunk.value().interrupted;
 }
@@ -81,7 +83,7 @@ int explain_command(const ExplainArguments& arguments) {
     if (!shrunk) return refuse(shrunk.error().message, arguments.json);
     interrupted = shrunk.value();
   }
-  Result<Evidence> evidence = gather(planned.value().plan);
+  Result<Evidence> evidence = gather(planned.value().plan, {}, planned.value().system);
   if (!evidence) return refuse("explain: " + evidence.error().message, arguments.json);
   evidence.value().reproduce = std::move(planned.value().reproduce);
   const Explanation explanation = explain(std::move(evidence).value());
@@ -113,6 +115,7 @@ void add_explain_command(CLI::App& app, int& exit_code) {
   command->add_flag("--quiet", arguments->quiet, "no progress on standard error");
   command->add_flag("--json", arguments->json, "prints one JSON object");
   arguments->flags.add_to(*command);
+  arguments->plugin.add_to(*command);
   command->callback([arguments, &exit_code] { exit_code = explain_command(*arguments); });
 }
 

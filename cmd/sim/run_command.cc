@@ -18,6 +18,7 @@ namespace {
 
 struct RunArguments {
   ShapeFlags flags;
+  PluginFlags plugin;
   std::string seed;
   std::string plan;
   std::string write_plan;
@@ -32,11 +33,11 @@ Result<PlannedRun> planned_from_seed(const RunArguments& arguments) {
   if (!arguments.noise_seed.empty()) {
     return Error{ErrorCode::kInvalid, "noise-seed: belongs to --plan; a seed brings its own noise"};
   }
-  return planned_by_seed(arguments.flags, arguments.seed);
+  return planned_by_seed(arguments.flags, arguments.plugin, arguments.seed);
 }
 
 Result<PlannedRun> planned_from_plan(const RunArguments& arguments) {
-  Result<PlannedRun> planned = planned_by_file(arguments.flags, arguments.plan);
+  Result<PlannedRun> planned = planned_by_file(arguments.flags, arguments.plugin, arguments.plan);
   if (!planned || arguments.noise_seed.empty()) return planned;
   Result<std::uint64_t> seed = parse_number("noise-seed", arguments.noise_seed);
   if (!seed) return seed.error();
@@ -100,12 +101,8 @@ int report(const RunArguments& arguments, const PlannedRun& planned, const RunRe
   return exit_code_of(result.verdict);
 }
 
-RunResult run_with(const Plan& plan, const RunOptions& options) {
-  return run(plan, options);
-}
-
 int check_determinism(const RunArguments& arguments, const PlannedRun& planned) {
-  Result<DoubleRun> both = run_twice(planned.plan, run_with);
+  Result<DoubleRun> both = run_twice(planned.plan, planned.system);
   if (!both) return refuse(both.error().message, arguments.json);
   RunResult result = both.value().first;
   if (!both.value().agree) {
@@ -137,7 +134,7 @@ int run_command(const RunArguments& arguments) {
     std::FILE* out = arguments.json ? stderr : stdout;
     options.trace = [out](const std::string& line) { std::fprintf(out, "%s\n", line.c_str()); };
   }
-  RunResult result = run(planned.value().plan, options);
+  RunResult result = planned.value().system(planned.value().plan, options);
   result.seed = planned.value().plan.seed;
   if (!arguments.history.empty()) {
     if (Result<> written = write_file(arguments.history, history); !written) {
@@ -167,6 +164,7 @@ void add_run_command(CLI::App& app, int& exit_code) {
                     "runs twice, and tells where the two part");
   command->add_flag("--json", arguments->json, "prints one JSON object");
   arguments->flags.add_to(*command);
+  arguments->plugin.add_to(*command);
   command->callback([arguments, &exit_code] { exit_code = run_command(*arguments); });
 }
 

@@ -14,6 +14,7 @@ namespace {
 
 struct ShrinkArguments {
   ShapeFlags flags;
+  PluginFlags plugin;
   std::string seed;
   std::string plan;
   std::string out;
@@ -32,6 +33,7 @@ Json size_json(const PlanSize& size) {
                {"rate", static_cast<double>(size.milli_rate) / 1e3},
                {"options", size.options},
                {"buggify", size.buggify}};
+  if (size.operations) json["operations"] = *size.operations;
   if (size.groups > 1) json["groups"] = size.groups;
   return json;
 }
@@ -70,14 +72,15 @@ std::string table_of(const Shrinking& shrinking, const std::string& reproduce) {
   return text;
 }
 
-int report(const ShrinkArguments& arguments, const Shrinking& shrinking) {
+int report(const ShrinkArguments& arguments, const SystemUnderTest& system,
+           const Shrinking& shrinking) {
   const ShrinkResult& result = shrinking.found;
   std::string reproduce;
   if (!arguments.out.empty()) {
     if (Result<> written = write_file(arguments.out, write_plan(result.plan)); !written) {
       return refuse("out: " + written.error().message, arguments.json);
     }
-    reproduce = "synchrodb-sim run --plan " + shell_word(arguments.out);
+    reproduce = "synchrodb-sim run --plan " + shell_word(arguments.out) + system.flags();
   }
   std::string text = arguments.json ? json_of(result, reproduce) : table_of(shrinking, reproduce);
   if (!arguments.json && arguments.out.empty()) text += write_plan(result.plan);
@@ -87,12 +90,12 @@ int report(const ShrinkArguments& arguments, const Shrinking& shrinking) {
 
 int shrink_command(const ShrinkArguments& arguments) {
   const Result<PlannedRun> planned =
-      planned_run(arguments.flags, arguments.seed, arguments.plan, "shrink");
+      planned_run(arguments.flags, arguments.plugin, arguments.seed, arguments.plan, "shrink");
   if (!planned) return refuse(planned.error().message, arguments.json);
   const Result<Shrinking> shrunk =
-      shrink_for_people(planned.value().plan, arguments.max_runs, arguments.quiet, "shrink");
+      shrink_for_people(planned.value(), arguments.max_runs, arguments.quiet, "shrink");
   if (!shrunk) return refuse(shrunk.error().message, arguments.json);
-  return report(arguments, shrunk.value());
+  return report(arguments, planned.value().system, shrunk.value());
 }
 
 }  // namespace
@@ -109,6 +112,7 @@ void add_shrink_command(CLI::App& app, int& exit_code) {
   command->add_flag("--quiet", arguments->quiet, "no progress on standard error");
   command->add_flag("--json", arguments->json, "prints one JSON object");
   arguments->flags.add_to(*command);
+  arguments->plugin.add_to(*command);
   command->callback([arguments, &exit_code] { exit_code = shrink_command(*arguments); });
 }
 

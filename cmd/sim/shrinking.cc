@@ -58,8 +58,8 @@ class ShrinkMeter {
 
 }  // namespace
 
-Result<Shrinking> shrink_for_people(const Plan& plan, const std::string& max_runs, bool quiet,
-                                    const std::string& command) {
+Result<Shrinking> shrink_for_people(const PlannedRun& planned, const std::string& max_runs,
+                                    bool quiet, const std::string& command) {
   ShrinkOptions options;
   if (!max_runs.empty()) {
     Result<std::uint64_t> runs = parse_number("max-runs", max_runs);
@@ -72,8 +72,7 @@ Result<Shrinking> shrink_for_people(const Plan& plan, const std::string& max_run
   ShrinkMeter meter;
   std::function<void(const ShrinkProgress&)> on_progress;
   if (!quiet) on_progress = [&meter](const ShrinkProgress& progress) { meter.show(progress); };
-  Result<ShrinkResult> shrunk = shrink(
-      plan, options, [](const Plan& candidate) { return run(candidate); }, on_progress);
+  Result<ShrinkResult> shrunk = shrink(planned.plan, options, planned.system, on_progress);
   meter.finish();
   if (!shrunk) return Error{ErrorCode::kInvalid, command + ": " + shrunk.error().message};
   return Shrinking{std::move(shrunk).value(), interrupted != 0};

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "cmd/sim/planned_run.h"
 #include "sim/shrink/shrink.h"
 
 namespace synchrodb::sim {
@@ -13,7 +14,7 @@ struct Shrinking {
 };
 
 // `max_runs`: of the flag of that name, may be empty. An error names the flag or the command.
-Result<Shrinking> shrink_for_people(const Plan& plan, const std::string& max_runs, bool quiet,
-                                    const std::string& command);
+Result<Shrinking> shrink_for_people(const PlannedRun& planned, const std::string& max_runs,
+                                    bool quiet, const std::string& command);
 
 }  // namespace synchrodb::sim

@@ -56,8 +56,8 @@ class Interruptions {
 };
 
 std::string flags_of(const CampaignOptions& options) {
-  if (!options.plan) return shape_flags(options.shape);
-  std::string flags = " --plan " + shell_word(options.plan_path);
+  if (!options.plan) return shape_flags(options.shape) + options.plugin_flags;
+  std::string flags = " --plan " + shell_word(options.plan_path) + options.plugin_flags;
   if (!options.plan->defect.empty()) flags += " --defect " + options.plan->defect;
   return flags;
 }
@@ -104,7 +104,7 @@ class CampaignRun {
 
   Result<> open_output() {
     if (options_.out.empty()) return {};
-    Result<RowOrigin> origin = RowOrigin::of_this_program(options_.plan);
+    Result<RowOrigin> origin = RowOrigin::of_this_program(options_.plan, options_.plugin_path);
     if (!origin) return origin.error();
     origin_ = std::move(origin).value();
     auto opened = ResultFile::open(
@@ -191,7 +191,7 @@ class CampaignRun {
   // In the worker.
   std::string job(std::uint64_t seed) const {
     const Plan plan =
-        options_.plan ? with_noise(*options_.plan, seed) : generate_plan(seed, options_.shape);
+        options_.plan ? with_noise(*options_.plan, seed) : options_.planner(seed, options_.shape);
     Row row{options_.runner(plan), reproduce(options_, seed)};
     row.result.seed = seed;
     return write_row(row);
@@ -253,8 +253,8 @@ class CampaignRun {
     row.result.verdict = Verdict::kViolation;
     row.result.violated = "crash";
     row.result.detail = how;
-    row.result.nodes =
-        options_.plan ? options_.plan->nodes : generate_plan(pending.front(), options_.shape).nodes;
+    row.result.nodes = options_.plan ? options_.plan->nodes
+                                     : options_.planner(pending.front(), options_.shape).nodes;
     row.result.wall_seconds = seconds;
     row.reproduce = reproduce(options_, pending.front());
     pending.pop_front();

@@ -44,6 +44,10 @@ struct CampaignOptions {
   std::FILE* progress = nullptr;
   // What a worker does with a plan.
   std::function<RunResult(const Plan&)> runner = [](const Plan& p) { return run(p); };
+  // For a plug-in: its swarm, its file, and the flags that name it in printed commands.
+  std::function<Plan(std::uint64_t, const PlanShape&)> planner = generate_plan;
+  std::string plugin_path;
+  std::string plugin_flags;
 };
 
 struct CampaignResult {

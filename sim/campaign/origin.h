@@ -14,7 +14,8 @@ namespace synchrodb::sim {
 class RowOrigin {
  public:
   // Reads the whole executable.
-  static Result<RowOrigin> of_this_program(const std::optional<Plan>& plan);
+  static Result<RowOrigin> of_this_program(const std::optional<Plan>& plan,
+                                           const std::string& plugin_path = "");
 
   // `row`, a JSON object, with the checksums as its fields "simulator" and "plan".
   std::string mark(std::string_view row) const;

@@ -142,7 +142,7 @@ Json Summary::json(double wall_seconds, const std::string& resume) const {
   return line;
 }
 
-std::string Summary::table(double wall_seconds) const {
+std::string Summary::table(double wall_seconds, bool with_marks) const {
   const auto number = [](std::uint64_t value) { return with_commas(value); };
   const std::uint64_t operations = operations_ok_ + operations_fail_ + operations_info_;
   const double busy = std::max(run_seconds_, 1e-9);
@@ -166,10 +166,12 @@ std::string Summary::table(double wall_seconds) const {
                 number(operations).c_str(), number(operations_ok_).c_str(),
                 percent(operations_ok_, operations), number(operations_fail_).c_str(),
                 number(operations_info_).c_str());
-  const std::vector<std::string> never = marks_never_reached();
-  out += format("%-15s%15s   of %zu\n", "marks reached",
-                number(all_marks().size() - never.size()).c_str(), all_marks().size());
-  for (const std::string& mark : never) out += "  never: " + mark + "\n";
+  if (with_marks) {
+    const std::vector<std::string> never = marks_never_reached();
+    out += format("%-15s%15s   of %zu\n", "marks reached",
+                  number(all_marks().size() - never.size()).c_str(), all_marks().size());
+    for (const std::string& mark : never) out += "  never: " + mark + "\n";
+  }
   if (!slowest_.empty()) {
     out += "slowest seeds ";
     for (const Slow& slow : slowest_) {

@@ -41,7 +41,8 @@ class Summary {
   // done.
   Json json(double wall_seconds, const std::string& resume) const;
   // A table for people, in fixed columns.
-  std::string table(double wall_seconds) const;
+  // The marks are the engine's, and say nothing about a plug-in.
+  std::string table(double wall_seconds, bool with_marks = true) const;
 
   static constexpr std::size_t kFindings = 20;
   static constexpr std::size_t kSlowest = 5;

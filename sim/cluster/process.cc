@@ -5,6 +5,7 @@
 
 #include "engine/requests/request_parts.h"
 #include "sim/base/marks.h"
+#include "sim/check/history/printable.h"
 #include "sim/rules/checked_raft.h"
 
 namespace synchrodb::sim {
@@ -133,6 +134,13 @@ void Process::start_guest() {
       Env{id_, clock_, fibers_, *transport_, disk_, random_, buggify_, *this});
   guest_ = std::make_unique<ProtocolNode>(world_.kernel, owner_, *guest_env_, *world_.behaviour,
                                           world_.streams, index_, life_);
+  guest_->on_event = [this](const std::string& event, const std::string& detail, Term term) {
+    world_.trace.record_copy({.time_ns = world_.kernel.now().ns,
+                              .node = static_cast<std::int32_t>(index_),
+                              .term = term.value},
+                             event, check::printable(detail, kMaxShownBytes));
+    if (on_event) on_event(*this, event.c_str());
+  };
   world_.kernel.spawn(owner_, "node", [guest = guest_.get()] { guest->run(); });
 }
 

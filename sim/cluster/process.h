@@ -123,6 +123,8 @@ class Process final : public Observer {
   bool recovering() const;
   // What the node of a protocol has in its storage; null as above, and for the engine's node.
   const ProtocolContents* contents() const;
+  // Null while down, and for the engine's node.
+  const ProtocolNode* guest() const { return guest_.get(); }
   // Of a running node.
   GroupHistories* histories() { return &parts()->histories; }
   // What its node tells cluster clients. Null while down or recovering.

@@ -53,7 +53,11 @@ void ProtocolNode::run() {
   Result<> end = storage_.open();
   if (end) end = serve();
   // errors of the storage alone come here
-  env_.observer.on_fatal(end.error().message.c_str());
+  fail(end.error());
+}
+
+void ProtocolNode::fail(const Error& error) {
+  if (!std::exchange(failed_, true)) env_.observer.on_fatal(error.message.c_str());
 }
 
 Result<> ProtocolNode::serve() {
@@ -138,8 +142,44 @@ Result<> ProtocolNode::perform(const ProtocolEffect& effect) {
       return storage_.erase(effect.name);
     case ProtocolEffect::Kind::kSync:
       return storage_.sync();
+    case ProtocolEffect::Kind::kStartSync:
+      start_sync(effect.request);
+      return {};
+    case ProtocolEffect::Kind::kBecome:
+      become(effect);
+      return {};
+    case ProtocolEffect::Kind::kEmit:
+      on_event(effect.name, effect.bytes, Term{});
+      return {};
   }
   return {};
+}
+
+void ProtocolNode::start_sync(std::uint64_t token) {
+  unsynced_.push_back(token);
+  if (std::exchange(syncing_, true)) return;
+  kernel_.spawn(owner_, "sync", [this] { sync_in_background(); });
+}
+
+// Group commit: what is asked for during one sync shares the next.
+void ProtocolNode::sync_in_background() {
+  while (!unsynced_.empty()) {
+    const std::vector<std::uint64_t> tokens = std::exchange(unsynced_, {});
+    if (Result<> synced = storage_.sync(); !synced) return fail(synced.error());
+    for (const std::uint64_t token : tokens) {
+      waiting_.emplace_back(
+          [this, token](const ProtocolMoment& at) { return behaviour_.synced(at, token); });
+    }
+    input_.set();
+  }
+  syncing_ = false;
+}
+
+void ProtocolNode::become(const ProtocolEffect& effect) {
+  if (role_ == effect.name && term_.value == effect.request) return;
+  role_ = effect.name;
+  term_ = Term{effect.request};
+  on_event("became-" + role_, "", term_);
 }
 
 void ProtocolNode::send(const ProtocolEffect& effect) {

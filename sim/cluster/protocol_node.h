@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "engine/env/env.h"
 #include "engine/env/sync.h"
@@ -29,6 +30,13 @@ class ProtocolNode final : public PeerHandler {
   // Null until the storage has been read.
   const ProtocolContents* contents() const { return serving_ ? &storage_.contents() : nullptr; }
 
+  // Empty and 0 unless the protocol declares roles.
+  const std::string& role() const { return role_; }
+  Term term() const { return term_; }
+
+  // Told of each change of role, as "became-…", and of each event of the protocol's own.
+  std::function<void(const std::string& event, const std::string& detail, Term term)> on_event;
+
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;
 
@@ -42,6 +50,10 @@ class ProtocolNode final : public PeerHandler {
   Result<> perform(const ProtocolEffect& effect);
   void send(const ProtocolEffect& effect);
   void reply(const ProtocolEffect& effect);
+  void start_sync(std::uint64_t token);
+  void sync_in_background();
+  void become(const ProtocolEffect& effect);
+  void fail(const Error& error);
   Question next_question();
   Result<> serve();
 
@@ -59,6 +71,11 @@ class ProtocolNode final : public PeerHandler {
   std::map<std::string, Instant> timers_;
   std::map<std::uint64_t, std::unique_ptr<Responder>> responders_;
   std::uint64_t last_request_ = 0;
+  std::vector<std::uint64_t> unsynced_;  // tokens that the next sync covers
+  bool syncing_ = false;
+  bool failed_ = false;
+  std::string role_;
+  Term term_;
 };
 
 }  // namespace synchrodb::sim

@@ -61,6 +61,8 @@ NodeView WorldView::node(std::uint32_t index, GroupId group) const {
   if (const ProtocolContents* contents = process.contents()) {
     view.serving = true;
     view.keys = contents->size();
+    view.declared_role = process.guest()->role();
+    view.term = process.guest()->term();
   }
   const Protocol* protocol = process.protocol(group);
   if (protocol == nullptr) return view;

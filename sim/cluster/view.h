@@ -34,6 +34,11 @@ struct NodeView {
   Configuration configuration;
   Duration clock_error;  // of its wall clock, against true time
   std::uint64_t keys = 0;
+  std::string declared_role{};  // of a protocol that has roles
+
+  const char* role_name() const {
+    return declared_role.empty() ? name_of(role) : declared_role.c_str();
+  }
 
   bool operator==(const NodeView&) const = default;
 };

@@ -50,6 +50,8 @@ constexpr std::array kTelling{Weight{"became-leader", 8},
                               Weight{"became-learner", 1},
                               Weight{"became-pre-candidate", 1}};
 constexpr std::int64_t kWrongOperation = 20;
+// What a protocol declares.
+constexpr std::int64_t kOwnEvent = 4;
 
 // In thousandths of a weight.
 constexpr std::int64_t kUnit = 1'000;
@@ -194,6 +196,7 @@ std::int64_t telling(const Happenings& run, const Happening& happening) {
     return run.operations[happening.operation].wrong ? kWrongOperation : 0;
   }
   if (happening.kind != Kind::kEvent || run.is_aside(happening)) return 0;
+  if (happening.text != nullptr) return kOwnEvent;
   const auto known = std::find_if(kTelling.begin(), kTelling.end(),
                                   [&](const Weight& each) { return each.event == happening.name; });
   if (known == kTelling.end()) return 0;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/explain/chain.h"
+#include "sim/explain/protocol_story.h"
 #include "sim/explain/root_cause.h"
 #include "sim/explain/strokes.h"
 #include "sim/explain/words.h"
@@ -79,7 +80,11 @@ std::vector<std::string> standing_before(const Happenings& run, std::size_t mome
   for (std::size_t i = 0; i < moment; ++i) {
     const Happening& each = run.all[i];
     const std::string_view name = each.kind == Kind::kEvent && !run.is_aside(each) ? each.name : "";
-    if (name == "became-leader") {
+    if (each.text != nullptr) {
+      constexpr std::string_view kBecomes = "became-";
+      if (name.starts_with(kBecomes))
+        roles[each.lane][0] = " is " + std::string(name.substr(kBecomes.size()));
+    } else if (name == "became-leader") {
       roles[each.lane][each.group] =
           " leads in term " + std::to_string(each.term) + group_suffix(each);
     } else if (name == "killed" || name == "power-lost" || name == "ended-itself") {
@@ -103,7 +108,8 @@ std::vector<std::string> standing_before(const Happenings& run, std::size_t mome
 
 }  // namespace
 
-Result<Evidence> gather(const Plan& plan, const std::function<void()>& poll) {
+Result<Evidence> gather(const Plan& plan, const std::function<void()>& poll,
+                        const std::function<RunResult(const Plan&, const RunOptions&)>& runner) {
   Evidence evidence;
   evidence.plan = plan;
   RunOptions options;
@@ -111,7 +117,7 @@ Result<Evidence> gather(const Plan& plan, const std::function<void()>& poll) {
   RecordedHistory history;
   options.recorded = [&](RecordedHistory recorded) { history = std::move(recorded); };
   evidence.log.watch(options);
-  evidence.result = run(plan, options);
+  evidence.result = runner(plan, options);
   if (evidence.result.verdict != Verdict::kViolation) {
     return Error{ErrorCode::kInvalid, "there is nothing to explain: the run's verdict is " +
                                           std::string(name_of(evidence.result.verdict))};
@@ -132,7 +138,10 @@ Explanation explain(Evidence evidence) {
   made.anomaly = evidence.anomaly;
   made.run = happenings_of(evidence.log, std::move(evidence.operations));
   made.run.accused_group = made.anomaly.group;
-  if (const std::optional<EventPair> cause = root_cause(made.run, made.property)) {
+  made.messages = last_messages(made.run, made.anomaly);
+  if (made.plan.needs_protocol() || !made.messages.empty()) {
+    made.detail = with_client_names(made.detail, made.run, made.plan.workload.clients);
+  } else if (const std::optional<EventPair> cause = root_cause(made.run, made.property)) {
     made.root_cause = cause->words;
     for (const std::size_t at : {cause->first, cause->second}) {
       made.pair.push_back(step_of(made.run, made.run.all[at]));

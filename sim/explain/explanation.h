@@ -25,7 +25,9 @@ struct Evidence {
 };
 
 // Runs a plan with its own workload, watching. An error: the run violates nothing.
-Result<Evidence> gather(const Plan& plan, const std::function<void()>& poll = {});
+Result<Evidence> gather(
+    const Plan& plan, const std::function<void()>& poll = {},
+    const std::function<RunResult(const Plan&, const RunOptions&)>& runner = run);
 
 // One step of the chain: an event on a lane, or a message that arrived on another.
 struct ChainStep {
@@ -52,6 +54,7 @@ struct Explanation {
   std::vector<ChainStep> chain;      // of a long one the end
   std::size_t earlier_steps = 0;     // that were left out
   std::vector<ChainStep> meanwhile;  // what else is telling, elsewhere
+  std::vector<ChainStep> messages;   // of a protocol: the last few of each type
   Happenings run;                    // all of it
 };
 

@@ -87,7 +87,8 @@ class Weaver {
                   .index = line.index,
                   .peer = line.peer,
                   .extra = line.extra,
-                  .group = line.group});
+                  .group = line.group,
+                  .text = line.detail});
   }
 
   void take(const MessageEvent& event) {
@@ -100,6 +101,7 @@ class Weaver {
     happening.name = event.type;
     happening.note = event.why;
     happening.group = event.group;
+    happening.text = event.contents;
     if (event.kind == MessageEvent::Kind::kSent) {
       sendings_[link] = made_.all.size();
       happening.kind = Happening::Kind::kSent;
@@ -107,7 +109,10 @@ class Weaver {
       happening.other = to;
     } else {
       const auto sent = sendings_.find(link);
-      if (sent != sendings_.end()) happening.sending = sent->second;
+      if (sent != sendings_.end()) {
+        happening.sending = sent->second;
+        happening.text = made_.all[sent->second].text;
+      }
       happening.kind = event.kind == MessageEvent::Kind::kDelivered ? Happening::Kind::kDelivered
                                                                     : Happening::Kind::kLost;
       happening.lane = to;

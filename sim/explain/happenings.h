@@ -31,6 +31,8 @@ struct Happening {
   std::uint64_t extra = 0;
   std::uint64_t group = 0;        // of several; 0: it belongs to none
   std::size_t operation = kNone;  // kInvoked, kCompleted: a position in `operations`
+  // Of a protocol's own event its detail, and of its message the contents; else null.
+  const char* text = nullptr;
 
   // What happened directly before it: positions, all smaller than its own. What is lost happens on
   // no lane.

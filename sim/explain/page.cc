@@ -82,6 +82,8 @@ void add_messages(Json& page, const Happenings& run, std::int64_t end_ns) {
     columns[name] = Json::array();
   }
   const bool grouped = has_groups(run);
+  const bool of_protocol =
+      std::ranges::any_of(run.all, [](const Happening& each) { return each.text != nullptr; });
   for (const Flight& flight : flights_of(run, end_ns, fates)) {
     const Happening& sending = run.all[flight.sending];
     columns["sent"].push_back(sending.time_ns);
@@ -90,6 +92,7 @@ void add_messages(Json& page, const Happenings& run, std::int64_t end_ns) {
     columns["to"].push_back(sending.other);
     columns["type"].push_back(types(*sending.name == '\0' ? "unreadable" : sending.name));
     columns["fate"].push_back(flight.fate);
+    if (of_protocol) columns["contents"].push_back(sending.text == nullptr ? "" : sending.text);
     if (grouped) columns["group"].push_back(sending.group);
   }
   page["fates"] = fates.words();
@@ -108,8 +111,9 @@ void add_events(Json& page, const Happenings& run) {
   for (const Happening& each : run.all) {
     const std::string_view name = each.name;
     // The first say nothing that messages do not; faults have a place of their own.
-    if (each.kind != Kind::kEvent || name == "appended" || name == "committed" ||
-        name == "lease-served" || name == "fault-begins" || name == "fault-ends") {
+    const bool routine = each.text == nullptr &&
+                         (name == "appended" || name == "committed" || name == "lease-served");
+    if (each.kind != Kind::kEvent || routine || name == "fault-begins" || name == "fault-ends") {
       continue;
     }
     columns["time"].push_back(each.time_ns);
@@ -117,7 +121,7 @@ void add_events(Json& page, const Happenings& run) {
     columns["event"].push_back(names(each.name));
     columns["term"].push_back(each.term);
     columns["index"].push_back(each.index);
-    columns["note"].push_back(each.note);
+    columns["note"].push_back(each.text == nullptr ? each.note : each.text);
     if (grouped) columns["group"].push_back(each.group);
   }
   page["eventNames"] = names.words();

@@ -12,12 +12,18 @@ bool is_violation(const LogEntry& entry) {
 
 void RunLog::watch(RunOptions& options) {
   options.trace_lines = [this, before = std::move(options.trace_lines)](const TraceLine& line) {
-    entries_.emplace_back(line);
+    TraceLine kept = line;
+    if (line.detail != nullptr) {
+      kept.event = keep(line.event);
+      kept.detail = keep(line.detail);
+    }
+    entries_.emplace_back(kept);
     if (before) before(line);
   };
   options.messages = [this, before = std::move(options.messages)](const MessageEvent& event) {
     MessageEvent kept = event;
-    kept.type = words_->insert(event.type).first->c_str();
+    kept.type = keep(event.type);
+    if (event.contents != nullptr) kept.contents = keep(event.contents);
     entries_.emplace_back(kept);
     if (before) before(event);
   };

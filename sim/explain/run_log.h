@@ -24,11 +24,14 @@ class RunLog {
 
   const std::vector<LogEntry>& entries() const { return entries_; }
 
-  // What the types of messages in the entries point into; all other words are literals.
+  // What the types of messages and the texts of a protocol point into; all other words are
+  // literals.
   using Words = std::set<std::string>;
   std::shared_ptr<const Words> words() const { return words_; }
 
  private:
+  const char* keep(const char* text) { return words_->insert(text).first->c_str(); }
+
   std::vector<LogEntry> entries_;
   std::shared_ptr<Words> words_ = std::make_shared<Words>();
 };

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "sim/check/history/printable.h"
 #include "sim/explain/explanation.h"
 #include "sim/explain/words.h"
 #include "sim/shrink/shrink.h"
@@ -33,6 +34,17 @@ std::string lines_of(const std::vector<FaultAction>& faults) {
   if (faults.size() == shown) return text;
   return text + "  … and " + std::to_string(faults.size() - shown) +
          " more; a shrunk plan has only those that are needed\n";
+}
+
+// Nothing unless they are few, as in a shrunk plan.
+std::string lines_of(const std::vector<PlannedOperation>& operations) {
+  if (operations.size() > kMostFaults) return "";
+  std::string text;
+  for (const PlannedOperation& each : operations) {
+    text += "  " + name_of_lane(kFirstClient + each.client) + " at " + seconds_text(each.at.ns) +
+            ": " + check::printable(each.json, kMaxShownBytes) + "\n";
+  }
+  return text;
 }
 
 // Without what the plan's own workload has, where a script stood in for it.
@@ -73,6 +85,7 @@ std::string to_text(const Explanation& explanation) {
   text += heading("The plan: " + describe(size_for(explanation)));
   if (!explanation.script.empty()) text += "  clients: " + explanation.script + "\n";
   text += lines_of(explanation.plan.faults);
+  if (explanation.plan.operations) text += lines_of(*explanation.plan.operations);
   if (!explanation.root_cause.empty()) {
     text += heading("The root cause: " + explanation.root_cause);
     for (const ChainStep& step : explanation.pair) text += line_of(step);
@@ -89,6 +102,10 @@ std::string to_text(const Explanation& explanation) {
   if (!explanation.meanwhile.empty()) {
     text += heading("Meanwhile");
     for (const ChainStep& step : explanation.meanwhile) text += line_of(step);
+  }
+  if (!explanation.messages.empty()) {
+    text += heading("The last messages of each type");
+    for (const ChainStep& step : explanation.messages) text += line_of(step);
   }
   if (!explanation.reproduce.empty()) text += "\nreproduce    " + explanation.reproduce + "\n";
   return text;
@@ -113,6 +130,7 @@ std::string to_json(const Explanation& explanation) {
   json["earlier_steps"] = explanation.earlier_steps;
   json["chain"] = json_of(explanation.chain);
   json["meanwhile"] = json_of(explanation.meanwhile);
+  if (!explanation.messages.empty()) json["messages"] = json_of(explanation.messages);
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

@@ -91,7 +91,14 @@ std::string plain(const Happening& happening) {
   return made;
 }
 
+std::string text_suffix(const Happening& happening) {
+  return happening.text == nullptr || *happening.text == '\0' ? ""
+                                                              : std::string(" ") + happening.text;
+}
+
 std::string event_words(const Happening& happening) {
+  if (happening.text != nullptr)
+    return name_of_lane(happening.lane) + " " + plain(happening) + text_suffix(happening);
   const auto known = std::find_if(kPhrases.begin(), kPhrases.end(), [&](const Phrase& phrase) {
     return phrase.event == happening.name;
   });
@@ -159,17 +166,19 @@ std::string words_of(const Happenings& run, const Happening& happening) {
 std::string words_of_message(const Happening& delivery) {
   const std::string type = *delivery.name == '\0' ? "unreadable" : delivery.name;
   return name_of_lane(delivery.other) + " → " + name_of_lane(delivery.lane) + ": " + type +
-         group_suffix(delivery);
+         text_suffix(delivery) + group_suffix(delivery);
 }
 
 std::string words_of(const FaultAction& action) {
-  std::string words = action.fault + " at " + seconds_text(action.at.ns);
+  std::string words = action.fault + (action.message.empty() ? "" : " of " + action.message) +
+                      " at " + seconds_text(action.at.ns);
+  if (!action.on.empty()) words += " (at the next " + action.on + ")";
   if (action.lasting.ns > 0) words += " for " + seconds_text(action.lasting.ns);
   if (!action.nodes.empty()) {
     words += " on";
     for (const std::uint32_t node : action.nodes) words += " n" + std::to_string(node + 1);
   } else if (!action.target.empty()) {
-    words += " on " + action.target;
+    words += action.target == "there" ? " on that node" : " on " + action.target;
   }
   for (const auto& [name, value] : action.parameters) {
     words += ", " + name + " " + std::to_string(value);

@@ -177,7 +177,8 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
   Active& begun = *active;
   active_.emplace(begun.serial, std::move(active));
   for (const std::uint32_t victim : begun.victims) {
-    striking_[{begun.kind, victim}].insert(begun.serial);
+    // A fault of one message type is a rule of the network, and leaves the links alone.
+    if (action.message.empty()) striking_[{begun.kind, victim}].insert(begun.serial);
   }
   count_disturbance(begun, 1);
   trace(begun, "fault-begins");
@@ -286,6 +287,7 @@ std::vector<std::uint32_t> Nemesis::victims_of(const FaultAction& action,
                                                std::optional<std::uint32_t> there) {
   if (!action.nodes.empty()) return action.nodes;
   if (action.target == "there" && there) return {*there};
+  if (is_among(action.target, plan_.protocol.roles)) return one_in_role(action.target);
   const std::uint32_t nodes = cluster_.founders();
   const std::uint64_t groups = world_.oracles.groups();
   const Process* leader = cluster_.leader(GroupId{groups > 1 ? 1 + random_.uniform(groups) : 1});

@@ -114,6 +114,10 @@ class Nemesis {
   void end_disk(Active& active);
   void end_process(Active& active);
 
+  // protocol_faults.cc: aiming at what a protocol declares.
+  std::vector<std::uint32_t> one_in_role(const std::string& role);
+  void aim_at_messages(Active& active);
+
   std::vector<NodeId> ids_of(const std::vector<std::uint32_t>& victims) const;
   std::optional<NodeId> chosen_victim(const Active& active) const;
   bool strikes(const Active& active, NodeId node) const;

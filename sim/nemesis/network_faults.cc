@@ -19,6 +19,7 @@ constexpr std::uint64_t kDrawnTypes = 7;
 }  // namespace
 
 void Nemesis::begin_network(Active& active) {
+  if (!active.action->message.empty()) return aim_at_messages(active);
   const std::vector<NodeId> ids = node_ids();
   switch (active.kind) {
     case FaultKind::kDelay:

@@ -114,6 +114,9 @@ constexpr std::array kOptions{
         "the first fault after this time that waited for a moment of the protocol is the "
         "last: once it is over, clients fall silent, only a bare majority stays up, and what "
         "it knows is looked at; 0: faults end at their time"},
+    OptionSpec{"final-phase-ms", "ms", 0, 0, 3'600'000,
+               "the time for the final operations of a Python workload or a plug-in; 0: twenty "
+               "election timeouts, and at least 10 s"},
     OptionSpec{"audit-bytes-per-second", "bytes", 0, 0, 64 * kMiB,
                "copies of each disk, as a loss of power would leave it, are recovered and checked "
                "at this rate; the run itself does not change"},

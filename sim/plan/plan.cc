@@ -146,22 +146,35 @@ bool damages_disk(FaultKind kind) {
          kind == FaultKind::kWipeAndRejoin;
 }
 
+template <class Words>
+Result<> check_word(const std::string& field, const std::string& word, const Words& known) {
+  if (word.empty() || std::find(known.begin(), known.end(), word) != known.end()) return {};
+  std::string listed;
+  for (const auto& each : known) listed += (listed.empty() ? "" : ", ") + std::string(each);
+  return invalid(field, in_quotes(word) + " is none of " + listed);
+}
+
+Result<> check_aim(const std::string& field, const FaultAction& action, const Vocabulary& own) {
+  if (!action.message.empty() && action.fault != "loss" && action.fault != "reordering") {
+    return invalid(field + ".message", "only loss and reordering aim at a message type");
+  }
+  if (!action.message.empty() && own.messages.empty()) {
+    return invalid(field + ".message", "needs a protocol that declares its message types");
+  }
+  if (own.empty()) {
+    if (Result<> r = check_word(field + ".target", action.target, kTargets); !r) return r;
+    return check_word(field + ".on", action.on, kMoments);
+  }
+  if (Result<> r = check_word(field + ".target", action.target, own.targets()); !r) return r;
+  if (Result<> r = check_word(field + ".on", action.on, own.moments()); !r) return r;
+  return check_word(field + ".message", action.message, own.messages);
+}
+
 Result<> check_victims(const std::string& field, const FaultAction& action, const Plan& plan) {
   if (!action.nodes.empty() && !action.target.empty()) {
     return invalid(field + ".target", "either nodes or a target, not both");
   }
-  if (!action.target.empty() && !is_one_of(action.target, kTargets)) {
-    return invalid(field + ".target", in_quotes(action.target) +
-                                          " is none of leader, follower, followers, random, "
-                                          "minority, majority, all, there");
-  }
-  if (!action.on.empty() && !is_one_of(action.on, kMoments)) {
-    std::string moments;
-    for (const std::string_view moment : kMoments) {
-      moments += (moments.empty() ? "" : ", ") + std::string(moment);
-    }
-    return invalid(field + ".on", in_quotes(action.on) + " is none of " + moments);
-  }
+  if (Result<> r = check_aim(field, action, plan.protocol); !r) return r;
   if (action.target == "there" && action.on.empty()) {
     return invalid(field + ".target", "\"there\" is where something happened: it needs \"on\"");
   }
@@ -375,6 +388,10 @@ Result<> validate(const Plan& plan) {
   if (Result<> r = check_strategy(plan.strategy); !r) return r;
   if (Result<> r = validate_options(plan.options); !r) return r;
   if (Result<> r = check_workload(plan.workload); !r) return r;
+  if (Result<> r = validate(plan.protocol); !r) return r;
+  if (plan.operations) {
+    if (Result<> r = validate(*plan.operations, plan.workload.clients); !r) return r;
+  }
   if (Result<> r = check_faults(plan); !r) return r;
   if (Result<> r = check_code(plan); !r) return r;
   if (Result<> r = check_branches(plan); !r) return r;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 #include "consensus/types.h"
 #include "engine/base/result.h"
+#include "sim/plan/protocol_plan.h"
 
 namespace synchrodb::sim {
 
@@ -33,6 +35,8 @@ struct FaultAction {
   // Strikes not at `at`, but when this next happens on some node ("there"): one of moment_table().
   // "": at `at`.
   std::string on{};
+  // Of `loss` and `reordering`: only messages of this type, on their way to a victim.
+  std::string message{};
 
   bool operator==(const FaultAction&) const = default;
 };
@@ -101,6 +105,14 @@ struct Plan {
   // neither end the run nor are its verdict; whoever wants to see what comes of them. Stands in
   // JSON only where there are some.
   std::vector<std::string> tolerated;
+  // For a user's protocol. Its roles are targets and its events are moments, in place of the
+  // engine's.
+  Vocabulary protocol{};
+  // What the clients of a protocol do before their final phase, sorted by `at`. Unset: their
+  // workload decides.
+  std::optional<std::vector<PlannedOperation>> operations{};
+
+  bool needs_protocol() const { return !protocol.empty() || operations.has_value(); }
 
   bool operator==(const Plan&) const = default;
 };

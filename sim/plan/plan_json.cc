@@ -210,6 +210,7 @@ FaultAction read_action(const Json& json, const std::string& path, std::string& 
   fields.read("lasting", action.lasting);
   fields.read("nodes", action.nodes);
   fields.read("target", action.target);
+  fields.read("message", action.message);
   fields.read("parameters", action.parameters);
   fields.refuse_unknown();
   return action;
@@ -252,6 +253,50 @@ WorkloadPlan read_workload(const Json& json, std::string& problem) {
   return workload;
 }
 
+Vocabulary read_vocabulary(const Json& json, std::string& problem) {
+  Vocabulary vocabulary;
+  Fields fields(json, "protocol.", problem);
+  fields.read("roles", vocabulary.roles);
+  fields.read("events", vocabulary.events);
+  fields.read("messages", vocabulary.messages);
+  fields.refuse_unknown();
+  return vocabulary;
+}
+
+PlannedOperation read_operation(const Json& json, const std::string& path, std::string& problem) {
+  PlannedOperation operation;
+  Fields fields(json, path + ".", problem);
+  for (const char* name : {"at", "client", "json"}) fields.require(name);
+  fields.read("at", operation.at);
+  fields.read("client", operation.client);
+  fields.read("json", operation.json);
+  fields.refuse_unknown();
+  return operation;
+}
+
+void read_protocol_parts(Fields& fields, Plan& plan, std::string& problem) {
+  if (const Json* protocol = fields.find("protocol"))
+    plan.protocol = read_vocabulary(*protocol, problem);
+  if (fields.find("operations") != nullptr) plan.operations.emplace();
+  fields.for_each("operations", [&](const Json& operation, const std::string& path) {
+    plan.operations->push_back(read_operation(operation, path, problem));
+  });
+}
+
+void write_protocol_parts(const Plan& plan, Json& json) {
+  if (!plan.protocol.empty()) {
+    json["protocol"] = {{"roles", plan.protocol.roles},
+                        {"events", plan.protocol.events},
+                        {"messages", plan.protocol.messages}};
+  }
+  if (!plan.operations) return;
+  json["operations"] = Json::array();
+  for (const PlannedOperation& each : *plan.operations) {
+    json["operations"].push_back(
+        {{"at", format_duration(each.at)}, {"client", each.client}, {"json", each.json}});
+  }
+}
+
 Plan read_fields(const Json& json, std::string& problem) {
   Plan plan;
   Fields fields(json, "", problem);
@@ -289,6 +334,7 @@ Plan read_fields(const Json& json, std::string& problem) {
   fields.read("defect", plan.defect);
   fields.read("beyond_budget", plan.beyond_budget);
   fields.read("tolerated", plan.tolerated);
+  read_protocol_parts(fields, plan, problem);
   fields.refuse_unknown();
   return plan;
 }
@@ -301,6 +347,7 @@ Json action_json(const FaultAction& action) {
   if (action.lasting.ns != 0) json["lasting"] = format_duration(action.lasting);
   if (!action.nodes.empty()) json["nodes"] = action.nodes;
   if (!action.target.empty()) json["target"] = action.target;
+  if (!action.message.empty()) json["message"] = action.message;
   if (!action.parameters.empty()) json["parameters"] = action.parameters;
   return json;
 }
@@ -350,6 +397,7 @@ std::string write_plan(const Plan& plan) {
   json["defect"] = plan.defect;
   json["beyond_budget"] = plan.beyond_budget;
   if (!plan.tolerated.empty()) json["tolerated"] = plan.tolerated;
+  write_protocol_parts(plan, json);
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

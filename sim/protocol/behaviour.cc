@@ -9,15 +9,16 @@ namespace synchrodb::sim {
 namespace {
 
 // Why not; empty: it does.
-std::string unsuitable(const FaultAction& action) {
-  if (action.target == "leader" || action.target == "follower" || action.target == "followers") {
-    return "nobody knows who leads in a protocol; name nodes, or random, minority, majority, all";
+std::string unsuitable(const FaultAction& action, const Vocabulary& declared) {
+  if (!action.target.empty() && !is_among(action.target, declared.targets())) {
+    return "it declares no role " + action.target +
+           "; name nodes, or random, minority, majority, all";
   }
   switch (find_fault(action.fault).value()) {
     case FaultKind::kPartitionIsolateLeader:
-      return "nobody knows who leads in a protocol; there is partition-isolate-one";
+      return "it follows the engine's leader; partition-isolate-one can aim at a role";
     case FaultKind::kMessageTypeLoss:
-      return "a protocol's messages are bytes, without types; there is loss";
+      return "it numbers the engine's messages; loss can aim at a declared message type";
     case FaultKind::kBitRot:
     case FaultKind::kMisdirectedWrite:
       return "a protocol's storage has no replica to mend it from; there is wiped-under-old-name";
@@ -44,8 +45,8 @@ std::string unsuitable(const FaultAction& action) {
 
 }  // namespace
 
-bool suits_protocols(const FaultAction& action) {
-  return unsuitable(action).empty();
+bool suits_protocols(const FaultAction& action, const Vocabulary& declared) {
+  return unsuitable(action, declared).empty();
 }
 
 Result<> validate_for_protocol(const Plan& plan) {
@@ -54,7 +55,7 @@ Result<> validate_for_protocol(const Plan& plan) {
                  "options.groups: only the engine has groups, a protocol has none"};
   }
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
-    const std::string why = unsuitable(plan.faults[i]);
+    const std::string why = unsuitable(plan.faults[i], plan.protocol);
     if (why.empty()) continue;
     return Error{ErrorCode::kInvalid, "faults[" + std::to_string(i) + "]: " + plan.faults[i].fault +
                                           " does not suit a protocol: " + why};

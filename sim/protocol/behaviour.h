@@ -2,7 +2,7 @@
 //
 // Each callback runs on the event loop, never on a fiber, to completion, and says what is to
 // happen: its effects, carried out in their order. One node handles one thing at a time: while a
-// sync takes its time, what arrives waits.
+// blocking sync takes its time, what arrives waits.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,9 @@ struct ProtocolEffect {
     kPersist,      // `name` -> `bytes` in the node's storage; durable after a sync
     kErase,        // `name` from it; likewise
     kSync,         // what follows waits until the storage is durable
+    kStartSync,    // the node goes on; synced(`request`) follows when all before this is durable
+    kBecome,       // the node has the role `name`, in the term `request` (0: it has no terms)
+    kEmit,         // the event `name` happened; `bytes` is a text about it
   } kind = Kind::kSend;
   std::uint32_t to = 0;
   std::uint64_t request = 0;
@@ -58,19 +61,25 @@ class Behaviour {
   // A client asks; a reply names `request`. One that never comes makes the client time out.
   virtual ProtocolEffects request(const ProtocolMoment& at, std::uint64_t request,
                                   const std::string& bytes) = 0;
+  // A kStartSync has completed. They complete in their order.
+  virtual ProtocolEffects synced(const ProtocolMoment& /*at*/, std::uint64_t /*token*/) {
+    return {};
+  }
   // What a message is called by whoever looks on. Unlike the others it may be called on a fiber,
-  // and only if somebody looks on.
+  // and only if somebody looks on or a fault aims at a type.
   virtual std::string name_of(const std::string& bytes) const {
     static_cast<void>(bytes);
     return "message";
   }
+  // What explanations show of a message. Called as name_of() is.
+  virtual std::string contents_of(const std::string& bytes) const { return bytes; }
   // The process is gone, with all that it kept in memory.
   virtual void stopped(std::uint32_t node) = 0;
 };
 
-// Whether a fault makes sense for a protocol that the simulator knows nothing of: it has no leader,
+// Whether a fault makes sense for a protocol: it has no roles but those that it declares,
 // no members that come and go, no log; and nothing mends its storage.
-bool suits_protocols(const FaultAction& action);
+bool suits_protocols(const FaultAction& action, const Vocabulary& declared = {});
 // An error names the first fault of a valid plan that does not, and why.
 Result<> validate_for_protocol(const Plan& plan);
 

@@ -140,7 +140,11 @@ Result<> ProtocolStorage::erase(const std::string& name) {
 }
 
 Result<> ProtocolStorage::sync() {
-  return file_->sync();
+  // A compaction may replace the file meanwhile.
+  const std::shared_ptr<File> file = file_;
+  // A failed sync drops its pages, so the success of one that overlaps it means nothing.
+  if (Result<> synced = file->sync(); synced_) synced_ = std::move(synced);
+  return synced_;
 }
 
 }  // namespace synchrodb::sim

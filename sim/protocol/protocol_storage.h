@@ -23,7 +23,7 @@ class ProtocolStorage {
   Result<> open();  // what it finds is durable
   Result<> put(const std::string& name, const std::string& bytes);
   Result<> erase(const std::string& name);
-  Result<> sync();
+  Result<> sync();  // another fiber may use the storage meanwhile
 
   // What a node that asks its own storage finds: what was put, durable or not.
   const ProtocolContents& contents() const { return contents_; }
@@ -37,7 +37,8 @@ class ProtocolStorage {
   std::size_t replay(const std::string& bytes);
 
   Disk& disk_;
-  std::unique_ptr<File> file_;
+  std::shared_ptr<File> file_;
+  Result<> synced_;  // the first failure of a sync
   std::uint64_t end_ = 0;
   std::uint64_t live_ = 0;           // bytes of the records that still count
   std::uint64_t worthwhile_at_ = 0;  // the file's length; after a failure, a longer one

@@ -36,4 +36,18 @@ std::vector<T> ddmin(std::vector<T> all, Shows shows) {
   return all;
 }
 
+// The same for long lists of which much is needed: ever smaller pieces are each tried once, from
+// the end, since what follows a failure cannot matter. The result need not be minimal.
+template <class T, class Shows>
+void remove_pieces(std::vector<T> all, Shows shows) {
+  for (std::ptrdiff_t piece = std::ssize(all); piece > 0;
+       piece = std::min(piece / 2, std::ssize(all))) {
+    for (std::ptrdiff_t end = std::ssize(all); end > 0; end -= piece) {
+      std::vector<T> rest = all;
+      rest.erase(rest.begin() + std::max<std::ptrdiff_t>(end - piece, 0), rest.begin() + end);
+      if (shows(rest)) all = std::move(rest);
+    }
+  }
+}
+
 }  // namespace synchrodb::sim

@@ -30,6 +30,12 @@ PlanSize size_of(const Plan& plan) {
   size.milli_rate = plan.workload.milli_rate;
   size.options = plan.options.size();
   size.buggify = plan.buggify.size();
+  if (plan.operations) {
+    size.operations = plan.operations->size();
+    size.kinds = 0;
+    size.keys = 0;
+    size.milli_rate = 0;
+  }
   return size;
 }
 
@@ -38,6 +44,7 @@ std::string describe(const PlanSize& size) {
   text += ", " + counted(size.nodes, "node", "nodes");
   if (size.groups > 1) text += ", " + counted(size.groups, "group", "groups");
   text += ", " + counted(size.clients, "client", "clients");
+  if (size.operations) text += ", " + counted(*size.operations, "operation", "operations");
   if (size.kinds > 0)
     text += ", " + counted(size.kinds, "kind of operation", "kinds of operations");
   if (size.keys > 0) text += ", " + counted(size.keys, "key", "keys");

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct PlanSize {
   std::int64_t milli_rate = 0;
   std::size_t options = 0;
   std::size_t buggify = 0;
+  std::optional<std::size_t> operations{};  // of a plan that lists them
 
   bool operator==(const PlanSize&) const = default;
 };

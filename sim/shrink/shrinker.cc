@@ -38,6 +38,9 @@ Plan with_time(Plan plan, Duration time) {
   std::erase_if(plan.faults,
                 [&](const FaultAction& action) { return action.at > plan.faulty_time; });
   std::erase_if(plan.branches, [&](const PlanBranch& branch) { return branch.at > time; });
+  if (plan.operations) {
+    std::erase_if(*plan.operations, [&](const PlannedOperation& each) { return each.at > time; });
+  }
   return plan;
 }
 
@@ -45,6 +48,9 @@ Plan with_time(Plan plan, Duration time) {
 Plan hastened(Plan plan) {
   for (FaultAction& action : plan.faults) action.at = action.at / 2;
   for (PlanBranch& branch : plan.branches) branch.at = branch.at / 2;
+  if (plan.operations) {
+    for (PlannedOperation& each : *plan.operations) each.at = each.at / 2;
+  }
   plan.time = plan.time / 2;
   plan.faulty_time = plan.faulty_time / 2;
   return plan;
@@ -66,6 +72,7 @@ Shrinker::Shrinker(const Plan& plan, RunResult first, const ShrinkOptions& optio
 void Shrinker::run() {
   for (std::size_t steps = ~std::size_t{0}; steps != path_.size() && !ended_;) {
     steps = path_.size();
+    pass("operations", &Shrinker::shrink_operations);
     pass("faults", &Shrinker::shrink_faults);
     pass("nodes", &Shrinker::shrink_nodes);
     pass("groups", &Shrinker::shrink_groups);
@@ -145,11 +152,38 @@ bool Shrinker::attempt_noisy(const Plan& candidate) {
 // ---- The passes ------------------------------------------------------------------------------
 
 void Shrinker::shrink_faults() {
-  ddmin(best_.faults, [this](const std::vector<FaultAction>& faults) {
+  const auto fails_with = [this](const std::vector<FaultAction>& faults) {
     Plan candidate = best_;
     candidate.faults = faults;
     return attempt(std::move(candidate));
+  };
+  // A protocol's swarm repeats its faults many times.
+  if (!best_.protocol.empty()) return remove_pieces(best_.faults, fails_with);
+  ddmin(best_.faults, fails_with);
+}
+
+// A part of the remaining runs is left for the other passes.
+void Shrinker::shrink_operations() {
+  if (!best_.operations) return;
+  const std::uint64_t last_run = runs_ + (options_.max_runs - runs_ + 1) / 2;
+  remove_pieces(*best_.operations, [&](const std::vector<PlannedOperation>& kept) {
+    if (runs_ >= last_run) return false;
+    Plan candidate = best_;
+    candidate.operations = kept;
+    return attempt(std::move(candidate));
   });
+}
+
+// Drops the clients that have no operation left.
+void Shrinker::renumber_clients() {
+  Plan candidate = best_;
+  std::map<std::uint32_t, std::uint32_t> numbers;
+  for (PlannedOperation& each : *candidate.operations) {
+    each.client =
+        numbers.try_emplace(each.client, static_cast<std::uint32_t>(numbers.size())).first->second;
+  }
+  candidate.workload.clients = std::max(static_cast<std::uint32_t>(numbers.size()), 1U);
+  if (candidate.workload.clients < best_.workload.clients) attempt_noisy(candidate);
 }
 
 void Shrinker::shrink_nodes() {
@@ -159,14 +193,19 @@ void Shrinker::shrink_nodes() {
 }
 
 void Shrinker::shrink_clients() {
+  if (best_.operations) renumber_clients();
   for (const std::uint32_t clients : smaller_numbers(1, best_.workload.clients)) {
     Plan candidate = best_;
     candidate.workload.clients = clients;
+    if (candidate.operations) {
+      for (PlannedOperation& each : *candidate.operations) each.client %= clients;
+    }
     if (attempt_noisy(candidate)) return;
   }
 }
 
 void Shrinker::shrink_kinds() {
+  if (best_.operations) return;
   std::vector<std::pair<std::string, std::int64_t>> kinds(best_.workload.mix.begin(),
                                                           best_.workload.mix.end());
   ddmin(kinds, [this](const auto& kept) {
@@ -177,6 +216,7 @@ void Shrinker::shrink_kinds() {
 }
 
 void Shrinker::shrink_keys() {
+  if (best_.operations) return;
   for (const std::uint32_t keys : smaller_numbers(1, best_.workload.keys)) {
     Plan candidate = best_;
     candidate.workload.keys = keys;
@@ -206,6 +246,7 @@ void Shrinker::shrink_time() {
 }
 
 void Shrinker::shrink_rate() {
+  if (best_.operations) return;
   constexpr std::int64_t kLeast = 1'000;  // an operation a second
   for (;;) {
     Plan candidate = best_;

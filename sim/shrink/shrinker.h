@@ -32,6 +32,8 @@ class Shrinker {
   void shrink_faults();
   void shrink_nodes();
   void shrink_clients();
+  void shrink_operations();
+  void renumber_clients();
   void shrink_kinds();
   void shrink_keys();
   void shrink_groups();

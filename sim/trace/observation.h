@@ -19,6 +19,8 @@ struct MessageEvent {
   const char* type = "";
   const char* why = "";     // kLost: "loss", "partition" …
   std::uint64_t group = 0;  // in a plan with several; 0 for replies and node heartbeats
+  // kSent, between the nodes of a protocol; else null. Good only during the call.
+  const char* contents = nullptr;
 };
 
 }  // namespace synchrodb::sim

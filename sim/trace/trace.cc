@@ -27,8 +27,17 @@ std::string format(const TraceLine& line) {
   if (line.peer != 0) out += " peer n" + std::to_string(line.peer);
   field("extra", line.extra);
   if (*line.subject != '\0') out += std::string(" ") + line.subject;
+  if (line.detail != nullptr && *line.detail != '\0') out += std::string(" ") + line.detail;
   field("in group", line.group);
   return out;
+}
+
+void Trace::record_copy(TraceLine line, std::string event, std::string detail) {
+  auto& kept = copies_[next_ % kRemembered];
+  kept = {std::move(event), std::move(detail)};
+  line.event = kept.first.c_str();
+  line.detail = kept.second.c_str();
+  record(line);
 }
 
 std::vector<std::string> Trace::recent() const {

@@ -21,7 +21,12 @@ struct TraceLine {
   std::uint64_t peer = 0;
   std::uint64_t extra = 0;
   std::uint64_t group = 0;  // whose term and index they are, in a plan with several
+  // Not null: a protocol's own event. This and `event` are then good only during the call.
+  const char* detail = nullptr;
 };
+
+// Of a protocol's messages and of the details of its events.
+inline constexpr std::size_t kMaxShownBytes = 200;
 
 // "  12.345678901  n3     became-leader         term 4   index 17 …"
 std::string format(const TraceLine& line);
@@ -38,6 +43,9 @@ class Trace {
     if (lines_) lines_(line);
   }
 
+  // For an event whose texts are not literals.
+  void record_copy(TraceLine line, std::string event, std::string detail);
+
   // The last events, oldest first.
   std::vector<std::string> recent() const;
 
@@ -47,6 +55,7 @@ class Trace {
   std::function<void(const std::string&)> text_;
   std::function<void(const TraceLine&)> lines_;
   std::array<TraceLine, kRemembered> recent_{};
+  std::array<std::pair<std::string, std::string>, kRemembered> copies_{};
   std::size_t next_ = 0;
 };
 

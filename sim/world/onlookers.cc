@@ -2,6 +2,7 @@
 // nothing fed to the digest for their sake.
 #include <algorithm>
 
+#include "sim/check/history/printable.h"
 #include "sim/protocol/envelope.h"
 #include "sim/world/world.h"
 
@@ -70,6 +71,14 @@ void World::observe_messages() {
     told.type = type_for_onlookers(event.packet);
     told.why = event.why;
     if (oracles_.groups() > 1) told.group = group_of(event.packet).value;
+    std::string contents;
+    if (options_.behaviour != nullptr && event.kind == Kind::kSent &&
+        event.packet.message != nullptr) {
+      contents = check::printable(
+          options_.behaviour->contents_of(*bytes_of(event.packet.message->message)),
+          kMaxShownBytes);
+      told.contents = contents.c_str();
+    }
     options_.messages(told);
   });
 }

@@ -39,7 +39,8 @@ void World::start_quiet_phase() {
   }
   admin_->stop();
   if (script_ != nullptr) {
-    kernel_.after(liveness_budget(), [this] {
+    const Duration asked = milliseconds(option_value(plan_, "final-phase-ms"));
+    kernel_.after(asked > Duration{} ? asked : liveness_budget(), [this] {
       if (!script_->finished()) judge_outage("the script's final phase did not end");
     });
     script_->start_final([this] { start_convergence(); });

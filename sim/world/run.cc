@@ -53,6 +53,8 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     if (Result<> suits = validate_for_protocol(plan); !suits) {
       throw ScriptError(suits.error().message);
     }
+  } else if (plan.needs_protocol()) {
+    throw ScriptError("the plan is for a protocol's nodes, and cannot run without them");
   }
   // Wall time is reported to people; it influences nothing.
   const auto began = std::chrono::steady_clock::now();

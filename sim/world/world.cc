@@ -404,6 +404,7 @@ void World::play() {
   const std::int64_t phases = application_ != nullptr ? 5 : 1;
   const TrueTime limit = TrueTime{plan_.time.ns * phases} + liveness_budget() +
                          time_to_find_leaders(plan_.nodes) + patience +
+                         milliseconds(option_value(plan_, "final-phase-ms")) +
                          (disaster_ != nullptr ? DisasterDrill::kLongest : Duration{});
   const auto max_events =
       kMaxEventsPerSecond * static_cast<std::uint64_t>(limit.ns / 1'000'000'000 + 1);

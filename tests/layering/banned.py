@@ -125,6 +125,9 @@ EXCEPTIONS = {
     ("sim/kernel/fiber_scheduler.h", "clock"): "Boost's interface; the method aborts",
     ("sim/kernel/fiber_scheduler.cc", "clock"): "Boost's interface; the method aborts",
     ("sim/kernel/task.cc", "address"): "the bounds of a stack, for the leak checker",
+    ("sim/plugin/child.cc", "clock"): "the timeout of a plug-in that hangs",
+    ("sim/plugin/child.cc", "environment"): "the child checks that its parent still lives",
+    ("sim/plugin/child.cc", "socket"): "to the plug-in's process, one call at a time",
     ("sim/world/run.cc", "clock"): "wall_seconds of the report; influences nothing",
 }
 

@@ -94,6 +94,10 @@ LAYERS = {
         ["boost/", "absl/", "nlohmann/", "xxhash.h", "sys/", "unistd.h", "fcntl.h", "poll.h",
          "signal.h"],
     ),
+    "sim/plugin": Layer(
+        ["sim", "engine", "consensus"],
+        ["nlohmann/", "sys/", "unistd.h", "fcntl.h", "poll.h", "dlfcn.h"], FICKLE_STANDARD_HEADERS,
+    ),
     "sim/check": Layer(["sim/check"], ["absl/", "nlohmann/"], FICKLE_STANDARD_HEADERS),
     "net": Layer(["net", "engine", "consensus"], [""]),
     "cmd/sim": Layer(["cmd/sim", "sim", "engine", "consensus"], [""]),

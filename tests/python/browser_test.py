@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 import synchrodb as sdb
 from synchrodb.anomaly import anomaly
+from synchrodb.examples import multi_paxos
 from synchrodb.report import report
 
 if not shutil.which("chromium") or not shutil.which("chromedriver"):
@@ -383,3 +384,15 @@ def test_an_applications_page_has_a_lane_for_each_process(browser, tmp_path):
     assert whole.is_displayed()
     assert browser.execute_script("return document.body.scrollWidth <= window.innerWidth")
     assert browser.get_log("browser") == []
+
+
+def test_a_protocols_messages_have_their_contents_and_a_colour_for_each_type(browser, tmp_path):
+    stop = sdb.invariant(lambda view: "enough", at=1, name="stop")
+    test = sdb.Test(nodes=3, time_limit=3, protocol=multi_paxos.MultiPaxos,
+                    workload=multi_paxos.Clients(), invariants=[stop])
+    show(browser, test.simulate(1).explain().html(tmp_path / "story.html"))
+    colours = [patch.value_of_css_property("background-color")
+               for patch in browser.find_elements(By.CSS_SELECTOR, "#types button > *")]
+    assert len(set(colours)) == len(colours) >= 7
+    told = browser.execute_script("return messages.sent.map((_, i) => describeMessage(i))")
+    assert any(text.startswith("promise") and '"votes":[]' in text for text in told)

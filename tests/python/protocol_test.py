@@ -261,9 +261,11 @@ def test_a_run_shrinks_although_its_workload_names_nodes():
 
     test = sdb.Test(nodes=5, time_limit=6, protocol=Naming, workload=AskingTheFourth(),
                     invariants=[soon_over], nemesis=sdb.nemesis.crash(every=2))
-    shrunk = test.simulate(seed=1).shrink(max_runs=100)
+    shrunk = test.simulate(seed=1).shrink(max_runs=100, operations=False)
     assert shrunk.property == "soon-over" and shrunk.plan.nodes >= 4
     assert shrunk.size["faults"] == 0
+    without_operations = shrunk.run.shrink(max_runs=100).size
+    assert (without_operations["operations"], without_operations["nodes"]) == (0, 1)
 
 
 class Named(Protocol):

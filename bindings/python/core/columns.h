@@ -33,11 +33,10 @@ py::capsule capsule_of(std::shared_ptr<T> owner) {
 // Words of a column, each by a small number in the order of their first appearance.
 class Words {
  public:
-  std::int16_t code_of(const char* literal);
+  std::int16_t code_of(const char* word);
   py::tuple categories() const;
 
  private:
-  const char* last_ = nullptr;
   std::int16_t last_code_ = 0;
   std::vector<std::string> words_;
 };

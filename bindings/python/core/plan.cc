@@ -8,6 +8,7 @@
 #include "bindings/python/core/fields.h"
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/row.h"
+#include "sim/swarm/protocols.h"
 
 namespace synchrodb::python {
 namespace {
@@ -16,7 +17,9 @@ using sim::DrawOverride;
 using sim::FaultAction;
 using sim::Plan;
 using sim::PlanBranch;
+using sim::PlannedOperation;
 using sim::PlanShape;
+using sim::Vocabulary;
 using sim::WorkloadPlan;
 
 template <class T>
@@ -67,6 +70,8 @@ const std::vector<Field<FaultAction>>& fault_fields() {
       victims_field(),
       field("target", &FaultAction::target,
             "chosen when it strikes: leader, follower, followers, random, minority, majority, all"),
+      field("message", &FaultAction::message,
+            "of loss and reordering: only this message type of a protocol"),
       field("parameters", &FaultAction::parameters, "by name; absent ones take the default")};
   return fields;
 }
@@ -97,6 +102,45 @@ const std::vector<Field<PlanBranch>>& branch_fields() {
       field("at", &PlanBranch::at, "seconds from the start of the run"),
       field("noise_key", &PlanBranch::noise_key, "by which all small draws come from then on")};
   return fields;
+}
+
+const std::vector<Field<Vocabulary>>& vocabulary_fields() {
+  static const std::vector<Field<Vocabulary>> fields{
+      field("roles", &Vocabulary::roles, "a process starts in the first"),
+      field("events", &Vocabulary::events, "what faults can wait for"),
+      field("messages", &Vocabulary::messages, "the types of its messages")};
+  return fields;
+}
+
+const std::vector<Field<PlannedOperation>>& operation_fields() {
+  static const std::vector<Field<PlannedOperation>> fields{
+      field("at", &PlannedOperation::at, "seconds from the start of the run"),
+      field("client", &PlannedOperation::client, "who performs it, from 0"),
+      field("json", &PlannedOperation::json, "the operation, a JSON object")};
+  return fields;
+}
+
+Field<Plan> protocol_field() {
+  return {"protocol", "the Vocabulary of the protocol that it is for",
+          [](const Plan& plan) -> py::object { return py::cast(plan.protocol); },
+          [](Plan& plan, py::handle given) {
+            if (!py::isinstance<Vocabulary>(given)) refuse_type("protocol", "a Vocabulary", given);
+            plan.protocol = given.cast<Vocabulary>();
+          }};
+}
+
+Field<Plan> operations_field() {
+  return {"operations", "a tuple of PlannedOperation; None: the workload decides",
+          [](const Plan& plan) -> py::object {
+            if (!plan.operations) return py::none();
+            return from_values(*plan.operations);
+          },
+          [](Plan& plan, py::handle given) {
+            plan.operations.reset();
+            if (given.is_none()) return;
+            plan.operations =
+                to_values<PlannedOperation>(given, "operations", "a list of PlannedOperation");
+          }};
 }
 
 const std::vector<Field<Plan>>& plan_fields() {
@@ -142,7 +186,9 @@ const std::vector<Field<Plan>>& plan_fields() {
       field("beyond_budget", &Plan::beyond_budget,
             "faults may exceed what the model promises to survive"),
       field("tolerated", &Plan::tolerated,
-            "names of property_table(): contradictions are counted and do not end the run")};
+            "names of property_table(): contradictions are counted and do not end the run"),
+      protocol_field(),
+      operations_field()};
   return fields;
 }
 
@@ -221,6 +267,11 @@ void bind_plan(py::module_& module) {
   bind_fields(draw, override_fields(), "DrawOverride", as_given);
   py::class_<PlanBranch> branch(module, "PlanBranch", "Another future of a run.");
   bind_fields(branch, branch_fields(), "PlanBranch", as_given);
+  py::class_<Vocabulary> vocabulary(module, "Vocabulary", "The names that a protocol declares.");
+  bind_fields(vocabulary, vocabulary_fields(), "Vocabulary",
+              [](Vocabulary& value, const py::dict&) { value_of(sim::validate(value)); });
+  py::class_<PlannedOperation> operation(module, "PlannedOperation", "One operation of a client.");
+  bind_fields(operation, operation_fields(), "PlannedOperation", as_given);
   bind_plan_class(module);
   py::class_<PlanShape> shape(module, "PlanShape", "What is fixed; a seed draws the rest.");
   bind_fields(shape, shape_fields(), "PlanShape",
@@ -231,6 +282,9 @@ void bind_plan(py::module_& module) {
         return sim::reproduce_command(to_seed(seed, "seed"), given);
       },
       py::arg("seed"), py::arg("shape"), "The command line that runs generate_plan(seed, shape).");
+  module.def("generate_protocol_plan", &sim::generate_protocol_plan, py::arg("seed"),
+             py::arg("shape"), py::arg("declared"),
+             "The swarm's plan for a protocol with this Vocabulary.");
   module.def("generate_plan", &generate, py::arg("seed"), py::arg("shape"),
              "The swarm's plan for a seed. Pure: the same arguments give the same plan.");
 }

@@ -52,6 +52,17 @@ ProtocolEffect to_effect(const py::tuple& told) {
     effect.name = to_text(told[1], "erase: name");
   } else if (word == "sync") {
     effect.kind = Kind::kSync;
+  } else if (word == "start_sync") {
+    effect.kind = Kind::kStartSync;
+    effect.request = to_seed(told[1], "start_sync: token");
+  } else if (word == "become") {
+    effect.kind = Kind::kBecome;
+    effect.name = to_text(told[1], "become: role");
+    effect.request = to_seed(told[2], "become: term");
+  } else if (word == "emit") {
+    effect.kind = Kind::kEmit;
+    effect.name = to_text(told[1], "emit: event");
+    effect.bytes = to_bytes(told[2], "emit: detail");
   } else if (word == "fail") {
     throw sim::ProtocolFailure{to_text(told[1], "fail: property"),
                                to_bytes(told[2], "fail: detail")};
@@ -74,7 +85,8 @@ py::tuple moment(const ProtocolMoment& at) {
 }  // namespace
 
 PythonBehaviour::PythonBehaviour(const py::object& nodes)
-    : started_(nodes.attr("started")),
+    : nodes_(nodes),
+      started_(nodes.attr("started")),
       message_(nodes.attr("message")),
       timer_(nodes.attr("timer")),
       request_(nodes.attr("request")),
@@ -106,6 +118,20 @@ ProtocolEffects PythonBehaviour::request(const ProtocolMoment& at, std::uint64_t
                                          const std::string& bytes) {
   const py::gil_scoped_acquire held;
   return to_effects(request_(moment(at), request, py::bytes(bytes)));
+}
+
+ProtocolEffects PythonBehaviour::synced(const ProtocolMoment& at, std::uint64_t token) {
+  const py::gil_scoped_acquire held;
+  return to_effects(nodes_.attr("synced")(moment(at), token));
+}
+
+// By text: printing parsed JSON recurses, and a fiber's stack is small.
+std::string PythonBehaviour::contents_of(const std::string& bytes) const {
+  const std::string type = "\"type\":\"" + name_of(bytes) + "\"";
+  const std::size_t at = bytes.find(type);
+  if (at == std::string::npos || at == 0 || at != bytes.rfind(type)) return bytes;
+  if (bytes.size() == type.size() + 2) return "";
+  return std::string(bytes).erase(bytes[at - 1] == ',' ? at - 1 : at, type.size() + 1);
 }
 
 // Without Python, which must not run on a fiber.

@@ -66,7 +66,7 @@ void SampleColumns::add(const sim::WorldView& view) {
     time_.push_back(view.now().ns);
     node_.push_back(static_cast<std::int32_t>(node.index));
     running_.push_back(node.running ? 1 : 0);
-    role_.push_back(roles_.code_of(node.serving ? name_of(node.role) : ""));
+    role_.push_back(roles_.code_of(node.serving ? node.role_name() : ""));
     term_.push_back(node.term.value);
     leader_.push_back(node.leader.value);
     commit_.push_back(node.commit.value);

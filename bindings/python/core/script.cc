@@ -130,6 +130,7 @@ class PythonScript final : public sim::Script {
 // A view ends with the callback that it was handed to; Python may keep the object for longer.
 struct Loan {
   const WorldView* view = nullptr;
+  py::dict memory{};
   const WorldView& get() const {
     if (view == nullptr) {
       refuse_value("view", "a view of a world lasts as long as the call that it was given to");
@@ -240,7 +241,7 @@ void bind_views(py::module_& module) {
       .def_readonly("paused", &NodeView::paused)
       .def_readonly("serving", &NodeView::serving, "Running, and recovered from its disk.")
       .def_property_readonly(
-          "role", [](const NodeView& v) { return name_of(v.role); },
+          "role", [](const NodeView& v) { return std::string(v.role_name()); },
           "\"leader\", \"follower\", \"candidate\" …; of a node that serves.")
       .def_property_readonly("term", [](const NodeView& v) { return v.term.value; })
       .def_property_readonly(
@@ -260,7 +261,7 @@ void bind_views(py::module_& module) {
       .def_readonly("keys", &NodeView::keys, "How many keys it has.")
       .def("__repr__", [](const NodeView& v) {
         return "NodeView(index=" + std::to_string(v.index) + ", " +
-               (v.serving   ? std::string(name_of(v.role))
+               (v.serving   ? std::string(v.role_name())
                 : v.running ? "recovering"
                             : "down") +
                ", term=" + std::to_string(v.term.value) +
@@ -274,6 +275,8 @@ void bind_views(py::module_& module) {
       .def_property_readonly(
           "nodes", [](const Loan& l) { return l.get().nodes(kMetaGroup); },
           "Founding members first, then machines that stand by.")
+      .def_readonly("memory", &Loan::memory,
+                    "Of a protocol: the instance of each running node, by its index.")
       .def(
           "get",
           [](const Loan& l, const py::object& node, const std::string& key) {

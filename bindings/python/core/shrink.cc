@@ -20,6 +20,7 @@ py::dict size_of(const PlanSize& size) {
   told["nodes"] = size.nodes;
   if (size.groups > 1) told["groups"] = size.groups;
   told["clients"] = size.clients;
+  if (size.operations) told["operations"] = *size.operations;
   told["kinds"] = size.kinds;
   told["keys"] = size.keys;
   told["time"] = to_seconds(size.time);

@@ -32,19 +32,20 @@ from __future__ import annotations
 
 import json
 import traceback
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, TypeVar
 
 from . import _core, workloads
 from .nemesis.swarms import for_protocols
 from .simulation import scripted
 from .simulation.scripted import RunRandom
 
-__all__ = ["Protocol", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
+__all__ = ["Protocol", "always", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
 
 # `json.dumps` and `json.loads` set up more for each call than a small message takes.
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _DECODER = json.JSONDecoder()
+_Method = TypeVar("_Method", bound=Callable[..., Any])
 
 
 def encode(value: Any) -> bytes:
@@ -88,6 +89,22 @@ def answer(outcome: workloads.Outcome) -> Any:
     return decode(outcome.reply) if outcome.ok and outcome.reply is not None else None
 
 
+def always(method: _Method) -> _Method:
+    """Makes a method of a `Protocol` an invariant, which is checked after each callback of its node.
+
+    It gets the instances of all running nodes, and must change none. It returns a text if something
+    is wrong; the run then violates the property of the method's name.
+
+    >>> class Elected(Protocol, roles=["follower", "leader"]):
+    ...     @always
+    ...     def one_leader(self, nodes):
+    ...         if sum(node.role == "leader" for node in nodes) > 1:
+    ...             return "is not the only leader"
+    """
+    vars(method)["_is_invariant"] = True
+    return method
+
+
 class Protocol:
     """One node. Subclasses say what it does when something happens to it.
 
@@ -95,6 +112,18 @@ class Protocol:
     seconds by its monotonic clock; ``wall``, civil time in seconds since 1970 as it knows it (both
     may err); ``random``, a ``random.Random`` of the run; ``storage``, what it has persisted: a dict
     that only `persist` and `erase` change.
+
+    A subclass may declare ``roles``, ``events`` and the types of its ``messages`` as keywords of the
+    class, for faults to aim at. Each process then starts with the first as its ``role``.
+
+    >>> class Voter(Protocol, roles=["idle", "bound"], events=["voted"], messages=["ask", "vote"]):
+    ...     def on_message(self, sender, message):
+    ...         self.become("bound")
+    ...         self.persist("vote", sender, sync=False)
+    ...         self.start_sync(sender)
+    ...     def on_synced(self, token):
+    ...         self.send(token, {"type": "vote"})
+    ...         self.emit("voted", candidate=token)
 
     >>> class Census(Protocol):
     ...     '''Counts whom it hears of, and how often it was started again.'''
@@ -125,6 +154,16 @@ class Protocol:
     random: RunRandom
     storage: dict[str, Any]
 
+    _vocabulary = _core.Vocabulary()
+
+    def __init_subclass__(cls, roles: Sequence[str] | None = None,
+                          events: Sequence[str] | None = None,
+                          messages: Sequence[str] | None = None, **others: Any) -> None:
+        super().__init_subclass__(**others)
+        for kind, names in ("roles", roles), ("events", events), ("messages", messages):
+            if names is not None:
+                cls._vocabulary = cls._vocabulary.replace(**{kind: names})
+
     # ---- What happens to a node.
 
     def on_start(self) -> None:
@@ -139,6 +178,9 @@ class Protocol:
 
     def on_timer(self, name: str) -> None:
         """A timer that the node set has run out."""
+
+    def on_synced(self, token: Any) -> None:
+        """A sync that `start_sync` began has completed."""
 
     def on_client(self, request: int, message: Any) -> None:
         """A client asks; `reply` to it under the number ``request``, now, later or never.
@@ -214,6 +256,27 @@ class Protocol:
         """What the node does after this waits until all that it persisted is durable."""
         self._effects.append(("sync",))
 
+    def start_sync(self, token: Any = None) -> None:
+        """The node goes on, and gets `on_synced` with the token once all that it has persisted so
+        far is durable. Syncs complete in their order."""
+        self._sync_tokens.append(token)
+        self._effects.append(("start_sync", 0))
+
+    def become(self, role: str, term: int = 0) -> None:
+        """Takes one of the declared roles. A fault that aims at a role prefers the highest term."""
+        if role not in self._vocabulary.roles:
+            raise ValueError(f"become: {role!r} is not among the class's roles=[…]")
+        if not isinstance(term, int) or term < 0:
+            raise ValueError(f"become: the term {term!r} is not an integer of 0 or more")
+        self.role = role
+        self._effects.append(("become", role, term))
+
+    def emit(self, event: str, /, **details: Any) -> None:
+        """Reports one of the declared events. Explanations show it with its details."""
+        if event not in self._vocabulary.events:
+            raise ValueError(f"emit: {event!r} is not among the class's events=[…]")
+        self._effects.append(("emit", event, encode(details) if details else b""))
+
 
 class Nodes:
     """The nodes of one run: what the world asks (`_core.run_script`)."""
@@ -225,6 +288,10 @@ class Nodes:
         self.live: dict[int, Protocol] = {}
         #: What a node raised, which ended the run.
         self.raised: Exception | None = None
+        #: What the protocol declares.
+        self.vocabulary = protocol._vocabulary
+        self._invariants = [name for name in dir(protocol)
+                            if hasattr(getattr(protocol, name, None), "_is_invariant")]
 
     def fresh(self, nodes: int) -> Nodes:
         """So many nodes of the same protocol, for another run."""
@@ -237,6 +304,9 @@ class Nodes:
         instance.random = RunRandom(draw)
         instance.storage = {name: decode(value) for name, value in contents.items()}
         instance._effects = []
+        instance._sync_tokens = []
+        if self.vocabulary.roles:
+            instance.become(self.vocabulary.roles[0])
         self.live[at[0]] = instance
         return (self._turn(at, "__init__")
                 + self._turn(at, "on_start" if first else "on_restart"))
@@ -253,6 +323,10 @@ class Nodes:
         """A client asks."""
         return self._turn(at, "on_client", request, decode(data))
 
+    def synced(self, at: tuple[int, int, int], _: int) -> list[tuple]:
+        """The oldest sync has completed."""
+        return self._turn(at, "on_synced", self.live[at[0]]._sync_tokens.pop(0))
+
     def stopped(self, node):
         """The process is gone."""
         self.live.pop(node, None)
@@ -263,6 +337,8 @@ class Nodes:
         instance.now, instance.wall = at[1] / 1e9, at[2] / 1e9
         try:
             getattr(instance, callback)(*arguments)
+            if self._invariants and callback != "__init__":
+                instance._effects += self._broken_invariants(instance)
         except (ImportError, MemoryError):  # this machine's lack, not the protocol's fault
             raise
         except Exception as error:
@@ -270,6 +346,19 @@ class Nodes:
             return [_failure(at[0], error)]
         effects, instance._effects = instance._effects, []
         return effects
+
+    def _broken_invariants(self, instance: Protocol) -> list[tuple[str, str, bytes]]:
+        nodes = [self.live[index] for index in sorted(self.live)]
+        broken = []
+        for name in self._invariants:
+            wrong = getattr(instance, name)(nodes)
+            if isinstance(wrong, str):
+                detail = f"n{instance.node + 1} (node {instance.node}) {wrong}"
+                broken.append(("fail", name.replace("_", "-"),
+                               detail.encode(errors="backslashreplace")))
+            elif wrong is not None:
+                raise TypeError(f"{name}: must return None or what is wrong, not {wrong!r}")
+        return broken
 
 
 def _failure(node: int, error: Exception) -> tuple[str, str, bytes]:
@@ -305,7 +394,7 @@ def simulate(protocol: type[Protocol], workload: workloads.Workload, plan: Any =
 
     ``plan``: what is injected; without one `plan_for` the seed, with as many clients as the
     workload wants. The rest is as for `simulation.scripted.simulate`: ``checker``, ``invariants``
-    (they may look into ``run.nodes.live``), ``nemeses``, ``trace`` …
+    (they see the nodes as ``view.memory``), ``nemeses``, ``trace`` …
 
     A failed `assert` in a node is the run's violation. Another exception comes out of here, with
     the ``history`` and the failing ``run`` as its attributes; a `synchrodb.Test` returns that run.
@@ -313,7 +402,8 @@ def simulate(protocol: type[Protocol], workload: workloads.Workload, plan: Any =
     if not (isinstance(protocol, type) and issubclass(protocol, Protocol)):
         raise TypeError(f"protocol: must be a subclass of Protocol, not {protocol!r}")
     if plan is None:
-        plan = plan_for(seed, nodes=nodes, time=time, clients=workload.clients, faults=faults)
+        plan = for_protocols(seed, faults, protocol._vocabulary, nodes=nodes, time=time,
+                             clients=workload.clients)
     instances = Nodes(protocol, plan.nodes)
     done = scripted.simulate(plan, workload, nodes=instances, **how)
     if done.result.violated == "protocol-exception" and instances.raised is not None:

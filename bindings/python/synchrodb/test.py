@@ -146,11 +146,12 @@ class Test:
         time, until = self.time_limit, self._faulty_time
         base = _core.PlanShape(nodes=self.nodes, time=time, faults=("none",),
                                options=self.options)
+        declared = getattr(self.protocol, "_vocabulary", _core.Vocabulary())
 
         def inject() -> Injection:
             return compile(self.nemesis, nodes=self.nodes, until=until, time=time, seed=seed,
                            options=dict(self.options), protocol=self.protocol is not None,
-                           processes=self.workload.clients)
+                           processes=self.workload.clients, vocabulary=declared)
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)
@@ -160,7 +161,7 @@ class Test:
             seed=seed, noise_key=_core.generate_plan(seed, base).noise_key, nodes=self.nodes,
             time=time, faulty_time=until, strategy=self.strategy, encode_messages=encoded,
             options={**injected.options, **self.options}, workload=self._workload_plan(),
-            faults=injected.faults, buggify=injected.buggify, defect=self.defect,
+            faults=injected.faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
             beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated)
 
     @property
@@ -221,6 +222,7 @@ class Test:
         made = from_recording(done.recording, done.plan, history,
                               lambda **again: self._run_scripted(plan, again),
                               checked=done.verdict, script=done.script)
+        made._listable = done.listable
         if self.checker is not None and not self.scripted and made.verdict != "violation":
             _judge(made, self.checker)
         return made

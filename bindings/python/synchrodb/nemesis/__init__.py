@@ -24,6 +24,7 @@ partition-ring 5.0 2.5
 partition-ring 10.0 2.0
 """
 
+from .aiming import aim
 from .applications import app_clock, app_kill, app_pause, app_swarm
 from .arguments import TARGETS, seconds
 from .base import Injection, Nemesis, Setting, Stack, compile, nothing
@@ -63,5 +64,5 @@ __all__ = [
     "one_way_loss", "partition", "pause", "reconfigure", "reorder", "restart", "seconds", "slow",
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
     "wipe_under_old_name", "roll_back_disk", "connection_reset", "connection_stall",
-    "unmounted_disk", "app_clock", "app_kill", "app_pause", "app_swarm",
+    "unmounted_disk", "app_clock", "app_kill", "app_pause", "app_swarm", "aim",
 ]

@@ -31,6 +31,7 @@ class Setting:
     damaged: tuple[int, ...] = ()  # who may suffer damage within the fault budget
     protocol: bool = False  # the nodes run a protocol of one's own, not the engine
     processes: int = 1  # of an application
+    vocabulary: _core.Vocabulary | None = None  # what the protocol declares
 
 
 class Nemesis:
@@ -97,7 +98,7 @@ def nothing() -> Nemesis:
 
 def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, seed: int,
             options: dict[str, int] | None = None, protocol: bool = False,
-            processes: int = 1) -> Injection:
+            processes: int = 1, vocabulary: _core.Vocabulary | None = None) -> Injection:
     """All that a nemesis brings into a plan. Each part draws from a stream of its own, by its
     `repr`, so that one moves no other, wherever in the sum it stands.
 
@@ -110,7 +111,7 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
         budget = min(budget, 1)
     damaged = _random.Random(f"{seed}/damaged").sample(range(nodes), budget)
     setting = Setting(nodes, until, time, seed, dict(options or {}), tuple(sorted(damaged)),
-                      protocol, processes)
+                      protocol, processes, vocabulary)
     whole = Injection()
     said = [described(part) for part in parts]
     for position, part in enumerate(parts):

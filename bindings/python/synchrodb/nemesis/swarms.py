@@ -28,17 +28,21 @@ class Swarm(Nemesis):
         elif self.families and not any(map(_may_suit_protocols, self.families)):
             refuse("nemesis", f"no fault of {', '.join(self.families)} suits a protocol")
         else:
-            plan = for_protocols(setting.seed, self.families, **shape)
+            plan = for_protocols(setting.seed, self.families, setting.vocabulary, **shape)
         faults = [] if self.code_only else [
             action.replace(lasting=min(action.lasting, setting.until - action.at))
             for action in plan.faults if action.at < setting.until]
         return Injection(faults, dict(plan.buggify), dict(plan.options), self.beyond_budget)
 
 
-def for_protocols(seed: int, families: Iterable[str], **shape: Any) -> _core.Plan:
+def for_protocols(seed: int, families: Iterable[str], declared: _core.Vocabulary | None = None,
+                  **shape: Any) -> _core.Plan:
     """The plan that a seed draws from `families` for a `PlanShape`'s other fields, without the
-    faults that make no sense for a protocol of one's own."""
+    faults that make no sense for a protocol of one's own. Faults aim at what is `declared`."""
     asked = tuple(families)
+    if declared is not None and declared != _core.Vocabulary():
+        shaped = _core.PlanShape(faults=asked, **shape)
+        return _core.generate_protocol_plan(seed, shaped, declared)
     # These would bring Raft groups along.
     words = tuple(word for word in asked if word not in ("shards", "slot", "slot-move"))
     plan = _core.generate_plan(
@@ -76,7 +80,8 @@ def swarm(*families: str, beyond_budget: bool = False) -> Nemesis:
     strikes at odd times and in storms. `families`: only from these families, names or first words
     (`"network"`, `"crash"`, `"partition"`); none: from all. With several groups, slots move in
     every swarm that may have `"slot-move"`; naming it gives the test 2 to 8 groups by default.
-    For a test with a `protocol` it leaves out what only makes sense for SynchroDB's engine.
+    For a test with a `protocol` it leaves out what only makes sense for SynchroDB's engine, and
+    aims at the roles, events and message types that the protocol declares.
 
     >>> swarm("network", "process")
     Swarm(families=('network', 'process'), beyond_budget=False, code_only=False)

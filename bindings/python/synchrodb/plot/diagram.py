@@ -14,7 +14,8 @@ from .. import _core
 from ..analysis.anomaly import anomaly
 from ..analysis.lanes import spans
 from .data import end_of
-from .spacetime import FIRST_CLIENT, interesting, type_colour
+from .spacetime import FIRST_CLIENT, interesting, type_colours
+from .spacetime import type_colour as type_colour
 from .style import OUTCOMES, ROLES, node_name
 from .windows import checked_window
 
@@ -105,7 +106,8 @@ def _messages(run: Any, begin: int, end: int) -> tuple[dict, list, list]:
                "type": table.codes("type"), "fate": fate}
     if "group" in table.columns:
         columns["group"] = table["group"]
-    types = [{"name": word or "unreadable", "colour": type_colour(word)} for word in words]
+    colours = type_colours(words)
+    types = [{"name": word or "unreadable", "colour": colours[word]} for word in words]
     return ({name: column[rows].tolist() for name, column in columns.items()}, types,
             ["", *(why or "lost" for why in whys)])
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import colorsys
+from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
@@ -24,6 +26,22 @@ TYPES = {"vote": COLOURS["vermillion"], "pre-vote": COLOURS["orange"],
          "request": COLOURS["green"], "reply": COLOURS["green"]}
 _MARKS = {"became-leader": "*", "became-candidate": "o", "became-pre-candidate": "o",
           "killed": "X", "power-lost": "X", "started": ">"}
+
+
+def type_colours(names: Iterable[str]) -> dict[str, str]:
+    """The colours of a run's message types. A protocol's own types each get a different one.
+
+    >>> len(set(type_colours(["prepare", "promise", "accept", "request"]).values()))
+    4
+    """
+    ordered = sorted(names)
+    if all(name in ("", "timeout-now") or any(word in name for word in TYPES) for name in ordered):
+        return {name: type_colour(name) for name in ordered}
+    # As the interactive page does: steps of the golden angle.
+    shades = (colorsys.hls_to_rgb((205 + i * 137.5) % 360 / 360, 0.46 if i % 2 else 0.34, 0.75)
+              for i in range(len(ordered)))
+    return {name: "#" + bytes(round(255 * part) for part in shade).hex()
+            for name, shade in zip(ordered, shades, strict=True)}
 
 
 def type_colour(name: str) -> str:
@@ -160,8 +178,7 @@ def _draw_messages(ax: Any, messages: dict, lanes: dict[int, int], last: int,
             ends.setdefault(kind, []).append(arrival)
     handles = []
     thin = max(0.35, min(1.1, 30 / (1 + len(messages["sent"]) ** 0.5)))
-    for kind in sorted(kinds):
-        colour = type_colour(kind)
+    for kind, colour in type_colours(kinds).items():
         whole, cut = kinds[kind]
         dashed = "--" if kind.endswith("reply") else "-"
         ax.add_collection(LineCollection(whole, colors=colour, linewidths=thin, zorder=3,

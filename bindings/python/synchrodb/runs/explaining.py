@@ -108,6 +108,11 @@ class Explanation:
         """What else happened that tells something, elsewhere."""
         return [_step(told) for told in self._facts["meanwhile"]]
 
+    @property
+    def messages(self) -> list[Step]:
+        """Of a protocol: the last few messages of each type, with their contents."""
+        return [_step(told) for told in self._facts.get("messages", ())]
+
     def html(self, path: str | os.PathLike) -> Path:
         """Writes the interactive space-time diagram, with the chain in it. Gives the path."""
         return _written(path, self._page())

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
+from ..generators.planned import with_operations
 from .replayable import check_repeatable
 
 if TYPE_CHECKING:
@@ -67,13 +68,16 @@ def again(run: Run, plan: _core.Plan) -> Run:
     return run._under(plan)
 
 
-def shrink(run: Run, *, max_runs: int = 2_000,
+def shrink(run: Run, *, max_runs: int = 2_000, operations: bool = True,
            on_progress: Callable[[int, int, str, dict], None] | None = None) -> Shrunk:
     """The smallest plan under which the run's test violates the same property.
 
     ``on_progress`` is called after each run with how many there were and may be, what is being made
     smaller, and the size of the best plan so far. Ctrl-C keeps that plan. A run that violates
     nothing raises `InvalidInput`.
+
+    A protocol's plan also lists its clients' operations, and loses those that are not needed. Pass
+    ``operations=False`` if they depend on each other, as on one that creates the accounts.
     """
     check_repeatable(run)
     run._warn_if_outdated()
@@ -86,11 +90,27 @@ def shrink(run: Run, *, max_runs: int = 2_000,
         elsewhere = plan != run.plan and _raised_at(made) != _raised_at(run)
         return type(run)(verdict="unknown") if elsewhere else made
 
-    told = _core.shrink(run.plan, attempt, max_runs, on_progress)
+    start = _listing_operations(run) if operations else run.plan
+    told = _core.shrink(start, attempt, max_runs, on_progress)
     path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]
     before = _size(told["before"], run)
     return Shrunk(again(run, told["plan"]), told["property"], told["runs"], told["complete"],
                   before, path[-1][2] if path else before, path)
+
+
+def _listing_operations(run: Run) -> _core.Plan:
+    """The run's plan with its operations, if that fails in the same way; else as it is."""
+    if not run.script or run.cause or run.plan.operations is not None:
+        return run.plan
+    events = (run if run.result is not None else again(run, run.plan))._listable
+    if events is None:
+        return run.plan
+    try:
+        listed = again(run, with_operations(run.plan, events))
+    except Exception:  # the workload needs its own objects, or what its generator does on the side
+        return run.plan
+    same = (listed.violated, _raised_at(listed)) == (run.violated, _raised_at(run))
+    return listed.plan if same else run.plan
 
 
 def _raised_at(run: Run) -> list[str]:

@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 from .. import _core
 from ..checkers.base import Checker, Verdict, verdict_of
 from ..checkers.stats import stats
+from ..generators.planned import generator_for
 from ..nemesis.arguments import listed
 from ..workloads.base import Workload
 from ..workloads.interpreter import Interpreter
@@ -154,6 +155,8 @@ class ScriptedRun:
     script: str = ""
     again: Callable[..., ScriptedRun] | None = field(default=None, repr=False)
     state: Callable[[Any], list] | None = field(default=None, repr=False)
+    #: Of a protocol: the events before the final phase, whose operations a plan can list.
+    listable: list[dict] | None = field(default=None, repr=False)
 
     @property
     def result(self) -> Any:
@@ -173,6 +176,7 @@ class ScriptedRun:
                               checked=self.verdict, script=self.script)
         made._other = lambda plan: self.again(plan).run
         made._state = self.state
+        made._listable = self.listable
         return made
 
     def at(self, time: float | str) -> list[Any]:
@@ -206,6 +210,7 @@ class _Script:
         self.interpreter = None
         self.verdict = None
         self.now = 0
+        self.final_from = None
 
     def start(self, clients, draw):
         self.interpreter = Interpreter(self.workload, clients, RunRandom(draw), self.generator)
@@ -219,6 +224,7 @@ class _Script:
         return self.interpreter.completed(client, outcome, now)
 
     def final_phase(self, now):
+        self.final_from = len(self.history)
         self.interpreter.final_phase(now)
 
     def judge(self):
@@ -252,10 +258,10 @@ def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
     script = None
     if workload is not None:
         chosen = workload.checker() if checker is None else checker
-        script = _Script(workload, generator, chosen)
+        script = _Script(workload, generator_for(plan, generator), chosen)
     invariants = tuple(invariants)
-    watched = [(each.every, each.at, _named(each)) for each in invariants]
-    striking = [(each.every, each.at, each.strike) for each in nemeses]
+    watched = [(each.every, each.at, _with_memory(_named(each), nodes)) for each in invariants]
+    striking = [(each.every, each.at, _with_memory(each.strike, nodes)) for each in nemeses]
     try:
         recording = _core.run_script(plan, script, watched, striking, nodes=nodes, **wishes)
     except BaseException as error:
@@ -280,11 +286,20 @@ def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
         return state_at(plan, time, workload, generator=generator, nodes=_fresh(nodes, plan))
 
     return ScriptedRun(recording, plan, history, None if script is None else script.verdict,
-                       "" if workload is None else workload.name, again, state)
+                       "" if workload is None else workload.name, again, state,
+                       None if nodes is None else history[:script.final_from])
 
 
 def _fresh(nodes, plan):
     return None if nodes is None else nodes.fresh(plan.nodes)
+
+
+def _with_memory(function: Callable[[Any], Any], nodes: Any) -> Callable[[Any], Any]:
+    def look(view: Any) -> Any:
+        view.memory.update(sorted(nodes.live.items()))
+        return function(view)
+
+    return function if nodes is None else look
 
 
 def _named(each: Invariant):
@@ -304,5 +319,5 @@ def state_at(plan, at, workload: Workload | None = None, *, generator: Any = Non
     >>> [view.index for view, values in state_at(plan, 5) if view.running]
     [0, 1, 2]
     """
-    script = None if workload is None else _Script(workload, generator, None)
+    script = None if workload is None else _Script(workload, generator_for(plan, generator), None)
     return _core.contents(_core.run_script(plan, script, stop_at=at, nodes=nodes).result)

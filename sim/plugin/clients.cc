@@ -1,0 +1,148 @@
+#include "sim/plugin/clients.h"
+
+#include <algorithm>
+
+#include "sim/check/check.h"
+#include "sim/plugin/frames.h"
+#include "sim/plugin/synchrodb_node.h"
+
+namespace synchrodb::sim {
+namespace {
+
+using check::Function;
+
+static_assert(static_cast<int>(Function::kRead) == SDB_READ &&
+              static_cast<int>(Function::kWrite) == SDB_WRITE &&
+              static_cast<int>(Function::kCas) == SDB_CAS);
+
+constexpr Duration kRequestTimeout = milliseconds(500);
+constexpr Duration kFinalReadPause = milliseconds(200);
+
+// The checkers' registers start without a value.
+check::Value register_value(std::int64_t value) {
+  return value == 0 ? check::Value::absent() : check::Value::integer(value);
+}
+
+}  // namespace
+
+RegisterClients::RegisterClients(const Plan& plan, const std::vector<RegisterOperation>& operations)
+    : nodes_(plan.nodes), clients_(plan.workload.clients) {
+  for (std::size_t i = 0; i < clients_.size(); ++i)
+    clients_[i].process = static_cast<std::int32_t>(i);
+  for (const RegisterOperation& each : operations) {
+    clients_[each.client].queue.push_back(each);
+    keys_.insert(each.key);
+  }
+  if (keys_.empty()) keys_.insert(0);
+}
+
+ScriptStep RegisterClients::next(TrueTime now) {
+  TrueTime due = kEndOfTime;
+  bool busy = false;
+  for (std::uint32_t i = 0; i < clients_.size(); ++i) {
+    Client& client = clients_[i];
+    busy = busy || client.open.has_value();
+    if (client.open || client.queue.empty()) continue;
+    const TrueTime at{client.queue.front().at.ns};
+    if (at <= now) return {ScriptStep::Kind::kCall, i, invoke(client, now), {}};
+    due = std::min(due, at);
+  }
+  if (due != kEndOfTime) return {ScriptStep::Kind::kSleep, 0, {}, due};
+  return {busy ? ScriptStep::Kind::kWait : ScriptStep::Kind::kDone, 0, {}, {}};
+}
+
+ScriptCall RegisterClients::invoke(Client& client, TrueTime now) {
+  const RegisterOperation& operation = client.queue.front();
+  check::Invocation invocation{client.process, operation.function,
+                               history_.key("k" + std::to_string(operation.key))};
+  if (operation.function != Function::kRead) invocation.argument = register_value(operation.value);
+  if (operation.function == Function::kCas)
+    invocation.expected = register_value(operation.expected);
+  client.open = history_.invoke(invocation, now.ns);
+  client.attempts = 0;
+  return attempt(client);
+}
+
+ScriptCall RegisterClients::attempt(Client& client) const {
+  const RegisterOperation& operation = client.queue.front();
+  ScriptCall call;
+  call.kind = ScriptCall::Kind::kRequest;
+  call.node = (operation.node + client.attempts++) % nodes_;
+  call.timeout = kRequestTimeout;
+  call.request = FrameWriter()
+                     .number(operation.function)
+                     .number(operation.key)
+                     .number(operation.value)
+                     .number(operation.expected)
+                     .bytes();
+  return call;
+}
+
+std::optional<ScriptCall> RegisterClients::completed(std::uint32_t number, const Outcome& outcome,
+                                                     TrueTime now) {
+  Client& client = clients_[number];
+  const Function function = client.queue.front().function;
+  if (outcome.kind == Outcome::Kind::kUnknown) {
+    complete(client, function == Function::kRead ? check::Outcome::kRefused : check::Outcome::kInfo,
+             0, now);
+    return std::nullopt;
+  }
+  std::uint64_t status = SDB_REJECTED;
+  std::int64_t value = 0;
+  if (outcome.kind == Outcome::Kind::kOk) {
+    FrameReader reply(outcome.reply.text());
+    status = reply.number();
+    value = reply.number<std::int64_t>();
+  }
+  if (status == SDB_REJECTED) {
+    if (client.attempts < nodes_) return attempt(client);
+    complete(client, check::Outcome::kRefused, 0, now);
+  } else if (status == SDB_OK || (status == SDB_MISMATCH && function == Function::kCas)) {
+    complete(client, status == SDB_OK ? check::Outcome::kOk : check::Outcome::kFail, value, now);
+  } else {
+    throw ProtocolFailure{"node-misuse", "a " + std::string(check::name(function)) +
+                                             " was answered with status " + std::to_string(status)};
+  }
+  return std::nullopt;
+}
+
+void RegisterClients::complete(Client& client, check::Outcome outcome, std::int64_t value,
+                               TrueTime now) {
+  RegisterOperation& operation = client.queue.front();
+  const bool has_read = outcome == check::Outcome::kOk && operation.function == Function::kRead;
+  history_.complete(*client.open, outcome, has_read ? register_value(value) : check::Value(),
+                    now.ns);
+  client.open.reset();
+  // An operation that may still take effect is the last of its process.
+  if (outcome == check::Outcome::kInfo)
+    client.process += static_cast<std::int32_t>(clients_.size());
+  if (!final_ || has_read) return client.queue.pop_front();
+  operation.at = Duration{now.ns} + kFinalReadPause;
+  ++operation.node;
+}
+
+void RegisterClients::final_phase(TrueTime now) {
+  final_ = true;
+  for (Client& client : clients_) client.queue.clear();
+  for (const std::uint32_t key : keys_)
+    clients_.front().queue.push_back({.at = Duration{now.ns}, .key = key});
+}
+
+std::vector<Violation> RegisterClients::judge() {
+  const check::Judgement judgement = check::check(history_, {});
+  if (judgement.verdict == check::Verdict::kInvalid) {
+    return {{"linearizability", judgement.contradiction ? judgement.contradiction->words
+                                                        : "the history has no linearization"}};
+  }
+  const auto wrote = [](const check::Operation& each) {
+    return each.function != Function::kRead && each.outcome == check::Outcome::kOk;
+  };
+  if (judgement.verdict == check::Verdict::kUnknown) {
+    doubt_ = "the linearizability checker gave up: " + judgement.exhausted;
+  } else if (std::ranges::none_of(history_.operations(), wrote)) {
+    doubt_ = "no write succeeded";
+  }
+  return {};
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,32 @@
+// A protocol in a shared library (synchrodb_node.h): its plans and its runs.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "sim/world/run.h"
+
+namespace synchrodb::sim {
+
+// The library is never loaded into the calling process, which must be single-threaded.
+class Plugin {
+ public:
+  // `timeout`: real time for loading it, and for each callback.
+  static Result<Plugin> open(const std::string& path, Duration timeout);
+
+  // Refuses what a plug-in's runs cannot have.
+  static Result<> check_shape(const PlanShape& shape);
+  Plan generate_plan(std::uint64_t seed, const PlanShape& shape) const;
+  // A plan from a file, with this plug-in's names, and with drawn operations if it lists none.
+  Result<Plan> adopt(Plan plan) const;
+
+  // As sim::run(), for a plan that one of the above made.
+  RunResult run(const Plan& plan, RunOptions options) const;
+
+ private:
+  std::string path_;
+  Duration timeout_;
+  Vocabulary declared_;
+};
+
+}  // namespace synchrodb::sim
