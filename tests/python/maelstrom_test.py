@@ -153,7 +153,7 @@ def test_the_shim_is_installed_with_the_package():
 
 
 def test_the_command_shrinks_a_failure_and_prints_how_to_repeat_it(capsys, tmp_path, monkeypatch):
-    monkeypatch.setattr("synchrodb.maelstrom_command._SHRINK_RUNS", 5)
+    monkeypatch.setattr("synchrodb.program_command._SHRINK_RUNS", 5)
     words = ["maelstrom", "-w", "broadcast", maelstrom_node.__file__, "--node-count", "2",
              "--time-limit", "2", "--recovery", "1", "--nemesis", "partition", "--nemesis-interval",
              "0.6", "--seeds", "1", "--jobs", "1", "--store", str(tmp_path)]
@@ -175,6 +175,21 @@ def test_another_program_runs_in_real_time(script, tmp_path, edit, violated):
     assert sdb.Store(tmp_path).save(run).load().verdict == run.verdict
     with pytest.raises(sdb.InvalidInput, match="cannot be repeated"):
         run.shrink()
+
+
+def test_a_go_binary_runs_in_real_time(tmp_path):
+    subprocess.run(["go", "build", "-o", tmp_path / "ids", NODES / "ids.go"], check=True,
+                   env={**os.environ, "GOCACHE": str(tmp_path / "cache"), "GOPROXY": "off"})
+    correct, broken = (make(tmp_path / "ids", *arguments, workload=maelstrom.unique_ids(), nodes=2)
+                       .simulate(seed=1) for arguments in ([], ["--anonymous"]))
+    assert correct.ok and not correct.repeatable
+    assert broken.violated == "unique-ids" and "not repeatable" in broken.detail
+
+
+def test_the_final_phase_is_an_option_of_the_plan():
+    test = make("threaded.py", "g-set", workload=maelstrom.g_set(recovery=15))
+    assert test.simulate(seed=1).ok
+    assert test.replace(options={"final-phase-ms": 12_000}).simulate(seed=1).violated == "liveness"
 
 
 def test_real_time_refuses_faults_that_it_cannot_have(script):

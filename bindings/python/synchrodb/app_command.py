@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import argparse
-import shlex
-import sys
 import warnings
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from . import _core
+from .program_command import ProgramCommand, add_campaign_arguments, changed_flags
 
 if TYPE_CHECKING:
     from .exploration.campaigns import Campaign, Result
@@ -26,7 +25,6 @@ _KINDS = {"app-assertion": "failed assertion", "app-exception": "uncaught except
           "app-deadlock": "deadlock", "app-exit": "failing exit", "": "unknown"}
 _DEFAULTS = {"copies": 1, "setup": None, "check": None, "nodes": 3, "time_limit": "60",
              "cpu_limit": 5.0, "faults": "cluster,connection"}
-_SHRINK_RUNS = 150
 
 
 def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int],
@@ -50,10 +48,7 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
         help="CPU time without waiting that counts as an endless loop [5]")
     add("--debug", action="store_true",
         help="with --seed or --plan: pdb at breakpoint() and at the failure")
-    add("--jobs", type=natural, help="seeds that run at once [one a core]")
-    add("--no-shrink", action="store_true", help="explain a failure with all its faults")
-    add("--store", default="store", metavar="FOLDER", help="where failures are kept [./store]")
-    add("--no-store", action="store_true", help="keep nothing")
+    add_campaign_arguments(parser, natural)
     parser.set_defaults(**_DEFAULTS)
 
 
@@ -71,49 +66,35 @@ def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
     return Test(nodes=asked.nodes, workload=app, nemesis=faults, time_limit=limit, name=name)
 
 
-class _Command:
+class _Command(ProgramCommand):
     """One invocation."""
 
     def __init__(self, asked: argparse.Namespace, arguments: list[str],
                  say: Callable[[object], None]) -> None:
-        self._asked, self._arguments, self._say = asked, arguments, say
-        self._test = _test_of(asked, arguments)
-
-    def _again(self, *how: str) -> str:
-        """The command line of the same test, with these words for the run."""
-        asked = self._asked
-        words = [f"./{file}" if file.startswith("-") else file for file in asked.files]
-        for name, default in _DEFAULTS.items():
-            if getattr(asked, name) != default:
-                words.append(f"--{name.replace('_', '-')}={getattr(asked, name)}")
-        rest = ["--", *self._arguments] if self._arguments else []
-        return shlex.join(["python3", "-m", "synchrodb", "app", *words, *how, *rest])
+        files = [f"./{file}" if file.startswith("-") else file for file in asked.files]
+        words = ["app", *files, *changed_flags(asked, _DEFAULTS)]
+        super().__init__(_test_of(asked, arguments), words, arguments, say)
+        self._asked = asked
 
     def one_run(self) -> str:
         asked = self._asked
         if asked.plan is None:
-            run = self._test.simulate(asked.seed)
-            run._reproduce = self._again("--seed", str(asked.seed))
+            run = self.of_seed(self.test.simulate(asked.seed))
         else:
-            try:
-                text = Path(asked.plan).read_text(errors="replace")
-            except OSError as error:
-                raise _core.InvalidInput(f"{asked.plan}: {error.strerror}") from None
-            run = self._test.simulate(plan=_core.Plan.from_json(text))
-            run._reproduce = self._again("--plan", asked.plan)
+            run = self.run_plan(asked.plan)
         if run.verdict == "violation":
             self._tell(run)
         else:
-            self._say(f"{run.verdict}: {run.detail or f'{sum(run.counts.values()):,} commands'}")
+            self.say(f"{run.verdict}: {run.detail or f'{sum(run.counts.values()):,} commands'}")
         return run.verdict
 
     def many_runs(self) -> str:
         from .exploration.campaigns import campaign
 
         asked = self._asked
-        self._test.simulate(asked.seeds[0])  # a program that cannot run at all fails here, once
+        self.test.simulate(asked.seeds[0])  # a program that cannot run at all fails here, once
         try:
-            done = campaign(self._test, asked.seeds, jobs=asked.jobs)
+            done = campaign(self.test, asked.seeds, jobs=asked.jobs)
         except KeyboardInterrupt as interrupt:
             if hasattr(interrupt, "campaign"):
                 self._summarize(interrupt.campaign)
@@ -126,7 +107,7 @@ class _Command:
         for result in done.errors[:1]:
             result.run  # raises what it raised there
         for group in groups[:1]:
-            self._say(f"\n{group[0].detail}")
+            self.say(f"\n{group[0].detail}")
         return "unknown" if groups else "ok"
 
     def _summarize(self, done: Campaign) -> list[list[Result]]:
@@ -134,16 +115,11 @@ class _Command:
         kinds = list(_KINDS)
         groups = sorted(done.causes.values(), key=lambda group: kinds.index(
             group[0].violated if group[0].violated in _KINDS else ""))
-        passed = len(done) - sum(map(len, groups))
-        self._say(f"{len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
-        for group in groups:
-            first = group[0]
-            self._say(f"{len(group):6,}  {_KINDS.get(first.violated, 'unknown')}: {first.cause}\n"
-                      f"        {self._again('--seed', str(first.seed))}")
+        self.summarize(done, groups,
+                       lambda first: f"{_KINDS.get(first.violated, 'unknown')}: {first.cause}")
         return groups
 
     def _explain(self, result: Result) -> None:
-        from .runs.reproducing import _plan_file
         from .simulation.repeats import NotRepeatable
 
         run = result.run
@@ -152,36 +128,22 @@ class _Command:
                           "not explained; does the program order objects by their addresses?",
                           NotRepeatable)
             return
-        run._reproduce = self._again("--seed", str(result.seed))
-        heading = f"Seed {result.seed}"
-        if not self._asked.no_shrink:
-            shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
-            _show_progress("")
-            heading += f", shrunk from {shrunk.before['faults']} faults to {shrunk.size['faults']}"
-            run = shrunk.run
-            run._reproduce = self._again("--plan", str(_plan_file(shrunk.plan)))
-        self._say(f"\n{heading}:\n")
-        self._tell(run)
+        if self._asked.no_shrink:
+            self.say(f"\nSeed {result.seed}:\n")
+            self._tell(self.of_seed(run))
+        else:
+            self._tell(self.shrink(run))
 
     def _tell(self, run: Run) -> None:
         from .store import Store
 
         story = run.explain()
-        self._say(story)
+        self.say(story)
         if not self._asked.debug:
-            self._say("Add --debug for pdb.")
+            self.say("Add --debug for pdb.")
         if not self._asked.no_store and not self._asked.debug:
             folder = Store(self._asked.store).save(run).path
-            self._say(f"With a lane for each thread: {story.html(folder / 'explanation.html')}")
-
-
-def _show_progress(words: str) -> None:
-    if sys.stderr.isatty():
-        print(f"\r{words}\x1b[K", end="", file=sys.stderr, flush=True)
-
-
-def _show_shrinking(runs: int, most: int, _: str, size: dict[str, Any]) -> None:
-    _show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")
+            self.say(f"With a lane for each thread: {story.html(folder / 'explanation.html')}")
 
 
 def run(asked: argparse.Namespace, arguments: list[str], say: Callable[[object], None]) -> str:

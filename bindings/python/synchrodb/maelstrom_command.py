@@ -7,13 +7,11 @@ import dataclasses
 import functools
 import operator
 import re
-import shlex
 from collections.abc import Callable
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from . import _core
-from .app_command import _SHRINK_RUNS, _show_progress, _show_shrinking
+from .program_command import ProgramCommand, add_campaign_arguments, changed_flags, flag, read_text
 
 if TYPE_CHECKING:
     from .runs.run import Run
@@ -72,15 +70,8 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
     add("--cpu-limit", type=float, metavar="SECONDS", help="of computing without waiting [5]")
     add("--max-rate", type=natural, metavar="N", help="messages a second of a node [10000]")
     add("--log-stderr", action="store_true", help="print the nodes' standard error of one run")
-    add("--jobs", type=natural, help="seeds that run at once [one a core]")
-    add("--no-shrink", action="store_true", help="explain a failure with all its faults")
-    add("--store", default="store", metavar="FOLDER", help="where failures are kept [./store]")
-    add("--no-store", action="store_true", help="keep nothing")
+    add_campaign_arguments(parser, natural)
     parser.set_defaults(**_DEFAULTS)
-
-
-def _flag(name: str) -> str:
-    return f"--{name.replace('_', '-')}"
 
 
 def _workload_of(asked: argparse.Namespace) -> Any:
@@ -94,11 +85,11 @@ def _workload_of(asked: argparse.Namespace) -> Any:
         raise _core.InvalidInput(f"--concurrency: {asked.concurrency!r} is not like 10 or 2n")
     fields: dict[str, Any] = {"clients": int(clients[1]) * (asked.node_count if clients[2] else 1),
                               "timeout": max(kind.timeout, asked.latency / 100)}
-    for flag, name in _FIELDS.items():
-        if getattr(asked, flag) is not None:
+    for argument, name in _FIELDS.items():
+        if getattr(asked, argument) is not None:
             if name not in {field.name for field in dataclasses.fields(kind)}:
-                raise _core.InvalidInput(f"{_flag(flag)}: {kind.name} has no such setting")
-            fields[name] = getattr(asked, flag)
+                raise _core.InvalidInput(f"{flag(argument)}: {kind.name} has no such setting")
+            fields[name] = getattr(asked, argument)
     return kind(**fields)
 
 
@@ -136,113 +127,83 @@ def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
                 workload=workload, checker=checker, nemesis=_nemesis_of(asked), name=workload.name)
 
 
-def _text_of(path: str) -> str:
-    try:
-        return Path(path).read_text(errors="replace")
-    except OSError as error:
-        raise _core.InvalidInput(f"{path}: {error.strerror}") from None
-
-
-class _Command:
+class _Command(ProgramCommand):
     """One invocation."""
 
     def __init__(self, asked: argparse.Namespace, arguments: list[str],
                  say: Callable[[object], None]) -> None:
-        self._asked, self._arguments, self._say = asked, arguments, say
-        self._test = _test_of(asked, arguments)
-
-    def _again(self, *how: str) -> str:
-        """The command line of the same test, with these words for the run."""
-        asked = self._asked
-        words = [f"{_flag(name)}={getattr(asked, name)}" for name, default in _DEFAULTS.items()
-                 if getattr(asked, name) != default] + ["--real-time"] * asked.real_time
-        rest = ["--", *self._arguments] if self._arguments else []
-        return shlex.join(["python3", "-m", "synchrodb", "maelstrom", f"--bin={asked.program}",
-                           *words, *how, *rest])
+        words = ["maelstrom", f"--bin={asked.program}", *changed_flags(asked, _DEFAULTS)]
+        words += ["--real-time"] * asked.real_time
+        super().__init__(_test_of(asked, arguments), words, arguments, say)
+        self._asked = asked
 
     def run(self) -> str:
         asked = self._asked
         if asked.plan is not None:
-            plan = _core.Plan.from_json(_text_of(asked.plan))
-            return self._conclude(self._test.simulate(plan=plan), "--plan", asked.plan)
+            return self._conclude(self.run_plan(asked.plan))
         if asked.seed is not None:
             return self._one_run(asked.seed)
-        if not self._test._host.real_time:
+        if not self.test._host.real_time:
             return self._many_runs(asked.seeds or _SEEDS)
         verdicts = (self._one_run(seed) for seed in asked.seeds or [0])
         return next((verdict for verdict in verdicts if verdict != "ok"), "ok")
 
     def _one_run(self, seed: int) -> str:
-        if self._test._host.real_time:
-            self._say(f"Seed {seed} runs in real time, and is not repeatable.")
-        return self._conclude(self._test.simulate(seed), "--seed", str(seed))
+        if self.test._host.real_time:
+            self.say(f"Seed {seed} runs in real time, and is not repeatable.")
+        return self._conclude(self.of_seed(self.test.simulate(seed)))
 
     def _many_runs(self, seeds: range) -> str:
         from .exploration.campaigns import campaign
 
-        first = self._test.simulate(seeds[0])
+        first = self.test.simulate(seeds[0])
         if first.violated.startswith("node-"):  # each further seed may hang or flood as long
-            return self._conclude(first, "--seed", str(seeds[0]))
-        done = campaign(self._test, seeds, jobs=self._asked.jobs)
-        groups = list(done.causes.values())
-        self._say(f"{len(done):,} seeds in {done.wall_seconds:.1f} s: "
-                  f"{len(done) - sum(map(len, groups)):,} ok")
-        for group in groups:
-            self._say(f"{len(group):6,}  {group[0].cause}\n"
-                      f"        {self._again('--seed', str(group[0].seed))}")
+            return self._conclude(self.of_seed(first))
+        done = campaign(self.test, seeds, jobs=self._asked.jobs)
+        self.summarize(done, list(done.causes.values()), lambda result: result.cause)
         worst = next(iter(done.violations or done.errors or done.unknowns), None)
         run = first if worst is None else worst.run  # raises what it raised there
         if worst is not None and (run.verdict, run.digest) != (worst.verdict,
                                                                worst.row.get("digest")):
-            self._say(f"\nSeed {worst.seed} gives another run each time, so the program does not "
-                      f"repeat. It ended with:\n{worst.detail}")
+            self.say(f"\nSeed {worst.seed} gives another run each time, so the program does not "
+                     f"repeat. It ended with:\n{worst.detail}")
             return "violation" if worst.verdict == "violation" else "unknown"
         if run.verdict != "violation" or self._asked.no_shrink or run.violated == "node-hang":
-            return self._conclude(run, "--seed", str(run.seed))
-        return self._shrink(run)
+            return self._conclude(self.of_seed(run))
+        return self._conclude(self.shrink(run))
 
-    def _shrink(self, run: Run) -> str:
-        from .runs.reproducing import _plan_file
-
-        shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
-        _show_progress("")
-        self._say(f"\nSeed {run.seed}, shrunk from {shrunk.before['faults']} faults to "
-                  f"{shrunk.size['faults']}:\n")
-        return self._conclude(shrunk.run, "--plan", str(_plan_file(shrunk.plan)))
-
-    def _conclude(self, run: Run, *how: str) -> str:
+    def _conclude(self, run: Run) -> str:
         from .store import Store
 
-        run._reproduce = self._again(*how)
         for node, log in run.logs.items() if self._asked.log_stderr else ():
-            self._say("\n".join(f"{node}: {line}" for line in log.splitlines()))
+            self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
             count = sum(run.counts.values())
             each = vars(run)["_peer_messages"] / count
-            self._say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
-                      "between servers for each")
+            self.say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
+                     "between servers for each")
             return run.verdict
         explained = (run.verdict == "violation" and run.repeatable
                      and not run.violated.startswith("node-"))
         story = run.explain() if explained else None
         if story is None:
-            self._say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
+            self.say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
         else:
-            self._say(f"{story}\nThis explanation counts nodes from n1, which is the programs' n0.")
+            self.say(f"{story}\nThis explanation counts nodes from n1, which is the programs' n0.")
         if not self._asked.no_store:
             if run.violated == "node-hang":
                 run._replay = None  # the store would wait for the same hang, to record it
             folder = Store(self._asked.store).save(run).path
             if story is not None:
                 story.html(folder / "explanation.html")
-            self._say(f"The history and the nodes' logs are in {folder}")
+            self.say(f"The history and the nodes' logs are in {folder}")
         return run.verdict
 
 
 def _check(asked: argparse.Namespace, say: Callable[[object], None]) -> str:
     from .checkers.judging import check
 
-    text = _text_of(asked.check)
+    text = read_text(asked.check)
     verdicts = [check(text, consistency=model.strip())
                 for model in (asked.consistency_models or "strict-serializable").split(",")]
     for verdict in verdicts:

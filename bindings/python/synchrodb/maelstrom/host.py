@@ -20,9 +20,8 @@ from .clients import MaelstromWorkload, node_name
 from .node import Node, Session
 from .processes import NodeJsProcess, Process, PythonProcess, RealProcess
 
-#: The simulator gives a final phase twenty election timeouts, which mean nothing else to a
-#: protocol. Final reads need more than the default, since they wait for recovery first.
-_FINAL_PHASE = {"election-timeout-ms": 2_000}
+#: Final reads need more than the default, since they wait for recovery first.
+_FINAL_PHASE = {"final-phase-ms": 40_000}
 
 
 @dataclass(frozen=True)
@@ -90,7 +89,7 @@ class Host:
 
 
 def _with_final_phase(plan: _core.Plan) -> _core.Plan:
-    return plan.replace(options={**plan.options, **_FINAL_PHASE})
+    return plan.replace(options={**_FINAL_PHASE, **plan.options})
 
 
 def _refuse_faults(plan: _core.Plan) -> None:

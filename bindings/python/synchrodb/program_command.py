@@ -1,0 +1,101 @@
+"""What the commands `app` and `maelstrom` share: each runs a user's program under many seeds."""
+
+from __future__ import annotations
+
+import argparse
+import shlex
+import sys
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from . import _core
+
+if TYPE_CHECKING:
+    from .exploration.campaigns import Campaign, Result
+    from .runs.run import Run
+    from .test import Test
+
+_SHRINK_RUNS = 150
+
+
+def add_campaign_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]) -> None:
+    """How seeds run, and what becomes of a failure."""
+    add = parser.add_argument
+    add("--jobs", type=natural, help="seeds that run at once [one a core]")
+    add("--no-shrink", action="store_true", help="explain a failure with all its faults")
+    add("--store", default="store", metavar="FOLDER", help="where failures are kept [./store]")
+    add("--no-store", action="store_true", help="keep nothing")
+
+
+def flag(name: str) -> str:
+    """The flag of an argument."""
+    return f"--{name.replace('_', '-')}"
+
+
+def changed_flags(asked: argparse.Namespace, defaults: Mapping[str, Any]) -> list[str]:
+    """The flags whose values differ from their defaults."""
+    return [f"{flag(name)}={getattr(asked, name)}" for name, default in defaults.items()
+            if getattr(asked, name) != default]
+
+
+def read_text(path: str) -> str:
+    """A file that the command line names."""
+    try:
+        return Path(path).read_text(errors="replace")
+    except OSError as error:
+        raise _core.InvalidInput(f"{path}: {error.strerror}") from None
+
+
+class ProgramCommand:
+    """One invocation. `words`: the subcommand and the flags of its test. `arguments`: the program's
+    own. Each run that it gives knows the command that repeats it."""
+
+    def __init__(self, test: Test, words: list[str], arguments: list[str],
+                 say: Callable[[object], None]) -> None:
+        self.test, self.say = test, say
+        self._words, self._rest = words, ["--", *arguments] if arguments else []
+
+    def _again(self, *how: str) -> str:
+        return shlex.join(["python3", "-m", "synchrodb", *self._words, *how, *self._rest])
+
+    def of_seed(self, run: Run) -> Run:
+        """A run that its seed repeats."""
+        run._reproduce = self._again("--seed", str(run.seed))
+        return run
+
+    def run_plan(self, path: str) -> Run:
+        """Runs the plan in a file."""
+        run = self.test.simulate(plan=_core.Plan.from_json(read_text(path)))
+        run._reproduce = self._again("--plan", path)
+        return run
+
+    def summarize(self, done: Campaign, groups: list[list[Result]],
+                  cause: Callable[[Result], str]) -> None:
+        """Prints how many seeds passed, and each group of failures with its first seed."""
+        passed = len(done) - sum(map(len, groups))
+        self.say(f"{len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
+        for group in groups:
+            self.say(f"{len(group):6,}  {cause(group[0])}\n"
+                     f"        {self._again('--seed', str(group[0].seed))}")
+
+    def shrink(self, run: Run) -> Run:
+        """Shrinks a failure, and prints the heading of its explanation."""
+        from .runs.reproducing import _plan_file
+
+        shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
+        _show_progress("")
+        self.say(f"\nSeed {run.seed}, shrunk from {shrunk.before['faults']} faults to "
+                 f"{shrunk.size['faults']}:\n")
+        small: Run = shrunk.run
+        small._reproduce = self._again("--plan", str(_plan_file(shrunk.plan)))
+        return small
+
+
+def _show_progress(words: str) -> None:
+    if sys.stderr.isatty():
+        print(f"\r{words}\x1b[K", end="", file=sys.stderr, flush=True)
+
+
+def _show_shrinking(runs: int, most: int, _: str, size: dict[str, Any]) -> None:
+    _show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")
