@@ -145,7 +145,9 @@ Result<> Selector::add_channels(std::string_view pattern) {
 std::optional<Denial> Selector::check(const CommandSpec& spec, Args args) const {
   if (!allows_command(spec, args)) return Denial{Denial::Of::kCommand, std::string(spec.name)};
   for (const std::string_view channel : channels_of(spec, args)) {
-    if (!allows_channel(channel, spec.name == "psubscribe"))
+    // Sentinel clients would take their passwords to the address in such a message.
+    const bool forged = spec.name == "publish" && channel == "+switch-master";
+    if (forged || !allows_channel(channel, spec.name == "psubscribe"))
       return Denial{Denial::Of::kChannel, std::string(channel)};
   }
   return has_all_keys() ? std::nullopt : check_keys(spec, args);

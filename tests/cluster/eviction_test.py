@@ -1,9 +1,12 @@
 """A full cache makes room, and all its replicas lose the same keys."""
 
 import subprocess
+import time
 
 import pytest
 import redis
+
+from shards_support import settle
 
 LIMIT = 4 << 20
 VALUE = b"v" * 2000
@@ -49,6 +52,18 @@ def test_cold_keys_make_room_through_a_fail_over(cluster_of, groups, policy):
         cluster.wait_until_level()
         assert all(own_keys(other) == own_keys(node) for other in cluster.nodes.values())
         assert client.info("stats")["evicted_keys"] + client.dbsize() in (6020, 6021, 6022)
+
+
+def test_a_group_with_many_lasting_keys_keeps_its_share_of_the_cache(cluster_of):
+    with cluster_of(1, groups=3, maxmemory=10 << 20, maxmemory_policy="volatile-lru") as cluster:
+        settle(cluster)
+        client = connect(cluster.nodes[1])
+        fill(client, "{lasting}", 3000)
+        for n in range(400):
+            client.set(f"cached:{n}", VALUE * 10, ex=1000)
+            time.sleep(0.01)
+        assert client.exists(*(f"cached:{n}" for n in range(370, 400))) == 30
+        cluster.wait(lambda: used(cluster.nodes[1]) <= 10 << 20, "memory is within the limit")
 
 
 def test_a_volatile_policy_spares_lasting_keys_and_then_refuses(cluster_of):

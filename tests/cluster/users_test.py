@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import redis
 
+from shards_support import settle
 from wire import ServerError
 import synchrodb as sdb
 
@@ -135,6 +136,30 @@ def test_a_restart_opens_no_door(cluster_of):
         saved.write_bytes(saved.read_bytes().replace(b"off", b"on "))
         done = late.offline("--loglevel", "info")
         assert done.returncode == 1 and "'users' in the data folder is damaged" in done.stderr
+
+
+def test_a_restarted_node_checks_a_readonly_read_over_groups(cluster_of):
+    with cluster_of(3, groups=3) as cluster:
+        settle(cluster)
+        cluster.kill(3)
+        cluster.wait_until_serving()
+        cluster.nodes[1].call("ACL", "SETUSER", "default", "resetkeys", timeout=20)
+        cluster.launch(3)
+        first_answer(cluster, cluster.nodes[3], "PING")
+        client = connect(cluster.nodes[3])
+        client.readonly()
+        with denied():
+            client.mget("a", "b", "c", "d")
+
+
+@pytest.mark.parametrize("rules, command", [
+    ("&* +publish", "PUBLISH +switch-master m"), ("%W~* +@all", "DELEX pin IFEQ 1"),
+    ("~* +@transaction", "SYNCHRODB.REQUIRE pin VALUE 1"),
+    ("~* +@read -@keyspace", "SYNCHRODB.SCAN 0 a z 9")])
+def test_rules_copied_from_redis_cover_what_it_lacks(shared, rules, command):
+    set_user(shared.nodes[1], "copied", "resetkeys", "-@all", *rules.split())
+    with denied():
+        connect(shared.nodes[1], "copied").execute_command(*command.split())
 
 
 def test_backups_and_logs_hold_only_hashes(sharded, cluster_of, tmp_path):

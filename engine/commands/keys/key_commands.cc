@@ -263,7 +263,7 @@ constexpr CommandSpec kKeyRows[] = {
                 "index1 index2", "Swaps two Redis databases.", "4.0.0", "O(1)")
         .with_scope(RoutingScope::Kind::kEverywhere)
         .with_hooks({.destination = &destination_of_swapdb}),
-    command_row(CommandGroup::kTransactions, "synchrodb.require", -3, kRead | kFast | kCondition,
+    command_row(CommandGroup::kGeneric, "synchrodb.require", -3, kRead | kFast | kCondition,
                 {key_at(1, "RO access")}, &require, 0,
                 "key <ABSENT | PRESENT | VALUE value | VERSION version>",
                 "Returns 1 if the key is as described, else 0. In a transaction, where it is "

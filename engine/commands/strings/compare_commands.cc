@@ -60,11 +60,16 @@ Reply digest(const ReadContext& context, Args args) {
   return record != nullptr ? Reply::bulk(digest_of(record->value.text())) : Reply::nil();
 }
 
+void refine_delex_access(Args args, std::vector<KeyUse>& found) {
+  if (args.size() > 2) found[0].access = "RW access delete";
+}
+
 constexpr CommandSpec kCompareRows[] = {
     command_row(CommandGroup::kString, "delex", -2, kWrite | kFast, {key_at(1, "RW delete")},
                 &delex, 1, "key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest]",
                 "Deletes a key if its value, or the digest of it, is the given one, or another.",
-                "8.4.0", "O(1), O(N) in the size of the value for a digest"),
+                "8.4.0", "O(1), O(N) in the size of the value for a digest")
+        .with_hooks({.refine_keys = &refine_delex_access}),
     command_row(CommandGroup::kString, "digest", 2, kRead | kFast, {key_at(1, "RO access")},
                 &digest, 1, "key", "Returns a hash of the value of a key, for DELEX.", "8.4.0",
                 "O(N) in the size of the value"),

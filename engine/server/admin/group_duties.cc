@@ -4,6 +4,7 @@
 
 #include "consensus/defects.h"
 #include "engine/env/sync.h"
+#include "engine/keyspace/databases.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/driver/successor.h"
@@ -131,6 +132,21 @@ std::size_t fair_size(std::vector<std::size_t> sizes, std::size_t room) {
   return std::max<std::size_t>(room / std::max<std::size_t>(sizes.size(), 1), 1);
 }
 
+// An estimate, where only keys with an expiry may go.
+std::size_t evictable_bytes(const StateMachine& state, EvictionPolicy policy) {
+  constexpr std::size_t kSampleSize = 32;
+  const std::size_t count = evictable_keys(state.keys(), policy);
+  if (count == 0) return 0;
+  if (count == state.keys().size()) return state.memory_bytes();
+  std::size_t bytes = 0;
+  state.keys().for_each([&bytes](std::size_t, const Keyspace& keys) {
+    const std::vector<const Record*> sample = keys.first_to_expire(kSampleSize);
+    for (const Record* record : sample)
+      bytes += Keyspace::memory_of(*record) * keys.expiring() / sample.size();
+  });
+  return std::min(bytes, state.memory_bytes());
+}
+
 }  // namespace
 
 void share_out_memory(const ServerParts& parts) {
@@ -140,24 +156,19 @@ void share_out_memory(const ServerParts& parts) {
     for (Replica* replica : parts.node.replicas()) replica->set_max_memory(0, policy);
     return;
   }
-  const auto can_shrink = [policy](const Replica* replica) {
-    return evictable_keys(replica->state_machine().keys(), policy) > 0;
-  };
   std::size_t fixed = 0;
-  std::vector<std::size_t> flexible;
+  std::vector<std::size_t> evictable;
   for (const Replica* replica : parts.node.replicas()) {
-    const std::size_t own = replica->state_machine().memory_bytes();
-    if (can_shrink(replica)) {
-      flexible.push_back(own);
-    } else {
-      fixed += own;
-    }
+    evictable.push_back(evictable_bytes(replica->state_machine(), policy));
+    fixed += replica->state_machine().memory_bytes() - evictable.back();
   }
   const auto room_beside = [limit](std::size_t used) { return limit - std::min(used, limit - 1); };
-  const std::size_t fair = fair_size(std::move(flexible), room_beside(fixed));
-  for (Replica* replica : parts.node.replicas()) {
-    const std::size_t own = replica->state_machine().memory_bytes();
-    replica->set_max_memory(can_shrink(replica) ? fair : room_beside(fixed - own), policy);
+  const std::size_t fair = fair_size(evictable, room_beside(fixed));
+  for (std::size_t i = 0; i < evictable.size(); ++i) {
+    Replica& replica = *parts.node.replicas()[i];
+    const std::size_t own_fixed = replica.state_machine().memory_bytes() - evictable[i];
+    const std::size_t most = room_beside(fixed - own_fixed);
+    replica.set_max_memory(evictable[i] > 0 ? std::min(most, own_fixed + fair) : most, policy);
   }
 }
 

@@ -1,7 +1,11 @@
 #include "engine/server/commands/server_commands.h"
 
+#include <algorithm>
+
 #include "consensus/assert.h"
+#include "engine/base/hash_slot.h"
 #include "engine/base/numbers.h"
+#include "engine/commands/command_keys.h"
 #include "engine/keyspace/databases.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/cluster/sentinel.h"
@@ -29,11 +33,20 @@ bool parks(const ServerCommand& command, const std::vector<std::string>& argv) {
   return command.has(kMayPark) && command.spec.accepts(argv.size());
 }
 
+bool spans_slots(const CommandSpec& command, const std::vector<std::string>& argv) {
+  const std::vector<std::size_t> keys = key_positions(command, argv);
+  return std::ranges::any_of(
+      keys, [&](std::size_t at) { return hash_slot(argv[at]) != hash_slot(argv[keys[0]]); });
+}
+
 // A node without a leader still serves the other commands, by the users that it knew last.
-bool needs_leader(const ClientState& client, const CommandSpec& command) {
+bool needs_leader(ServerContext& context, const ClientState& client, const CommandSpec& command,
+                  const std::vector<std::string>& argv) {
   if (client.session.in_transaction()) return command.name == "exec";
-  return command.has(kWrite | kAsksLeader) || (command.has(kRead) && !client.readonly) ||
-         command.name == "watch";
+  if (command.has(kWrite | kAsksLeader) || command.name == "watch") return true;
+  if (!command.has(kRead)) return false;
+  // A read over several groups is linearizable even after READONLY.
+  return !client.readonly || (spans_slots(command, argv) && context.groups().size() != 1);
 }
 
 bool selects_another(const Session& session, const std::string& database) {
@@ -55,7 +68,8 @@ std::optional<Reply> ServerCommands::authorize(ClientState& client, const Comman
                                                const std::vector<std::string>& argv) {
   if (command.has(kNoAuth)) return std::nullopt;
   const bool unsure = !context_.users().confirmed() && !needs_password(client);
-  if (unsure && needs_leader(client, command) && !await_users(client)) return errors::no_leader();
+  if (unsure && needs_leader(context_, client, command, argv) && !await_users(client))
+    return errors::no_leader();
   if (command.has(kFreshUsers) && !needs_password(client)) context_.refresh_users();
   if (open_sentinel_ && is_sentinel_discovery(command, argv)) return std::nullopt;
   if (needs_password(client)) return errors::no_auth();
@@ -122,13 +136,18 @@ std::optional<Reply> ServerCommands::execute(ClientState& client,
   return run(client, command, argv, false);
 }
 
-// To those who monitor; but neither what operators do nor passwords.
+// To those who monitor; but not what operators do, passwords or denied commands.
 void ServerCommands::show(const ClientState& client, const std::vector<std::string>& argv) {
   if (needs_password(client)) return;
-  if (find_command(argv[0]) == nullptr) {
+  const CommandSpec* spec = find_command(argv[0]);
+  if (spec == nullptr) {
     const ServerCommand* const command = look_up(argv).command;
     if (command == nullptr || command->has(kAdmin | kNoAuth)) return;
+    spec = &command->spec;
   }
+  if (client.login.is_restricted() &&
+      (!spec->accepts(argv.size()) || client.login.user->permissions.check(*spec, argv)))
+    return;
   monitors_.show(client, argv, context_.wall_us());
 }
 

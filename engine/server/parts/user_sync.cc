@@ -103,7 +103,9 @@ std::optional<acl::Login> UserSync::log_in(std::string_view name, std::string_vi
   const auto attempt = [&] {
     return known_.log_in(name, password, parts_.options().security.requirepass);
   };
-  if (known_.table().version() > 0 || !attempt()) refresh();
+  // The sender of SCRIPT KILL must not wait for the script.
+  const bool busy = parts_.meta_replica() != nullptr && parts_.meta_replica()->mid_command();
+  if ((known_.table().version() > 0 && !busy) || !attempt()) refresh();
   return attempt();
 }
 

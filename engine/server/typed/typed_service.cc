@@ -50,6 +50,13 @@ bool is_beyond(const LogPosition& position, const LogPosition& other) {
   return false;
 }
 
+// The commands of a typed call have their key in front.
+bool names_one_key(const Request& request) {
+  return std::ranges::all_of(request.commands, [&](const std::vector<std::string>& argv) {
+    return argv.size() > 1 && argv[1] == request.commands[0][1];
+  });
+}
+
 }  // namespace
 
 TypedService::Admission::Admission(TypedService& service, std::size_t bytes)
@@ -148,7 +155,10 @@ std::optional<CallOutcome> TypedService::explain_misfit(typed::WriteName name,
 std::optional<CallOutcome> TypedService::authorize(TypedConnection& connection,
                                                    const Request& request,
                                                    ReadConsistency consistency) {
-  if (consistency != ReadConsistency::kStale && !parts_.users->confirm())
+  // A read over several groups is linearizable, whatever the caller asks for.
+  const bool local = consistency == ReadConsistency::kStale &&
+                     (parts_.node.replicas().size() == 1 || names_one_key(request));
+  if (!local && !parts_.users->confirm())
     return refuse(Answer::Reason::kNoLeader, "no leader was found in time");
   std::string why = why_denied(parts_, connection.login, request);
   if (why.empty()) return std::nullopt;
