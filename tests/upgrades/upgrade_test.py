@@ -144,8 +144,8 @@ def test_a_sharded_cluster_of_the_second_release(cluster, binaries, seed):
             assert node.call("EVAL", script, 1, key) == [0, b"7"]
         cluster.terminate(3)
         cluster.nodes[3].program = second
-        refusal = cluster.nodes[3].offline("--loglevel", "info").stderr
-        assert "format 3, and this software knows 2" in refusal
+        said = cluster.nodes[3].offline("--loglevel", "info").stderr
+        assert "format 3, and this software knows 2" in said
 
 
 def check_no_way_back(cluster, released):

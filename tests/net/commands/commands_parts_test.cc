@@ -3,9 +3,9 @@
 
 #include <string>
 
+#include "engine/acl/secrets.h"
 #include "engine/server/commands/clients/client_pause.h"
 #include "engine/server/commands/clients/queued_commands.h"
-#include "engine/acl/secrets.h"
 #include "engine/server/commands/introspection/command_description.h"
 #include "engine/server/commands/introspection/command_syntax.h"
 #include "engine/server/commands/server_table.h"

@@ -114,7 +114,8 @@ TEST(BuggifySites, AreThoseInTheSources) {
   constexpr std::string_view kCall = "buggify(";
   const std::filesystem::path root = std::filesystem::path(SYNCHRODB_TEST_DATA) / "../../engine";
   ASSERT_TRUE(std::filesystem::exists(root));
-  std::vector<std::filesystem::path> files{root / "../sim/cluster/lossy_requests.cc"};
+  std::vector<std::filesystem::path> files{root / "../sim/cluster/lossy_requests.cc",
+                                           root / "../sim/host/sim_links.cc"};
   for (const auto& file : std::filesystem::recursive_directory_iterator(root)) {
     if (file.path().extension() == ".cc") files.push_back(file.path());
   }

@@ -303,7 +303,8 @@ TEST(Swarm, LongLeasesComeWithPreVoteOrStickiness) {
 
 TEST(Swarm, FixingOnePartMovesNoOther) {
   PlanShape open;
-  open.options["typed-ms"] = 0;  // a chosen workload runs without typed clients
+  open.options["typed-ms"] = 0;     // a chosen workload runs without typed clients
+  open.options["eviction-ms"] = 0;  // only workloads without expiry can have it
   PlanShape fixed = open;
   fixed.workload = "append";
   fixed.strategy = "random";
