@@ -46,6 +46,7 @@ _LOOK = 0.2
 _OPTIONS = {
     "heartbeat-ms": "heartbeat-interval-ms", "election-timeout-ms": "election-timeout-ms",
     "pre-vote": "pre-vote", "check-quorum": "check-quorum", "lease": "lease",
+    "fast-failover": "fast-failover",
     "lease-duration-ms": "lease-duration-ms", "clock-drift-bound-ppm": "clock-drift-bound-ppm",
     "max-entries-per-message": "max-entries-per-message",
     "max-bytes-per-message": "max-bytes-per-message",
@@ -56,7 +57,7 @@ _OPTIONS = {
     "confirm-after-ms": "wal-confirm-after-ms", "max-pending-requests": "max-pending-requests",
     "groups": "groups",
 }
-_SWITCHES = {"pre-vote", "check-quorum", "thrifty-reads"}
+_SWITCHES = {"pre-vote", "fast-failover", "check-quorum", "thrifty-reads"}
 _LEASES = ("none", "log", "classical")
 
 
