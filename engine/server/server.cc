@@ -282,12 +282,14 @@ void Server::shut_down(bool hand_over) {
     typed_->shut_down();
     if (hand_over) hand_groups_over(*parts_);
     const Instant deadline = host.now() + kDrainTimeout;
-    while (resp_->busy() && host.now() < deadline) {
-      resp_->end_waits();
-      host.sleep(milliseconds(5));
-    }
-    // A group may have come back meanwhile.
-    if (hand_over && parts_->sharded()) hand_groups_over(*parts_);
+    // A group may come back while commands end, and commands may begin while it goes again.
+    do {
+      while (resp_->busy() && host.now() < deadline) {
+        resp_->end_waits();
+        host.sleep(milliseconds(5));
+      }
+      if (hand_over) hand_groups_over(*parts_);
+    } while (resp_->busy() && host.now() < deadline);
     host.stop();
   });
 }
