@@ -186,7 +186,12 @@ Queues::End Queues::judge_take(const Argv& argv, const Reply* reply, Try tried, 
     rivals_until_ = now_() + kLongestOrphan.ns;
     return End::kUnknown;
   }
-  if (reply->is_error()) return refused(*reply);
+  if (reply->is_error()) {
+    // A shutdown ends a wait as its client's departure does.
+    tried.end = now_();
+    if (reply->has_error_code("UNBLOCKED")) gone_.push_back(std::move(tried));
+    return refused(*reply);
+  }
   const std::int64_t begin = tried.begin;
   if (reply->is_nil()) {
     tried.end = now_();
