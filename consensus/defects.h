@@ -194,6 +194,17 @@ enum class Defect : std::uint8_t {
   kRestartTrustsOldUsers,
   kStaleReadOverGroups,
   kReadAwaitsOlderStamp,
+  // Placement.
+  kDropForgetsBound,
+  kDropForgetsVote,
+  kDropTrustsLocalDirectory,
+  kDropBeforeRemovalCommits,
+  kDropOnOldAnswer,
+  kReplayIgnoresDrop,
+  kPromotionBeforeRemoval,
+  kRoutesNeverReread,
+  kFeedSkipsToNewLeader,
+  kPlannerActsOnOne,
   kCount,
 };
 

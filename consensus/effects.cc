@@ -58,6 +58,8 @@ const char* name_of(TraceKind kind) {
       return "recovery-finished";
     case TraceKind::kRollbackDetected:
       return "rollback-detected";
+    case TraceKind::kDropped:
+      return "dropped";
   }
   return "unknown";
 }

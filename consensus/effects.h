@@ -46,6 +46,8 @@ struct AppendBatch {
   // Consecutive. An index that the log already has replaces it and all that follow (never done to a
   // committed one): truncation and append are one atomic act.
   std::vector<EntryRef> entries;
+  // The log and the snapshots are deleted. Such a batch has no other part but the hard state.
+  bool drop = false;
 };
 
 struct OutgoingMessage {
@@ -97,6 +99,7 @@ enum class TraceKind : std::uint8_t {
   kRecoveryStarted,  // damaged log: neither votes nor leads
   kRecoveryFinished,
   kRollbackDetected,  // index: what it had acknowledged to `peer`, the leader, and lacks
+  kDropped,           // index: a committed entry as of which the node is no member
 };
 const char* name_of(TraceKind kind);
 

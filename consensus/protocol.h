@@ -147,6 +147,11 @@ class Protocol {
   // The state machine has applied up to `index`.
   virtual void on_applied(Index index) = 0;
   virtual void on_storage_fault(const Now& now, const StorageFault& fault) = 0;
+  // Deletes the log and the snapshot of a node that was no member when the entry (term, index) was
+  // committed. The state machine must be emptied, and drain() called, before any other input.
+  // False: the log goes beyond that entry, so the node may be a member again; or it is being
+  // written.
+  virtual bool drop(const Now&, Term /*term*/, Index /*index*/) { return false; }
   // The state machine's snapshot at meta.index (applied, at or below commit) is durable: entries up
   // to it may leave memory, but for a tail kept for slow followers.
   virtual void on_snapshot_taken(const SnapshotMeta& meta) = 0;

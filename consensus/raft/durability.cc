@@ -6,6 +6,7 @@
 // entries and to the term in which they were made: one of an old append can never speak for a newer
 // one.
 #include <algorithm>
+#include <utility>
 
 #include "consensus/defects.h"
 #include "consensus/raft/raft.h"
@@ -17,7 +18,7 @@ void Raft::form_batch(Effects& effects) {
   const role::Leader* leader = leader_state();
   const Index last = leader != nullptr ? leader->batch.after : log_.last();
   std::optional<SnapshotPiece> piece = take_piece();
-  if (!write_hard_state && handed_ == last && !piece && !install_) return;
+  if (!write_hard_state && handed_ == last && !piece && !install_ && !dropped_) return;
   AppendBatch& batch = effects.append.emplace();
   batch.id = io_.next();
   if (write_hard_state) {
@@ -28,6 +29,7 @@ void Raft::form_batch(Effects& effects) {
     handed_hard_state_ = hard_state_;
     hard_state_io_ = batch.id;
   }
+  batch.drop = std::exchange(dropped_, false);
   batch.piece = std::move(piece);
   if (install_) {
     batch.install = std::move(install_);

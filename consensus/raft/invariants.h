@@ -26,6 +26,8 @@ using InvariantResult = std::optional<InvariantViolation>;
 class NodeInvariants {
  public:
   InvariantResult check(const Raft& raft);
+  // After Protocol::drop().
+  void on_dropped() { commit_ = applied_ = {}; }
 
  private:
   InvariantResult check_state(const Raft& raft) const;

@@ -18,6 +18,7 @@ Raft::Raft(NodeId self, const RaftOptions& options, const Configuration& initial
     : self_(self),
       options_(options),
       rule_(options.election_quorum_surplus),
+      initial_(initial),
       random_(random),
       io_(io),
       hard_state_(durable.hard_state) {

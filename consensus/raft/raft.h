@@ -126,6 +126,7 @@ class Raft final : public Protocol {
   void shift_stamps(Duration shift) override { stamp_shift_ = shift; }
   void on_applied(Index index) override;
   void on_storage_fault(const Now& now, const StorageFault& fault) override;
+  bool drop(const Now& now, Term term, Index index) override;
   void on_snapshot_taken(const SnapshotMeta& meta) override;
   void limit_log(std::size_t bytes) override { log_limit_ = bytes; }
   void on_snapshot_staged(const Now& now, const SnapshotMeta& meta, bool intact) override;
@@ -279,6 +280,8 @@ class Raft final : public Protocol {
 
   // recovery.cc
   void start_recovery(const StorageFault& fault);
+  bool raise_recovery_bound(Term term, Index index);
+  void forget_log();
   void draw_recovery_nonce();
   void detect_rollback(NodeId leader, const AppendRequest& request);
   std::uint64_t incarnation() const;
@@ -313,6 +316,7 @@ class Raft final : public Protocol {
   const NodeId self_;
   const RaftOptions options_;
   const QuorumRule rule_;
+  const Configuration initial_;
   RandomStream& random_;
   IoSequence& io_;
 
@@ -348,6 +352,7 @@ class Raft final : public Protocol {
   std::vector<Unfinished> unfinished_;
   std::size_t unfinished_bytes_ = 0;
   std::vector<PendingMessage> pending_;
+  bool dropped_ = false;  // for the next batch
 
   // Snapshots that come in.
   std::optional<Staging> staging_;

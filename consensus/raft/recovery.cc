@@ -33,14 +33,49 @@ void Raft::start_recovery(const StorageFault& fault) {
     lost_index = {};
   }
   if (!lost_term) return;  // nothing was ever acknowledged
+  if (raise_recovery_bound(lost_term, lost_index)) trace(TraceKind::kRecoveryStarted, log_.last());
+}
+
+bool Raft::raise_recovery_bound(Term term, Index index) {
   const auto key = [](Term t, Index i) { return std::pair(t, i ? i.value : ~std::uint64_t{0}); };
   if (recovering() &&
-      key(hard_state_.recovery_term, hard_state_.recovery_index) >= key(lost_term, lost_index)) {
-    return;
+      key(hard_state_.recovery_term, hard_state_.recovery_index) >= key(term, index))
+    return false;
+  hard_state_.recovery_term = term;
+  hard_state_.recovery_index = index;
+  return true;
+}
+
+// A dropped replica is a log that is lost whole. If it voted freely, a member that has missed its
+// own removal could revive an old configuration with it (cockroach#768). So term and vote stay, and
+// the bound rises to the committed entry. A node that is added again mends its log as after damage.
+bool Raft::drop(const Now& now, Term term, Index index) {
+  const bool beyond = std::pair(log_.last_term(), log_.last()) > std::pair(term, index);
+  const bool writing = !unfinished_.empty() || !pending_.empty() || handed_ != log_.last() ||
+                       restore_ || (staging_ && staging_->chunks.complete());
+  if (leader_state() != nullptr || writing || options_.volatile_log) return false;
+  if (beyond && !defect(Defect::kDropOnOldAnswer)) return false;
+  wake(now);
+  become_follower(now, std::max(term, hard_state_.term), {});
+  if (!defect(Defect::kDropForgetsBound)) raise_recovery_bound(term, index);
+  if (defect(Defect::kDropForgetsVote)) {
+    hard_state_.term = {};
+    hard_state_.voted_for = {};
   }
-  hard_state_.recovery_term = lost_term;
-  hard_state_.recovery_index = lost_index;
-  trace(TraceKind::kRecoveryStarted, log_.last());
+  draw_recovery_nonce();
+  forget_log();
+  trace(TraceKind::kDropped, index);
+  return true;
+}
+
+void Raft::forget_log() {
+  log_ = Log();
+  configurations_.reset({}, initial_);
+  snapshot_ = {};
+  staging_.reset();
+  base_ = compaction_goal_ = commit_ = leader_commit_ = applied_ = released_ = {};
+  handed_ = durable_ = repaired_ = {};
+  dropped_ = true;
 }
 
 void Raft::draw_recovery_nonce() {

@@ -1,10 +1,12 @@
 // How a connection makes requests of the commands of a pipeline, and sorts their replies.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "consensus/assert.h"
 #include "engine/base/ascii.h"
+#include "engine/command_table/command_table.h"
 #include "engine/command_table/routing.h"
 #include "engine/connection/connection.h"
 #include "engine/requests/errors.h"
@@ -23,6 +25,8 @@ constexpr std::size_t kGoodReplyBytes = std::size_t{1} << 20;
 constexpr std::size_t kMaxExpected = 64;
 // A connection keeps the room for so many commands and replies between its requests.
 constexpr std::size_t kKeptRoom = 16;
+// The lock or the large value that it has met is likely to be met again.
+constexpr Duration kAfterFailedTransaction = seconds(1);
 
 std::size_t size_of(const std::vector<std::string>& argv) {
   std::size_t bytes = 0;
@@ -42,6 +46,11 @@ std::optional<std::uint16_t> only_slot_of(const std::vector<std::string>& argv) 
   return slot;
 }
 
+bool is_on_strings(const std::vector<std::string>& argv) {
+  const CommandSpec* command = find_command(argv[0]);
+  return command != nullptr && command->group == CommandGroup::kString;
+}
+
 // Nobody has answered in time. The rest of a batch that is run command by command then fails too,
 // as the whole batch would have: otherwise each of a thousand would wait for a timeout of its own.
 bool is_unserved(const Outcome& outcome) {
@@ -55,7 +64,9 @@ void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, b
   const bool per_slot = order_ == PipelineOrder::kPerSlot && gateway_.sharded();
   const std::optional<std::uint16_t> slot = per_slot ? only_slot_of(argv) : std::nullopt;
   const GroupId group = slot ? gateway_.routes().map.owner(*slot) : gateway_.group_for(argv);
-  const bool spreads = slot && in_slots_.size() == places_.size();
+  const bool on_strings = !per_slot && group && gateway_.sharded() && is_on_strings(argv);
+  const bool spreads = (slot && in_slots_.size() == places_.size()) ||
+                       (on_strings && on_strings_.size() == places_.size());
   const std::string_view destination = destination_of(argv);
   const bool alike = destination == pending_destination_;
   const bool fits =
@@ -70,6 +81,7 @@ void Connection::batch(std::vector<std::string>&& argv, std::uint8_t database, b
   if (!alike) pending_destination_ = destination;
   pending_group_ = places_.empty() || group == pending_group_ ? group : GroupId{};
   if (slot) in_slots_.push_back({*slot, writes});
+  if (on_strings) on_strings_.push_back({group, writes});
   pending_bytes_ += bytes;
   pending_writes_ = pending_writes_ || writes;
   if (!writes) ++pending_reads_;
@@ -94,13 +106,10 @@ void Connection::execute_batch() {
   const std::size_t bytes_before = reply_bytes_;
   if (!pending_group_ && !in_slots_.empty()) {
     execute_in_groups(std::move(request));
+  } else if (!pending_group_ && !on_strings_.empty()) {
+    execute_in_order(std::move(request), writes);
   } else {
-    const Instant begin = clock_.now();
-    Reply reply =
-        writes
-            ? write(request, places_.front())
-            : reply_to_read(gateway_.read(request, pending_group_, begin, consistency_, led_here_));
-    conclude(request, writes, std::move(reply), places_, begin);
+    execute_in_group(request, pending_group_, writes, places_);
     if (request.commands.capacity() <= kKeptRoom) {
       request.commands.clear();
       pending_.commands = std::move(request.commands);
@@ -109,6 +118,55 @@ void Connection::execute_batch() {
   note_reads(reads, reply_bytes_ - bytes_before);
   places_.clear();
   in_slots_.clear();
+  on_strings_.clear();
+}
+
+void Connection::execute_in_group(Request& batch, GroupId group, bool writes, Places places) {
+  const Instant begin = clock_.now();
+  Reply reply = writes ? write(batch, places.front())
+                       : reply_to_read(gateway_.read(batch, group, begin, consistency_, led_here_));
+  conclude(batch, writes, std::move(reply), places, begin);
+}
+
+// One request for each run of commands in the same group, unless a transaction takes far fewer.
+void Connection::execute_in_order(Request batch, bool writes) {
+  SYNCHRODB_ASSERT(on_strings_.size() == places_.size(), "all that changes group is on strings");
+  if (execute_together(batch, writes)) return;
+  for (std::size_t first = 0, end = 0; first < places_.size() && !lost_; first = end) {
+    const GroupId group = on_strings_[first].group;
+    Request run;
+    run.database = batch.database;
+    bool run_writes = false;
+    for (; end < places_.size() && on_strings_[end].group == group; ++end) {
+      run.commands.push_back(std::move(batch.commands[end]));
+      run_writes |= on_strings_[end].writes;
+    }
+    execute_in_group(run, group, run_writes, Places(places_).subspan(first, end - first));
+  }
+}
+
+// Over G groups a transaction takes 2G - 1 steps. Its locks also hold up other clients, so writes
+// must save as many again. False: nothing was executed.
+bool Connection::execute_together(Request& batch, bool writes) {
+  std::set<GroupId> groups;
+  std::size_t runs = 0;
+  for (std::size_t i = 0; i < on_strings_.size(); ++i) {
+    groups.insert(on_strings_[i].group);
+    if (i == 0 || on_strings_[i].group != on_strings_[i - 1].group) ++runs;
+  }
+  const Instant begin = clock_.now();
+  if (runs <= groups.size() * (writes ? 4 : 2) || begin < together_from_) return false;
+  if (!writes && consistency_ == ReadConsistency::kStale) return false;
+  batch.transaction = true;
+  std::optional<Outcome> outcome = gateway_.try_together(batch, writes, consistency_);
+  if (!outcome) {
+    together_from_ = clock_.now() + kAfterFailedTransaction;
+    return false;
+  }
+  Reply reply =
+      writes ? settled(*std::move(outcome), places_.front()) : reply_to_read(*std::move(outcome));
+  if (!lost_) answer_batch(batch, std::move(reply), places_, clock_.now() - begin);
+  return true;
 }
 
 // It is split by one state of the routes, so no slot is in two of the requests.

@@ -4,7 +4,9 @@
 // read if all of them read, else as one log entry, in which the reads among them see the writes
 // before them. One request is under way at a time, so nothing overtakes, and what must be asked for
 // again after a lost leader is asked for in the same place. A batch ends where the next command's
-// keys are in another group, unless PipelineOrder lets it go to several groups at once.
+// keys are in another group, unless PipelineOrder lets it go to several groups at once, or it has
+// only commands on strings: those that change group often run as one transaction, which keeps
+// their order too.
 #pragma once
 
 #include <functional>
@@ -76,10 +78,19 @@ class Connection {
     bool writes;
   };
 
+  // A command on strings of one group, in strict order. Its values are small enough to travel.
+  struct OnStrings {
+    GroupId group;
+    bool writes;
+  };
+
   // batches.cc
   void batch(std::vector<std::string>&& argv, std::uint8_t database, bool writes);
   void execute_batch();
+  void execute_in_group(Request& batch, GroupId group, bool writes, Places places);
   void execute_in_groups(Request batch);
+  void execute_in_order(Request batch, bool writes);
+  bool execute_together(Request& batch, bool writes);
   void conclude(Request& batch, bool writes, Reply&& reply, Places places, Instant begin);
   void execute_singly(Request& batch, Places places);
   void answer_batch(const Request& request, Reply&& reply, Places places, Duration took);
@@ -117,10 +128,11 @@ class Connection {
   std::vector<Reply> replies_;
   std::size_t reply_bytes_ = 0;
   Request pending_;
-  GroupId pending_group_;            // 0: no one group has all of them
-  std::vector<std::size_t> places_;  // of the pending commands' replies
-  std::vector<InSlot> in_slots_;     // those of them that are such
-  std::string pending_destination_;  // destination_of() each of them
+  GroupId pending_group_;              // 0: no one group has all of them
+  std::vector<std::size_t> places_;    // of the pending commands' replies
+  std::vector<InSlot> in_slots_;       // those of them that are such
+  std::vector<OnStrings> on_strings_;  // likewise
+  std::string pending_destination_;    // destination_of() each of them
   std::size_t pending_bytes_ = 0;
   bool pending_writes_ = false;
   std::size_t pending_reads_ = 0;
@@ -129,6 +141,7 @@ class Connection {
   bool lost_ = false;
   bool led_here_ = false;
   Index last_write_;
+  Instant together_from_;  // no batch runs as a transaction before
 };
 
 }  // namespace synchrodb

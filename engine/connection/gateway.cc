@@ -185,7 +185,12 @@ Outcome Gateway::read_by_client(const std::string& request, ReadConsistency cons
   const bool wanders = defect(Defect::kReadonlyReadsWander) && random_.chance(1, 2);
   Lease client(*this, consistency == ReadConsistency::kStale && !wanders);
   if (led_here) client->gather_only([this](GroupId group) { return leader_of(group) == self_; });
-  return counted(client->read_request(request, consistency, latest));
+  Outcome outcome = counted(client->read_request(request, consistency, latest));
+  if (consistency == ReadConsistency::kStale && options_.routes != nullptr && sharded()) {
+    Index& shown = options_.routes->shown[outcome.group];
+    shown = std::max(shown, outcome.index);
+  }
+  return outcome;
 }
 
 Outcome Gateway::write(Request& request) {
@@ -216,6 +221,12 @@ std::vector<Gateway::Call> Gateway::call_concurrently(std::vector<Call> calls,
   work();
   if (shared->ended < shared->calls.size()) shared->all_ended.wait();
   return std::move(shared->calls);
+}
+
+std::optional<Outcome> Gateway::try_together(const Request& transaction, bool writes,
+                                             ReadConsistency consistency) {
+  if (feature_gated(transaction)) return std::nullopt;
+  return Lease(*this)->try_together(transaction, writes, consistency);
 }
 
 Outcome Gateway::wait(Request& request, WaitOptions wait_options) {

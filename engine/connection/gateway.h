@@ -65,6 +65,9 @@ class Gateway {
   // As read() or write() for each, several at a time and in no particular order. Parks until all
   // have their outcomes.
   std::vector<Call> call_concurrently(std::vector<Call> calls, ReadConsistency consistency);
+  // Client::try_together. Parks.
+  std::optional<Outcome> try_together(const Request& transaction, bool writes,
+                                      ReadConsistency consistency);
   // A request that may wait for something to take: Client::wait. Parks.
   Outcome wait(Request& request, WaitOptions wait_options);
   // In a session of the client's own (Client::execute_for). Parks.

@@ -23,6 +23,7 @@ class GroupHistories {
   // As ChangeHistory's, for all groups.
   void on_news(std::function<void()> callback) { news_ = std::move(callback); }
   void set_readers(std::size_t count);
+  bool has_readers() const { return readers_ > 0; }
 
  private:
   // Of a history, when it was last counted.

@@ -20,6 +20,7 @@ KeyNews::Watch::Watch(KeyNews* news, std::size_t database, const std::vector<std
                       std::shared_ptr<Event> event)
     : news_(news), event_(std::move(event)) {
   if (news_ == nullptr) return;
+  if (!news_->has_readers()) news_->on_first_reader();
   for (const std::string& key : keys) {
     const auto readers = news_->watched_.try_emplace(name_in(database, key)).first;
     readers->second.newest.reset();  // the stream may have expired, which nobody is told at once

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -44,6 +45,10 @@ class KeyNews {
   void on_change(std::size_t database, const Change& change);
   // Any key may have changed.
   void on_all();
+
+  bool has_readers() const { return !watched_.empty(); }
+  // Called when the first reader comes; must not park.
+  std::function<void()> on_first_reader = [] {};
 
  private:
   Watched watched_;

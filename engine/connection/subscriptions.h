@@ -64,6 +64,7 @@ class Subscriptions {
   // To all subscribers.
   void tell_gap();
 
+  bool empty() const { return tables_[0].empty() && tables_[1].empty() && tables_[2].empty(); }
   // Whether somebody may hear a message whose channel begins so.
   bool may_hear(std::string_view beginning) const;
   // How many times such a message would be delivered now.

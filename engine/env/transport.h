@@ -56,6 +56,7 @@ struct ClientRequest {
             // is something to take, and answers kOk with InternalError::kNothingYet after
             // `patience`
     kReplyPiece,  // more of a reply that comes in pieces
+    kNode,        // payload: a NodeRequest (engine/placement/node_request.h), from another node
   } kind = Kind::kRead;
   GroupId group;
   std::string payload;         // kWrite, kWait, reads

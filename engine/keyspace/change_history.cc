@@ -67,8 +67,6 @@ std::shared_ptr<const RememberedEntry> ChangeHistory::at_or_after(Index from) co
 
 void ChangeHistory::on_changes(const EntryChanges& changes) {
   if (changes.database != 0) return;
-  SYNCHRODB_ASSERT(entries_.empty() || changes.index > entries_.back()->index,
-                   "changes are told of in the order of the log");
   // Each group is cleared at its own moment, and a watcher cannot tell whose keys are gone.
   if (changes.too_many || (changes.cleared && changes.sharded)) return on_replaced(changes.index);
   const auto served =
@@ -76,7 +74,6 @@ void ChangeHistory::on_changes(const EntryChanges& changes) {
   if (served == 0 && !changes.cleared && !changes.follows) return;
   auto entry = std::make_shared<RememberedEntry>();
   entry->index = changes.index;
-  if (arrivals_ != nullptr) entry->arrival = ++*arrivals_;
   entry->version = changes.version;
   entry->follows = changes.follows;
   entry->cleared = changes.cleared;
@@ -85,7 +82,15 @@ void ChangeHistory::on_changes(const EntryChanges& changes) {
   for (const Change& change : changes.keys) {
     if (!change.in_transit) entry->changes.push_back(remember(change, entry->text));
   }
-  entry->bytes = sizeof(RememberedEntry) + served * sizeof(RememberedChange) + entry->text.size();
+  add(std::move(entry));
+}
+
+void ChangeHistory::add(std::shared_ptr<RememberedEntry> entry) {
+  SYNCHRODB_ASSERT(entries_.empty() || entry->index > entries_.back()->index,
+                   "changes are told of in the order of the log");
+  if (arrivals_ != nullptr) entry->arrival = ++*arrivals_;
+  entry->bytes = sizeof(RememberedEntry) + entry->changes.size() * sizeof(RememberedChange) +
+                 entry->text.size();
   bytes_ += entry->bytes;
   entries_.push_back(std::move(entry));
   // The newest goes as well if it alone is too much: everybody has fallen behind then.

@@ -67,6 +67,9 @@ class ChangeHistory final : public ChangeListener {
   // Makes room; the bytes that it has freed. Something is remembered.
   std::size_t forget_oldest();
 
+  // The next entry, as another node has remembered it.
+  void add(std::shared_ptr<RememberedEntry> entry);
+
   void on_changes(const EntryChanges& changes) override;
   void on_replaced(Index applied) override;
   std::size_t most_keys() const override {

@@ -6,11 +6,11 @@ namespace synchrodb {
 
 void KeyEvents::add(EventClass of, std::string_view name, std::string_view key,
                     std::size_t database) {
-  if ((wanted_ & bit_of(of)) != 0) add({name, key, database});
+  if ((wanted_ & bit_of(of)) != 0) add({name, key, database, of});
 }
 
 void KeyEvents::add(const KeyEvent& event) {
-  places_.push_back({event.name, text_.size(), event.key.size(), event.database});
+  places_.push_back({event.name, text_.size(), event.key.size(), event.database, event.of});
   text_ += event.key;
 }
 

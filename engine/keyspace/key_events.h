@@ -37,6 +37,7 @@ struct KeyEvent {
   std::string_view name;  // lives forever
   std::string_view key;   // during the call that tells of the event
   std::size_t database;
+  EventClass of = EventClass::kGeneric;
 };
 
 // The events of one entry, in their order.
@@ -59,7 +60,8 @@ class KeyEvents {
   std::size_t size() const { return places_.size(); }
   KeyEvent operator[](std::size_t i) const {
     const Place& place = places_[i];
-    return {place.name, std::string_view(text_).substr(place.at, place.size), place.database};
+    return {place.name, std::string_view(text_).substr(place.at, place.size), place.database,
+            place.of};
   }
   // Forgets all but the first `size`: the rest has been undone.
   void shorten(std::size_t size);
@@ -72,6 +74,7 @@ class KeyEvents {
     std::size_t at;
     std::size_t size;
     std::size_t database;
+    EventClass of = EventClass::kGeneric;
   };
 
   std::string text_;  // the keys, one after the other

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/raft/raft.h"
+#include "engine/placement/node_request.h"
 #include "engine/placement/shard_state.h"
 #include "engine/router/status.h"
 #include "engine/sharding/cut.h"
@@ -11,7 +12,10 @@
 namespace synchrodb {
 
 Node::Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups)
-    : env_(env), options_(options), groups_(std::move(groups)) {}
+    : env_(env),
+      options_(options),
+      groups_(std::move(groups)),
+      view_(env, *this, options_.view, options_.raft.election_timeout) {}
 
 Node::~Node() = default;
 
@@ -29,8 +33,33 @@ Replica* Node::replica(GroupId group) {
 }
 
 GroupSummary Node::summary(std::size_t position) const {
-  return shard_services_ != nullptr ? shard_services_->quiescence().summary(position)
-                                    : summarize(*replicas_[position]);
+  GroupSummary group = shard_services_ != nullptr ? shard_services_->quiescence().summary(position)
+                                                  : summarize(*replicas_[position]);
+  if (view_.active()) group.leader = leader(replicas_[position]->group());
+  return group;
+}
+
+bool Node::holds(GroupId group) const {
+  const Replica* own = replica(group);
+  if (own == nullptr || !view_.active() || group == kMetaGroup) return own != nullptr;
+  return leads(*own) || (own->protocol().configuration().contains(env_.self) && !own->vacant());
+}
+
+NodeId Node::leader(GroupId group) const {
+  const Replica* own = replica(group);
+  const ProtocolStatus status = own != nullptr ? own->protocol().status() : ProtocolStatus{};
+  if (!view_.active() || (status.leader && holds(group))) return status.leader;
+  return view_.leader(group, status.term);
+}
+
+// By the leader's word first: a replica that has lost its log does not know its configuration.
+bool Node::is_needed_by(GroupId group) const {
+  if (!view_.active() || group == kMetaGroup) return true;
+  if (const std::optional<LedGroup> led = view_.group(group))
+    return led->members.is_voter(env_.self);
+  const Placement::Group* placed =
+      replica(kMetaGroup)->state_machine().shards().directory.placement.find(group);
+  return placed == nullptr || contains(placed->voters, env_.self);
 }
 
 void Node::run() {
@@ -67,6 +96,11 @@ void Node::note_placement(const Replica& changed) {
         std::make_unique<ShardServices>(env_, host, options_.shard_services, options_.raft);
   }
   shard_services_->wake();
+  if (!placement_of(*this).selective) return;
+  // So that the next start need not wait for an election to know that.
+  if (!view_.active()) replica(kMetaGroup)->request_snapshot();
+  view_.start();
+  shard_services_->start_dropping();
 }
 
 // Until a group has had a leader, only the first group's directory knows its members.
@@ -153,10 +187,12 @@ void Node::on_message(PeerMessage message) {
 void Node::on_sign_of_life(NodeId from) {
   for (Replica* replica : replicas_) replica->hear(from);
   if (shard_services_ != nullptr) shard_services_->quiescence().on_sign_of_life(from);
+  view_.on_sign_of_life(from);
 }
 
 void Node::on_unreachable(NodeId node) {
   if (!options_.raft.fast_failover) return;
+  view_.on_unreachable(node);
   for (Replica* replica : replicas_) replica->on_unreachable(node);
   if (shard_services_ != nullptr) shard_services_->quiescence().on_unreachable(node);
 }
@@ -167,13 +203,35 @@ void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> respon
                  std::move(responder));
     return;
   }
-  if (Replica* replica = this->replica(request.group)) {
-    replica->request(std::move(request), std::move(responder));
-    return;
-  }
-  ClientReply unknown_group;
-  unknown_group.status = ClientReply::Status::kNotLeader;
-  responder->reply(std::move(unknown_group));
+  if (request.kind == ClientRequest::Kind::kNode)
+    return on_node_request(std::move(request), std::move(responder));
+  Replica* replica = this->replica(request.group);
+  if (replica != nullptr && can_answer(*replica, request))
+    return replica->request(std::move(request), std::move(responder));
+  const bool only_asks = replica != nullptr && request.kind == ClientRequest::Kind::kStatus;
+  ClientReply elsewhere;
+  elsewhere.status = only_asks ? ClientReply::Status::kOk : ClientReply::Status::kNotLeader;
+  elsewhere.leader = leader(request.group);
+  responder->reply(std::move(elsewhere));
+}
+
+// A new replica must not show a stale read less than the leader has shown through this node.
+bool Node::can_answer(const Replica& replica, const ClientRequest& request) const {
+  if (!view_.active()) return true;
+  if (!holds(request.group)) return false;
+  if (request.kind != ClientRequest::Kind::kStaleRead) return true;
+  const auto shown = routes_.shown.find(request.group);
+  return shown == routes_.shown.end() || replica.visible() >= shown->second;
+}
+
+void Node::on_node_request(ClientRequest&& request, std::unique_ptr<Responder> responder) {
+  if (is_for(NodeRequest::kReport, request) || is_for(NodeRequest::kDescribe, request))
+    return responder->reply(view_.answer(request));
+  if (is_for(NodeRequest::kCut, request) && shard_services_ != nullptr)
+    return shard_services_->cuts().serve(std::move(request), std::move(responder));
+  if (is_for(NodeRequest::kFeed, request) && options_.serve_feed)
+    return options_.serve_feed(std::move(request), std::move(responder));
+  responder->reply(node_refusal("this node does not serve such a request"));
 }
 
 }  // namespace synchrodb

@@ -1,5 +1,6 @@
 // One node: storage, the writer, and a replica for each group that it hosts. It hosts the groups
-// that it is made with, and those that the first of them founds (engine/sharding/).
+// that it is made with, and those that the first of them founds (engine/sharding/). The replica of
+// a group that is placed elsewhere is empty, and hears nothing.
 #pragma once
 
 #include <functional>
@@ -12,6 +13,7 @@
 #include "engine/env/env.h"
 #include "engine/replica/driver/writer.h"
 #include "engine/replica/replica.h"
+#include "engine/sharding/cluster_view.h"
 #include "engine/sharding/shard_services.h"
 #include "engine/storage/storage.h"
 
@@ -31,6 +33,9 @@ struct NodeOptions {
   // Who is told of what the entries of a further group change, and outlives the node. Empty:
   // nobody.
   std::function<ChangeListener*(GroupId)> changes_of_others = {};
+  ViewOptions view = {};
+  // Answers the requests for NodeRequest::kFeed; must not park. Empty: they are refused.
+  std::function<void(ClientRequest&&, std::unique_ptr<Responder>)> serve_feed = {};
 };
 
 struct GroupOptions {
@@ -43,7 +48,7 @@ struct GroupOptions {
 };
 
 // Lives within one Env; destroyed before it, after its fibers have unwound.
-class Node final : public PeerHandler, private ShardHost {
+class Node final : public PeerHandler, public ShardHost {
  public:
   Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups);
   ~Node() override;
@@ -58,6 +63,12 @@ class Node final : public PeerHandler, private ShardHost {
   // In the order of their ids.
   const std::vector<Replica*>& replicas() const override { return replicas_; }
   GroupSummary summary(std::size_t position) const override;
+  bool holds(GroupId group) const override;
+  NodeId leader(GroupId group) const override;
+  // Whether a quorum of the group may count on this node.
+  bool is_needed_by(GroupId group) const;
+  ClusterView& view() { return view_; }
+  const ClusterView& view() const { return view_; }
   // Null until the disk has been read.
   const Writer* writer() const { return writer_.get(); }
   // Where slots are, by the newest that any replica of this node has applied.
@@ -77,6 +88,8 @@ class Node final : public PeerHandler, private ShardHost {
   void run_replica(Replica& replica);
   void note_placement(const Replica& changed);
   Result<> host_new_groups() override;
+  void on_node_request(ClientRequest&& request, std::unique_ptr<Responder> responder);
+  bool can_answer(const Replica& replica, const ClientRequest& request) const;
 
   Env& env_;
   NodeOptions options_;
@@ -89,6 +102,7 @@ class Node final : public PeerHandler, private ShardHost {
   // What recovery found of groups whose founding the first group has not applied again yet.
   std::map<GroupId, DurableState> dormant_;
   Routes routes_;
+  ClusterView view_;
   std::unique_ptr<ShardServices> shard_services_;  // once there are several groups
   bool serving_ = false;
 };

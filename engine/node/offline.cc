@@ -47,6 +47,14 @@ Result<StateMachine> replay_group(Storage& storage, GroupId group, const Durable
   return state;
 }
 
+std::pair<Term, Index> end_of_log(const RecoveredDisk& disk, GroupId id) {
+  if (!disk.groups.contains(id)) return {};
+  const DurableState& log = disk.groups.at(id);
+  if (!log.entries.empty()) return {log.entries.back()->term(), log.entries.back()->index()};
+  return log.snapshot ? std::pair(log.snapshot->term, log.snapshot->index)
+                      : std::pair<Term, Index>();
+}
+
 }  // namespace
 
 Configuration latest_configuration(const DurableState& state) {
@@ -104,11 +112,21 @@ Result<> write_sealed(StateMachine& state, const std::function<Result<>(std::str
 }
 
 Result<MergedGroups> salvage(Storage& storage, const std::map<GroupId, DurableState>& groups) {
+  const RecoveredDisk only[] = {{storage, groups}};
+  return salvage(only);
+}
+
+Result<MergedGroups> salvage(std::span<const RecoveredDisk> disks) {
   const DurableState nothing;
-  const GroupId last = groups.empty() ? kMetaGroup : groups.rbegin()->first;
+  GroupId last = kMetaGroup;
+  for (const RecoveredDisk& disk : disks) {
+    if (!disk.groups.empty()) last = std::max(last, disk.groups.rbegin()->first);
+  }
   if (last.value > kMaxGroups) return Error{ErrorCode::kUnsupported, "there are too many groups"};
   std::vector<StateMachine> states;
   for (GroupId id = kMetaGroup; id <= last; id = id.next()) {
+    const auto& [storage, groups] = *std::ranges::max_element(
+        disks, {}, [id](const RecoveredDisk& disk) { return end_of_log(disk, id); });
     Result<StateMachine> state =
         replay_group(storage, id, groups.contains(id) ? groups.at(id) : nothing);
     if (!state) {

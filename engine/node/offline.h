@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <string_view>
 
 #include "consensus/protocol.h"
@@ -54,6 +55,14 @@ Result<> write_sealed(StateMachine& state, const std::function<Result<>(std::str
 // Applies all of every group's log, committed or not, and merges the groups. Writes nothing.
 // `groups`: what storage recovered. kUnsupported: a log is of a later release.
 Result<MergedGroups> salvage(Storage& storage, const std::map<GroupId, DurableState>& groups);
+
+struct RecoveredDisk {
+  Storage& storage;
+  const std::map<GroupId, DurableState>& groups;
+};
+
+// The same of several nodes of one cluster: of each group, the log that is the most up to date.
+Result<MergedGroups> salvage(std::span<const RecoveredDisk> disks);
 
 // The entry that made a node its group's only voter.
 struct TakenOver {

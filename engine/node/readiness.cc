@@ -35,7 +35,11 @@ void Readiness::look(Instant now) {
   groups_.resize(replicas.size(), Group{why_not_.empty(), now});
   lag_ = {};
   for (std::size_t i = 0; i < replicas.size(); ++i) {
-    follow(*replicas[i], groups_[i], now);
+    if (node_.is_needed_by(replicas[i]->group())) {
+      follow(*replicas[i], groups_[i], now);
+    } else {
+      groups_[i] = {.close = why_not_.empty(), .level = now, .needed = false};
+    }
     lag_ = std::max(lag_, now - groups_[i].level);
   }
   why_not_ = find_obstacle(now);
@@ -45,6 +49,7 @@ void Readiness::look(Instant now) {
 // counts only until the node is close. So does the term, for a new leader may not know its commit.
 void Readiness::follow(const Replica& replica, Group& group, Instant now) {
   const ProtocolStatus status = replica.protocol().status();
+  group.needed = true;
   if (status.leader) {
     const Index held = std::min(status.durable, group.close ? status.commit : status.applied);
     // A new leader may know of less than its predecessor.
@@ -74,8 +79,9 @@ std::string Readiness::find_obstacle(Instant now) const {
   }
   const std::uint64_t founded = replicas.front()->state_machine().shards().directory.groups();
   for (std::size_t i = 0; i < replicas.size(); ++i) {
-    const bool awaits_vote = !is_learner(*replicas.front()) && is_learner(*replicas[i]);
-    if (groups_[i].close && !awaits_vote) continue;
+    const bool awaits_vote =
+        !node_.view().active() && !is_learner(*replicas.front()) && is_learner(*replicas[i]);
+    if (!groups_[i].needed || (groups_[i].close && !awaits_vote)) continue;
     const std::string group = "group " + std::to_string(replicas[i]->group().value) + ": ";
     return (replicas.size() > 1 ? group : "") +
            (groups_[i].close ? "this node has no vote yet" : lack_of(*replicas[i]));

@@ -41,6 +41,7 @@ class Readiness {
     bool close = false;
     Instant level;  // it has all that was committed then
     std::optional<Goal> goal = {};
+    bool needed = true;  // see Node::is_needed_by
   };
 
   static void follow(const Replica& replica, Group& group, Instant now);

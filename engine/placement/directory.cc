@@ -2,22 +2,8 @@
 
 #include <algorithm>
 
-#include "consensus/configuration.h"
-
 namespace synchrodb {
 namespace {
-
-void put_voters(const std::vector<NodeId>& voters, std::string& out) {
-  put_varint(voters.size(), out);
-  for (const NodeId node : voters) put_varint(node.value, out);
-}
-
-std::vector<NodeId> read_voters(ByteReader& in) {
-  Configuration initial;
-  for (std::size_t left = in.count(); left > 0; --left) initial.voters.push_back({in.varint()});
-  if (!initial.voters.empty() && !is_valid(initial)) in.fail();
-  return initial.voters;
-}
 
 template <class Assignments>
 void put_assignments(const Assignments& all, std::string& out) {
@@ -51,14 +37,14 @@ Move read_move(ByteReader& in) {
 std::string ShardPlan::encode() const {
   std::string out;
   put_varint(groups, out);
-  put_voters(initial_voters, out);
+  put_nodes(initial_voters, out);
   put_assignments(assignments, out);
   return out;
 }
 
 std::optional<ShardPlan> ShardPlan::decode(std::string_view bytes) {
   ByteReader in(bytes);
-  ShardPlan plan{in.varint(), read_voters(in), {}};
+  ShardPlan plan{in.varint(), read_nodes(in), {}};
   read_assignments(in, plan.assignments);
   const bool sound = in.ok() && in.at_end() && plan.groups <= kMaxGroups;
   return sound ? std::optional(std::move(plan)) : std::nullopt;
@@ -66,13 +52,14 @@ std::optional<ShardPlan> ShardPlan::decode(std::string_view bytes) {
 
 // Each group keeps its lowest slots. Those that do not divide evenly stay where they are, if they
 // can.
-std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups) {
+std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t last, GroupId first) {
+  const std::uint64_t groups = last - first.value + 1;
   std::vector<std::uint32_t> share(kMaxGroups + 1);
   std::vector<std::uint32_t> room(kMaxGroups + 1);
   const auto least = static_cast<std::uint32_t>(kHashSlots / groups);
   std::uint64_t rest = kHashSlots % groups;
   for (const bool of_full_groups : {true, false}) {
-    for (std::uint64_t group = 1; group <= groups; ++group) {
+    for (std::uint64_t group = first.value; group <= last; ++group) {
       const std::uint32_t has = map.count_of(GroupId{group});
       if ((has > least) != of_full_groups) continue;
       share[group] = least + (rest > 0 ? 1 : 0);
@@ -96,6 +83,13 @@ std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups) 
     assignments.back().slots.last = slot;
   }
   return assignments;
+}
+
+bool Directory::can_adopt(const Placement& other) const {
+  const std::uint64_t afterwards = other.copies > 0 ? other.groups.size() + 1 : groups();
+  return afterwards >= std::max<std::uint64_t>(groups(), 2) &&
+         other.last_data_group(afterwards).value <= afterwards &&
+         (other.selective || !placement.selective);
 }
 
 std::uint32_t Directory::slots_left() const {
@@ -123,7 +117,7 @@ void Directory::advance(const SlotMap& map) {
 
 void Directory::put(std::string& out) const {
   put_varint(initial_voters.size(), out);
-  for (const std::vector<NodeId>& nodes : initial_voters) put_voters(nodes, out);
+  for (const std::vector<NodeId>& nodes : initial_voters) put_nodes(nodes, out);
   put_varint(move ? 1 : 0, out);
   if (move) put_move(*move, out);
   put_assignments(queue, out);
@@ -135,7 +129,7 @@ Directory Directory::read(ByteReader& in) {
   const std::size_t others = in.count();
   if (others >= kMaxGroups) in.fail();
   for (std::size_t i = 0; i < others && in.ok(); ++i) {
-    directory.initial_voters.push_back(read_voters(in));
+    directory.initial_voters.push_back(read_nodes(in));
   }
   if (in.varint() != 0) directory.move = read_move(in);
   read_assignments(in, directory.queue);

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/placement/placement.h"
 #include "engine/placement/slot_map.h"
 
 namespace synchrodb {
@@ -42,8 +43,9 @@ struct ShardPlan {
   static std::optional<ShardPlan> decode(std::string_view bytes);
 };
 
-// The fewest slots to move so that each of `groups` has as many as the others.
-std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t groups);
+// The fewest slots to move so that the groups from `first` to `last` have equal shares of all.
+std::vector<Assignment> spread_evenly(const SlotMap& map, std::uint64_t last,
+                                      GroupId first = kMetaGroup);
 
 struct Directory {
   // A failure repeats at most so much, and so much is on two groups at once.
@@ -53,8 +55,19 @@ struct Directory {
   std::optional<Move> move;                         // under way
   std::deque<Assignment> queue;
   std::uint64_t counter = 0;
+  Placement placement;  // put() and read() leave it to ShardState
 
   std::uint64_t groups() const { return initial_voters.size() + 1; }
+  GroupId last_data_group() const { return placement.last_data_group(groups()); }
+  bool is_data_group(GroupId group) const {
+    return group >= placement.first_data_group() && group <= last_data_group();
+  }
+  // Whether `other` has a place for every group, and names none that it does not found.
+  bool can_adopt(const Placement& other) const;
+  // spread_evenly() over the groups that should have slots.
+  std::vector<Assignment> rebalance(const SlotMap& map) const {
+    return spread_evenly(map, last_data_group().value, placement.first_data_group());
+  }
   // In the move under way and in the queue.
   std::uint32_t slots_left() const;
   // Takes the next move from the queue, if there is one.

@@ -33,6 +33,7 @@ void link_fields([[maybe_unused]] Op& op, [[maybe_unused]] WireFields& wire,
     link(op.source_time, wire.time);
   }
   if constexpr (is_same_v<Op, ops::ReadDecision>) link(op.participant.value, wire.number);
+  if constexpr (is_same_v<Op, ops::ReadMembers>) link(op.of.value, wire.number);
   if constexpr (is_same_v<Op, ops::ScatterGather>) link(op.locks_up_to.value, wire.number);
   if constexpr (is_same_v<Op, ops::ReadPart>) link(op.max_mib, wire.number);
   if constexpr (is_same_v<Op, ops::Open>) link(op.sealed, wire.number);

@@ -28,8 +28,11 @@ namespace shard_ops {
 // Answers with a Layout.
 struct ReadLayout {};
 // Answers with the configuration as of the read's index (consensus/configuration.h). The replica
-// serves this read, not the state machine.
-struct ReadMembers {};
+// serves this read, not the state machine. The meta group answers with the voters that its
+// Placement has for the group `of`, if it has any.
+struct ReadMembers {
+  GroupId of = {};
+};
 // Answers with the argument for the participant's Finish, or nil if no commit is on record.
 struct ReadDecision {
   TransactionId transaction;
@@ -51,6 +54,8 @@ struct Fingerprint {};
 
 // Argument: a ShardPlan.
 struct Plan {};
+// Argument: the Placement of the next revision. Founds the groups that are new in it.
+struct Place {};
 // Empties the queue of assignments.
 struct Cancel {};
 // Answers with the number of a new attempt at the move.
@@ -136,7 +141,7 @@ struct MoveSession {
 using Any =
     std::variant<ReadLayout, ScatterGather, ReadDecision, Plan, Cancel, Claim, Done, Begin, Open,
                  Import, Seal, Activate, Release, Prepare, PrepareAll, Decide, DecideAll, Abort,
-                 Finish, Forget, RunLocal, ReadMembers, MoveSession, ReadPart, Fingerprint>;
+                 Finish, Forget, RunLocal, ReadMembers, MoveSession, ReadPart, Fingerprint, Place>;
 
 }  // namespace shard_ops
 

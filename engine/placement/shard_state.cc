@@ -1,5 +1,7 @@
 #include "engine/placement/shard_state.h"
 
+#include <utility>
+
 #include "consensus/defects.h"
 #include "consensus/hash.h"
 
@@ -29,7 +31,9 @@ std::string ShardState::encode_placement() const {
 }
 
 void ShardState::changed() {
-  hash_ = stable_hash(encode_placement());
+  std::string bytes = encode_placement();
+  if (directory.placement.revision > 0) bytes += directory.placement.encode();
+  hash_ = stable_hash(bytes);
 }
 
 std::uint64_t ShardState::digest() const {
@@ -39,6 +43,7 @@ std::uint64_t ShardState::digest() const {
 std::string ShardState::encode() const {
   std::string out = encode_placement();
   transactions.put(out);
+  if (directory.placement.revision > 0) put_string(directory.placement.encode(), out);
   return out;
 }
 
@@ -52,8 +57,13 @@ bool ShardState::restore(std::string_view bytes) {
   moving = read_range(in);
   directory = Directory::read(in);
   if (defect(Defect::kStagingNotInSnapshot) && phase == Phase::kImporting) phase = Phase::kIdle;
-  changed();
   transactions = TransactionTable::read(in);
+  if (!in.at_end()) {
+    std::optional<Placement> placement = Placement::decode(in.string());
+    if (!placement || !directory.can_adopt(*placement)) return false;
+    directory.placement = *std::move(placement);
+  }
+  changed();
   return in.ok() && in.at_end() && phase <= Phase::kImporting && in_use();
 }
 

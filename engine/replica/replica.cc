@@ -75,6 +75,16 @@ void Replica::request_snapshot() {
   snapshots_.request();
 }
 
+void Replica::request_drop(Term term, Index index) {
+  drop_as_of_ = {term, index};
+  input_.set();
+}
+
+bool Replica::vacant() const {
+  const ProtocolStatus status = protocol_->status();
+  return !status.last && status.recovering;
+}
+
 void Replica::on_written(IoId last) {
   driver_.on_written(last);
   input_.set();
@@ -123,6 +133,7 @@ void Replica::run() {
   driver_.report_durable();
   while (true) {
     const Now now = env_.clock.both();
+    drop_if_requested(now);
     take_input(now);
     clients_.blocked.serve(now, applier_.own_term_applied());
     driver_.time_out_if_due(now);
@@ -148,6 +159,17 @@ void Replica::run() {
                             std::max(evictor_.deadline(), now.mono)});
     input_.wait(due_);
   }
+}
+
+void Replica::drop_if_requested(const Now& now) {
+  const std::optional<Proposed> as_of = std::exchange(drop_as_of_, std::nullopt);
+  if (!as_of || applier_.has_entries() || !snapshots_.idle()) return;
+  if (clients_.reads.size() + clients_.awaiting_unlock() > 0) return;
+  prepare_for_input();
+  if (!protocol_->drop(now, as_of->term, as_of->index)) return;
+  applier_.drop_state();
+  snapshot_wanted_ = {};
+  drain(now);
 }
 
 // The loop's turn while a command has the state machine.

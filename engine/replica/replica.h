@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 
 #include "consensus/protocol.h"
@@ -87,6 +88,11 @@ class Replica final : public WriterClient {
   // The meta group has this feature level, so this group may have it too.
   void follow_feature_level(std::uint32_t level);
 
+  // See Protocol::drop. It is tried once, in the next turn, and only while the replica is at rest.
+  void request_drop(Term term, Index index);
+  // It has dropped its log, or lost all of it.
+  bool vacant() const;
+
   // Makes a snapshot of what is visible(), soon.
   void request_snapshot();
   // See Snapshots::hold.
@@ -137,6 +143,7 @@ class Replica final : public WriterClient {
   void prepare_for_input();
   void take_input(const Now& now);
   void drain(const Now& now);
+  void drop_if_requested(const Now& now);
   void serve_others(Duration after);
   bool has_work_left() const;
 
@@ -157,6 +164,7 @@ class Replica final : public WriterClient {
   std::function<void()> prepare_;
   Instant due_ = kNever;   // when the replica wanted its next turn, at the latest
   Index snapshot_wanted_;  // none is begun before this is applied
+  std::optional<Proposed> drop_as_of_;
 };
 
 }  // namespace synchrodb

@@ -38,6 +38,7 @@ inline constexpr Feature kFeatures[] = {
     {2, "ZRANK WITHSCORE, HSCAN NOVALUES, XREAD + and newer dumps"},
     {2, "ACL users"},
     {2, "eviction"},
+    {2, "copies, drain and merge"},
 };
 
 constexpr std::uint32_t feature_level_of(RequestKind kind) {
@@ -64,6 +65,8 @@ inline constexpr std::uint32_t kNewerOptionsLevel = 2;
 // Of the table of users, and of requests that carry permissions.
 inline constexpr std::uint32_t kUsersLevel = 2;
 inline constexpr std::uint32_t kEvictionLevel = 2;
+// Of the directory's Placement, and of requests of kind kNode.
+inline constexpr std::uint32_t kPlacementLevel = 2;
 
 // The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
 inline std::string encode_feature_level(std::uint32_t level) {

@@ -132,6 +132,11 @@ ClientRequest GroupClient::to_be_sent(NodeId node, const ClientRequest& request,
                                       Instant deadline) const {
   ClientRequest copy = request;
   if (node != home_) copy.max_elements = max_elements_;
+  // Its own node lacks the group. The state that a leader has applied may fall with the next one.
+  if (copy.kind == ClientRequest::Kind::kStaleRead && home_ && node != home_ &&
+      !defect(Defect::kReadonlyReadsWander)) {
+    copy.kind = ClientRequest::Kind::kRead;
+  }
   // A write that waits for a lock must be refused before it is given up: otherwise its outcome is
   // unknown, and a prepare may leave a lock behind.
   if (copy.kind == ClientRequest::Kind::kWrite && copy.patience == Duration{}) {

@@ -18,6 +18,8 @@ struct Routes {
   SlotMap map;
   bool sharded = false;  // the cluster has several groups
   KnownSessions sessions = {};
+  // The newest state of each group that a stale read through this node has shown.
+  std::map<GroupId, Index> shown = {};
 
   // From a group of such a cluster. Whether any of it is news.
   bool learn(const SlotMap& other) {

@@ -103,7 +103,7 @@ Outcome TwoPhaseCommit::prepare(GroupId group, const ShardOperation& locking,
   request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
   GroupChannel& participant = groups_.channel(group);
   participants_.emplace_back(group, &participant);
-  const Duration lock_timeout = may_turn_stale() ? kWatcherLockTimeout : Duration{};
+  const Duration lock_timeout = may_turn_stale() ? kWatcherLockTimeout : groups_.lock_timeout;
   Outcome outcome = participant.execute(request, lock_timeout);
   for (std::size_t attempt = 0; outcomes::busy(outcome) && groups_.backoff.pause_for_slots();
        ++attempt) {

@@ -32,7 +32,8 @@ class TwoPhaseCommit {
   struct Groups {
     std::function<GroupChannel&(GroupId)> channel;
     const SlotMap& map;
-    Backoff backoff;  // for slots that are locked
+    Backoff backoff;             // for slots that are locked
+    Duration lock_timeout = {};  // how long a prepare may wait at its leader; zero: as any write
   };
   struct Coordinator {
     GroupId group;

@@ -8,6 +8,7 @@
 #include "engine/server/admin/shard_administration.h"
 #include "engine/server/clients/client_wait.h"
 #include "engine/server/commands/call/replies.h"
+#include "engine/server/feeds/feeds.h"
 #include "engine/server/options/host_port.h"
 #include "engine/server/parts/copy_count.h"
 
@@ -40,6 +41,20 @@ void add_group(const Replica& replica, ReplicaFacts& facts) {
   facts.log_bytes += status.log_bytes;
   facts.entries_since_snapshot += status.applied.value - replica.snapshot_index().value;
   facts.snapshot_in_progress |= replica.snapshot_in_progress();
+}
+
+// Of a group that the node lacks, as its leader has reported it.
+GroupFacts facts_of_absent(const Node& node, GroupId id) {
+  const LedGroup led = node.view().group(id).value_or(LedGroup{});
+  return {.group = id,
+          .leader = node.leader(id),
+          .term = led.term,
+          .committed = led.commit,
+          .applied = {},
+          .slots = node.routes().map.count_of(id),
+          .keys = led.keys,
+          .memory_bytes = led.bytes,
+          .local = false};
 }
 
 GroupFacts facts_of(const Replica& replica) {
@@ -82,7 +97,11 @@ std::int64_t CommandContext::wall_us() {
 
 bool CommandContext::has_key(std::string_view key, std::size_t database) {
   const Replica* replica = parts_.node.replica(parts_.node.routes().map.owner(hash_slot(key)));
-  return replica != nullptr && replica->state_machine().version_of(key, database) != 0;
+  if (replica == nullptr) return false;
+  if (parts_.node.holds(replica->group()))
+    return replica->state_machine().version_of(key, database) != 0;
+  return read({"EXISTS", std::string(key)}, static_cast<std::uint8_t>(database)) !=
+         Reply::integer(0);
 }
 
 ProcessFacts CommandContext::process() {
@@ -142,7 +161,7 @@ ClusterFacts CommandContext::cluster() {
   facts.last_leader = parts_.masters.of(kMetaGroup);
   if (parts_.sharded()) facts.ranges = parts_.masters.ranges();
   facts.other_group_is_led = std::ranges::any_of(parts_.node.replicas(), [&](const Replica* other) {
-    return other != replica && other->protocol().status().leader;
+    return other != replica && parts_.node.leader(other->group());
   });
   const std::vector<PeerStatus> peers = protocol.peers();
   for (const NodeId node : protocol.configuration().members()) {
@@ -188,7 +207,10 @@ ReplicaFacts CommandContext::replica() {
 std::vector<GroupFacts> CommandContext::groups() {
   std::vector<GroupFacts> groups;
   if (parts_.meta_replica() == nullptr) return groups;
-  for (const Replica* replica : parts_.node.replicas()) groups.push_back(facts_of(*replica));
+  for (const Replica* replica : parts_.node.replicas()) {
+    const GroupId id = replica->group();
+    groups.push_back(parts_.node.holds(id) ? facts_of(*replica) : facts_of_absent(parts_.node, id));
+  }
   return groups;
 }
 
@@ -291,6 +313,10 @@ void CommandContext::sleep(ClientState& client, Duration duration) {
 
 void CommandContext::note_published(Index index) {
   published_ = std::max(published_, index);
+}
+
+void CommandContext::await_feeds() {
+  parts_.feeds->await(FeedKind::kNews);
 }
 
 void CommandContext::await_messages() {

@@ -64,6 +64,7 @@ class CommandContext final : public ServerContext {
   void sleep(ClientState& client, Duration duration) override;
   void note_published(Index index) override;
   void await_messages() override;
+  void await_feeds() override;
   Result<> save_snapshot() override;
   Result<> give_slot(std::uint16_t slot, NodeId node) override;
 

@@ -7,6 +7,7 @@
 #include "consensus/defects.h"
 #include "engine/server/admin/group_duties.h"
 #include "engine/server/admin/move_memory.h"
+#include "engine/server/admin/placement_administration.h"
 #include "engine/server/bootstrap/founding.h"
 #include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/folder/data_directory.h"
@@ -106,6 +107,13 @@ void Server::raise_guard() {
       [this] { addresses_changed_.set(); }, ask);
 }
 
+GroupListener& Server::listener_of(GroupId group) {
+  const auto applying = [this, group] { return node_->replica(group)->state_machine().applied(); };
+  const auto known = listeners_.find(group);
+  if (known != listeners_.end()) return known->second;
+  return listeners_.try_emplace(group, audience_, group, applying).first->second;
+}
+
 void Server::make_node() {
   Transport& transport = env_.wrap_transport ? env_.wrap_transport(*fence_) : *fence_;
   node_env_ = std::make_unique<Env>(Env{membership_.identity.node, env_.host.clock(),
@@ -115,11 +123,17 @@ void Server::make_node() {
   node.before_feature_level = [this](std::uint32_t level) {
     return raise_storage_format(env_.folder.identity, env_.folder.name, level, kSoftware);
   };
-  node.changes_of_others = [this](GroupId group) {
-    return &listeners_.try_emplace(group, audience_, group).first->second;
+  node.changes_of_others = [this](GroupId group) { return &listener_of(group); };
+  node.serve_feed = [this](ClientRequest&& request, std::unique_ptr<Responder> responder) {
+    feeds_->server().serve(std::move(request), std::move(responder));
   };
   const GroupOptions first{kMetaGroup, membership_.founders, node.changes_of_others(kMetaGroup)};
   node_ = std::make_unique<Node>(*node_env_, std::move(node), std::vector{first});
+  feeds_ = std::make_unique<Feeds>(
+      *node_env_, *node_, audience_,
+      [this](GroupId group) -> GroupListener& { return listener_of(group); });
+  node_->view().on_active = [this] { feeds_->start(); };
+  node_->view().on_leader = [this](GroupId group) { on_leader(group); };
   masters_ = std::make_unique<Masters>(*node_, membership_.identity.node);
 }
 
@@ -142,6 +156,7 @@ void Server::make_parts(acl::UserTable saved_users) {
       ServerParts{env_.host, config_, membership_.identity, membership_.book, *links_, env_.greeter,
                   *fence_, *node_, *masters_, *gateway_, observer_, env_.random, subscriptions_,
                   notifications_, tracking_, histories_, env_.host.now()});
+  parts_->feeds = feeds_.get();
   parts_->addresses_changed = [this] { addresses_changed_.set(); };
   parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
   users_ = std::make_unique<UserSync>(*parts_, env_.folder.identity, std::move(saved_users));
@@ -171,6 +186,7 @@ void Server::watch_options() {
   for (const char* name : {"maxmemory", "maxmemory-policy"})
     config_.on_change(name, [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();
+  watch_view_options();
   for (const char* name :
        {"slowlog-log-slower-than", "slowlog-max-len", "latency-monitor-threshold"}) {
     config_.on_change(name, [this](const ServerOptions&) { commands_->reload_options(); });
@@ -181,6 +197,7 @@ void Server::watch_options() {
 void Server::watch_news_options() {
   const auto choose_events = [this](const ServerOptions& now) {
     notifications_.choose(now.requests.notify_keyspace_events);
+    feeds_->wake();
   };
   const auto limit_tracking = [this](const ServerOptions& now) {
     tracking_.set_most_keys(static_cast<std::size_t>(now.limits.tracking_table_max_keys));
@@ -189,6 +206,15 @@ void Server::watch_news_options() {
   limit_tracking(options());
   config_.on_change("notify-keyspace-events", choose_events);
   config_.on_change("tracking-table-max-keys", limit_tracking);
+}
+
+void Server::watch_view_options() {
+  const auto describe_node = [this](const ServerOptions& now) {
+    node_->view().set_options({labels_of(now), milliseconds(now.cluster.repair_after_ms)});
+  };
+  describe_node(options());
+  for (const char* name : {"zone", "host", "repair-after-ms"})
+    config_.on_change(name, describe_node);
 }
 
 void Server::start_duties(bool is_founder) {
@@ -217,6 +243,8 @@ void Server::start_duties(bool is_founder) {
 void Server::on_leader(GroupId group) {
   const NodeId leader = parts_->leader(group);
   links_->abandon_requests(group, leader);
+  if (leader == membership_.identity.node) node_->view().announce();
+  feeds_->wake();
   if (group == kMetaGroup && leader && leader != master_)
     announce_new_master(*context_, std::exchange(master_, leader));
   // Clients may fill their caches now, and the leader may be gone by the next look.
@@ -247,6 +275,8 @@ void Server::keep_house() {
     share_out_memory(*parts_);  // of a node that has recovered since the option was set
     note_silence();
     dial_members();
+    if (has_placement(*parts_) && !std::exchange(placing_, true))
+      env_.host.fibers().spawn("placement", [this] { keep_placement(*parts_); });
   }
 }
 
@@ -269,7 +299,8 @@ void Server::note_silence() {
     looks_without_leader_[i] = leader ? 0 : looks_without_leader_[i] + 1;
   }
   const auto is_due = [](auto looks) { return looks > 0 && looks % 2 == 0; };
-  if (std::ranges::any_of(looks_without_leader_, is_due)) tracking_.on_silence();
+  const bool unfed = feeds_->silence(FeedKind::kNews) > seconds(1);
+  if (unfed || std::ranges::any_of(looks_without_leader_, is_due)) tracking_.on_silence();
 }
 
 void Server::shut_down(bool hand_over) {

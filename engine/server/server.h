@@ -11,7 +11,7 @@
 #include "engine/server/bootstrap/bootstrap.h"
 #include "engine/server/bootstrap/folder_guard.h"
 #include "engine/server/command_context.h"
-#include "engine/server/group_listener.h"
+#include "engine/server/feeds/feeds.h"
 #include "engine/server/parts/server_parts.h"
 #include "engine/server/peers/link_failures.h"
 #include "engine/server/typed/typed_limits.h"
@@ -65,11 +65,13 @@ class Server {
   bool founds() const;
   void open_links();
   void raise_guard();
+  GroupListener& listener_of(GroupId group);
   void make_node();
   void make_gateway();
   void make_parts(acl::UserTable saved_users);
   void watch_options();
   void watch_news_options();
+  void watch_view_options();
   void start_duties(bool is_founder);
   void on_leader(GroupId group);
   void keep_addresses();
@@ -97,6 +99,7 @@ class Server {
   ChangeAudience audience_{histories_, subscriptions_, key_news_, notifications_, tracking_};
   std::map<GroupId, GroupListener> listeners_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<Feeds> feeds_;
   std::unique_ptr<Masters> masters_;
   std::unique_ptr<Gateway> gateway_;
   std::unique_ptr<ServerParts> parts_;
@@ -108,6 +111,7 @@ class Server {
   std::unique_ptr<TypedService> typed_;
   std::vector<int> looks_without_leader_;  // in a row, for each group
   NodeId master_;                          // as Sentinel clients were told
+  bool placing_ = false;                   // the fiber of keep_placement() runs
   bool shutting_down_ = false;
 };
 

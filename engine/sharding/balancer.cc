@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <memory>
 #include <utility>
 
+#include "consensus/defects.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/sharding/handover.h"
@@ -14,8 +16,8 @@ namespace {
 
 constexpr Duration kBetweenLooks = milliseconds(100);
 // A handover holds up the group's clients, and the other nodes must hear of it before the next.
-constexpr Duration kBetweenHandovers = milliseconds(500);
-constexpr Duration kLongestBetweenHandovers = seconds(30);
+constexpr Duration kBetweenTransfers = milliseconds(500);
+constexpr Duration kLongestBetweenTransfers = seconds(30);
 // While a group is written to, a learner with a slow link or disk always trails by some time.
 constexpr Duration kLongestLearnerLag = seconds(1);
 
@@ -51,12 +53,40 @@ ConfigurationChange promotion(NodeId learner, const Configuration& own, const Co
   if (own.voters.size() < wanted.voters.size()) return ConfigurationChange{{learner}, {}, {}};
   const NodeId old = next_to_retire(own, wanted, caught_up);
   ConfigurationChange change = retirement(old, wanted);
-  if (mode == MembershipMode::kJoint) {
+  if (mode == MembershipMode::kJoint && !defect(Defect::kPromotionBeforeRemoval)) {
     change.add_voters = {learner};
-  } else if (std::ranges::count(caught_up, old) > 0) {
+  } else if (contains(caught_up, old) && own.voters.size() == wanted.voters.size()) {
     change = ConfigurationChange{{learner}, {}, {}};
   }
   return change;
+}
+
+// Never through a client: a copy that came late, or to another leader, would change members other
+// than those that it was meant for.
+void propose_here(Env& env, Replica& leader, const ConfigurationChange& change) {
+  struct Waker final : Responder {
+    void reply(ClientReply&&) override { given->set(); }
+    std::shared_ptr<Event> given;
+  };
+  auto answer = std::make_unique<Waker>();
+  const std::shared_ptr<Event> given = answer->given = std::make_shared<Event>(env.fibers);
+  ClientRequest request;
+  request.kind = ClientRequest::Kind::kChange;
+  request.group = leader.group();
+  request.change = change;
+  leader.request(std::move(request), std::move(answer));
+  given->wait(env.clock.now() + seconds(1));
+}
+
+// A group that shrinks to voters which are down would stop by its own doing.
+bool keeps_quorum(const Configuration& own, const ConfigurationChange& change,
+                  const std::vector<NodeId>& caught_up) {
+  std::vector<NodeId> voters = own.voters;
+  std::erase_if(voters, [&](NodeId node) { return contains(change.remove, node); });
+  if (voters == own.voters) return true;
+  std::ranges::copy(change.add_voters, std::back_inserter(voters));
+  const auto is_up = [&](NodeId node) { return contains(caught_up, node); };
+  return std::ranges::count_if(voters, is_up) * 2 > std::ssize(voters);
 }
 
 }  // namespace
@@ -85,13 +115,12 @@ Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
 void Balancer::look() {
   if (env_.clock.now() < next_look_) return;
   next_look_ = env_.clock.now() + scaled_for_all_groups(host_, kBetweenLooks) - kBetweenLooks;
-  const Protocol& meta = host_.replica(kMetaGroup)->protocol();
   const Instant deadline = env_.clock.now() + kLongestLearnerLag;
   for (std::size_t i = 1, count = host_.replicas().size(); i < count; ++i) {
     if (!host_.summary(i).leads) continue;
     const Replica& replica = *host_.replicas()[i];
     while (i < committed_.size() && env_.clock.now() < deadline &&
-           learner_trails(replica, meta.configuration(), committed_[i])) {
+           learner_trails(replica, wanted_for(replica.group()), committed_[i])) {
       sleep_until(env_.fibers, env_.clock.now() + kBetweenLooks);
     }
     if (leads(replica)) follow_meta_group(replica);
@@ -101,12 +130,23 @@ void Balancer::look() {
   for (std::size_t i = 0; i < committed_.size(); ++i) committed_[i] = host_.summary(i).commit;
 }
 
+Configuration Balancer::wanted_for(GroupId group) const {
+  if (const Placement::Group* placed = placement_of(host_).find(group))
+    return {placed->voters, {}, {}};
+  return host_.replica(kMetaGroup)->protocol().configuration();
+}
+
+// A learner needs the entry that added it: with that in its log it drops nothing (Protocol::drop).
 std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
   std::vector<NodeId> nodes{env_.self};
   if (replica.group().value > committed_.size()) return nodes;
   const Index committed = committed_[replica.group().value - 1];
-  for (const PeerStatus& peer : replica.protocol().peers()) {
-    if (peer.active && peer.match && peer.match >= committed) nodes.push_back(peer.node);
+  const Protocol& protocol = replica.protocol();
+  const Index configured = protocol.snapshot_meta(protocol.status().last).configuration_index;
+  for (const PeerStatus& peer : protocol.peers()) {
+    const bool learns = protocol.configuration().is_learner(peer.node);
+    const Index needed = learns ? std::max(committed, configured) : committed;
+    if (peer.active && peer.match && peer.match >= needed) nodes.push_back(peer.node);
   }
   return nodes;
 }
@@ -116,24 +156,36 @@ std::vector<NodeId> Balancer::caught_up(const Replica& replica) const {
 void Balancer::follow_meta_group(const Replica& replica) {
   const Protocol& meta = host_.replica(kMetaGroup)->protocol();
   const Configuration& own = replica.protocol().configuration();
-  if (own.joint() || (meta.status().leader && meta.configuration() == own)) return;
+  if (own.joint() || (meta.status().leader && wanted_for(replica.group()) == own)) return;
   next_look_ = {};
   std::vector<NodeId> nodes = own.members();
   std::ranges::copy(meta.configuration().members(), std::back_inserter(nodes));
   client_.set_nodes(std::move(nodes));
   const Outcome told =
-      client_.group(kMetaGroup).read(one_command(shard_command(shard_ops::ReadMembers{})));
+      client_.group(kMetaGroup)
+          .read(one_command(shard_command(shard_ops::ReadMembers{replica.group()})));
   if (told.reply.kind() != Reply::Kind::kBulk) return;
   const std::optional<Configuration> wanted = decode_configuration(told.reply.text());
   const Configuration& now = replica.protocol().configuration();
   if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
   const std::optional<ConfigurationChange> change =
       next_change(now, *wanted, caught_up(replica), membership_);
-  if (change) {
-    client_.group(replica.group()).change(*change);
+  if (change && may_begin(replica, *change)) {
+    propose_here(env_, *host_.replica(replica.group()), *change);
   } else if (!wanted->contains(env_.self)) {
     resign(replica, *wanted);
   }
+}
+
+// This node sends another one group at a time: copies that run together all end late.
+bool Balancer::may_begin(const Replica& replica, const ConfigurationChange& change) const {
+  if (placement_of(host_).copies == 0) return true;
+  const auto is_being_copied = [&](const Replica* other) {
+    return leads(*other) && other->group() != kMetaGroup &&
+           other->protocol().configuration().is_learner(change.add_learners.front());
+  };
+  if (!change.add_learners.empty()) return std::ranges::none_of(host_.replicas(), is_being_copied);
+  return keeps_quorum(replica.protocol().configuration(), change, caught_up(replica));
 }
 
 // A removed node keeps its vote until its replacement has one, which may take for ever. It must not
@@ -142,7 +194,7 @@ void Balancer::resign(const Replica& replica, const Configuration& members) {
   if (env_.clock.now() < next_handover_) return;
   const std::vector<NodeId> able = successors(replica, members);
   if (able.empty()) return;
-  next_handover_ = env_.clock.now() + kBetweenHandovers;
+  next_handover_ = env_.clock.now() + kBetweenTransfers;
   client_.group(replica.group()).transfer(able.front());
 }
 
@@ -169,28 +221,44 @@ void Balancer::share_leadership() {
     ++led[group.leader];
     if (group.leads) last = host_.replicas()[i];
   }
-  if (last == nullptr || last->group() == kMetaGroup) {
-    handed_over_ = {};
-    return;
-  }
-  // Its successor would copy the slots again, perhaps while their clients wait.
-  if (last->state_machine().shards().phase != ShardState::Phase::kIdle) return;
-  const Configuration& members = host_.replica(kMetaGroup)->protocol().configuration();
-  const std::vector<NodeId> able = successors(*last, members);
-  if (able.empty()) return;
-  std::vector<NodeId> leaders;
-  leaders.reserve(led.size());
-  for (const auto& [node, groups] : led) leaders.push_back(node);
-  const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
-  if (led[idlest] + 1 >= led[env_.self]) return;
+  const Handover next = placement_of(host_).copies > 0 ? to_preferred() : to_idlest(last, led);
+  if (!next.group) handed_over_ = {};
+  if (!next.to) return;
   // If the last one had succeeded, this would be of another group.
-  const bool again = std::exchange(handed_over_, last->group()) == last->group();
-  pause_ = again ? std::min(pause_ * 2, kLongestBetweenHandovers) : kBetweenHandovers;
+  const bool again = std::exchange(handed_over_, next.group) == next.group;
+  pause_ = again ? std::min(pause_ * 2, kLongestBetweenTransfers) : kBetweenTransfers;
   next_handover_ = env_.clock.now() + env_.random.between(pause_, pause_ * 2);
   next_look_ = {};
   // Otherwise this would undo the handover of a leader that is cut off from others (handover.h).
-  std::erase(leaders, idlest);
-  if (reaches_all(env_, idlest, leaders)) client_.group(last->group()).transfer(idlest);
+  std::vector<NodeId> leaders;
+  for (const auto& [node, groups] : led) {
+    if (groups > 0 && node != next.to) leaders.push_back(node);
+  }
+  if (reaches_all(env_, next.to, leaders)) client_.group(next.group).transfer(next.to);
+}
+
+// The successor of a move's source would copy the slots again, perhaps while their clients wait.
+std::vector<NodeId> Balancer::successors_at_rest(const Replica& replica) const {
+  if (replica.state_machine().shards().phase != ShardState::Phase::kIdle) return {};
+  return successors(replica, wanted_for(replica.group()));
+}
+
+Balancer::Handover Balancer::to_idlest(const Replica* last, std::map<NodeId, int>& led) const {
+  if (last == nullptr || last->group() == kMetaGroup) return {};
+  const std::vector<NodeId> able = successors_at_rest(*last);
+  if (able.empty()) return {last->group()};
+  const NodeId idlest = std::ranges::min(able, {}, [&](NodeId node) { return led[node]; });
+  return {last->group(), led[idlest] + 1 < led[env_.self] ? idlest : NodeId{}};
+}
+
+Balancer::Handover Balancer::to_preferred() const {
+  for (const auto& [id, placed] : placement_of(host_).groups) {
+    const Replica* replica = host_.replica(id);
+    if (replica == nullptr || placed.leader == env_.self || !host_.summary(id.value - 1).leads)
+      continue;
+    if (contains(successors_at_rest(*replica), placed.leader)) return {id, placed.leader};
+  }
+  return {};
 }
 
 }  // namespace synchrodb

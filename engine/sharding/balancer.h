@@ -1,7 +1,8 @@
-// Looks after the groups that this node leads: gives them the members of the meta group, and hands
-// some of them over where another node leads fewer.
+// Looks after the groups that this node leads: gives them the voters of the placement, or else the
+// members of the meta group, and hands some of them over where another node leads fewer.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -26,9 +27,21 @@ class Balancer {
   void look();
 
  private:
+  struct Handover {
+    GroupId group = {};  // 0: there is none to give
+    NodeId to = {};      // 0: not at present
+  };
+
+  // By this node's copy of the meta group.
+  Configuration wanted_for(GroupId group) const;
   void follow_meta_group(const Replica& replica);
+  bool may_begin(const Replica& replica, const ConfigurationChange& change) const;
   void resign(const Replica& replica, const Configuration& members);
   void share_leadership();
+  // `last`: the highest group that this node leads, or null. `led`: how many each node does.
+  Handover to_idlest(const Replica* last, std::map<NodeId, int>& led) const;
+  Handover to_preferred() const;
+  std::vector<NodeId> successors_at_rest(const Replica& replica) const;
   // Those of `caught_up` that vote both in the group and among `members`.
   std::vector<NodeId> successors(const Replica& replica, const Configuration& members) const;
   // The members that answer, and have what the group had committed at the last look.

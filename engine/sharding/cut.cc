@@ -1,9 +1,11 @@
 #include "engine/sharding/cut.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "engine/placement/shard_state.h"
+#include "engine/sharding/cut_service.h"
 #include "engine/state/merge.h"
 
 namespace synchrodb {
@@ -20,9 +22,30 @@ constexpr Duration kCatchUpTimeout = seconds(5);
 
 using Readers = std::vector<std::unique_ptr<SnapshotReader>>;
 
+// Keeps the parts at other nodes from being forgotten while earlier ones are made or read.
+class KeepAlive {
+ public:
+  explicit KeepAlive(Clock& clock) : clock_(&clock), due_(clock.now() + kInterval) {}
+
+  void add(std::function<void()> keep_alive) { parts_.push_back(std::move(keep_alive)); }
+  void renew_if_due() {
+    if (clock_->now() < due_) return;
+    due_ = clock_->now() + kInterval;
+    for (const auto& keep_alive : parts_) keep_alive();
+  }
+
+ private:
+  static constexpr Duration kInterval = seconds(5);
+
+  Clock* clock_;
+  Instant due_;
+  std::vector<std::function<void()>> parts_;
+};
+
 class CutReader final : public SnapshotReader {
  public:
-  explicit CutReader(Readers groups) : groups_(std::move(groups)), head_(kCutMagic) {
+  CutReader(Readers groups, KeepAlive remote)
+      : groups_(std::move(groups)), remote_(std::move(remote)), head_(kCutMagic) {
     put_fixed64(groups_.size(), head_);
     for (const auto& group : groups_) put_fixed64(group->size(), head_);
   }
@@ -34,6 +57,7 @@ class CutReader final : public SnapshotReader {
     return bytes;
   }
   Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) override {
+    remote_.renew_if_due();
     std::string out = offset < head_.size() ? head_.substr(offset, max_bytes) : "";
     std::uint64_t begin = head_.size();
     for (const auto& group : groups_) {
@@ -50,72 +74,65 @@ class CutReader final : public SnapshotReader {
 
  private:
   Readers groups_;
+  KeepAlive remote_;
   std::string head_;
-};
-
-// A busy group would otherwise make one snapshot after the other, and replace that of the cut
-// before it is opened. Writes that the lock refuses count towards the next one, too.
-class SnapshotHold {
- public:
-  explicit SnapshotHold(const ShardHost& host) : replicas_(host.replicas()) {
-    for (Replica* replica : replicas_) replica->hold_snapshots();
-  }
-  ~SnapshotHold() {
-    for (Replica* replica : replicas_) replica->release_snapshots();
-  }
-  SnapshotHold(const SnapshotHold&) = delete;
-  SnapshotHold& operator=(const SnapshotHold&) = delete;
-
- private:
-  std::vector<Replica*> replicas_;
 };
 
 // One attempt. Its errors say what it waited for in vain.
 class Cutting {
  public:
-  Cutting(Env& env, ShardHost& host, Client& client) : env_(env), host_(host), client_(client) {}
+  Cutting(Env& env, ShardHost& host, Client& client)
+      : env_(env), host_(host), client_(client), remote_(env.clock) {}
 
-  Result<Readers> run() {
+  Result<std::unique_ptr<SnapshotReader>> run() {
     // What can take long comes before the lock.
-    if (Result<> level = catch_up(host_.replicas().size(), kCatchUpTimeout); !level) {
-      return level.error();
-    }
-    await_snapshots();
-    Result<> begun = Error{ErrorCode::kUnavailable, "the groups could not all be locked"};
+    Result<> done = catch_up(host_.replicas().size(), kCatchUpTimeout);
+    if (done) done = with_each([](CutPart& part) { return part.await_snapshot(); });
+    if (!done) return done.error();
+    done = Error{ErrorCode::kUnavailable, "the groups could not all be locked"};
     client_.with_all_locked([&](const TransactionId& lock, std::uint64_t groups) {
-      begun = begin_snapshots(lock, groups);
+      done = begin_snapshots(lock, groups);
     });
-    if (!begun) return begun.error();
+    if (!done) return done.error();
     return open_snapshots();
   }
 
  private:
-  // A snapshot at any of these indexes shows the group at the moment of the cut.
-  struct Part {
-    Replica* replica;
-    Index first;
-    Index last = {};
-  };
-
-  static Error failure(GroupId group, const char* what) {
-    return {ErrorCode::kUnavailable, "group " + std::to_string(group.value) + " " + what};
+  Result<> with_each(const std::function<Result<>(CutPart&)>& step) {
+    for (const std::unique_ptr<CutPart>& part : parts_) {
+      remote_.renew_if_due();
+      if (Result<> done = step(*part); !done) return done;
+    }
+    return {};
   }
 
-  void pause() { sleep_until(env_.fibers, env_.clock.now() + milliseconds(1)); }
+  Result<> add_part(GroupId id) {
+    if (host_.replica(id) == nullptr) return cut_failure(id, "has not started at this node");
+    if (host_.holds(id)) {
+      parts_.push_back(std::make_unique<LocalCutPart>(env_, *host_.replica(id)));
+      return {};
+    }
+    if (!host_.leader(id)) return cut_failure(id, "has no leader");
+    RemoteCutPart remote = make_remote_cut_part(env_, id, host_.leader(id));
+    parts_.push_back(std::move(remote.part));
+    remote_.add(std::move(remote.keep_alive));
+    return {};
+  }
 
   Result<> catch_up(std::uint64_t groups, Duration timeout) {
-    parts_.clear();
+    std::vector<Index> indexes;
     for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
       const Outcome fresh = client_.read_index(id);
-      if (fresh.kind != Outcome::Kind::kOk) return failure(id, "has no leader");
-      parts_.push_back({host_.replica(id), fresh.index});
-      if (parts_.back().replica == nullptr) return failure(id, "has not started at this node");
+      if (fresh.kind != Outcome::Kind::kOk) return cut_failure(id, "has no leader");
+      indexes.push_back(fresh.index);
+      if (id.value <= parts_.size()) continue;
+      if (Result<> added = add_part(id); !added) return added;
     }
     const Instant deadline = env_.clock.now() + timeout;
-    for (const Part& part : parts_) {
-      if (part.replica->protocol().status().commit < part.first) hasten(part.replica->group());
-      if (await_applied(env_, *part.replica, part.first, deadline - env_.clock.now())) continue;
-      return failure(part.replica->group(), "is behind at this node");
+    for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
+      const Index index = indexes[id.value - 1];
+      if (host_.holds(id) && host_.replica(id)->protocol().status().commit < index) hasten(id);
+      if (Result<> level = parts_[id.value - 1]->catch_up(index, deadline); !level) return level;
     }
     return {};
   }
@@ -128,64 +145,33 @@ class Cutting {
     client_.group(group).post(nothing);
   }
 
-  void await_snapshots() {
-    for (const Part& part : parts_) {
-      while (part.replica->snapshot_in_progress()) pause();
-    }
-  }
-
-  // Each state has all that was acknowledged when the last lock was taken. If it still has its own
-  // lock, then all were locked at that moment, and none has changed since.
   Result<> begin_snapshots(const TransactionId& lock, std::uint64_t groups) {
     const Duration hold = scaled_for_all_groups(host_, kLongestHold);
     if (Result<> level = catch_up(groups, hold); !level) return level;
     // Round trips do not count: another attempt would take as many.
     const Instant deadline = env_.clock.now() + hold;
-    for (Part& part : parts_) {
-      const Replica& replica = *part.replica;
-      if (!begin_snapshot(part, deadline)) return failure(replica.group(), "began no snapshot");
-      if (replica.state_machine().shards().transactions.find_lock(lock) == nullptr) {
-        return failure(replica.group(), "was unlocked too early (see lock-patience-ms)");
-      }
-      part.last = replica.state_machine().applied();
-    }
-    return {};
-  }
-
-  // One that is under way may be of an earlier moment.
-  bool begin_snapshot(const Part& part, Instant deadline) {
-    Replica& replica = *part.replica;
-    for (bool requested = false; env_.clock.now() < deadline; pause()) {
-      const bool making = replica.snapshot_in_progress();
-      const bool begun = making ? requested : replica.snapshot_index() >= part.first;
-      if (begun && !replica.mid_command()) return true;
-      if (!making && !std::exchange(requested, true)) replica.request_snapshot();
-    }
-    return false;
+    return with_each([&](CutPart& part) { return part.begin_snapshot(lock, deadline); });
   }
 
   // Each as soon as it is made: a group whose next one is overdue begins it in spite of the hold.
-  Result<Readers> open_snapshots() {
+  Result<std::unique_ptr<SnapshotReader>> open_snapshots() {
     Readers readers;
-    for (const Part& part : parts_) {
-      while (part.replica->snapshot_in_progress() && part.replica->snapshot_index() < part.first) {
-        pause();
-      }
-      Result<std::unique_ptr<SnapshotReader>> opened = part.replica->open_snapshot();
-      if (!opened) return opened.error();
-      const Index index = opened.value()->meta().index;
-      if (index < part.first || index > part.last) {
-        return failure(part.replica->group(), "has not kept its snapshot");
-      }
-      readers.push_back(std::move(opened).value());
-    }
-    return readers;
+    const Result<> opened = with_each([&](CutPart& part) -> Result<> {
+      Result<std::unique_ptr<SnapshotReader>> reader = part.open_snapshot();
+      if (!reader) return reader.error();
+      readers.push_back(std::move(reader).value());
+      return {};
+    });
+    if (!opened) return opened.error();
+    return std::unique_ptr<SnapshotReader>(
+        std::make_unique<CutReader>(std::move(readers), std::move(remote_)));
   }
 
   Env& env_;
   ShardHost& host_;
   Client& client_;
-  std::vector<Part> parts_;
+  std::vector<std::unique_ptr<CutPart>> parts_;
+  KeepAlive remote_;
 };
 
 }  // namespace
@@ -193,16 +179,11 @@ class Cutting {
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host) {
   if (host.replica(kMetaGroup) == nullptr)
     return Error{ErrorCode::kUnavailable, "the node is recovering"};
-  const SnapshotHold hold(host);
   Client client = make_host_client(env, host);
   const Instant deadline = env.clock.now() + kCatchUpTimeout;
   for (int attempt = 1;; ++attempt) {
-    Result<Readers> readers = Cutting(env, host, client).run();
-    if (readers) {
-      return std::unique_ptr<SnapshotReader>(
-          std::make_unique<CutReader>(std::move(readers).value()));
-    }
-    if (attempt == kCutAttempts || env.clock.now() >= deadline) return readers.error();
+    Result<std::unique_ptr<SnapshotReader>> cut = Cutting(env, host, client).run();
+    if (cut || attempt == kCutAttempts || env.clock.now() >= deadline) return cut;
     sleep_until(env.fibers, env.clock.now() + milliseconds(100));
   }
 }
@@ -227,41 +208,55 @@ std::string_view CutIntake::add_to_head(std::string_view bytes) {
   malformed_ = !begins_cut(head_) || groups < 2 || groups > kMaxGroups;
   if (malformed_ || !fill_to(kFixed + groups * kCutNumberBytes)) return bytes;
   ByteReader in(std::string_view(head_).substr(kFixed));
-  for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
-    lengths_.push_back(in.fixed64());
-    intakes_.emplace_back(SnapshotMeta{}, lengths_.back(), StateMachineOptions{.group = id});
-  }
+  while (lengths_.size() < groups) lengths_.push_back(in.fixed64());
   return bytes;
 }
 
 void CutIntake::add(std::string_view bytes) {
   if (malformed_) return;
   if (lengths_.empty()) bytes = add_to_head(bytes);
-  for (std::size_t i = 0; i < intakes_.size(); ++i) {
-    const std::string_view part = bytes.substr(0, lengths_[i] - intakes_[i].received());
-    if (!part.empty()) intakes_[i].add(part);
+  while (!bytes.empty() && taken_ && ended_ < lengths_.size()) {
+    const std::uint64_t length = lengths_[ended_];
+    if (!intake_)
+      intake_.emplace(SnapshotMeta{}, length, StateMachineOptions{.group = {ended_ + 1}});
+    const std::string_view part = bytes.substr(0, length - intake_->received());
+    if (!part.empty()) intake_->add(part);
     bytes.remove_prefix(part.size());
+    if (intake_->received() == length) end_group(*std::exchange(intake_, std::nullopt));
   }
-  malformed_ = malformed_ || !bytes.empty();
+  malformed_ = malformed_ || (taken_ && !bytes.empty());
+}
+
+void CutIntake::end_group(SnapshotIntake intake) {
+  ++ended_;
+  if (const Result<> whole = intake.finish(); !whole) {
+    taken_ =
+        Error{whole.error().code, "group " + std::to_string(ended_) + ": " + whole.error().message};
+    return;
+  }
+  StateMachine state = intake.take_state();
+  if (ended_ == 1 && state.shards().directory.groups() != lengths_.size()) {
+    taken_ = Error{ErrorCode::kCorrupt, "it has another number of groups than its cluster had"};
+  } else if (take_) {
+    taken_ = take_(std::move(state));
+  } else {
+    states_.push_back(std::move(state));
+  }
+}
+
+Result<> CutIntake::end() const {
+  if (malformed_ || lengths_.empty())
+    return Error{ErrorCode::kCorrupt, "its list of groups is malformed"};
+  if (!taken_ || ended_ == lengths_.size()) return taken_;
+  return Error{ErrorCode::kCorrupt, "group " + std::to_string(ended_ + 1) + ": it is cut short"};
 }
 
 Result<StateMachine> CutIntake::finish() {
-  const auto corrupt = [](std::string why) { return Error{ErrorCode::kCorrupt, std::move(why)}; };
-  if (malformed_ || intakes_.empty()) return corrupt("its list of groups is malformed");
-  std::vector<StateMachine> states;
-  for (SnapshotIntake& intake : intakes_) {
-    if (Result<> whole = intake.finish(); !whole) {
-      return Error{whole.error().code,
-                   "group " + std::to_string(states.size() + 1) + ": " + whole.error().message};
-    }
-    states.push_back(intake.take_state());
-  }
-  if (states.front().shards().directory.groups() != states.size()) {
-    return corrupt("it has another number of groups than its cluster had");
-  }
-  MergedGroups merged = merge_groups(std::move(states));
+  if (Result<> whole = end(); !whole) return whole.error();
+  MergedGroups merged = merge_groups(std::move(states_));
   if (merged.incomplete.empty()) return std::move(merged.state);
-  return corrupt("no group has slot " + std::to_string(merged.incomplete.front().first));
+  return Error{ErrorCode::kCorrupt,
+               "no group has slot " + std::to_string(merged.incomplete.front().first)};
 }
 
 }  // namespace synchrodb

@@ -16,12 +16,6 @@
 namespace synchrodb {
 namespace {
 
-// As far as this node knows; 0: none.
-NodeId leader_of(ShardHost& host, GroupId group) {
-  const Replica* replica = host.replica(group);
-  return replica != nullptr ? replica->protocol().status().leader : NodeId{};
-}
-
 // The participants that may not have heard the decision.
 std::vector<GroupId> unfinished(ShardHost& host, const TransactionId& id,
                                 const TransactionTable::Decision& decision) {
@@ -134,7 +128,7 @@ void Resolver::spread_decisions(const Replica& replica) {
   for (const auto& [id, decision] : table().decisions()) ids.push_back(id);
   // Each failure takes a timeout, in which no lock is resolved: one for a node, not for each group.
   std::set<NodeId> silent;
-  const auto is_silent = [&](GroupId group) { return silent.contains(leader_of(host_, group)); };
+  const auto is_silent = [&](GroupId group) { return silent.contains(host_.leader(group)); };
   for (std::span<const TransactionId> left(ids); !left.empty() && leads(replica);) {
     Finishes batch = next_finishes(host_, table(), left, is_silent);
     if (batch.forget.commands.empty()) return;
@@ -147,7 +141,7 @@ void Resolver::spread_decisions(const Replica& replica) {
       left = left.subspan(batch.covered);
     } else if (hand_over_if_cut_off(env_, client_, replica, {failed})) {
       return env_.observer.on_mark("a cut-off leader with undelivered decisions handed over");
-    } else if (!silent.insert(leader_of(host_, failed)).second) {
+    } else if (!silent.insert(host_.leader(failed)).second) {
       return;
     }
   }

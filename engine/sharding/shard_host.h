@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "engine/env/env.h"
+#include "engine/placement/shard_state.h"
 #include "engine/replica/replica.h"
 #include "engine/router/client.h"
 
@@ -25,8 +26,13 @@ class ShardHost {
  public:
   virtual ~ShardHost() = default;
 
-  // Null: the node does not host the group yet. A replica lives as long as the node.
+  // Null: the node has not heard of the group yet. A replica lives as long as the node, and is
+  // empty while the group is placed elsewhere.
   virtual Replica* replica(GroupId group) = 0;
+  // False: this node is no member of the group, and must ask others for it.
+  virtual bool holds(GroupId group) const = 0;
+  // Whom the node takes for the group's leader, whether or not it holds it; 0: nobody.
+  virtual NodeId leader(GroupId group) const = 0;
   // May grow while the caller is parked.
   virtual const std::vector<Replica*>& replicas() const = 0;
   // Of `replicas()[position]`, as it is now. A sleeping replica is not touched for it: with a
@@ -40,6 +46,10 @@ inline bool leads(const Replica& replica) {
   return replica.protocol().status().role == Role::kLeader;
 }
 
+inline const Placement& placement_of(ShardHost& host) {
+  return host.replica(kMetaGroup)->state_machine().shards().directory.placement;
+}
+
 // Locking all groups takes a commit in each, one after the other: `few` is for up to 64 of them.
 inline Duration scaled_for_all_groups(const ShardHost& host, Duration few) {
   return few * static_cast<std::int64_t>((host.replicas().size() + 63) / 64);
@@ -50,10 +60,7 @@ inline Client make_host_client(Env& env, ShardHost& host) {
   ClientOptions options;
   options.retry.timeout_growth = 2;
   Client client(env.clock, env.fibers, env.transport, env.random, options, {env.self});
-  client.ask_first([&host](GroupId group) {
-    const Replica* replica = host.replica(group);
-    return replica != nullptr ? replica->protocol().status().leader : NodeId{};
-  });
+  client.ask_first([&host](GroupId group) { return host.leader(group); });
   return client;
 }
 
@@ -62,7 +69,7 @@ inline bool await_applied(Env& env, Replica& replica, Index index, Duration time
   const Instant deadline = env.clock.now() + timeout;
   while (replica.await_gap(deadline)) {
     if (replica.state_machine().applied() >= index) return true;
-    if (env.clock.now() >= deadline) break;
+    if (env.clock.now() >= deadline || replica.vacant()) break;
     sleep_until(env.fibers, env.clock.now() + milliseconds(1));
   }
   return false;

@@ -26,7 +26,8 @@ ShardServices::ShardServices(Env& env, ShardHost& host, const ShardServicesOptio
       mover_(env, host, options.batch_bytes),
       resolver_(env, host, options.lock_timeout),
       balancer_(env, host, raft.membership),
-      quiescence_(env, host, raft, options.sleep_after) {
+      quiescence_(env, host, raft, options.sleep_after),
+      cuts_(env, host) {
   env_.fibers.spawn("groups", [this] { host_groups(); });
   env_.fibers.spawn("mover", [this] { move_slots(); });
   repeat("resolver", resolver_);
@@ -38,6 +39,10 @@ ShardServices::ShardServices(Env& env, ShardHost& host, const ShardServicesOptio
 void ShardServices::wake() {
   founded_.set();
   move_due_.set();
+}
+
+void ShardServices::start_dropping() {
+  if (!dropper_) repeat("dropper", dropper_.emplace(env_, host_));
 }
 
 void ShardServices::host_groups() {

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 
 #include "engine/sharding/balancer.h"
+#include "engine/sharding/cut_service.h"
+#include "engine/sharding/dropper.h"
 #include "engine/sharding/mover.h"
 #include "engine/sharding/quiescence.h"
 #include "engine/sharding/resolver.h"
@@ -28,7 +31,10 @@ class ShardServices {
 
   // Groups were added, or a move is due. Never parks.
   void wake();
+  // From here on, nodes may lack groups. Never parks.
+  void start_dropping();
   Quiescence& quiescence() { return quiescence_; }
+  CutService& cuts() { return cuts_; }
 
  private:
   void host_groups();
@@ -44,6 +50,8 @@ class ShardServices {
   Resolver resolver_;
   Balancer balancer_;
   Quiescence quiescence_;
+  CutService cuts_;
+  std::optional<Dropper> dropper_;
 };
 
 }  // namespace synchrodb

@@ -104,4 +104,38 @@ MergedGroups merge_groups(std::vector<StateMachine> groups) {
   return merged;
 }
 
+void detach_group(StateMachine& group) {
+  MachineState& state = *group.state_;
+  state.sessions = ClientSessions(state.options.max_sessions);
+  state.parts = {};
+  state.shards.transactions = {};
+  state.shards.phase = ShardState::Phase::kIdle;
+  state.shards.changed();
+  state.databases.for_each([&](std::size_t, Keyspace& keys) {
+    std::vector<std::string> unserved;
+    ScanCursor cursor;
+    do {
+      cursor = keys.scan(cursor, [&](const Record& record) {
+        if (!state.shards.serves(record.key())) unserved.emplace_back(record.key());
+        return true;
+      });
+    } while (cursor.value != 0);
+    for (const std::string& name : unserved) keys.erase(KeyRef(name));
+  });
+}
+
+void refound_directory(StateMachine& meta, const SlotMap& map, Placement placement) {
+  MachineState& state = *meta.state_;
+  Directory& directory = state.shards.directory;
+  SYNCHRODB_ASSERT(placement.groups.size() + 1 == directory.groups(), "every group has a place");
+  for (const auto& [id, group] : placement.groups)
+    directory.initial_voters[id.value - 2] = group.voters;
+  directory.placement = std::move(placement);
+  directory.move.reset();
+  directory.queue.clear();
+  state.shards.map.learn(map);
+  state.shards.changed();
+  state.feature_level = std::max(state.feature_level, kPlacementLevel);
+}
+
 }  // namespace synchrodb

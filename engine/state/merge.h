@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "engine/placement/placement.h"
 #include "engine/placement/slot_map.h"
 #include "engine/state/state_machine.h"
 
@@ -22,5 +23,11 @@ struct MergedGroups {
 // They need not be of one moment. A slot comes from the group that served it last. A prepared
 // transaction is finished if its coordinator has the decision, and aborted otherwise.
 MergedGroups merge_groups(std::vector<StateMachine> groups);
+
+// Makes a group of a cut the first state of the same group in a new cluster. It loses its locks,
+// its sessions, its part in a move, and the keys that it does not serve.
+void detach_group(StateMachine& group);
+// The same cluster's meta group learns where the slots are, and who founds the other groups.
+void refound_directory(StateMachine& meta, const SlotMap& map, Placement placement);
 
 }  // namespace synchrodb

@@ -142,6 +142,9 @@ std::string_view StateMachine::feature_gated(std::string_view payload) const {
   if (feature_level_of(head.kind) > state_->feature_level) return "request";
   if (shard_ops::begins_with_operation(views) && state_->feature_level < kShardsLevel)
     return "groups";
+  if (state_->feature_level < kPlacementLevel &&
+      is_one_of<shard_ops::Place>(shard_operation_in(payload)))
+    return "copies";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
   if (head.restricted && state_->feature_level < kUsersLevel) return "acl";
   const CommandSpec* command = find_in(views, [this](const CommandSpec& one, std::size_t argc) {

@@ -45,6 +45,7 @@ namespace synchrodb {
 
 struct MachineState;
 struct MergedGroups;
+struct Placement;
 struct ShardState;
 class Databases;
 class ScriptCache;
@@ -207,6 +208,8 @@ class StateMachine {
  private:
   friend class SpeculativeExecutor;
   friend MergedGroups merge_groups(std::vector<StateMachine> groups);
+  friend void detach_group(StateMachine& group);
+  friend void refound_directory(StateMachine& meta, const SlotMap& map, Placement placement);
   using State = MachineState;
 
   void report_changes();

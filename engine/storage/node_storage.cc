@@ -25,7 +25,7 @@ void trim_in_steps(GroupLog& log, Index index, const std::function<void()>& paus
   log.trim(index);
 }
 
-std::uint64_t length_of_entries(const std::vector<GroupBatch>& batches) {
+std::uint64_t length_of_entries(std::span<const GroupBatch> batches) {
   std::uint64_t length = 0;
   for (const GroupBatch& b : batches) {
     for (const EntryRef& entry : b.batch.entries) {
@@ -49,6 +49,21 @@ Result<> NodeStorage::write(const std::vector<GroupBatch>& batches,
                             std::vector<StagedSnapshot>& staged) {
   SYNCHRODB_ASSERT(recovered_, "recover() comes first");
   if (failed_) return refuse();
+  // What follows a drop may bring the group a new snapshot, which must not go with the old one.
+  for (std::span<const GroupBatch> rest(batches); !rest.empty();) {
+    const auto drop = std::ranges::find_if(rest, [](const GroupBatch& b) { return b.batch.drop; });
+    const auto count = static_cast<std::size_t>(drop - rest.begin()) + (drop != rest.end() ? 1 : 0);
+    if (Result<> r = write_together(rest.first(count), staged); !r) return r;
+    // After the log has forgotten it: a log whose snapshot is missing counts as damaged.
+    if (drop != rest.end()) {
+      if (Result<> r = keep(snapshots_.drop(drop->group)); !r) return r;
+    }
+    rest = rest.subspan(count);
+  }
+  return {};
+}
+
+Result<> NodeStorage::write_together(Batches batches, std::vector<StagedSnapshot>& staged) {
   // A vote or term is durable before any entry that rests on it.
   if (Result<> r = keep(write_hard_states(batches)); !r) return r;
   // A snapshot is durable before the log that follows it.
@@ -61,7 +76,7 @@ Result<> NodeStorage::write(const std::vector<GroupBatch>& batches,
   return keep(commit());
 }
 
-Result<> NodeStorage::write_hard_states(const std::vector<GroupBatch>& batches) {
+Result<> NodeStorage::write_hard_states(Batches batches) {
   std::vector<std::pair<GroupId, HardState>> changes;
   for (const GroupBatch& b : batches) {
     if (!b.batch.hard_state) continue;
@@ -72,8 +87,7 @@ Result<> NodeStorage::write_hard_states(const std::vector<GroupBatch>& batches) 
   return hard_states_.write(changes);
 }
 
-Result<> NodeStorage::write_snapshots(const std::vector<GroupBatch>& batches,
-                                      std::vector<StagedSnapshot>& staged) {
+Result<> NodeStorage::write_snapshots(Batches batches, std::vector<StagedSnapshot>& staged) {
   for (const GroupBatch& b : batches) {
     if (b.batch.piece) {
       Result<std::optional<StagedSnapshot>> done = snapshots_.stage(b.group, *b.batch.piece);
@@ -89,8 +103,12 @@ Result<> NodeStorage::write_snapshots(const std::vector<GroupBatch>& batches,
 
 void NodeStorage::encode(const GroupBatch& b) {
   const AppendBatch& batch = b.batch;
-  if (!batch.install && batch.entries.empty() && !batch.hard_state) return;
+  if (!batch.install && batch.entries.empty() && !batch.hard_state && !batch.drop) return;
   GroupLog& log = groups_[b.group];
+  if (batch.drop) {
+    builder_.position(RecordType::kReset, b.group, Index{}, Term{});
+    log.reset(Index{}, Term{});
+  }
   if (batch.install) {
     builder_.position(RecordType::kReset, b.group, batch.install->index, batch.install->term);
     log.reset(batch.install->index, batch.install->term);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -61,9 +62,11 @@ class NodeStorage : public Storage {
   void encode_last_batch_again(const std::vector<Record>& records,
                                const std::vector<GroupId>& except, std::uint64_t segment);
 
-  Result<> write_hard_states(const std::vector<GroupBatch>& batches);
-  Result<> write_snapshots(const std::vector<GroupBatch>& batches,
-                           std::vector<StagedSnapshot>& staged);
+  using Batches = std::span<const GroupBatch>;
+  // With one sync of the log.
+  Result<> write_together(Batches batches, std::vector<StagedSnapshot>& staged);
+  Result<> write_hard_states(Batches batches);
+  Result<> write_snapshots(Batches batches, std::vector<StagedSnapshot>& staged);
   void encode(const GroupBatch& batch);
   void encode_entry(GroupId group, GroupLog& log, const EntryRef& entry);
   Result<> commit();

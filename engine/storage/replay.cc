@@ -1,5 +1,7 @@
 #include "engine/storage/replay.h"
 
+#include "consensus/defects.h"
+
 namespace synchrodb::storage {
 
 ReplayedGroup& Replay::group(GroupId id) {
@@ -78,6 +80,7 @@ void Replay::apply(const ParsedBatch& batch, std::uint64_t segment) {
         entry(g, record, segment);
         break;
       case RecordType::kReset:
+        if (!record.index && defect(Defect::kReplayIgnoresDrop)) break;
         g.log.reset(record.index, record.term);
         g.placed = true;
         g.suspect = false;

@@ -213,6 +213,17 @@ Result<> SnapshotStore::install(GroupId group, const SnapshotMeta& meta) {
   return make_current(group, meta, staging_name(group));
 }
 
+Result<> SnapshotStore::drop(GroupId group) {
+  SYNCHRODB_ASSERT(!saving_.contains(group), "a replica is dropped between two snapshots");
+  if (staging_.erase(group) > 0) {
+    if (Result<> r = disk_.remove(staging_name(group)); !r) return r;
+  }
+  const auto current = current_.extract(group);
+  if (current.empty()) return {};
+  if (Result<> r = disk_.remove(current.mapped().name); !r) return r;
+  return disk_.sync_directory();
+}
+
 // ---- reading -----------------------------------------------------------------------------------
 
 Result<std::unique_ptr<SnapshotReader>> SnapshotStore::open(GroupId group) {
@@ -223,7 +234,7 @@ Result<std::unique_ptr<SnapshotReader>> SnapshotStore::open(GroupId group) {
     // Parks: the writer may replace the snapshot meanwhile, and its file is then gone.
     Result<std::unique_ptr<File>> file = disk_.open(name, Disk::Mode::kMustExist);
     if (file) return reader_of(std::move(file).value());  // it stays readable even so
-    if (current_.at(group).name != name) continue;
+    if (!current_.contains(group) || current_.at(group).name != name) continue;
     if (file.error().code != ErrorCode::kNotFound) return file.error();
     return Error{ErrorCode::kCorrupt, "snapshot: its file has vanished"};
   }

@@ -51,6 +51,8 @@ class SnapshotStore {
   Result<std::optional<StagedSnapshot>> stage(GroupId group, const SnapshotPiece& piece);
   // The staged snapshot becomes the current one, durably.
   Result<> install(GroupId group, const SnapshotMeta& meta);
+  // Removes the current and the staged snapshot, durably. None is being made.
+  Result<> drop(GroupId group);
 
   Result<std::unique_ptr<SnapshotReader>> open(GroupId group);
   Result<std::unique_ptr<SnapshotReader>> open_staged(GroupId group);

@@ -15,7 +15,8 @@ interface Administration {
   # address. May be repeated, as `remove`, when its outcome is unknown: a learner goes on to become a
   # voter. `patienceMs`: how long the caller waits for the answer; 0: a minute.
   add @2 (node :UInt64, rpc :Text, learner :Bool, patienceMs :UInt32) -> (already :Bool);
-  # Refused if it is not a member or, with several groups, is the asked node.
+  # Refused if it is not a member or, with several groups, is the asked node. Where copies are
+  # limited it drains the node first, and is refused if that takes more than 15 seconds.
   remove @3 (node :UInt64) -> ();
   # Of group 1. 0: to whichever voter is the most up to date, as the leader sees it. A leader that
   # `target` lags too far behind leads on, and the refusal says so.
@@ -46,22 +47,53 @@ interface Administration {
   # As if the power failed: the process ends at once and what was not synced is gone.
   losePower @12 () -> ();
 
-  # These three are for every server again.
+  # The rest is for every server again.
 
   # The groups and their slots, as this node knows them.
   shards @13 () -> (shards :Shards);
-  # Founds groups until there are `groups` (0: none), and queues `moves`, or with `rebalance` those
+  # Founds groups until `groups` take slots (0: none), and queues `moves`, or with `rebalance` those
   # that give every group as many slots. Returns what will move; the cluster goes on by itself. Refused
   # while slots are moving.
   planShards @14 (groups :UInt64, rebalance :Bool, moves :List(SlotMove), dryRun :Bool)
       -> (moves :List(SlotMove));
   # Empties the queue. The move under way, of at most 512 slots, is finished.
   cancelMoves @15 () -> ();
+  # Changes where replicas should be. Returns what will move; the cluster goes on by itself, and
+  # `shards` shows how far it is. May be repeated when its outcome is unknown.
+  place @16 (wish :PlacementWish, dryRun :Bool)
+      -> (relocations :List(Relocation), moves :List(SlotMove));
 }
 
 struct Shards {
   groups @0 :List(Shard);
   slotsToMove @1 :UInt32;
+  copies @2 :UInt32;  # of each group but the first; 0: one on every node
+  replicasToMove @3 :UInt32;
+  obstacle @4 :Text;  # what keeps replicas from their places; empty: nothing
+  nodes @5 :List(PlacedNode);  # empty while `copies` is 0
+}
+
+struct PlacedNode {
+  node @0 :UInt64;
+  zone @1 :Text;
+  host @2 :Text;
+  state @3 :Text;  # active, draining, dead
+}
+
+# What is 0 or unset stays as it is.
+struct PlacementWish {
+  setsCopies @0 :Bool;
+  copies @1 :UInt32;  # 0: one on every node
+  mergeInto @2 :UInt64;  # so many groups keep slots
+  drain @3 :UInt64;  # a node
+  undrain @4 :UInt64;
+}
+
+struct Relocation {
+  group @0 :UInt64;
+  from @1 :List(UInt64);  # empty: the group is new
+  to @2 :List(UInt64);
+  bytes @3 :UInt64;  # of one copy
 }
 
 struct Shard {
@@ -92,7 +124,7 @@ struct NodeStatus {
   cluster @1 :Data;  # 16 bytes
   version @2 :Text;
   uptimeSeconds @3 :Float64;
-  groups @4 :List(GroupStatus);
+  groups @4 :List(GroupStatus);  # those that it holds
   # Why the node neither votes nor serves clients: its data folder is not the one that it had. Empty:
   # it does.
   keptOut @5 :Text;

@@ -8,7 +8,8 @@ $Cxx.namespace("synchrodb::wire");
 struct ClientRequest {
   kind @0 :Kind;
   group @1 :UInt64;
-  payload @2 :Data;  # write, wait, reads: a request of engine/requests/command.h
+  payload @2 :Data;  # write, wait, reads: a request of engine/requests/command.h;
+                    # node: one of engine/placement/node_request.h
   change @3 :ConfigurationChange;  # change
   target @4 :UInt64;  # transfer
   patienceNs @5 :UInt64;  # wait; write: how long it may wait for a lock, 0: unstated
@@ -27,6 +28,7 @@ struct ClientRequest {
     status @6;
     wait @7;
     replyPiece @8;
+    node @9;
   }
 }
 

@@ -149,8 +149,8 @@ void write(wire::ClientReply::Builder out, const ClientReply& in) {
 }
 
 // The schema's enumerators are the code's, so that a cast converts.
-static_assert(static_cast<int>(ClientRequest::Kind::kReplyPiece) ==
-              static_cast<int>(wire::ClientRequest::Kind::REPLY_PIECE));
+static_assert(static_cast<int>(ClientRequest::Kind::kNode) ==
+              static_cast<int>(wire::ClientRequest::Kind::NODE));
 static_assert(static_cast<int>(ClientReply::Status::kOverloaded) ==
               static_cast<int>(wire::ClientReply::Status::OVERLOADED));
 
@@ -188,7 +188,7 @@ Duration read_duration(std::uint64_t nanoseconds, const char* field, FieldCheck&
 ClientRequest read_request(wire::ClientRequest::Reader in, FieldCheck& check) {
   using Kind = ClientRequest::Kind;
   ClientRequest out;
-  if (in.getKind() > wire::ClientRequest::Kind::REPLY_PIECE) {
+  if (in.getKind() > wire::ClientRequest::Kind::NODE) {
     check.unknown("kind", static_cast<std::uint64_t>(in.getKind()));
     return out;
   }

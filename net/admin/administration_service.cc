@@ -95,7 +95,8 @@ kj::Promise<void> AdministrationService::status(StatusContext context) {
   out.setUptimeSeconds(static_cast<double>((monotonic_now() - parts_.started).ns) * 1e-9);
   out.setKeptOut(parts_.kept_out());
   out.setNotReady(parts_.health->why_not_ready());
-  const std::vector<Replica*>& replicas = parts_.node.replicas();
+  std::vector<Replica*> replicas = parts_.node.replicas();
+  std::erase_if(replicas, [this](const Replica* one) { return !parts_.node.holds(one->group()); });
   auto groups = out.initGroups(static_cast<unsigned>(replicas.size()));
   for (unsigned i = 0; i < groups.size(); ++i) {
     fill(groups[i], *replicas[i]);
@@ -202,12 +203,20 @@ kj::Promise<void> AdministrationService::shards(ShardsContext context) {
 kj::Promise<void> AdministrationService::planShards(PlanShardsContext context) {
   return in_fiber([this, wish = read_shard_wish(context.getParams()),
                    dry_run = context.getParams().getDryRun(), context]() mutable {
-    fill_moves(granted(administrator_.plan_shards(wish, dry_run)), context.getResults());
+    const std::vector<PlannedMove> moves = granted(administrator_.plan_shards(wish, dry_run));
+    fill_moves(moves, context.getResults().initMoves(static_cast<unsigned>(moves.size())));
   });
 }
 
 kj::Promise<void> AdministrationService::cancelMoves(CancelMovesContext) {
   return in_fiber([this] { granted(administrator_.cancel_moves()); });
+}
+
+kj::Promise<void> AdministrationService::place(PlaceContext context) {
+  return in_fiber([this, wish = read_placement_wish(context.getParams().getWish()),
+                   dry_run = context.getParams().getDryRun(), context]() mutable {
+    fill_change(granted(administrator_.place(wish, dry_run)), context.getResults());
+  });
 }
 
 // ---- Injected faults ---------------------------------------------------------------------------

@@ -44,6 +44,7 @@ class AdministrationService final : public wire::Administration::Server {
   kj::Promise<void> shards(ShardsContext context) override;
   kj::Promise<void> planShards(PlanShardsContext context) override;
   kj::Promise<void> cancelMoves(CancelMovesContext context) override;
+  kj::Promise<void> place(PlaceContext context) override;
 
  private:
   // Runs `work` in a fiber of its own; what it throws as kj::Exception is the answer.

@@ -13,6 +13,31 @@ void fill_range(SlotRange slots, wire::SlotRange::Builder out) {
   out.setLast(slots.last);
 }
 
+void fill_nodes(const std::vector<NodeId>& nodes, capnp::List<std::uint64_t>::Builder out) {
+  for (unsigned i = 0; i < out.size(); ++i) out.set(i, nodes[i].value);
+}
+
+unsigned size_of(const auto& all) {
+  return static_cast<unsigned>(all.size());
+}
+
+void fill_placement(const ServerParts& parts, const Placement& placement,
+                    wire::Shards::Builder out) {
+  const PlacementProgress progress = placement_progress(parts);
+  out.setCopies(placement.copies);
+  out.setReplicasToMove(progress.replicas_to_move);
+  out.setObstacle(progress.obstacle);
+  auto nodes = out.initNodes(size_of(placement.nodes));
+  unsigned position = 0;
+  for (const auto& [id, node] : placement.nodes) {
+    auto told = nodes[position++];
+    told.setNode(id.value);
+    told.setZone(node.labels.zone);
+    told.setHost(node.labels.host);
+    told.setState(node.dead ? "dead" : node.draining ? "draining" : "active");
+  }
+}
+
 void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder out) {
   out.setGroup(group.value);
   out.setLeader(parts.leader(group).value);
@@ -24,12 +49,18 @@ void fill_shard(const ServerParts& parts, GroupId group, wire::Shard::Builder ou
     keys += keys_in(parts, group, ranges[i]);
   }
   out.setKeys(keys);
-  const Replica* replica = parts.node.replica(group);
-  if (replica == nullptr) return;
-  out.setMemoryBytes(replica->state_machine().memory_bytes());
-  const std::vector<NodeId>& nodes = replica->protocol().configuration().voters;
-  auto voters = out.initVoters(static_cast<unsigned>(nodes.size()));
-  for (unsigned i = 0; i < voters.size(); ++i) voters.set(i, nodes[i].value);
+  std::vector<NodeId> voters;
+  if (parts.node.holds(group)) {
+    out.setMemoryBytes(parts.node.replica(group)->state_machine().memory_bytes());
+    voters = parts.node.replica(group)->protocol().configuration().voters;
+  } else if (const std::optional<LedGroup> led = parts.node.view().group(group)) {
+    out.setKeys(led->keys);
+    out.setMemoryBytes(led->bytes);
+    voters = led->members.voters;
+  } else if (const Placement::Group* placed = placement_of(parts.node).find(group)) {
+    voters = placed->voters;
+  }
+  fill_nodes(voters, out.initVoters(size_of(voters)));
 }
 
 }  // namespace
@@ -52,21 +83,38 @@ ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params)
   return wish;
 }
 
+PlacementWish read_placement_wish(wire::PlacementWish::Reader wish) {
+  require(wish.getCopies() <= kMaxCopies, "a group has 1 to 7 copies, or all: nothing was changed");
+  return {wish.getSetsCopies() ? std::optional(wish.getCopies()) : std::nullopt,
+          wish.getMergeInto(), NodeId{wish.getDrain()}, NodeId{wish.getUndrain()}};
+}
+
 void fill_shards(const ServerParts& parts, const Replica& meta, wire::Shards::Builder out) {
   const ShardState& shards = meta.state_machine().shards();
   out.setSlotsToMove(slots_to_move(shards));
   auto groups = out.initGroups(static_cast<unsigned>(shards.directory.groups()));
   for (unsigned i = 0; i < groups.size(); ++i) fill_shard(parts, GroupId{i + 1U}, groups[i]);
+  fill_placement(parts, shards.directory.placement, out);
 }
 
-void fill_moves(const std::vector<PlannedMove>& moves,
-                wire::Administration::PlanShardsResults::Builder out) {
-  auto told = out.initMoves(static_cast<unsigned>(moves.size()));
+void fill_moves(const std::vector<PlannedMove>& moves, capnp::List<wire::SlotMove>::Builder out) {
+  for (unsigned i = 0; i < out.size(); ++i) {
+    fill_range(moves[i].move.slots, out[i].initSlots());
+    out[i].setSource(moves[i].move.source.value);
+    out[i].setTarget(moves[i].move.target.value);
+    out[i].setKeys(moves[i].keys);
+  }
+}
+
+void fill_change(const PlacementChange& change, wire::Administration::PlaceResults::Builder out) {
+  fill_moves(change.moves, out.initMoves(size_of(change.moves)));
+  auto told = out.initRelocations(size_of(change.relocations));
   for (unsigned i = 0; i < told.size(); ++i) {
-    fill_range(moves[i].move.slots, told[i].initSlots());
-    told[i].setSource(moves[i].move.source.value);
-    told[i].setTarget(moves[i].move.target.value);
-    told[i].setKeys(moves[i].keys);
+    const Relocation& one = change.relocations[i];
+    told[i].setGroup(one.group.value);
+    fill_nodes(one.from, told[i].initFrom(size_of(one.from)));
+    fill_nodes(one.to, told[i].initTo(size_of(one.to)));
+    told[i].setBytes(one.bytes);
   }
 }
 

@@ -11,9 +11,12 @@ namespace synchrodb::net {
 // Refuses what is out of bounds, by a kj::Exception.
 ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params);
 
+PlacementWish read_placement_wish(wire::PlacementWish::Reader wish);
+
 // `meta`: this node's replica of the first group.
 void fill_shards(const ServerParts& parts, const Replica& meta, wire::Shards::Builder out);
-void fill_moves(const std::vector<PlannedMove>& moves,
-                wire::Administration::PlanShardsResults::Builder out);
+// `out` has their number.
+void fill_moves(const std::vector<PlannedMove>& moves, capnp::List<wire::SlotMove>::Builder out);
+void fill_change(const PlacementChange& change, wire::Administration::PlaceResults::Builder out);
 
 }  // namespace synchrodb::net

@@ -72,6 +72,31 @@ Shard shard_of(wire::Shard::Reader in) {
   return out;
 }
 
+Shards shards_of(wire::Shards::Reader in) {
+  Shards out{
+      {}, in.getSlotsToMove(), in.getCopies(), in.getReplicasToMove(), text_of(in.getObstacle())};
+  for (const auto shard : in.getGroups()) out.groups.push_back(shard_of(shard));
+  for (const auto node : in.getNodes()) {
+    out.nodes.push_back({node.getNode(), text_of(node.getZone()), text_of(node.getHost()),
+                         text_of(node.getState())});
+  }
+  return out;
+}
+
+std::vector<SlotMove> slot_moves_of(capnp::List<wire::SlotMove>::Reader in) {
+  std::vector<SlotMove> out;
+  for (const auto move : in)
+    out.push_back({slots_of(move.getSlots()), move.getSource(), move.getTarget(), move.getKeys()});
+  return out;
+}
+
+Relocation relocation_of(wire::Relocation::Reader in) {
+  Relocation out{in.getGroup(), {}, {}, in.getBytes()};
+  for (const std::uint64_t node : in.getFrom()) out.from.push_back(node);
+  for (const std::uint64_t node : in.getTo()) out.to.push_back(node);
+  return out;
+}
+
 capnp::Text::Reader as_text(const std::string& text) {
   return {text.c_str(), text.size()};
 }
@@ -155,11 +180,8 @@ kj::Promise<SnapshotPiece> Client::read_snapshot(std::uint64_t index, std::uint6
 }
 
 kj::Promise<Shards> Client::shards() {
-  return node_.shardsRequest().send().then([](auto&& response) {
-    Shards all{{}, response.getShards().getSlotsToMove()};
-    for (const auto shard : response.getShards().getGroups()) all.groups.push_back(shard_of(shard));
-    return all;
-  });
+  return node_.shardsRequest().send().then(
+      [](auto&& response) { return shards_of(response.getShards()); });
 }
 
 kj::Promise<std::vector<SlotMove>> Client::plan_shards(const ShardWish& wish) {
@@ -173,13 +195,23 @@ kj::Promise<std::vector<SlotMove>> Client::plan_shards(const ShardWish& wish) {
     moves[i].getSlots().setLast(wish.moves[i].slots.last);
     moves[i].setTarget(wish.moves[i].target);
   }
+  return request.send().then([](auto&& response) { return slot_moves_of(response.getMoves()); });
+}
+
+kj::Promise<PlacementChange> Client::place(const PlacementWish& wish) {
+  auto request = node_.placeRequest();
+  request.setDryRun(wish.dry_run);
+  auto out = request.initWish();
+  out.setSetsCopies(wish.copies.has_value());
+  out.setCopies(wish.copies.value_or(0));
+  out.setMergeInto(wish.merge_into);
+  out.setDrain(wish.drain);
+  out.setUndrain(wish.undrain);
   return request.send().then([](auto&& response) {
-    std::vector<SlotMove> all;
-    for (const auto move : response.getMoves()) {
-      all.push_back(
-          {slots_of(move.getSlots()), move.getSource(), move.getTarget(), move.getKeys()});
-    }
-    return all;
+    PlacementChange change{{}, slot_moves_of(response.getMoves())};
+    for (const auto one : response.getRelocations())
+      change.relocations.push_back(relocation_of(one));
+    return change;
   });
 }
 

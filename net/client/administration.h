@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,9 +78,20 @@ struct Shard {
   std::uint64_t memory_bytes = 0;
 };
 
+struct PlacedNode {
+  std::uint64_t node = 0;
+  std::string zone;
+  std::string host;
+  std::string state;  // active, draining, dead
+};
+
 struct Shards {
   std::vector<Shard> groups;
   std::uint32_t slots_to_move = 0;
+  std::uint32_t copies = 0;  // of each group but the first; 0: one on every node
+  std::uint32_t replicas_to_move = 0;
+  std::string obstacle = {};           // what keeps replicas from their places; empty: nothing
+  std::vector<PlacedNode> nodes = {};  // empty while `copies` is 0
 };
 
 struct SlotMove {
@@ -94,6 +106,27 @@ struct ShardWish {
   bool rebalance = false;
   std::vector<SlotMove> moves;
   bool dry_run = false;
+};
+
+// What is 0 or unset stays as it is.
+struct PlacementWish {
+  std::optional<std::uint32_t> copies = {};  // 0: one on every node
+  std::uint64_t merge_into = 0;              // so many groups keep slots
+  std::uint64_t drain = 0;                   // a node
+  std::uint64_t undrain = 0;
+  bool dry_run = false;
+};
+
+struct Relocation {
+  std::uint64_t group = 0;
+  std::vector<std::uint64_t> from;  // empty: the group is new
+  std::vector<std::uint64_t> to;
+  std::uint64_t bytes = 0;  // of one copy
+};
+
+struct PlacementChange {
+  std::vector<Relocation> relocations;
+  std::vector<SlotMove> moves;
 };
 
 struct TakenSnapshot {
@@ -145,6 +178,7 @@ class Client {
   kj::Promise<Shards> shards();
   kj::Promise<std::vector<SlotMove>> plan_shards(const ShardWish& wish);  // what will move
   kj::Promise<void> cancel_moves();
+  kj::Promise<PlacementChange> place(const PlacementWish& wish);  // what will move
 
   // Refused by servers without --enable-fault-injection.
   kj::Promise<void> set_link(std::uint64_t peer, const LinkFault& fault);

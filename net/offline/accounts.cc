@@ -31,6 +31,22 @@ Index last_of(const Survivor& survivor) {
   return entries.empty() ? snapshot_of(survivor) : entries.back()->index();
 }
 
+std::string groups_text(const Restored& restored, const ServerOptions& options) {
+  if (restored.held) {
+    return fmt::format("This node holds group 1 and {} of the backup's {} other groups.\n",
+                       *restored.held, restored.groups - 1);
+  }
+  if (restored.groups > 1) {
+    return fmt::format(
+        "The backup's {0} groups were merged into one. To spread the slots again: "
+        "synchrodb-cli cluster split {0}\n",
+        restored.groups);
+  }
+  if (options.cluster.copies == "all") return "";
+  return "The backup has one group, which every node holds. To spread it: synchrodb-cli cluster "
+         "split, then cluster copies\n";
+}
+
 bool damaged(const Survivor& survivor) {
   return survivor.state.fault || survivor.state.hard_state.recovery_term;
 }
@@ -47,12 +63,7 @@ std::string restored_text(const Restored& restored, const std::string& file,
       "Every other voter needs the same: restore it from the same file. Then start the "
       "servers.\n{}",
       options.node.dir, node_id(options).value, file, restored.cluster.hex(),
-      list(restored.members.voters), restored.index.value,
-      restored.groups == 1
-          ? ""
-          : fmt::format("The backup's {0} groups were merged into one. To spread the slots again: "
-                        "synchrodb-cli cluster split {0}\n",
-                        restored.groups));
+      list(restored.members.voters), restored.index.value, groups_text(restored, options));
 }
 
 nlohmann::json restored_json(const Restored& restored, const std::string& file,
@@ -62,7 +73,8 @@ nlohmann::json restored_json(const Restored& restored, const std::string& file,
           {"backup", file},
           {"cluster", restored.cluster.hex()},
           {"index", restored.index.value},
-          {"groups_merged", restored.groups},
+          {"groups_merged", restored.held ? 1 : restored.groups},
+          {"groups", restored.held ? restored.groups : 1},
           {"voters", numbers(restored.members.voters)}};
 }
 
@@ -129,9 +141,9 @@ std::string salvaged_text(const Salvaged& salvaged, const std::string& file) {
       "Found a new cluster with it: synchrodb-server restore --from FILE\n",
       file, salvaged.groups, salvaged.keys,
       salvaged.damaged ? "DAMAGED: entries that this node had are lost, too.\n" : "",
-      slots.empty()
-          ? ""
-          : "INCOMPLETE: slots " + slots + " were moving, and may lack keys or parts of them.\n");
+      slots.empty() ? ""
+                    : "INCOMPLETE: slots " + slots +
+                          " were moving or on other nodes, and may lack keys or parts of them.\n");
 }
 
 nlohmann::json salvaged_json(const Salvaged& salvaged, const std::string& file) {

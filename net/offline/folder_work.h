@@ -2,7 +2,9 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "engine/server/folder/data_directory.h"
 #include "engine/server/folder/data_folder.h"
@@ -15,6 +17,10 @@ namespace synchrodb::net {
 // error is that of `work`, or why the folder cannot be had: kUnavailable where a server runs on it.
 Result<> work_on_folder(const ServerOptions& options,
                         const std::function<Result<>(const DataFolder&)>& work);
+
+// The same with further folders, which follow that of `options`.
+Result<> work_on_folders(const ServerOptions& options, std::vector<std::string> others,
+                         const std::function<Result<>(std::span<const DataFolder>)>& work);
 
 // For the id of a cluster that begins here.
 Result<ClusterId> draw_cluster_id();

@@ -11,13 +11,16 @@
 namespace synchrodb::net {
 namespace {
 
-Result<> work_on_existing(const ServerOptions& options,
-                          const std::function<Result<>(const DataFolder&)>& work) {
-  std::error_code ignored;
-  if (!std::filesystem::is_directory(options.node.dir, ignored)) {
-    return Error{ErrorCode::kNotFound, "there is no folder " + options.node.dir};
+Result<> work_on_existing(const ServerOptions& options, const std::vector<std::string>& others,
+                          const std::function<Result<>(std::span<const DataFolder>)>& work) {
+  std::vector<std::string> all{options.node.dir};
+  all.insert(all.end(), others.begin(), others.end());
+  for (const std::string& path : all) {
+    std::error_code ignored;
+    if (!std::filesystem::is_directory(path, ignored))
+      return Error{ErrorCode::kNotFound, "there is no folder " + path};
   }
-  return work_on_folder(options, work);
+  return work_on_folders(options, others, work);
 }
 
 }  // namespace
@@ -27,21 +30,23 @@ Result<Recovered> recover_alone(const ServerOptions& options,
   const Result<ClusterId> cluster = draw_cluster_id();
   if (!cluster) return cluster.error();
   Result<Recovered> recovered = Recovered{};
-  const Result<> done = work_on_existing(options, [&](const DataFolder& folder) {
-    recovered = take_over(folder, options, cluster.value(), RealClock().wall_now(), before);
+  const Result<> done = work_on_existing(options, {}, [&](std::span<const DataFolder> folders) {
+    recovered = take_over(folders[0], options, cluster.value(), RealClock().wall_now(), before);
     return Result<>();
   });
   return done ? recovered : done.error();
 }
 
-Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file) {
+Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file,
+                                   const std::vector<std::string>& others) {
   const Result<std::unique_ptr<BackupWriter>> out = BackupWriter::create(file, false);
   if (!out) return out.error();
   BackupWriter& writer = *out.value();
   Result<Salvaged> salvaged = Salvaged{};
-  const Result<> done = work_on_existing(options, [&](const DataFolder& folder) {
-    salvaged = salvage_folder(folder, options,
-                              [&](std::string_view piece) { return writer.append(piece); });
+  const Result<> done = work_on_existing(options, others, [&](std::span<const DataFolder> folders) {
+    salvaged = salvage_folder(
+        folders[0], options, [&](std::string_view piece) { return writer.append(piece); },
+        folders.subspan(1));
     return Result<>();
   });
   if (!done) return done.error();

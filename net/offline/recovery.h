@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "engine/server/offline/quorum_loss.h"
 #include "engine/server/options/server_options.h"
@@ -20,7 +21,9 @@ Result<Recovered> recover_alone(const ServerOptions& options,
                                 const std::function<void(const Survivor&)>& before);
 
 // Saves what the node has, of any number of groups, as a backup of one (salvage()). The node stays
-// a member of its cluster. Errors as above; kInvalid, too, if the file exists. Blocks.
-Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file);
+// a member of its cluster. `others`: the folders of further survivors. Errors as above; kInvalid,
+// too, if the file exists. Blocks.
+Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::string& file,
+                                   const std::vector<std::string>& others = {});
 
 }  // namespace synchrodb::net

@@ -20,6 +20,7 @@ constexpr const char* kRestoreHelp =
     "begins with the backup in FILE (synchrodb-cli cluster backup). Run it on every node of\n"
     "--initial-cluster with the same file; then start the servers with the same options. The old\n"
     "cluster must not serve the same clients any more: the two know nothing of each other.\n"
+    "--copies N: keeps the backup's groups, each on N nodes, instead of merging them into one.\n"
     "--json: says what was done as one JSON object.\n";
 
 constexpr const char* kRecoverHelp =
@@ -43,12 +44,15 @@ constexpr const char* kRecoverHelp =
     "--to FILE: saves the node's data as a backup for `synchrodb-server restore` instead, and "
     "leaves\n"
     "it a member of the old cluster. A cluster of several groups can only be recovered this way.\n"
+    "--with DIR: with --to, the folder of a further survivor; may be repeated. Where copies are\n"
+    "limited, give enough of them to have every group.\n"
     "--json: says what was done as one JSON object, and the warning to standard error.\n";
 
 // What is left of a word's arguments when those that only it has are taken out.
 struct WordArguments {
   std::vector<std::string> options;
   std::optional<std::string> file;  // of --from or --to
+  std::vector<std::string> others;  // of --with
   bool accepted = false;
   bool json = false;
   bool help = false;
@@ -67,6 +71,11 @@ Result<WordArguments> take_own(std::span<const std::string> arguments) {
       taken.json = true;
     } else if (!restore && argument == "--i-accept-data-loss") {
       taken.accepted = true;
+    } else if (!restore && argument.starts_with("--with=")) {
+      taken.others.push_back(argument.substr(argument.find('=') + 1));
+    } else if (!restore && argument == "--with") {
+      if (i + 1 == arguments.size()) return Error{ErrorCode::kInvalid, "--with: needs a folder"};
+      taken.others.push_back(arguments[++i]);
     } else if (names_file && taken.file) {
       return Error{ErrorCode::kInvalid, flag + ": given twice"};
     } else if (names_file && argument != flag) {
@@ -113,7 +122,7 @@ int restore(const WordArguments& arguments, const ServerOptions& options) {
 int recover_to(const WordArguments& arguments, const ServerOptions& options) {
   const std::string& file = *arguments.file;
   if (file.empty()) return fail("recover", {ErrorCode::kInvalid, "--to: needs a file"});
-  const Result<Salvaged> salvaged = recover_to_backup(options, file);
+  const Result<Salvaged> salvaged = recover_to_backup(options, file, arguments.others);
   if (!salvaged) return fail("recover", salvaged.error());
   say(arguments.json ? salvaged_json(salvaged.value(), file).dump(2) + "\n"
                      : salvaged_text(salvaged.value(), file));
@@ -129,6 +138,8 @@ int recover(const WordArguments& arguments, const ServerOptions& options) {
                  "told --i-accept-data-loss"});
   }
   if (arguments.file) return recover_to(arguments, options);
+  if (!arguments.others.empty())
+    return fail("recover", {ErrorCode::kInvalid, "--with: needs --to FILE"});
   nlohmann::json account;
   // Said before anything is done: whoever reads it may still turn the power off.
   const auto warn = [&](const Survivor& survivor) {

@@ -236,7 +236,10 @@ void add_groups(Families& out, const ServerParts& parts) {
     gauge("synchrodb_group_applied_index", "The group's last entry applied here.",
           replica->completed().value);
     gauge("synchrodb_group_slots", "Slots that the group serves.",
-          state.shards().map.count_of(replica->group()));
+          (parts.node.holds(replica->group()) ? state.shards().map : parts.node.routes().map)
+              .count_of(replica->group()));
+    gauge("synchrodb_group_held", "1 if this node has a replica of the group.",
+          parts.node.holds(replica->group()) ? 1 : 0);
     gauge("synchrodb_group_keys", "Keys that the group holds.", state.key_count());
     gauge("synchrodb_group_memory_bytes", "Memory of the group's keys and sessions.",
           state.memory_bytes());

@@ -100,9 +100,14 @@ std::uint64_t Cluster::groups() const {
   return most;
 }
 
+Configuration Cluster::wanted(GroupId group) const {
+  const Placement::Group* placed = placement().find(group);
+  return placed != nullptr ? Configuration{placed->voters, {}, {}} : configuration(kMetaGroup);
+}
+
 bool Cluster::groups_agree() const {
   for (GroupId group{groups()}; group > kMetaGroup; group = group.previous()) {
-    if (configuration(group) != configuration(kMetaGroup)) return false;
+    if (configuration(group) != wanted(group)) return false;
   }
   return true;
 }
@@ -133,6 +138,11 @@ Configuration Cluster::configuration(GroupId group) const {
     // A machine that has not joined yet knows of nobody.
     if (protocol == nullptr || protocol->configuration().voters.empty()) continue;
     if (best == nullptr || protocol->status().commit > best->status().commit) best = protocol;
+  }
+  if (best != nullptr && group != kMetaGroup && placement().selective) {
+    // All that hold the group may be down.
+    const Configuration* later = world_.oracles.of(group).members_after(best->status().last);
+    if (later != nullptr) return *later;
   }
   if (best != nullptr) return best->configuration();
   Configuration founding;

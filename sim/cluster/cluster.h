@@ -27,7 +27,11 @@ class Cluster {
   Process* leader(GroupId group);
   // How many have been founded, as far as running nodes know.
   std::uint64_t groups() const;
-  // All groups have the members of the first.
+  // The latest that is committed.
+  const Placement& placement() const { return world_.oracles.placement().placement(); }
+  // The group's voters by the placement, or the members of the first group.
+  Configuration wanted(GroupId group) const;
+  // All groups have the members that they should have.
   bool groups_agree() const;
   // The machine whose node has this id now; null: nobody.
   Process* find(NodeId id);

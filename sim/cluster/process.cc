@@ -103,6 +103,7 @@ ServerOptions Process::server_options() const {
   ServerOptions options = options_of_node(world_.server, id_, founders_.voters, members_to_join());
   options.consensus.election_timeout_ms =
       tuning_.node.raft.election_timeout.ns / milliseconds(1).ns;
+  if (world_.zones > 0) options.node.zone = "z" + std::to_string(index_ % world_.zones + 1);
   return options;
 }
 
@@ -268,8 +269,9 @@ std::vector<Replica*> Process::replicas() const {
 
 bool Process::recovering() const {
   return parts() != nullptr &&
-         std::ranges::any_of(parts()->node.replicas(), [](const Replica* hosted) {
-           return hosted->protocol().status().recovering;
+         std::ranges::any_of(parts()->node.replicas(), [this](const Replica* hosted) {
+           return hosted->protocol().status().recovering &&
+                  parts()->node.is_needed_by(hosted->group());
          });
 }
 
@@ -314,6 +316,7 @@ void Process::on_trace(GroupId group, const TraceEvent& event) {
     world_.oracles.shards().on_committed(group, world_.oracles.of(group).commit_index());
   }
   if (group == kMetaGroup) mark_event(event);
+  SOMETIMES(event.kind == TraceKind::kDropped, "a node dropped a replica");
   note_transfer(group, event.kind);
   if (event.kind == TraceKind::kBecameLeader && on_leader) on_leader(*this, group);
 }
@@ -345,6 +348,7 @@ void Process::on_applied(GroupId group, const Entry& entry, std::uint64_t state)
   world_.oracles.requests(group).on_applied(entry);
   if (world_.oracles.groups() > 1) {
     check_routes();
+    world_.oracles.placement().on_applied(entry, machine, options().raft.membership);
     for (const SlotMap::Run& run : world_.oracles.shards().on_executed(machine)) {
       record(run.group == group ? "slots-activated" : "slots-sealed", "", Term{run.slots.first},
              Index{run.slots.last}, {}, group.value);
@@ -387,7 +391,11 @@ void Process::on_recovered(GroupId group, const DurableState& durable) {
             "a node recovered a snapshot and no entry");
   SOMETIMES(durable.hard_state.recovery_term > Term{}, "a node restarted amid its recovery");
   world_.oracles.of(group).on_recovered(index_, durable);
-  durability_.at(group.value - 1).check_recovered(durable.hard_state);
+  DurabilityRules& rules = durability_.at(group.value - 1);
+  const std::optional<std::string> revived = rules.judge_dropped(durable);
+  if (revived && !world_.oracles.first().disk_struck(index_))
+    broken_in_.at(group.value - 1)(*revived);
+  rules.check_recovered(durable.hard_state);
 }
 
 void Process::on_snapshot_taken(GroupId group, const SnapshotMeta& meta, std::size_t bytes) {
@@ -450,6 +458,7 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a blocking command waited for a lock");
   SOMETIMES(false, "a participant asked for a commit that it had missed");
   SOMETIMES(false, "a leader with a stalled disk handed over");
+  SOMETIMES(false, "a feed went on at a new leader");
   reach_mark(mark);
 }
 

@@ -53,6 +53,7 @@ struct Surroundings {
   std::function<TrueTime()> calm_since = {};
   Sockets* sockets = nullptr;
   ServerOptions server = {};  // of every node
+  std::uint32_t zones = 0;    // machines are in them in turn
 };
 
 class Process final : public Observer {
@@ -119,7 +120,7 @@ class Process final : public Observer {
   const Protocol* protocol(GroupId group) const;
   // None while down.
   std::vector<Replica*> replicas() const;
-  // The log of one of its groups is damaged, and not mended yet.
+  // The log of a group that counts on it is damaged, and not mended yet.
   bool recovering() const;
   // What the node of a protocol has in its storage; null as above, and for the engine's node.
   const ProtocolContents* contents() const;
@@ -131,6 +132,7 @@ class Process final : public Observer {
   Masters* masters() { return replica(kMetaGroup) != nullptr ? &parts()->masters : nullptr; }
   // Of a running node.
   const SlotMap& slot_map() const { return parts()->node.routes().map; }
+  bool holds(GroupId group) const { return parts() != nullptr && parts()->node.holds(group); }
   bool leads(GroupId group) const;
   bool leads_any() const;
 

@@ -75,6 +75,7 @@ void Process::mark_event(const TraceEvent& event) {
     case TraceKind::kRecoveryStarted:
       SOMETIMES(true, "a node with a damaged log waited for its peers");
       return;
+    case TraceKind::kDropped:           // never of the meta group
     case TraceKind::kRollbackDetected:  // beyond the fault budget, where campaigns do not go
       return;
     case TraceKind::kRecoveryFinished:

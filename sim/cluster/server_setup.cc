@@ -17,8 +17,12 @@ ServerOptions server_options(const Plan& plan) {
   requests.follower_mode = static_cast<FollowerMode>(option_value(plan, "follower-mode"));
   requests.pipeline_order = static_cast<PipelineOrder>(option_value(plan, "pipeline-order"));
   requests.command_timeout_ms = option_value(plan, "client-timeout-ms");
-  if (option_value(plan, "founded-split") != 0)
-    options.cluster.groups = option_value(plan, "groups");
+  if (option_value(plan, "founded-split") != 0) {
+    const std::int64_t copies = option_value(plan, "copies");
+    options.cluster.groups = option_value(plan, "groups") - (copies > 0 ? 1 : 0);
+    if (copies > 0) options.cluster.copies = std::to_string(copies);
+  }
+  options.cluster.repair_after_ms = option_value(plan, "repair-after-ms");
   options.cluster.auto_rebalance = option_value(plan, "auto-rebalance") != 0;
   return options;
 }

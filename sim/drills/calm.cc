@@ -220,15 +220,35 @@ bool Calm::is_undisturbed() const {
       if (other != one && !one->parts()->transport.connected(other->id())) return false;
     }
     for (const Replica* replica : one->replicas()) {
-      if (replica->snapshot_received() > 0 || replica->protocol().configuration() != members_)
-        return false;
+      if (!is_in_place(*one, *replica)) return false;
       const ProtocolStatus status = replica->protocol().status();
       const Index known = std::max(status.last, status.leader_commit);
       if (bounds_.narrow && known.value > status.applied.value + kMaxBacklog) return false;
     }
     voters += members_.is_voter(one->id()) ? 1 : 0;
   }
-  return voters * 2 > members_.voters.size();
+  const auto has_majority = [this](const auto& placed) {
+    const std::vector<NodeId>& own = placed.second.voters;
+    const auto votes = [&own](const Process* one) { return contains(own, one->id()); };
+    return std::ranges::count_if(present_, votes) * 2 > std::ssize(own);
+  };
+  return voters * 2 > members_.voters.size() &&
+         std::ranges::all_of(cluster_.placement().groups, has_majority);
+}
+
+bool Calm::should_hold(const Process& node, GroupId id) const {
+  const Placement::Group* placed = cluster_.placement().find(id);
+  return placed == nullptr || contains(placed->voters, node.id());
+}
+
+bool Calm::is_in_place(const Process& node, const Replica& replica) const {
+  if (!should_hold(node, replica.group()))
+    return !replica.protocol().status().last && !node.holds(replica.group());
+  const Placement::Group* placed = cluster_.placement().find(replica.group());
+  const Configuration& members = replica.protocol().configuration();
+  return replica.snapshot_received() == 0 &&
+         (placed != nullptr ? members == Configuration{placed->voters, {}, {}}
+                            : members == members_);
 }
 
 bool Calm::is_timed_slot_served() {
@@ -239,6 +259,7 @@ bool Calm::is_timed_slot_served() {
   return std::ranges::all_of(present_, [&](const Process* process) {
     const Replica* replica = process->replica(owner);
     if (replica == nullptr || process->slot_map().owner(slot) != owner) return false;
+    if (!should_hold(*process, owner)) return true;
     const ShardState& shards = replica->state_machine().shards();
     return shards.serves(slot) && !shards.transactions.locks_all() &&
            !shards.transactions.locks(slot);
@@ -251,6 +272,7 @@ const Process* Calm::common_leader(GroupId id) const {
   const Term term = leader->protocol(id)->status().term;
   const auto follows = [&](const Process* process) {
     if (process->protocol(id) == nullptr) return false;
+    if (!should_hold(*process, id)) return process->parts()->leader(id) == leader->id();
     const ProtocolStatus status = process->protocol(id)->status();
     return status.term == term && status.leader == leader->id();
   };
@@ -280,7 +302,7 @@ void Calm::look_at_groups(TrueTime now) {
     }
     judge_first_commit(id, *leader, now);
     const bool level = std::ranges::all_of(present_, [&](const Process* process) {
-      return process->protocol(id)->status().applied >= group.last;
+      return !should_hold(*process, id) || process->protocol(id)->status().applied >= group.last;
     });
     if (level) group.last = status.last;
     caught_up = caught_up && level;
@@ -292,7 +314,7 @@ void Calm::judge_first_commit(GroupId id, const Process& leader, TrueTime now) {
   Group& group = groups_[id.value - 1];
   const Protocol& protocol = *leader.protocol(id);
   const bool could_commit = std::ranges::all_of(present_, [&](const Process* process) {
-    return process->protocol(id)->status().durable_term == group.term;
+    return !should_hold(*process, id) || process->protocol(id)->status().durable_term == group.term;
   });
   if (!could_commit || protocol.term_at(protocol.status().commit) == group.term) {
     group.could_commit_since = kEndOfTime;

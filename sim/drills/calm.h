@@ -79,6 +79,8 @@ class Calm {
   bool look_at_machines(TrueTime now);
   void look_at_links(TrueTime now);
   bool is_undisturbed() const;
+  bool should_hold(const Process& node, GroupId id) const;
+  bool is_in_place(const Process& node, const Replica& replica) const;
   bool is_timed_slot_served();
   // The leader that all present members follow; null: there is none.
   const Process* common_leader(GroupId id) const;

@@ -5,6 +5,7 @@
 
 #include "engine/keyspace/databases.h"
 #include "engine/requests/feature_level.h"
+#include "engine/server/feeds/feeds.h"
 #include "sim/drills/upgraded.h"
 
 namespace synchrodb::sim {
@@ -45,11 +46,14 @@ bool has_applied(const Process& node, const Commits& commits) {
   return std::ranges::all_of(commits, [&](Index commit) {
     group = group.next();
     const Protocol* protocol = node.protocol(group);
-    return !commit || (protocol != nullptr && protocol->status().applied >= commit);
+    if (!commit || protocol == nullptr) return !commit;
+    return protocol->status().applied >= commit ||
+           (!node.holds(group) && node.parts()->feeds->told(group) >= commit);
   });
 }
 
 bool holds_key(const Process& node, std::size_t database, const std::string& key) {
+  if (node.parts() != nullptr && !node.holds(node.slot_map().owner(hash_slot(key)))) return true;
   return std::ranges::any_of(node.replicas(), [&](const Replica* replica) {
     // Amid a command or a snapshot, its keys are in no state to be looked at.
     if (replica->mid_command() || replica->snapshot_received() > 0) return true;

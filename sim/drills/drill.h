@@ -44,8 +44,9 @@ class DrillSite {
   bool stopped = false;
 };
 
+// Of a group that the node lacks: its feed has come so far.
 bool has_applied(const Process& node, const Commits& commits);
-// Whether the key is in the node's memory, expired or not.
+// Whether the key is in the node's memory, expired or not, or may be in a group that it lacks.
 bool holds_key(const Process& node, std::size_t database, const std::string& key);
 
 // A subject may need several drills at once.

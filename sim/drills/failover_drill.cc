@@ -21,7 +21,7 @@ class FailoverDrill final : public Drill {
     const std::uint64_t life = leader->life();
     const auto follows = [&] {
       return !site_.stopped && site_.calm.undisturbed_since(began, *follower) &&
-             follower->protocol(group) != nullptr && follower->parts()->leader(group) == id &&
+             follower->holds(group) && follower->parts()->leader(group) == id &&
              leader->life() == life && !site_.world.network.cut(follower->id(), id);
     };
     while (follows() && site_.calm.undisturbed_since(began, *leader) && leader->running())

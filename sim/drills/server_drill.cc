@@ -110,6 +110,15 @@ class ServerDrill final : public Drill {
     return written ? reply : std::nullopt;
   }
 
+  std::size_t fewest_present_holders() const {
+    const std::size_t present = site_.calm.present_members();
+    const std::size_t absent = site_.cluster.configuration(kMetaGroup).members().size() - present;
+    std::size_t fewest = present;
+    for (const auto& [id, group] : site_.cluster.placement().groups)
+      fewest = std::min(fewest, group.voters.size() - std::min(absent, group.voters.size()));
+    return fewest;
+  }
+
   // The write is the first that can follow `before` in the log.
   void count_replicas() {
     const Configuration members = site_.cluster.configuration(kMetaGroup);
@@ -143,7 +152,7 @@ class ServerDrill final : public Drill {
                                 std::to_string(replicas) + " replicas, but " +
                                 std::to_string(lacking) + " lack the write");
     } else if (timeout < seconds(1) && is_settled_since(sent) &&
-               counted + 1 < site_.calm.present_members()) {
+               counted + 1 < fewest_present_holders()) {
       violate("wait-count",
               "counted only " + std::to_string(counted) + " replicas in a calm cluster");
     }

@@ -34,6 +34,7 @@ constexpr std::array kPhrases{
     Phrase{"transfer-aborted", "gives a transfer of its leadership up"},
     Phrase{"stepped-down", "steps down as the leader of term %t"},
     Phrase{"recovery-started", "finds its log damaged, and neither votes nor leads"},
+    Phrase{"dropped", "drops its replica, being no member as of index %i"},
     Phrase{"rollback-detected", "learns from %p that it has lost entries up to index %i"},
     Phrase{"rolled-back", "has its disk replaced by an older copy"},
     Phrase{"recovery-finished", "has its log mended"},

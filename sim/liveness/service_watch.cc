@@ -39,6 +39,7 @@ ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const
       groups_(groups > 1 ? groups : 0) {}
 
 std::optional<std::string> ServiceWatch::look(TrueTime now) {
+  look_at_placement(now);
   std::optional<std::string> client = unserved_client(now);
   std::optional<std::string> group = leaderless_group(now);
   return client ? client : group;
@@ -53,9 +54,11 @@ std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
       leadership.led = now;
       continue;
     }
-    note_unsettled(group, leadership, now);
+    const bool placed = group != kMetaGroup && cluster_.placement().selective;
+    if (!placed) note_unsettled(group, leadership, now);
     if (leadership.led > before) continue;
-    const std::vector<NodeId> majority = majority_since(before);
+    const std::vector<NodeId> majority =
+        placed ? majority_of(leadership, before) : majority_since(before);
     const auto is_unsettled = [&](NodeId node) { return leadership.unsettled[node] > before; };
     if (majority.empty() || std::ranges::any_of(majority, is_unsettled)) continue;
     return about_group(group, groups_.size()) + "there was no leader" +
@@ -86,6 +89,58 @@ void ServiceWatch::note_unsettled(GroupId group, Leadership& leadership, TrueTim
       leadership.unsettled[cluster_[i].id()] = now;
     }
   }
+}
+
+void ServiceWatch::look_at_placement(TrueTime now) {
+  if (!cluster_.placement().selective) return;
+  for (GroupId id = kMetaGroup.next(); id.value <= groups_.size(); id = id.next()) {
+    Leadership& group = groups_[id.value - 1];
+    const Configuration members = cluster_.configuration(id);
+    if (std::exchange(group.members, members) != members || members.joint()) group.changed = now;
+    for (const NodeId voter : members.voters) {
+      const Process* process = cluster_.find(voter);
+      const Protocol* protocol = process != nullptr ? process->protocol(id) : nullptr;
+      if (protocol == nullptr || protocol->status().recovering ||
+          protocol->configuration() != members)
+        group.unsettled[voter] = now;
+    }
+  }
+}
+
+bool ServiceWatch::are_majority_of(const Leadership& group,
+                                   const std::vector<std::uint32_t>& machines,
+                                   TrueTime before) const {
+  const auto counts = [&](std::uint32_t machine) {
+    const NodeId id = cluster_[machine].id();
+    const auto unsettled = group.unsettled.find(id);
+    return group.members.is_voter(id) &&
+           (unsettled == group.unsettled.end() || unsettled->second <= before);
+  };
+  return group.changed <= before &&
+         std::ranges::count_if(machines, counts) * 2 > std::ssize(group.members.voters);
+}
+
+std::vector<NodeId> ServiceWatch::majority_of(const Leadership& group, TrueTime before) const {
+  for (std::uint32_t first = 0; first < cluster_.size(); ++first) {
+    std::vector<std::uint32_t> chosen;
+    std::vector<NodeId> nodes;
+    for (std::uint32_t i = first; i < cluster_.size(); ++i) {
+      if (!group.members.is_voter(cluster_[i].id()) || conditions_.well_since(i) > before ||
+          !is_linked_to_all(i, chosen, before))
+        continue;
+      chosen.push_back(i);
+      nodes.push_back(cluster_[i].id());
+    }
+    if (are_majority_of(group, chosen, before)) return nodes;
+  }
+  return {};
+}
+
+bool ServiceWatch::is_linked_to_all(std::uint32_t machine, const std::vector<std::uint32_t>& others,
+                                    TrueTime before) const {
+  return std::ranges::all_of(others, [&](std::uint32_t other) {
+    return machine != other && conditions_.linked_since(machine, other) <= before;
+  });
 }
 
 std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
@@ -183,13 +238,17 @@ std::vector<NodeId> ServiceWatch::majority_since(TrueTime before) const {
 bool ServiceWatch::extend(std::vector<std::uint32_t>& chosen, std::uint32_t next,
                           TrueTime before) const {
   const Configuration& members = conditions_.configuration(chosen.front());
-  if (chosen.size() * 2 > members.voters.size()) return true;
+  const auto is_served = [&](const Leadership& group) {
+    return are_majority_of(group, chosen, before);
+  };
+  if (chosen.size() * 2 > members.voters.size() &&
+      (!cluster_.placement().selective ||
+       std::all_of(groups_.begin() + 1, groups_.end(), is_served)))
+    return true;
   for (std::uint32_t i = next; i < cluster_.size(); ++i) {
     const bool fits = conditions_.well_since(i) <= before && members.is_voter(cluster_[i].id()) &&
                       conditions_.configuration(i) == members &&
-                      std::all_of(chosen.begin(), chosen.end(), [&](std::uint32_t other) {
-                        return i != other && conditions_.linked_since(i, other) <= before;
-                      });
+                      is_linked_to_all(i, chosen, before);
     if (!fits) continue;
     chosen.push_back(i);
     if (extend(chosen, i + 1, before)) return true;

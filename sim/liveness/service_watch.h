@@ -13,6 +13,8 @@
 //
 // With several groups, an answer of one says nothing of the others. So such a majority is also owed
 // a leader in each group, if it has known that group for so long, with the members of the first.
+// With limited copies each group is owed a leader by a majority of its own voters, and clients are
+// owed answers by nodes that are a majority of every group.
 //
 // Whoever lets nothing resign that has lost its quorum (option check-quorum 0) or lets the others
 // depose leaders at will (pre-vote 0) cannot promise this; the swarm tolerates it in such runs.
@@ -63,6 +65,8 @@ class ServiceWatch {
   // Of one group: when these were seen last.
   struct Leadership {
     TrueTime led;
+    Configuration members;                 // under a selective placement
+    TrueTime changed;                      // those
     std::map<NodeId, TrueTime> unsettled;  // a node without the group, or with other members in it
   };
 
@@ -71,6 +75,13 @@ class ServiceWatch {
   // Whether a majority of its voters follows one leader, which runs and reaches them.
   bool is_led(GroupId group, TrueTime now) const;
   void note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const;
+  void look_at_placement(TrueTime now);
+  // Whether these machines have been a majority of the group's own voters since `before`.
+  bool are_majority_of(const Leadership& group, const std::vector<std::uint32_t>& machines,
+                       TrueTime before) const;
+  std::vector<NodeId> majority_of(const Leadership& group, TrueTime before) const;
+  bool is_linked_to_all(std::uint32_t machine, const std::vector<std::uint32_t>& others,
+                        TrueTime before) const;
   void count_misses(const Service& service, Misses& misses, bool asked, TrueTime now) const;
   // One that has had its time to begin serving; empty: there is none.
   std::vector<NodeId> owing_majority(TrueTime now) const;

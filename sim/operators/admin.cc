@@ -125,7 +125,9 @@ std::string Admin::broken_promise(const ConfigurationChange& step, NodeId asked,
   constexpr std::uint64_t kCloseEnough = 64;
   const Process* server = cluster_.find(asked);
   if (server == nullptr || !server->running() || server->life() != before.life_of_asked) return "";
-  for (GroupId id{2}; id.value <= before.groups; id = id.next()) {
+  // With limited copies, a new node gets its share afterwards.
+  const bool of_all = !step.remove.empty() || !cluster_.placement().selective;
+  for (GroupId id{2}; of_all && id.value <= before.groups; id = id.next()) {
     if (!is_done_in(cluster_.configuration(id), step))
       return "group " + std::to_string(id.value) + " has not followed";
   }
@@ -171,7 +173,8 @@ void Admin::judge_command(const ConfigurationChange& step, NodeId asked, TrueTim
   doubts_ = !unchanged;
   if (unchanged && done) return contradict("did so, but said: " + why);
   Process* target = cluster_.find(node);
-  const bool possible = removes ? node != asked && members.voters.size() > 1
+  const bool has_room = why.find("cannot be emptied") == std::string::npos;
+  const bool possible = removes ? node != asked && members.voters.size() > 1 && has_room
                                 : target != nullptr && target->parts() != nullptr &&
                                       target->options().replica.feature_level == kFeatureLevel;
   if (unchanged && possible && world_.calm_since() < begun + seconds(-5)) {

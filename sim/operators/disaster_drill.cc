@@ -36,6 +36,16 @@ void add_lasting_keys(const Replica& replica, std::map<std::string, std::string>
   });
 }
 
+// A segment that a fault has delayed may still hold up the node's connection to a leader.
+Result<Backup> insist_on_backup(OperatorMachine& machine, NodeId node) {
+  const Instant last_attempt = machine.clock.now() + kStepTimeout;
+  while (true) {
+    Result<Backup> backup = take_backup(machine, node, machine.clock.now() + kStepTimeout);
+    if (backup || machine.clock.now() > last_attempt) return backup;
+    machine.sleep(seconds(1));
+  }
+}
+
 void add_functions(const Replica& replica, std::map<std::string, std::string>& keys) {
   constexpr std::array<std::string_view, 3> kList{"function", "list", "withcode"};
   const Reply libraries = replica.state_machine().read(kList);
@@ -63,13 +73,15 @@ Result<> DisasterDrill::run() {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) unused_.push_back(&cluster_[i]);
   machine_.random.shuffle(unused_);
   Process& witness = *unused_machine(true);
+  // No single node need have all groups.
+  if (cluster_.placement().selective && (way_ == Way::kMountVolumes || has_struck_disk()))
+    way_ = Way::kRestore;
   if (way_ == Way::kMountVolumes) {
     if (can_lose_folders(witness)) return lose_folders(witness);
     way_ = Way::kRestore;
   }
   Result<Backup> backup = Backup{};
-  if (way_ == Way::kRestore)
-    backup = take_backup(machine_, witness.id(), machine_.clock.now() + kStepTimeout);
+  if (way_ == Way::kRestore) backup = insist_on_backup(machine_, witness.id());
   const bool in_place =
       way_ == Way::kRecoverInPlace && cluster_.groups() == 1 && old_members_.voters.size() > 1;
   if (way_ != Way::kRestore)
@@ -90,6 +102,14 @@ Result<> DisasterDrill::run() {
   const Result<> founded =
       in_place ? recover_in_place(take(witness, true)) : restore(backup.value());
   return founded ? judge(before) : founded;
+}
+
+// Or a member's is gone.
+bool DisasterDrill::has_struck_disk() const {
+  return std::ranges::any_of(old_members_.members(), [this](NodeId id) {
+    const Process* process = cluster_.find(id);
+    return process == nullptr || world_.oracles.first().disk_struck(process->index());
+  });
 }
 
 Process* DisasterDrill::unused_machine(bool member) {
@@ -118,18 +138,23 @@ void DisasterDrill::stop(BareServer& server) {
 Result<> DisasterDrill::restore(const Backup& backup) {
   // A machine is left over for a new member.
   const std::size_t count = unused_.size() > 3 && machine_.random.chance(2, 3) ? 3 : 1;
+  keeps_groups_ = count > 1 && cluster_.placement().selective;
+  ServerOptions common;
+  if (keeps_groups_) common.cluster.copies = "2";
   std::vector<NodeId> voters;
   while (members_.size() < count) {
     members_.push_back(&take(*unused_machine(false), false));
     voters.push_back(members_.back()->machine().id());
   }
   for (BareServer* member : members_) {
-    const ServerOptions options = options_of_node({}, member->machine().id(), voters);
+    const ServerOptions options = options_of_node(common, member->machine().id(), voters);
     const Result<Restored> restored = restore_backup(backup, member->folder(), options);
     if (!restored) return wrong("the backup cannot be restored: " + restored.error().message);
+    if (keeps_groups_) member->machine().options().replica.feature_level = kFeatureLevel;
     member->start(options);
   }
   SOMETIMES(true, "a cluster was started from a backup");
+  SOMETIMES(keeps_groups_, "a backup was restored with limited copies");
   return {};
 }
 
@@ -147,13 +172,26 @@ Result<> DisasterDrill::recover_in_place(BareServer& survivor) {
 }
 
 Result<Backup> DisasterDrill::recover_to_backup(BareServer& survivor) {
+  std::vector<DataFolder> others;
+  if (cluster_.placement().selective) {
+    std::vector<Process*> members = unused_;
+    std::erase_if(members,
+                  [this](const Process* one) { return !old_members_.contains(one->id()); });
+    if (cluster_.placement().copies > 1 && !members.empty()) members.pop_back();
+    for (Process* member : members) {
+      others.push_back(take(*member, true).folder());
+      unused_.push_back(member);
+    }
+    SOMETIMES(!others.empty(), "several survivors were recovered together");
+  }
   Backup backup;
-  const Result<Salvaged> salvaged =
-      salvage_folder(survivor.folder(), with_small_segments(survivor.machine().server_options()),
-                     [&](std::string_view piece) {
-                       backup.payload += piece;
-                       return Result<>();
-                     });
+  const Result<Salvaged> salvaged = salvage_folder(
+      survivor.folder(), with_small_segments(survivor.machine().server_options()),
+      [&](std::string_view piece) {
+        backup.payload += piece;
+        return Result<>();
+      },
+      others);
   if (!salvaged) return salvaged.error();
   backup.header = salvaged.value().header;
   backup.seal();
@@ -166,10 +204,23 @@ Result<> DisasterDrill::judge(const Keys& before) {
   }
   if (Result<> refused = bring_back_old_member(); !refused) return refused;
   if (Result<> added = add_member(); !added) return added;
+  if (Result<> same = compare_keys(before); !same) return same;
+  return write_and_read(*members_.back());
+}
+
+// Each node has all keys. With limited copies, all nodes together have them.
+Result<> DisasterDrill::compare_keys(const Keys& before) const {
+  Keys together;
   for (const BareServer* member : members_) {
     Keys after;
-    add_lasting_keys(*member->parts()->meta_replica(), after);
+    for (const Replica* replica : member->parts()->node.replicas())
+      add_lasting_keys(*replica, after);
     add_functions(*member->parts()->meta_replica(), after);
+    if (keeps_groups_) {
+      after.merge(together);
+      together = after;
+      if (member != members_.back() && std::ranges::includes(before, after)) continue;
+    }
     const auto [lost, found] = std::ranges::mismatch(before, after);
     if (lost == before.end() && found == after.end()) continue;
     return wrong(host_of(member->machine().id()) + " of the new cluster has " +
@@ -177,7 +228,7 @@ Result<> DisasterDrill::judge(const Keys& before) {
                  std::to_string(before.size()) + ", and they differ at " +
                  (lost != before.end() ? lost : found)->first);
   }
-  return write_and_read(*members_.back());
+  return {};
 }
 
 Result<> DisasterDrill::await_ready(const BareServer& server) {
@@ -214,6 +265,8 @@ Result<> DisasterDrill::add_member() {
   const NodeId asked = members_.front()->machine().id();
   BareServer& newcomer = take(*unused_machine(false), false);
   const NodeId node = newcomer.machine().id();
+  newcomer.machine().options().replica.feature_level =
+      kFeatureLevel;  // it may never have been upgraded
   newcomer.start(options_of_node({}, node, {}, {asked}));
   const auto added = machine_.call(asked, [node](const ServerParts& parts) {
     return Administrator(parts).add(node, to_string(rpc_address_of(node)), false, kStepTimeout);

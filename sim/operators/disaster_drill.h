@@ -40,6 +40,7 @@ class DisasterDrill {
   Result<> recover_in_place(BareServer& survivor);
   Result<Backup> recover_to_backup(BareServer& survivor);
   Result<> judge(const Keys& before);
+  Result<> compare_keys(const Keys& before) const;
   Result<> await_ready(const BareServer& server);
   Result<> write_and_read(const BareServer& server);
   Result<> add_member();
@@ -56,11 +57,13 @@ class DisasterDrill {
   // Of a machine that no server of the drill runs on yet.
   BareServer& take(Process& machine, bool with_its_folder);
   Process* unused_machine(bool member);
+  bool has_struck_disk() const;
 
   const Surroundings& world_;
   Cluster& cluster_;
   OperatorMachine machine_;
   Way way_;
+  bool keeps_groups_ = false;  // the restore has the option `copies`
   Configuration old_members_;
   std::vector<Process*> unused_;
   std::deque<BareServer> servers_;

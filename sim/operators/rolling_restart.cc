@@ -59,6 +59,7 @@ void RollingRestart::judge_ready(const Process& process, const std::vector<Index
   // Its own start has ended the calm.
   if (world_.calm_since() > started + seconds(1) || committed.empty()) return;
   for (const Replica* replica : process.replicas()) {
+    if (!process.parts()->node.is_needed_by(replica->group())) continue;
     const Index wanted = committed.at(replica->group().value - 1);
     const ProtocolStatus status = replica->protocol().status();
     const Process* leader = cluster_.leader(replica->group());

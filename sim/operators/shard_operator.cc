@@ -29,6 +29,9 @@ ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const 
 void ShardOperator::start() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
+  if (option_value(plan_, "copies") == 0) return;
+  if (option_value(plan_, "drain-ms") > 0) spawn("drains", &ShardOperator::drain_nodes);
+  if (option_value(plan_, "reshape-ms") > 0) spawn("reshapes", &ShardOperator::reshape);
 }
 
 void ShardOperator::spawn(const char* name, void (ShardOperator::*work)(Client&)) {
@@ -49,7 +52,9 @@ void ShardOperator::pause(Duration mean) {
 }
 
 void ShardOperator::found_and_move(Client& client) {
-  const std::uint64_t groups = world_.oracles.groups();
+  // The limit on copies founds the last group.
+  const bool limits = option_value(plan_, "copies") > 0;
+  const std::uint64_t groups = world_.oracles.groups() - (limits ? 1 : 0);
   if (option_value(plan_, "founded-split") != 0) await_founding();
   pause(milliseconds(option_value(plan_, "split-after-ms")));
   const auto split = [&](std::uint64_t count) {
@@ -61,10 +66,24 @@ void ShardOperator::found_and_move(Client& client) {
     pause(seconds(1));
   }
   split(groups);
+  for (; limits && !stopped_ && !cluster_.placement().selective; pause(milliseconds(100)))
+    placement_.limit_copies();
   const Duration mean = milliseconds(option_value(plan_, "slot-move-ms"));
   for (pause(mean); !stopped_ && mean > Duration{}; pause(mean)) {
     world_.counters.offer(FaultKind::kSlotMove);
     ask_to_move(client, draw_move());
+  }
+}
+
+void ShardOperator::drain_nodes(Client&) {
+  const Duration mean = milliseconds(option_value(plan_, "drain-ms"));
+  for (pause(mean); !stopped_; pause(mean)) placement_.drain_or_undo();
+}
+
+void ShardOperator::reshape(Client&) {
+  const Duration mean = milliseconds(option_value(plan_, "reshape-ms"));
+  for (pause(mean); !stopped_; pause(mean)) {
+    if (cluster_.placement().selective) placement_.reshape();
   }
 }
 
@@ -103,7 +122,10 @@ void ShardOperator::order(const FaultAction& move) {
 void ShardOperator::carry_out_orders(Client& client) {
   while (!stopped_ && cluster_.groups() < world_.oracles.groups()) pause(milliseconds(100));
   for (; !stopped_ && !orders_.empty(); orders_.pop_front()) {
-    const Assignment move = move_of(*orders_.front());
+    Assignment move = move_of(*orders_.front());
+    const Placement& placement = cluster_.placement();
+    move.target = std::clamp(move.target, placement.first_data_group(),
+                             placement.last_data_group(world_.oracles.groups()));
     while (!stopped_ && !ask_to_move(client, move)) pause(milliseconds(20));
   }
 }
@@ -149,7 +171,10 @@ Assignment ShardOperator::draw_move() {
       machine_.random.below(machine_.random.chance(1, 4) ? kHashSlots / 10 : 8);
   const auto last =
       static_cast<std::uint16_t>(std::min<std::uint64_t>(first + more, kHashSlots - 1));
-  return {{first, last}, GroupId{1 + machine_.random.below(world_.oracles.groups())}};
+  const GroupId lowest = cluster_.placement().first_data_group();
+  const GroupId highest = cluster_.placement().last_data_group(world_.oracles.groups());
+  return {{first, last},
+          GroupId{lowest.value + machine_.random.below(highest.value - lowest.value + 1)}};
 }
 
 std::optional<std::uint16_t> ShardOperator::slot_of_some_key() {

@@ -15,6 +15,7 @@
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/operator_machine.h"
+#include "sim/operators/placement_operator.h"
 
 namespace synchrodb::sim {
 
@@ -36,6 +37,8 @@ class ShardOperator {
   void pause(Duration mean);
   void found_and_move(Client& client);
   void await_founding();
+  void drain_nodes(Client& client);
+  void reshape(Client& client);
   bool move_by_command(const Assignment& move);
   void carry_out_orders(Client& client);
   // Whether the first group has accepted it.
@@ -54,6 +57,7 @@ class ShardOperator {
   const Plan& plan_;
   std::function<void(std::string)> wrong_;
   OperatorMachine machine_;
+  PlacementOperator placement_{machine_, cluster_, plan_};
   std::deque<const FaultAction*> orders_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;

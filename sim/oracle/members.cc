@@ -28,6 +28,28 @@ void Oracle::note_members(const Entry& entry) {
   }
 }
 
+const Configuration* Oracle::members_after(Index index) const {
+  return !members_.empty() && members_.back().index > index ? &members_.back().configuration
+                                                            : nullptr;
+}
+
+// A damaged log may have lost the entry that added the node again, which would have stopped it.
+void Oracle::on_dropped(std::uint32_t node, Index as_of) {
+  NodeState& n = nodes_[node];
+  const Configuration& members =
+      members_.empty() ? n.protocol->configuration() : members_.back().configuration;
+  if (members.is_voter(n.id) && !n.damaged) {
+    violate(
+        "needed-replica-dropped",
+        name(node) + " dropped its replica, and the committed configuration has " + text(members));
+  }
+  const bool known = as_of && as_of <= committed();
+  n.dropped = std::max(n.dropped, {known ? committed_term(as_of) : n.last_term, as_of});
+  n.commit = n.applied = n.durable = n.last = n.executed = {};
+  n.durable_term = n.last_term = {};
+  n.configuration = n.protocol->configuration();
+}
+
 void Oracle::note_appended_members(const Entry& entry) {
   const bool known =
       std::any_of(appended_members_.begin(), appended_members_.end(), [&](const Members& each) {

@@ -32,6 +32,7 @@ void Oracle::on_start(std::uint32_t node, NodeId id) {
   fresh.unreadable = n.unreadable;
   if (n.id == id) {  // what was durable before a crash still is
     fresh.held = n.held;
+    fresh.dropped = n.dropped;
     fresh.lying = n.lying;
     fresh.damaged = n.damaged;
     fresh.mending = n.mending;
@@ -147,6 +148,9 @@ void Oracle::on_trace(std::uint32_t node, const Protocol& protocol, const TraceE
     case TraceKind::kRecoveryFinished:
       n.mending = false;
       break;
+    case TraceKind::kDropped:
+      on_dropped(node, event.index);
+      break;
     case TraceKind::kSnapshotInstalled:  // in the place of the whole log
       n.last = event.index;
       n.last_term = protocol.term_at(event.index).value_or(Term{});
@@ -214,7 +218,7 @@ bool Oracle::durable_on_quorum(const std::vector<NodeId>& voters, Index index) c
       continue;
     }
     for (const NodeState& n : nodes_) {
-      if (n.id == voter && (n.durable >= index || n.damaged)) {
+      if (n.id == voter && (std::max(n.durable, n.dropped.second) >= index || n.damaged)) {
         ++holders;
         break;
       }
@@ -296,10 +300,8 @@ bool Oracle::would_elect(const NodeState& candidate, const std::vector<NodeId>& 
   for (const NodeId voter : voters) {
     for (const NodeState& n : nodes_) {
       if (n.id != voter || !n.up || n.protocol == nullptr) continue;
-      const bool up_to_date =
-          candidate.durable_term > n.durable_term ||
-          (candidate.durable_term == n.durable_term && candidate.durable >= n.durable);
-      if (up_to_date) ++votes;
+      const std::pair log(candidate.durable_term, candidate.durable);
+      if (log >= std::max(std::pair(n.durable_term, n.durable), n.dropped)) ++votes;
       break;
     }
   }

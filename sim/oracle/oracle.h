@@ -91,6 +91,9 @@ class Oracle {
   // Term of a committed entry; 1 <= index <= committed().
   Term committed_term(Index index) const { return committed_[index.value - 1].term; }
 
+  // The last committed configuration, unless there is none or it is at or before `index`.
+  const Configuration* members_after(Index index) const;
+
   // At the end, with all nodes at rest: every acknowledged write is still there.
   void finish();
 
@@ -146,6 +149,8 @@ class Oracle {
     // The last entry that it has had on its disk when that was committed, in this life or an
     // earlier one.
     std::pair<Term, Index> held;
+    // The committed entry as of which it has dropped its replica; it votes for no earlier log.
+    std::pair<Term, Index> dropped;
     // What its log ended with when it campaigned last, and in which term that was.
     Term campaign;
     std::pair<Term, Index> campaign_log;
@@ -172,6 +177,7 @@ class Oracle {
   void note_appended_members(const Entry& entry);
   void check_members(std::uint32_t node, const SnapshotMeta& meta, const char* where);
   void check_members_in_force(std::uint32_t node);
+  void on_dropped(std::uint32_t node, Index as_of);
   void check_session(std::uint32_t node, const StateMachine& machine,
                      const SessionLedger::Known& known);
   void check_sessions(std::uint32_t node, const StateMachine& machine);

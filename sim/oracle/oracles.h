@@ -9,6 +9,7 @@
 #include "sim/oracle/command_places.h"
 #include "sim/oracle/named_group.h"
 #include "sim/oracle/oracle.h"
+#include "sim/oracle/placement_oracle.h"
 #include "sim/oracle/shard_oracle.h"
 #include "sim/rules/request_rules.h"
 
@@ -18,7 +19,7 @@ class Oracles {
  public:
   // `groups`: so many there may be.
   Oracles(std::uint64_t groups, const std::function<void(Violation)>& on_violation)
-      : requests_(groups), places_(groups), shards_(on_violation) {
+      : requests_(groups), places_(groups), shards_(on_violation), placement_(on_violation) {
     for (std::uint64_t id = 1; id <= groups; ++id) {
       logs_.emplace_back([on_violation, groups, id](Violation violation) {
         const bool of_machine = violation.property == "unexplained-end";
@@ -40,6 +41,7 @@ class Oracles {
   CommandPlaces& places(GroupId group) { return places_.at(group.value - 1); }
   const CommandPlaces& places(GroupId group) const { return places_.at(group.value - 1); }
   ShardOracle& shards() { return shards_; }
+  PlacementOracle& placement() { return placement_; }
 
   // One order of the committed entries of all groups, which respects real time. With one group it
   // is the log. A transaction over groups stands where it was decided: its keys are locked from
@@ -60,6 +62,7 @@ class Oracles {
   std::deque<RequestRules> requests_;
   std::deque<CommandPlaces> places_;
   ShardOracle shards_;
+  PlacementOracle placement_;
 };
 
 }  // namespace synchrodb::sim

@@ -53,7 +53,7 @@ void Oracle::check_vote(std::uint32_t node, NodeId candidate, Term term) {
 }
 
 void Oracle::on_recovered(std::uint32_t node, const DurableState& durable) {
-  const NodeState& n = state(node);
+  NodeState& n = state(node);
   if (durable.hard_state.term < n.sent_term) {
     violate("promise-broken", name(node) + " sent messages of " + text(n.sent_term) +
                                   " and found " + text(durable.hard_state.term) + " on its disk");
@@ -68,6 +68,11 @@ void Oracle::on_recovered(std::uint32_t node, const DurableState& durable) {
   if (last < n.durable && !may_lack_entries(n)) {
     violate("forgotten-log", name(node) + " had " + text(n.durable) +
                                  " on its disk, and found a log that ends at " + text(last));
+  }
+  if (n.dropped.second && !n.durable && last) {  // a crash has undone the drop
+    n.durable = last;
+    n.durable_term =
+        durable.entries.empty() ? durable.snapshot->term : durable.entries.back()->term();
   }
   for (const EntryRef& entry : durable.entries) {
     const std::size_t at = entry->index().value - 1;

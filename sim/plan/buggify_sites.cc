@@ -5,7 +5,8 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 17> kSites{
+constexpr std::array<std::string_view, 18> kSites{
+    "dropper.slow",
     "links.partitions-reject",
     "mover.slow",
     "replica.long-commands",
@@ -32,7 +33,7 @@ std::span<const std::string_view> buggify_sites() {
 }
 
 bool needs_groups(std::string_view site) {
-  return site == "mover.slow" || site == "replica.skips-lock-queue";
+  return site == "dropper.slow" || site == "mover.slow" || site == "replica.skips-lock-queue";
 }
 
 bool denies_service(std::string_view site) {

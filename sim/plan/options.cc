@@ -5,6 +5,7 @@
 #include <string>
 
 #include "consensus/assert.h"
+#include "engine/placement/placement.h"
 #include "sim/base/nearest_word.h"
 
 namespace synchrodb::sim {
@@ -190,6 +191,18 @@ constexpr std::array kOptions{
         "started without; 0: it is not"},
     OptionSpec{"founded-split", "", 0, 0, 1,
                "the servers found the groups themselves, by their option `groups`"},
+    OptionSpec{"copies", "copies", 0, 0, kMaxCopies,
+               "each group but the first is on so many nodes, and the first has no slots; 0: every "
+               "node has every group"},
+    OptionSpec{"zones", "zones", 0, 0, 31,
+               "with copies: the machines are in so many zones, in turn"},
+    OptionSpec{"repair-after-ms", "ms", 300'000, 1'000, 86'400'000,
+               "with copies: those of a node that is silent for so long are rebuilt elsewhere"},
+    OptionSpec{"drain-ms", "ms", 0, 0, 600'000,
+               "with copies: about so often an operator drains a node, or undoes that; 0: never"},
+    OptionSpec{"reshape-ms", "ms", 0, 0, 600'000,
+               "with copies: about so often an operator merges groups, splits them again, or "
+               "changes the number of copies; 0: never"},
     OptionSpec{"auto-rebalance", "", 0, 0, 1,
                "the servers even out the groups' slots by themselves"},
     OptionSpec{

@@ -259,7 +259,18 @@ Result<> check_damage(const Plan& plan) {
   return {};
 }
 
+Result<> check_copies(const Plan& plan) {
+  const std::int64_t copies = option_value(plan, "copies");
+  if (copies > 0 && option_value(plan, "groups") == 1)
+    return invalid("options.copies", "needs the option groups, 2 or more");
+  if (copies > plan.nodes)
+    return invalid("options.copies",
+                   "needs as many nodes, and there are " + std::to_string(plan.nodes));
+  return {};
+}
+
 Result<> check_faults(const Plan& plan) {
+  if (Result<> r = check_copies(plan); !r) return r;
   if (plan.faults.size() > kMaxFaultActions) {
     return invalid("faults", "more than " + std::to_string(kMaxFaultActions));
   }
@@ -422,7 +433,9 @@ std::uint32_t smallest_membership(std::uint32_t nodes) {
 
 std::uint32_t damage_budget(const Plan& plan, bool membership_changes) {
   if (plan.beyond_budget) return plan.nodes;
-  const std::uint32_t voters = membership_changes ? smallest_membership(plan.nodes) : plan.nodes;
+  std::uint32_t voters = membership_changes ? smallest_membership(plan.nodes) : plan.nodes;
+  if (const std::int64_t copies = option_value(plan, "copies"); copies > 0)
+    voters = std::min(voters, static_cast<std::uint32_t>(copies));
   return voters == 0 ? 0 : (voters - 1) / 2;
 }
 

@@ -76,6 +76,10 @@ constexpr std::array kProperties{
         "cluster-map",
         "a node's CLUSTER SLOTS has each slot once, ascending and merged, and shows the "
         "master that its -MOVED names; that it becomes right at rest is a part of liveness"},
+    PropertySpec{"needed-replica-dropped",
+                 "no node drops its replica of a group whose committed configuration has it as a "
+                 "voter"},
+    PropertySpec{"copies-kept", "moving a group to other nodes keeps its number of voters"},
     PropertySpec{"lost-folder-served",
                  "a node that has lost its data folder is kept out: it neither votes nor follows"},
     PropertySpec{

@@ -66,6 +66,15 @@ class CheckedRaft final : public Protocol {
     raft_->on_snapshot_staged(now, meta, intact);
     check(step);
   }
+  bool drop(const Now& now, Term term, Index index) override {
+    const std::pair end(raft_->log().last_term(), raft_->log().last());
+    if (!raft_->drop(now, term, index)) return false;
+    durability_.on_dropped(end);
+    replication_.on_dropped();
+    invariants_.on_dropped();
+    return true;
+  }
+
   void on_sign_of_life(const Now& now, NodeId from) override {
     if (from == raft_->leader()) elections_.excuse_silence(now.mono);
     raft_->on_sign_of_life(now, from);

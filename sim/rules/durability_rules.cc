@@ -33,9 +33,15 @@ std::optional<std::string> DurabilityRules::judge_log(const Raft& started) const
   return "has lost " + text(index) + ", " + text(term) + ", and does not know it";
 }
 
+std::optional<std::string> DurabilityRules::judge_dropped(const DurableState& found) const {
+  if (!dropped_ || (!found.snapshot && found.entries.empty())) return std::nullopt;
+  return "recovers a replica that it has dropped";
+}
+
 void DurabilityRules::check_recovered(const HardState& found) {
   if (const auto wrong = judge_hard_state(found)) broken_(*wrong);
   durable_ = found;
+  dropping_ = {};
   writing_.clear();
 }
 
@@ -50,6 +56,11 @@ void DurabilityRules::check(const Raft& raft, const Effects& effects) {
     latest = batch->hard_state.value_or(latest);
     Index first = batch->entries.empty() ? Index{} : batch->entries.front()->index();
     if (batch->install) first = batch->install->index;
+    if (batch->drop) dropping_ = batch->id;
+    if (first) {
+      dropping_ = {};
+      dropped_ = false;
+    }
     writing_.push_back({batch->id, latest, first, handed_bytes_});
     for (const EntryRef& entry : batch->entries) handed_bytes_ += entry->size();
   }
@@ -86,6 +97,7 @@ void DurabilityRules::check_proposed(const Raft& raft) {
 
 void DurabilityRules::on_durable(IoId id) {
   durable_ = hard_state_after(id);
+  dropped_ = dropped_ || (dropping_ && dropping_ <= id);
   while (!writing_.empty() && writing_.front().id <= id) writing_.pop_front();
 }
 
@@ -94,6 +106,11 @@ void DurabilityRules::on_wiped() {
   durable_ = {};
   last_ = {};
   unrepaired_ = {};
+  dropped_ = false;
+}
+
+void DurabilityRules::on_dropped(std::pair<Term, Index> end) {
+  unrepaired_ = std::max(unrepaired_, end);
 }
 
 const HardState& DurabilityRules::hard_state_after(IoId id) const {

@@ -20,6 +20,8 @@ class DurabilityRules {
   // What would be wrong with a start that found this.
   std::optional<std::string> judge_hard_state(const HardState& found) const;
   std::optional<std::string> judge_log(const Raft& started) const;
+  // Only where the disk is whole: damage may take the record of a drop.
+  std::optional<std::string> judge_dropped(const DurableState& found) const;
 
   // At a start: first what storage found, then what Raft made of it.
   void check_recovered(const HardState& found);
@@ -31,6 +33,8 @@ class DurabilityRules {
   void check_proposed(const Raft& raft);
   void on_durable(IoId id);
   void on_wiped();
+  // `end`: of the log that Raft has dropped.
+  void on_dropped(std::pair<Term, Index> end);
 
   const HardState& hard_state() const { return durable_; }
 
@@ -53,7 +57,9 @@ class DurabilityRules {
   HardState durable_;
   Index last_;  // of the durable log
   Term last_term_;
-  std::pair<Term, Index> unrepaired_;  // the last entry that damage took
+  std::pair<Term, Index> unrepaired_;  // the last entry that damage, or a drop, took
+  IoId dropping_;                      // the batch of a drop that no entry has followed
+  bool dropped_ = false;               // that batch is durable
 };
 
 }  // namespace synchrodb::sim

@@ -41,7 +41,7 @@ void RecoveryAudit::on_event(std::string_view event) {
   constexpr unsigned kSyncsOfAnEvent = 10;
   installed_ = installed_ || event == "snapshot-installed";
   const bool rare = event == "started" || event == "recovered" || event == "vote-granted" ||
-                    event == "recovery-finished" || event == "truncated" ||
+                    event == "recovery-finished" || event == "truncated" || event == "dropped" ||
                     event == "snapshot-installed" ||
                     (event == "snapshot-taken" && std::exchange(installed_, false));
   if (rare) rare_syncs_ = kSyncsOfAnEvent;
@@ -62,6 +62,7 @@ void RecoveryAudit::before_sync(const SimDisk& disk, bool struck, NodeId node, T
   // Until the first term is durable, the hard state may have only one copy.
   const bool damages = !struck && promised_.front().hard_state().term && random_.chance(1, 3);
   const std::string damage = damages ? image.damage(random_) : "";
+  image_is_whole_ = !struck && !damages;
   for (const char* restarts : {"a restart", "two restarts"}) {
     const std::optional<std::string> wrong = recover(image, node);
     if (!wrong) continue;
@@ -88,6 +89,7 @@ std::optional<std::string> RecoveryAudit::judge(Storage& storage, GroupId group,
                                                 NodeId node) {
   const DurabilityRules& promised = promised_[group.value - 1];
   if (auto wrong = promised.judge_hard_state(state.hard_state)) return wrong;
+  if (auto wrong = promised.judge_dropped(state); wrong && image_is_whole_) return wrong;
   if (state.snapshot) {
     const Result<> loaded = load_snapshot(storage, group, options_.replica.state);
     if (!loaded) return "cannot load its snapshot: " + loaded.error().message;

@@ -39,8 +39,9 @@ class RecoveryAudit {
   Stream random_;
   std::int64_t bytes_per_second_;
   std::int64_t spent_ = 0;
-  unsigned rare_syncs_ = 0;  // still to come
-  bool installed_ = false;   // a snapshot, since the node last made one
+  bool image_is_whole_ = true;  // of the audit under way
+  unsigned rare_syncs_ = 0;     // still to come
+  bool installed_ = false;      // a snapshot, since the node last made one
 };
 
 }  // namespace synchrodb::sim

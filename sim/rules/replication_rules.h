@@ -14,6 +14,7 @@ class ReplicationRules {
 
   void check(const Transition& step);
   void check_sent(const Message& message);
+  void on_dropped() { verified_ = {}; }
 
  private:
   void check_acknowledgement(const Transition& step);

@@ -38,6 +38,7 @@ class RequestRules::Watcher final : public Responder {
 std::unique_ptr<Responder> RequestRules::watch(const ClientRequest& request,
                                                std::unique_ptr<Responder> responder,
                                                const BrokenRule& broken) {
+  if (request.kind == ClientRequest::Kind::kNode) return responder;
   const std::optional<RequestName> name = synchrodb::name_of(request.payload);
   if (!name) return responder;
   Write& write = write_of(*name);

@@ -42,6 +42,27 @@ bool has_defect_of_shards(const PlanShape& shape) {
          named->defect <= Defect::kReadOverGroupsNotValidated;
 }
 
+bool has_defect_of_placement(const PlanShape& shape) {
+  const auto named = std::ranges::find(defect_table(), shape.defect, &DefectName::name);
+  return named != defect_table().end() && named->defect >= Defect::kDropForgetsBound &&
+         named->defect <= Defect::kPlannerActsOnOne;
+}
+
+void draw_placement(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
+  Draw draw(seed, "placement");
+  const auto set = [&](const char* name, std::int64_t value) {
+    if (value > 0) set_unless_fixed(shape, plan, name, value);
+  };
+  set("zones", draw.pick<std::int64_t>({0, 0, 0, 2, 3, 3, 4}));
+  if (!shape.faults.empty() && shape.faults.front() != "all" && !has_defect_of_placement(shape))
+    return;
+  const std::int64_t stretch = stretch_of(shape, plan);
+  set("repair-after-ms", draw.pick<std::int64_t>({0, 1'000, 1'000, 3'000}));
+  set("drain-ms", stretch * draw.pick<std::int64_t>({0, 200, 500, 500, 1'500}));
+  set("reshape-ms", stretch * draw.pick<std::int64_t>({0, 0, 0, 2'000}));
+  if (draw.chance(1, 3)) plan.buggify["dropper.slow"] = 500'000;
+}
+
 bool allows_moves(const PlanShape& shape) {
   return shape.faults.empty() || shape.faults.front() == "all" || names_moves(shape) ||
          has_defect_of_shards(shape);
@@ -54,13 +75,25 @@ bool asks_for_groups(const PlanShape& shape) {
   return groups != shape.options.end() && groups->second > 1;
 }
 
+bool asks_for_copies(const PlanShape& shape) {
+  const auto copies = shape.options.find("copies");
+  return copies != shape.options.end() && copies->second > 0;
+}
+
 PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape) {
+  const auto placed_groups = Draw(seed, "groups/placed").pick<std::int64_t>({2, 3, 3, 4, 4, 5, 7});
+  if (has_defect_of_placement(shape)) shape.options.try_emplace("copies", 3);
+  if (asks_for_copies(shape)) shape.options.try_emplace("groups", placed_groups);
   Draw groups(seed, "groups");
   if (has_defect_of_shards(shape)) shape.options.try_emplace("groups", groups.between(2, 4));
   if (names_moves(shape)) shape.options.try_emplace("groups", groups.between(2, 8));
   Draw open(seed, "groups/open");
   const std::uint64_t one_in = is_about_the_server(draw_situation(seed, shape)) ? 2 : 5;
   if (shape.draw_nodes && shape.faults.empty() && !shape.beyond_budget && open.chance(1, one_in)) {
+    if (!shape.options.contains("groups") && Draw(seed, "copies").chance(1, 4) &&
+        shape.options.try_emplace("copies", 3).second) {
+      shape.options["groups"] = placed_groups;
+    }
     shape.options.try_emplace("groups", open.pick<std::int64_t>({2, 2, 2, 2, 3, 3, 3, 4, 4, 6}));
   }
   return shape;
@@ -100,6 +133,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   set("pipeline-order", draw.pick<std::int64_t>({0, 1}));
   if (draw.chance(1, 10) && shape.faults.empty()) delay_applying(plan);
   set("faulted-group", Draw(seed, "faulted-group").between(1, option_value(plan, "groups")));
+  if (asks_for_copies(shape)) draw_placement(seed, shape, plan);
   // As servers forward. At a fixed interval, hundreds of clients can keep a leader that also serves
   // the operator's drills too busy to answer any of them.
   set("client-attempt-growth", 2);

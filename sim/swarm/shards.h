@@ -9,7 +9,9 @@
 namespace synchrodb::sim {
 
 bool asks_for_groups(const PlanShape& shape);
-// With several groups if its defect or one of its faults needs them, and it does not say how many.
+bool asks_for_copies(const PlanShape& shape);
+// With several groups, and copies, if its defect or one of its faults needs them, and it does not
+// say how many.
 PlanShape with_groups_if_needed(std::uint64_t seed, PlanShape shape);
 
 const WorkloadSpec& draw_sharded_spec(std::uint64_t seed);

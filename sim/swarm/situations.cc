@@ -9,6 +9,7 @@
 #include "sim/plan/options.h"
 #include "sim/plan/workload_table.h"
 #include "sim/swarm/draw.h"
+#include "sim/swarm/shards.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -191,7 +192,7 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
   enabled.clear();
   // The fewer nodes, the more depends on each.
   const bool small = situation > Situation::kFarLeader && draw.coin();
-  if (small && shape.draw_nodes) plan.nodes = 3;
+  if (small && shape.draw_nodes && !asks_for_copies(shape)) plan.nodes = 3;
   switch (situation) {
     case Situation::kLateAnswers:
     case Situation::kHandover:

@@ -64,6 +64,11 @@ void draw_size(std::uint64_t seed, const PlanShape& shape, Situation situation, 
   plan.nodes = shape.nodes;
   if (shape.draw_nodes && open)
     plan.nodes = static_cast<std::uint32_t>(draw_share(Draw(seed, "size/nodes"), kNodes));
+  if (shape.draw_nodes && asks_for_copies(shape)) {
+    if (open)
+      plan.nodes = Draw(seed, "size/holders").pick<std::uint32_t>({4, 4, 4, 5, 5, 6, 6, 7, 9, 12});
+    plan.nodes = std::max(plan.nodes, static_cast<std::uint32_t>(shape.options.at("copies")));
+  }
   plan.time = shape.draw_time ? draw_time(seed, situation, shape, plan) : shape.time;
   plan.workload.milli_rate = shape.milli_rate;
   if (!shape.draw_rate) return;

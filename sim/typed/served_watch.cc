@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/server/feeds/feeds.h"
 #include "sim/base/marks.h"
 
 namespace synchrodb::sim {
@@ -94,7 +95,7 @@ void ServedWatch::look() {
 std::pair<GroupId, Term> ServedWatch::leaderless_group() const {
   for (const Replica* replica : parts_.node.replicas()) {
     const ProtocolStatus status = replica->protocol().status();
-    if (!status.leader) return {replica->group(), status.term};
+    if (!parts_.node.leader(replica->group())) return {replica->group(), status.term};
   }
   return {};
 }
@@ -124,7 +125,9 @@ void ServedWatch::end(Watcher::End reason) {
   SOMETIMES(reason == Watcher::End::kFellBehind, "a watch fell behind");
   SOMETIMES(reason == Watcher::End::kNoLeader, "a node without a leader ended a watch");
   SOMETIMES(reason == Watcher::End::kShutdown, "a shutdown ended a watch");
-  const bool leaderless = leaderless_group().first && parts_.host.now() - begun_ >= seconds(4);
+  const bool unfed = parts_.feeds->silence(FeedKind::kHistory) >= seconds(1);
+  const bool leaderless =
+      (leaderless_group().first || unfed) && parts_.host.now() - begun_ >= seconds(4);
   const bool justified = reason == Watcher::End::kShutdown   ? shuts_down()
                          : reason == Watcher::End::kNoLeader ? leaderless
                                                              : has_forgotten(told_);

@@ -88,6 +88,7 @@ void World::restart_stopped() {
 
 // A core of the members is only known where nobody has, or is about to get, another configuration.
 bool World::members_agree() const {
+  if (option_value(plan_, "copies") > 0) return false;  // each group has a majority of its own
   if (!admin_->idle() || (oracles_.groups() > 1 && admin_->changes_begun() > 0)) return false;
   const Configuration members = cluster_->configuration(kMetaGroup);
   if (members.joint()) return false;

@@ -4,6 +4,7 @@
 
 #include "sim/cluster/cluster_maps.h"
 #include "sim/drills/drills.h"
+#include "sim/liveness/placement_at_rest.h"
 #include "sim/plan/options.h"
 #include "sim/world/world.h"
 
@@ -104,9 +105,9 @@ std::string World::duties_left() {
   if (first.feature_level() < kFeatureLevel && !last_struck_)
     return "every member is upgraded, and the feature level has not risen";
   const bool evens_out = option_value(plan_, "auto-rebalance") != 0 && cluster_->groups() > 1;
-  if (evens_out && !spread_evenly(first.shards().map, cluster_->groups()).empty())
+  if (evens_out && !first.shards().directory.rebalance(first.shards().map).empty())
     return "the slots were not rebalanced";
-  return "";
+  return cluster_->placement().selective ? unfinished_placement(*cluster_) : "";
 }
 
 std::string World::unsettled(GroupId group) {
@@ -119,14 +120,14 @@ std::string World::unsettled(GroupId group) {
   if (leading.configuration().joint()) return "a change of the members was never completed";
   if (at_leader.commit < at_leader.last) return apart;
   // A member that is down never catches up, and the one that it replaces stays.
-  const std::vector<NodeId> wanted = cluster_->configuration(kMetaGroup).members();
+  const std::vector<NodeId> wanted = cluster_->wanted(group).members();
   const auto runs = [this](NodeId id) {
     const Process* process = cluster_->find(id);
     return process != nullptr && process->running();
   };
   if (group != kMetaGroup && std::ranges::all_of(wanted, runs) &&
       leading.configuration().members() != wanted) {
-    return "group " + std::to_string(group.value) + " did not get the members of the first";
+    return "group " + std::to_string(group.value) + " did not get the members that it should have";
   }
   for (const NodeId id : leading.configuration().members()) {
     const Process* process = cluster_->find(id);
@@ -142,7 +143,7 @@ std::string World::unsettled(GroupId group) {
 void World::compare_contents() {
   for (std::uint32_t i = 0; i < cluster_->size(); ++i) {
     for (const Replica* replica : (*cluster_)[i].replicas()) {
-      if (replica->mid_command()) continue;
+      if (replica->mid_command() || replica->vacant()) continue;
       oracles_.of(replica->group()).compare_contents(i, replica->state_machine());
     }
   }

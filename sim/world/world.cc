@@ -119,6 +119,7 @@ World::World(const Plan& plan, const RunOptions& options)
   surroundings_.calm_since = [this] { return calm_since(); };
   surroundings_.sockets = &sockets_;
   surroundings_.server = server_options(plan_);
+  surroundings_.zones = static_cast<std::uint32_t>(option_value(plan_, "zones"));
   surroundings_.contradicted = [this](const Violation& violation) { contradicted(violation); };
   if (!plan_.beyond_budget)
     surroundings_.audited_bytes_per_second = option_value(plan_, "audit-bytes-per-second");

@@ -34,6 +34,7 @@ TEST(Chaos, NoSeedViolatesSafetyOrLiveness) {
     sum.restores += r.restores;
     sum.recoveries += r.recoveries;
     sum.configurations += r.configurations;
+    sum.drops += r.drops;
   }
   std::printf(
       "commits %llu, reads %llu, by lease %llu, elections %llu, restores %llu, recoveries "
@@ -50,6 +51,7 @@ TEST(Chaos, NoSeedViolatesSafetyOrLiveness) {
   EXPECT_GT(sum.restores, seeds / 20);
   EXPECT_GT(sum.recoveries, seeds / 50);
   EXPECT_GT(sum.configurations, seeds / 2);
+  EXPECT_GT(sum.drops, seeds / 100);
 }
 
 }  // namespace chaos_test

@@ -3,6 +3,8 @@
 
 #include "cmd/cli/cluster/commands.h"
 
+#include "cmd/cli/cluster/shard_progress.h"
+
 namespace synchrodb::cli {
 namespace {
 
@@ -12,6 +14,7 @@ struct ChangeArguments {
   std::uint64_t node = 0;
   std::string rpc;
   bool learner = false;
+  bool no_wait = false;
   std::string level;
 };
 
@@ -23,15 +26,33 @@ int add_command(Operator& op, const ChangeArguments& arguments) {
   Result<bool> added =
       op.ask(node.value()->add(arguments.node, arguments.rpc, arguments.learner, op.timeout()));
   if (!added) return op.fail(added.error());
+  if (!arguments.learner && !arguments.no_wait && limits_copies(op)) {
+    if (const auto placed = await_moves(op, arguments.node); !placed)
+      return op.fail(placed.error());
+  }
   const std::string role = arguments.learner ? "learner" : "voter";
   return op.done("node " + std::to_string(arguments.node) + " is a " + role +
                      (added.value() ? " already" : " now"),
                  {{"node", arguments.node}, {"rpc", arguments.rpc}, {"role", role}});
 }
 
+// The node that is asked would drain it too, but shows no progress and gives up sooner.
+Result<> drain_first(Operator& op, Client& asked, std::uint64_t node) {
+  if (!limits_copies(op)) return {};
+  const auto status = op.ask(asked.status(), kNothingChanged);
+  if (!status) return status.error();
+  if (status.value().node == node) return {};  // it refuses to remove itself
+  if (const auto begun = op.ask(asked.place({.drain = node}), kOutcomeUnknown); !begun)
+    return begun.error();
+  const auto drained = await_moves(op);
+  return drained ? Result<>() : drained.error();
+}
+
 int remove_command(Operator& op, const ChangeArguments& arguments) {
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
+  if (const Result<> drained = drain_first(op, *node.value(), arguments.node); !drained)
+    return op.fail(drained.error());
   Result<> removed = op.ask(node.value()->remove(arguments.node));
   if (!removed) return op.fail(removed.error());
   return op.done("node " + std::to_string(arguments.node) +
@@ -68,34 +89,23 @@ int log_level_command(Operator& op, const ChangeArguments& arguments) {
   return op.done("log level: " + arguments.level, {{"level", arguments.level}});
 }
 
-// Ids are never 0: that is "none". (CLI11 by itself takes -1 for a great number.)
-CLI::Option* take_node(CLI::App& word, ChangeArguments& arguments) {
-  const auto check = [](const std::string& text) -> std::string {
-    const bool digits = text.find_first_not_of("0123456789") == std::string::npos;
-    const bool zero = text.find_first_not_of('0') == std::string::npos;
-    return digits && !zero ? "" : "\"" + text + "\" is not a node id (1 or more)";
-  };
-  return word.add_option("node", arguments.node, "id of a node")
-      ->transform(without_leading_zeros)
-      ->check(check, "ID");
-}
-
 }  // namespace
 
 void add_change_words(CLI::App& cluster, Operator& op, int& exit_code) {
   const auto arguments = std::make_shared<ChangeArguments>();
   CLI::App* add = add_word(cluster, op, "add");
-  take_node(*add, *arguments)->required();
+  take_node(*add, arguments->node)->required();
   add->add_option("rpc", arguments->rpc, "HOST:PORT of its RPC port")->required();
   add->add_flag("--learner", arguments->learner, "it stays a learner: it follows, and has no vote");
+  add->add_flag("--no-wait", arguments->no_wait, "returns before it has its share of the replicas");
   add->callback([=, &op, &exit_code] { exit_code = add_command(op, *arguments); });
 
   CLI::App* remove = add_word(cluster, op, "remove");
-  take_node(*remove, *arguments)->required();
+  take_node(*remove, arguments->node)->required();
   remove->callback([=, &op, &exit_code] { exit_code = remove_command(op, *arguments); });
 
   CLI::App* transfer = add_word(cluster, op, "transfer-leader");
-  take_node(*transfer, *arguments);
+  take_node(*transfer, arguments->node);
   transfer->callback([=, &op, &exit_code] { exit_code = transfer_command(op, *arguments); });
 
   add_word(cluster, op, "snapshot")->callback([&op, &exit_code] {

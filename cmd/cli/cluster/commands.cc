@@ -26,6 +26,27 @@ CLI::App* add_word(CLI::App& parent, Operator& op, const std::string& name) {
   return word;
 }
 
+CLI::App* add_planning_word(CLI::App& cluster, Operator& op, const std::string& name, bool& dry_run,
+                            bool& no_wait) {
+  CLI::App* word = add_word(cluster, op, name);
+  word->add_flag("--dry-run", dry_run, "shows what would move, and changes nothing");
+  word->add_flag("--no-wait", no_wait, "returns while the moves go on");
+  word->get_option("--timeout")->description("seconds that may pass without progress");
+  return word;
+}
+
+// Ids are never 0: that is "none". (CLI11 by itself takes -1 for a great number.)
+CLI::Option* take_node(CLI::App& word, std::uint64_t& node) {
+  const auto check = [](const std::string& text) -> std::string {
+    const bool digits = text.find_first_not_of("0123456789") == std::string::npos;
+    const bool zero = text.find_first_not_of('0') == std::string::npos;
+    return digits && !zero ? "" : "\"" + text + "\" is not a node id (1 or more)";
+  };
+  return word.add_option("node", node, "id of a node")
+      ->transform(without_leading_zeros)
+      ->check(check, "ID");
+}
+
 int run_administration(const Context& context, std::span<const std::string> words) {
   Operator op(context);
   int exit_code = kExitOk;
@@ -35,6 +56,7 @@ int run_administration(const Context& context, std::span<const std::string> word
   add_view_words(*cluster, op, exit_code);
   add_change_words(*cluster, op, exit_code);
   add_shard_words(*cluster, op, exit_code);
+  add_placement_words(*cluster, op, exit_code);
   add_backup_words(*cluster, op, exit_code);
   add_fault_words(*cluster, op, exit_code);
   // What an operator may look for here, and must do where the data is.

@@ -9,10 +9,10 @@
 namespace synchrodb::cli {
 namespace {
 
-constexpr std::array<ClusterWord, 20> kWords = {{
+constexpr std::array<ClusterWord, 23> kWords = {{
     {"status", "", "every node: role, term, log, keys, memory"},
     {"members", "", "who belongs to the cluster, as the asked node knows it"},
-    {"add", "ID HOST:RPCPORT [--learner]", "adds a node: learner first, then voter"},
+    {"add", "ID HOST:RPCPORT [--learner] [--no-wait]", "adds a node: learner first, then voter"},
     {"remove", "ID", "removes a node; its id is never to be given to another"},
     {"transfer-leader", "[ID]", "hands group 1 to a voter (the most up to date)"},
     {"groups", "",
@@ -21,6 +21,9 @@ constexpr std::array<ClusterWord, 20> kWords = {{
     {"rebalance", "[--dry-run] [--no-wait]", "moves slots until all groups have as many"},
     {"move", "SLOTS GROUP [--dry-run] [--no-wait]", "moves slots, such as 0-999,2000, to a group"},
     {"cancel-moves", "", "drops the moves that have not begun"},
+    {"merge", "GROUPS [--dry-run] [--no-wait]", "moves all slots into this number of groups"},
+    {"copies", "N|all [--dry-run] [--no-wait]", "keeps each group on this number of nodes"},
+    {"drain", "ID [--undo] [--dry-run] [--no-wait]", "moves all replicas off a node"},
     {"snapshot", "", "the asked node makes a snapshot and drops the log before it"},
     {"backup", "FILE [--replace] [--no-snapshot]", "saves a fresh snapshot of the asked node"},
     {"backup-info", "FILE", "says what a backup is and whether it is whole"},

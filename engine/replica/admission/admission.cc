@@ -139,6 +139,8 @@ void Admission::dispatch(const Now& now, AcceptedRequest&& arrival) {
       return responder.reply(transfer_leadership(now, protocol_, clients_, request.target));
     case ClientRequest::Kind::kStatus:
       return responder.reply(group_status(protocol_, clients_, applier_.own_term_applied()));
+    case ClientRequest::Kind::kNode:
+      return responder.reply(refused("the request is not for a replica", false));
   }
 }
 

@@ -178,6 +178,16 @@ bool Applier::take_loaded_snapshot() {
   return true;
 }
 
+void Applier::drop_state() {
+  // Their entries may have been committed without this node.
+  for (auto& responder : clients_.writes.take_up_to(Index{~std::uint64_t{0}}))
+    responder->reply(ClientReply{});
+  early_replies_.forget();
+  applied_term_ = begun_term_ = {};
+  state_.listen(clients_.blocked.listener());
+  snapshots_.drop();
+}
+
 Result<> Applier::restore_from_disk(const SnapshotMeta& meta) {
   Result<> restored = snapshots_.restore_from_disk(meta);
   if (restored) note_restored(meta);

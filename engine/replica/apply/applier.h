@@ -54,6 +54,8 @@ class Applier {
   // While a command yields: answers the requests that do not depend on it. Returns the keys as they
   // will be, or null if they are not known. Never parks.
   const SpeculativeExecutor* serve_early();
+  // Consensus has dropped the log: empties the state machine. Never parks.
+  void drop_state();
 
   // ---- From any fiber.
 

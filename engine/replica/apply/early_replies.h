@@ -29,6 +29,11 @@ class EarlyReplies {
     paused_ = false;
     speculation_.reset();
   }
+  // The replica was dropped.
+  void forget() {
+    shown_ = published_ = {};
+    unconfirmed_.clear();
+  }
   // Of every applied entry. Asserts that an early reply was the same.
   void confirm(Index index, const Reply& reply);
 

@@ -14,13 +14,16 @@ namespace {
 
 constexpr Duration kLongestRunOfReads = seconds(1);
 
-// The one read that consensus answers, and not the state machine.
-bool asks_for_members(const StateMachine& state, std::string_view request) {
-  return state.shards().in_use() && is_one_of<shard_ops::ReadMembers>(shard_operation_in(request));
-}
-
-Reply members_at(const Protocol& protocol, Index index) {
-  const Configuration members = protocol.snapshot_meta(index).configuration;
+// Answers the one read that needs consensus, and not just the state machine.
+std::optional<Reply> read_members(const Protocol& protocol, const StateMachine& state,
+                                  std::string_view request) {
+  if (!state.shards().in_use()) return std::nullopt;
+  const std::optional<ShardOperation> operation = shard_operation_in(request);
+  const auto* read = operation_as<shard_ops::ReadMembers>(operation);
+  if (read == nullptr) return std::nullopt;
+  Configuration members = protocol.snapshot_meta(state.applied()).configuration;
+  if (const Placement::Group* placed = state.shards().directory.placement.find(read->of))
+    members = {placed->voters, {}, {}};
   return is_valid(members) ? Reply::bulk(encode_configuration(members)) : Reply::nil();
 }
 
@@ -90,9 +93,9 @@ void Reader::serve(Term term, PendingReads::Waiting waiting) {
   PendingReads::Read& read = waiting.read;
   budget_.begin_command();
   bool due = false;
-  Reply reply = asks_for_members(state_, read.request)
-                    ? members_at(protocol_, state_.applied())
-                    : state_.read_encoded(read.request, stamps_.time(), due, &budget_);
+  std::optional<Reply> members = read_members(protocol_, state_, read.request);
+  Reply reply = members ? *std::move(members)
+                        : state_.read_encoded(read.request, stamps_.time(), due, &budget_);
   if (is_busy(reply) && awaits_unlock(waiting)) return;
   if (read.mode) {
     if (due && !defect(Defect::kExpiredKeyStillRead) && awaits_log_time(read)) return;

@@ -174,6 +174,15 @@ Result<> Snapshots::restore_from_disk(const SnapshotMeta& meta) {
   return {};
 }
 
+void Snapshots::drop() {
+  retired_.push_back(std::exchange(state_machine_, StateMachine(state_machine_.options())));
+  current_ = {};
+  incoming_.reset();
+  requested_ = unreadable_ = false;
+  schedule_.begun();
+  schedule_.became_current(0);
+}
+
 bool Snapshots::tidy() {
   sender_.forget_finished(protocol_);
   // Another leader's log has brought all of it.

@@ -79,6 +79,11 @@ class Snapshots final : public SnapshotTransfers {
   // Frees some more of what has been replaced. True if there is more to free: come again soon.
   bool tidy();
 
+  // Nothing is being made, judged, loaded or installed.
+  bool idle() const { return !making_ && staged_.empty() && !to_load_ && !installing_; }
+  // The replica is dropped while this is idle(): the state machine becomes an empty one.
+  void drop();
+
   void send(const SnapshotSend& send) override { sender_.send(send); }
   void receive(const SnapshotPiece& piece) override;
   void install(const SnapshotMeta& meta) override { installing_ = meta.index; }

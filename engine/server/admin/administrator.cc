@@ -213,9 +213,23 @@ void Administrator::remove_member(NodeId node) const {
     refuse("without " + name + " no majority would be running (" + needed +
            "): nothing was changed. Start or remove the silent nodes first");
   }
+  if (directory().placement.copies > 0) drain(node);
   change({{}, {}, {node}}, "removing " + name);
   await_other_groups(kChangePatience);
   parts_.transport.forget(node);
+}
+
+void Administrator::drain(NodeId node) const {
+  if (const std::optional<Placement> next = placement_for(parts_, {.drain = node}))
+    change_directory(step_to_adopt(*next));
+  const Instant deadline = parts_.host.now() + kChangePatience;
+  while (const std::size_t left = count_groups_left_on(parts_, node)) {
+    if (parts_.host.now() >= deadline) {
+      refuse("node " + std::to_string(node.value) + " is draining, and stays a member while " +
+             std::to_string(left) + " groups may need it. To ask again goes on waiting");
+    }
+    parts_.host.sleep(kLook);
+  }
 }
 
 void Administrator::await_other_groups(Duration patience) const {
@@ -321,17 +335,56 @@ void Administrator::change_directory(std::vector<std::string> step) const {
           "it has taken effect, but this node is behind: see `cluster groups` at another");
 }
 
+const Directory& Administrator::directory() const {
+  return replica().state_machine().shards().directory;
+}
+
+std::uint64_t Administrator::data_groups() const {
+  return directory().last_data_group().value + 1 - directory().placement.first_data_group().value;
+}
+
+std::vector<PlannedMove> Administrator::describe(const ShardPlan& plan) const {
+  std::vector<PlannedMove> moves;
+  for (const Move& move : moves_of(parts_, plan))
+    moves.push_back({move, keys_in(parts_, move.source, move.slots)});
+  return moves;
+}
+
 Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wish, bool dry_run) {
   return result_of<std::vector<PlannedMove>>([&] {
     settle();
-    const ShardPlan plan = plan_for(parts_, wish);
-    std::vector<PlannedMove> moves;
-    for (const Move& move : moves_of(parts_, plan)) {
-      moves.push_back({move, keys_in(parts_, move.source, move.slots)});
+    if (wish.groups != 0 && wish.groups < data_groups()) {
+      refuse("the cluster has " + std::to_string(data_groups()) +
+             " groups: nothing was changed. `cluster merge` moves the slots into fewer");
     }
-    if (!dry_run && plan.groups > 1)
-      change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
+    std::optional<Placement> next;
+    if (has_placement(parts_) && wish.groups > data_groups())
+      next = placement_for(parts_, {.data_groups = wish.groups});
+    const ShardPlan plan = plan_for(parts_, wish, next.value_or(directory().placement));
+    std::vector<PlannedMove> moves = describe(plan);
+    if (dry_run) return moves;
+    if (next) change_directory(step_to_adopt(*next));
+    if (plan.groups > 1) change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
     return moves;
+  });
+}
+
+Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry_run) {
+  return result_of<PlacementChange>([&] {
+    settle();
+    if (wish.data_groups > data_groups()) {
+      refuse("the cluster has " + std::to_string(data_groups()) +
+             " groups: nothing was changed. `cluster split` founds more");
+    }
+    PlacementChange change;
+    const std::optional<Placement> next = placement_for(parts_, wish);
+    if (!next) return change;
+    change.relocations = relocations_of(parts_, *next);
+    const Placement& current = directory().placement;
+    if (next->selective != current.selective || next->data_groups != current.data_groups)
+      change.moves = describe(plan_for(parts_, {.rebalance = true}, *next));
+    if (!dry_run) change_directory(step_to_adopt(*next));
+    return change;
   });
 }
 

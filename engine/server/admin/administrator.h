@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "engine/router/client.h"
+#include "engine/server/admin/placement_administration.h"
 #include "engine/server/admin/shard_administration.h"
 #include "engine/server/admin/snapshot_download.h"
 #include "engine/server/parts/server_parts.h"
@@ -17,6 +18,11 @@ namespace synchrodb {
 struct PlannedMove {
   Move move;
   std::uint64_t keys = 0;
+};
+
+struct PlacementChange {
+  std::vector<Relocation> relocations;
+  std::vector<PlannedMove> moves;
 };
 
 struct TakenSnapshots {
@@ -40,6 +46,8 @@ class Administrator {
   Result<SnapshotDownload::Piece> read_snapshot(std::uint64_t index, std::uint64_t offset);
   Result<std::vector<PlannedMove>> plan_shards(const ShardWish& wish, bool dry_run);
   Result<> cancel_moves();
+  // `wish.data_groups` merges; plan_shards() splits.
+  Result<PlacementChange> place(const PlacementWish& wish, bool dry_run);
 
  private:
   Client make_client(Duration patience, std::optional<Duration> of_an_attempt = {}) const;
@@ -59,6 +67,7 @@ class Administrator {
   void await_caught_up(NodeId node, const std::string& rpc, bool added, Instant deadline) const;
   void withdraw_learner(NodeId node) const;
   void remove_member(NodeId node) const;
+  void drain(NodeId node) const;
 
   NodeId hand_over(NodeId target) const;
   void ask_for_transfer(NodeId target) const;
@@ -68,6 +77,9 @@ class Administrator {
   // Returns once this node has applied it.
   void change_directory(std::vector<std::string> step) const;
   void await_other_groups(Duration patience) const;
+  const Directory& directory() const;
+  std::uint64_t data_groups() const;
+  std::vector<PlannedMove> describe(const ShardPlan& plan) const;
 
   const ServerParts& parts_;
   SnapshotDownload download_;

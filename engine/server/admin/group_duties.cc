@@ -1,6 +1,7 @@
 #include "engine/server/admin/group_duties.h"
 
 #include <algorithm>
+#include <map>
 
 #include "consensus/defects.h"
 #include "engine/env/sync.h"
@@ -10,6 +11,8 @@
 #include "engine/replica/driver/successor.h"
 #include "engine/requests/feature_level.h"
 #include "engine/server/admin/move_memory.h"
+#include "engine/server/admin/placement_administration.h"
+#include "engine/server/admin/refusal.h"
 #include "engine/server/admin/shard_administration.h"
 
 namespace synchrodb {
@@ -31,9 +34,24 @@ bool can_be_split(const ServerParts& parts) {
   return first != nullptr && first->state_machine().feature_level() >= kShardsLevel;
 }
 
+// The planner moves the slots into the groups that a placement founds.
+Result<> ask_for_groups(const ServerParts& parts, std::uint64_t groups, std::uint32_t copies) {
+  if (copies == 0) {
+    return ask_for_plan(parts, {groups, parts.meta_replica()->protocol().configuration().voters,
+                                spread_evenly({}, groups)});
+  }
+  try {
+    const std::optional<Placement> placement = placement_for(parts, {copies, groups});
+    return placement ? ask_directory(parts, step_to_adopt(*placement)) : Result<>();
+  } catch (const CommandRefused& refused) {
+    return Error{ErrorCode::kInvalid, refused.why};
+  }
+}
+
 // Whichever founder leads asks, but not for long: if the first leader's option was another, a
 // fail-over must not split a cluster that is in use. Only that leader waits for late members.
-void found_groups(const ServerParts& parts, std::uint64_t groups) {
+void found_groups(const ServerParts& parts, std::uint64_t groups, std::uint32_t copies) {
+  Result<> asked;
   for (Instant deadline = kNever; !parts.sharded() && parts.host.now() < deadline;) {
     parts.host.sleep(milliseconds(20));
     const bool leading = parts.meta_leader() == parts.identity.node;
@@ -41,12 +59,18 @@ void found_groups(const ServerParts& parts, std::uint64_t groups) {
       deadline = std::min(deadline, parts.host.now() + seconds(5));
     }
     if (!leading || !can_be_split(parts)) continue;
-    const ShardPlan plan{groups, parts.meta_replica()->protocol().configuration().voters,
-                         spread_evenly({}, groups)};
-    const Result<> asked = ask_for_plan(parts, plan);
+    asked = ask_for_groups(parts, groups, copies);
     if (asked)
       parts.host.log(LogLevel::kInfo, "shards", "groups were founded", {{"groups", groups}});
   }
+  if (asked || parts.sharded()) return;
+  parts.host.log(LogLevel::kError, "shards", "the groups could not be founded",
+                 {{"why", asked.error().message}});
+}
+
+std::uint64_t count_data_groups(const ServerParts& parts) {
+  const Directory& directory = parts.meta_replica()->state_machine().shards().directory;
+  return directory.last_data_group().value + 1 - directory.placement.first_data_group().value;
 }
 
 void warn_of_late_members(const ServerParts& parts) {
@@ -73,18 +97,24 @@ bool begin_handover(const ServerParts& parts, const Replica& replica) {
 // No node's option may change a cluster that exists: that cannot be undone.
 void follow_groups_option(const ServerParts& parts, bool is_founder) {
   const auto wanted = static_cast<std::uint64_t>(parts.options().cluster.groups);
-  if (wanted == 1) return;
+  const std::uint32_t copies = parse_copies(parts.options().cluster.copies).value_or(0);
+  if (wanted == 1 && copies == 0) return;
   parts.host.fibers().spawn("late members", [&parts] { warn_of_late_members(parts); });
-  if (is_founder) found_groups(parts, wanted);
+  if (is_founder) found_groups(parts, wanted, copies);
   while (!parts.meta_leader() || !can_be_split(parts)) {
     parts.host.sleep(seconds(1));
   }
   // The founding may be under way, or not yet applied here.
   const Instant deadline = parts.host.now() + seconds(5);
-  while (parts.node.replicas().size() != wanted && parts.host.now() < deadline) {
+  while ((!parts.sharded() || count_data_groups(parts) != wanted) && parts.host.now() < deadline) {
     parts.host.sleep(milliseconds(100));
   }
-  const std::uint64_t groups = parts.node.replicas().size();
+  if (copies > 0 && placement_of(parts.node).copies != copies) {
+    parts.host.log(LogLevel::kWarning, "shards",
+                   "the option copies differs from the cluster's, and is ignored. See "
+                   "`synchrodb-cli cluster copies`");
+  }
+  const std::uint64_t groups = count_data_groups(parts);
   if (groups == wanted) return;
   parts.host.log(LogLevel::kWarning, "shards",
                  "the option groups differs from the cluster's, and is ignored: only that of a new "
@@ -107,7 +137,8 @@ void keep_slots_even(const ServerParts& parts) {
     at_rest = moved || shards.directory.move ? 0 : at_rest + 1;
     if (at_rest < kUnevenSeconds) continue;
     at_rest = 0;
-    const auto steps = fit_to_memory(parts, spread_evenly(shards.map, shards.directory.groups()));
+    const auto steps = fit_to_memory(parts, shards.directory.rebalance(shards.map),
+                                     Placement(shards.directory.placement));
     if (!steps) {
       parts.host.log(LogLevel::kWarning, "shards", "cannot rebalance",
                      {{"why", steps.error().message}});
@@ -147,15 +178,11 @@ std::size_t evictable_bytes(const StateMachine& state, EvictionPolicy policy) {
   return std::min(bytes, state.memory_bytes());
 }
 
-}  // namespace
-
-void share_out_memory(const ServerParts& parts) {
-  const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
-  const EvictionPolicy policy = parts.options().limits.maxmemory_policy;
-  if (limit == 0) {
-    for (Replica* replica : parts.node.replicas()) replica->set_max_memory(0, policy);
-    return;
-  }
+// By position among the node's replicas; 0: no limit.
+std::vector<std::size_t> shares_of(const ServerParts& parts, std::size_t limit,
+                                   EvictionPolicy policy) {
+  std::vector<std::size_t> shares(parts.node.replicas().size());
+  if (limit == 0) return shares;
   std::size_t fixed = 0;
   std::vector<std::size_t> evictable;
   for (const Replica* replica : parts.node.replicas()) {
@@ -165,11 +192,34 @@ void share_out_memory(const ServerParts& parts) {
   const auto room_beside = [limit](std::size_t used) { return limit - std::min(used, limit - 1); };
   const std::size_t fair = fair_size(evictable, room_beside(fixed));
   for (std::size_t i = 0; i < evictable.size(); ++i) {
-    Replica& replica = *parts.node.replicas()[i];
+    const Replica& replica = *parts.node.replicas()[i];
     const std::size_t own_fixed = replica.state_machine().memory_bytes() - evictable[i];
     const std::size_t most = room_beside(fixed - own_fixed);
-    replica.set_max_memory(evictable[i] > 0 ? std::min(most, own_fixed + fair) : most, policy);
+    shares[i] = evictable[i] > 0 ? std::min(most, own_fixed + fair) : most;
   }
+  return shares;
+}
+
+}  // namespace
+
+// A leader's followers may hold other groups than it does, and have less room for this one.
+void share_out_memory(const ServerParts& parts) {
+  const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
+  const EvictionPolicy policy = parts.options().limits.maxmemory_policy;
+  ClusterView& view = parts.node.view();
+  const std::vector<std::size_t> shares = shares_of(parts, limit, policy);
+  std::map<GroupId, std::uint64_t> quotas;
+  for (std::size_t i = 0; i < shares.size(); ++i) {
+    Replica& replica = *parts.node.replicas()[i];
+    std::uint64_t share = shares[i];
+    if (view.active()) {
+      quotas[replica.group()] = share;
+      const std::uint64_t elsewhere = view.least_quota(replica);
+      if (elsewhere > 0 && (share == 0 || elsewhere < share)) share = elsewhere;
+    }
+    replica.set_max_memory(share, policy);
+  }
+  view.set_memory(limit, std::move(quotas));
 }
 
 void hand_groups_over(const ServerParts& parts) {

@@ -5,7 +5,8 @@
 
 namespace synchrodb {
 
-// Founds the groups that the option `groups` asks for, or warns that it has no effect. Parks.
+// Founds the groups that the options `groups` and `copies` ask for, or warns that they have no
+// effect. Parks.
 void follow_groups_option(const ServerParts& parts, bool is_founder);
 // The fiber of the option `auto-rebalance`.
 void keep_slots_even(const ServerParts& parts);

@@ -1,6 +1,7 @@
 #include "engine/server/admin/move_memory.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -95,10 +96,48 @@ std::vector<Assignment> cut_into_steps(const std::vector<Assignment>& assignment
   return steps;
 }
 
+// Plays the moves through, slot by slot, on the nodes that have a limit.
+Result<std::vector<Assignment>> fit_to_holders(const ServerParts& parts,
+                                               std::vector<Assignment> assignments,
+                                               const Placement& placement) {
+  const Census census = parts.node.view().census();
+  const SlotMap& map = parts.meta_replica()->state_machine().shards().map;
+  std::map<GroupId, std::size_t> bytes_per_slot;
+  for (const auto& [id, group] : census.groups)
+    bytes_per_slot[id] = with_margin(group.bytes) / std::max(map.count_of(id), 1U);
+  bytes_per_slot[kMetaGroup] = with_margin(parts.meta_replica()->state_machine().memory_bytes()) /
+                               std::max(map.count_of(kMetaGroup), 1U);
+  std::vector<std::size_t> bytes(kHashSlots);
+  std::uint64_t least_room = Census::kUnlimited;
+  for (const auto& [node, facts] : census.answering) {
+    if (facts.free_bytes == Census::kUnlimited) continue;
+    const auto holds = [&placement, holder = node](GroupId id) {
+      return placement.find(id) == nullptr || contains(placement.find(id)->voters, holder);
+    };
+    std::uint64_t room = facts.free_bytes;
+    for (const Assignment& one : assignments) {
+      for (std::uint16_t slot = one.slots.first; slot <= one.slots.last; ++slot) {
+        bytes[slot] = bytes_per_slot[map.owner(slot)];
+        if (holds(one.target) && bytes[slot] > room) {
+          return Error{ErrorCode::kUnavailable,
+                       "the slots for group " + std::to_string(one.target.value) +
+                           " exceed the maxmemory of node " + std::to_string(node.value)};
+        }
+        if (holds(one.target)) least_room = std::min(least_room, room -= bytes[slot]);
+        if (holds(map.owner(slot))) room += bytes[slot];
+      }
+    }
+  }
+  if (least_room == Census::kUnlimited) return assignments;
+  return cut_into_steps(assignments, bytes, least_room / 2);
+}
+
 }  // namespace
 
 Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
-                                              std::vector<Assignment> assignments) {
+                                              std::vector<Assignment> assignments,
+                                              const Placement& placement) {
+  if (placement.selective) return fit_to_holders(parts, std::move(assignments), placement);
   const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
   const std::size_t used = memory_of_groups(parts);
   const std::size_t room = limit - std::min(used, limit);

@@ -1,5 +1,5 @@
-// Moves against `maxmemory`. Every node holds all groups, and so holds the keys of a move's step
-// twice, from their import until the source has purged them.
+// Moves against `maxmemory`. A node that holds both groups of a move has the keys of a step twice,
+// from their import until the source has purged them.
 #pragma once
 
 #include <vector>
@@ -13,9 +13,11 @@ namespace synchrodb {
 
 // The same assignments, cut into steps that take at most half of what this node has left of its
 // `maxmemory`; a larger slot is a step of its own. If one does not fit at all, the error says how
-// much it needs. Parks.
+// much it needs. Under a selective placement it is each node's `maxmemory`, and the keys of a group
+// count as spread evenly over its slots. Parks.
 Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
-                                              std::vector<Assignment> assignments);
+                                              std::vector<Assignment> assignments,
+                                              const Placement& placement);
 
 // The fiber that shares out `maxmemory` while slots move. With the shares of a second ago, the
 // target would count keys that the source has purged since, and refuse its clients' writes.

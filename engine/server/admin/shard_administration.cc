@@ -58,39 +58,49 @@ bool await_rest(const ServerParts& parts) {
 
 std::uint32_t slots_to_move(const ShardState& first) {
   const std::optional<Move>& under_way = first.directory.move;
-  if (!under_way) return 0;
+  std::uint32_t surplus = 0;
+  for (const SlotMap::Run& run : first.map.runs())
+    surplus += first.directory.is_data_group(run.group) ? 0 : run.slots.size();
+  if (!under_way) return surplus;
   SlotMap afterwards = first.map;
   afterwards.learn({under_way->slots, under_way->target, under_way->id});
   std::uint32_t count = under_way->slots.size();
   for (const Move& move : moves_of(afterwards, first.directory.queue)) count += move.slots.size();
-  return count;
+  return std::max(count, surplus);
 }
 
 std::uint64_t keys_in(const ServerParts& parts, GroupId group, SlotRange slots) {
   const Replica* replica = parts.node.replica(group);
   std::uint64_t count = 0;
-  if (replica == nullptr) return count;
+  if (!parts.node.holds(group)) {
+    const std::optional<LedGroup> led = parts.node.view().group(group);
+    const std::uint32_t all = parts.node.routes().map.count_of(group);
+    return led && all > 0 ? led->keys * slots.size() / all : 0;
+  }
   replica->state_machine().keys().for_each([&](std::size_t, const Keyspace& keys) {
     count += keys.keys_before(slots.last + 1U) - keys.keys_before(slots.first);
   });
   return count;
 }
 
-ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
+ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish, const Placement& placement) {
   const ShardState& shards = first_group(parts);
-  const std::uint64_t now = shards.directory.groups();
-  if (wish.groups != 0 && wish.groups < now) {
-    refuse("the cluster has " + std::to_string(now) +
-           " groups, and none is ever removed: nothing was changed");
-  }
+  const GroupId first = placement.first_data_group();
+  const GroupId last = wish.groups > 0 ? GroupId{first.value + wish.groups - 1}
+                                       : placement.last_data_group(shards.directory.groups());
   if (shards.directory.move) {
     refuse("slots are being moved, " + std::to_string(slots_to_move(shards)) +
            " are left: nothing was changed. Wait, or use `cluster cancel-moves`");
   }
-  ShardPlan plan{
-      std::max(wish.groups, now), parts.meta_replica()->protocol().configuration().voters, {}};
+  ShardPlan plan{std::max(last.value, shards.directory.groups()),
+                 parts.meta_replica()->protocol().configuration().voters,
+                 {}};
   for (const Assignment& move : wish.moves) {
-    if (move.target && move.target.value <= plan.groups) continue;
+    if (move.target >= first && move.target <= last) continue;
+    if (move.target && move.target.value <= plan.groups) {
+      refuse("only groups " + std::to_string(first.value) + " to " + std::to_string(last.value) +
+             " take slots: nothing was changed");
+    }
     refuse("there is no group " + std::to_string(move.target.value) + ", the cluster has " +
            std::to_string(plan.groups) + ": nothing was changed. `cluster split` founds more");
   }
@@ -98,8 +108,9 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish) {
   for (const Move& move : moves_of(shards.map, wish.moves)) {
     plan.assignments.push_back({move.slots, move.target});
   }
-  if (wish.rebalance) plan.assignments = spread_evenly(shards.map, plan.groups);
-  Result<std::vector<Assignment>> steps = fit_to_memory(parts, std::move(plan.assignments));
+  if (wish.rebalance) plan.assignments = spread_evenly(shards.map, last.value, first);
+  Result<std::vector<Assignment>> steps =
+      fit_to_memory(parts, std::move(plan.assignments), placement);
   if (!steps) refuse(steps.error().message + ": nothing was changed");
   plan.assignments = std::move(steps).value();
   return plan;
@@ -135,6 +146,7 @@ std::vector<Move> moves_of(const ServerParts& parts, const ShardPlan& plan) {
 }
 
 void await_members_in_all_groups(const ServerParts& parts, Duration patience) {
+  if (first_group(parts).directory.placement.copies > 0) return;
   const Instant deadline = parts.host.now() + patience;
   const auto members = [](const Replica& replica) {
     return replica.protocol().snapshot_meta(replica.completed()).configuration;
@@ -162,12 +174,15 @@ Result<> give_slot_to(const ServerParts& parts, std::uint16_t slot, NodeId node)
   if (parts.leader(map.owner(slot)) == node) return {};
   GroupId target;
   for (GroupId id = kMetaGroup; id.value <= first_group(parts).directory.groups(); id = id.next()) {
+    if (!first_group(parts).directory.is_data_group(id)) continue;
     if (parts.leader(id) == node && (!target || map.count_of(id) < map.count_of(target)))
       target = id;
   }
   if (!target) return Error{ErrorCode::kInvalid, "Target node is not a master"};
   const ShardPlan plan{0, {}, {{{slot, slot}, target}}};
-  if (const auto steps = fit_to_memory(parts, plan.assignments); !steps) return steps.error();
+  const Placement placement = first_group(parts).directory.placement;
+  if (const auto steps = fit_to_memory(parts, plan.assignments, placement); !steps)
+    return steps.error();
   if (Result<> asked = ask_directory(parts, shard_command(shard_ops::Plan{}, plan.encode()));
       !asked) {
     return asked;

@@ -1,6 +1,7 @@
 #include "engine/server/offline/quorum_loss.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "engine/server/bootstrap/bootstrap.h"
@@ -46,6 +47,36 @@ Result<NodeIdentity> own_identity(const DataFolder& folder, const ServerOptions&
   return ours ? identity : ours.error();
 }
 
+Result<> check_same_cluster(const DataFolder& other, const NodeIdentity& own) {
+  const Result<NodeIdentity> identity = read_identity(other.identity, other.name);
+  if (!identity) return identity.error();
+  if (identity.value().cluster != own.cluster)
+    return Error{ErrorCode::kInvalid, other.name + " belongs to another cluster"};
+  return check_identity(identity.value(), {identity.value().node, {}}, other.name);
+}
+
+struct Survivors {
+  Result<> add(const DataFolder& folder, const ServerOptions& options) {
+    Storage& storage = storages.emplace_back(folder.storage, options).storage();
+    Result<std::map<GroupId, DurableState>> found = storage.recover();
+    if (!found) return found.error();
+    disks.push_back({storage, logs.emplace_back(std::move(found).value())});
+    groups = std::max(groups, logs.back().size());
+    for (const auto& [id, log] : logs.back()) {
+      // A dropped replica looks damaged. If its slots are needed, they count as incomplete.
+      const bool dropped = id != kMetaGroup && !log.fault && !log.snapshot && log.entries.empty();
+      damaged = damaged || (!whole(log) && !dropped);
+    }
+    return {};
+  }
+
+  std::deque<OfflineStorage> storages;
+  std::deque<std::map<GroupId, DurableState>> logs;
+  std::vector<RecoveredDisk> disks;
+  std::size_t groups = 0;
+  bool damaged = false;
+};
+
 }  // namespace
 
 Result<Recovered> take_over(const DataFolder& folder, const ServerOptions& options,
@@ -78,19 +109,23 @@ Result<Recovered> take_over(const DataFolder& folder, const ServerOptions& optio
 }
 
 Result<Salvaged> salvage_folder(const DataFolder& folder, const ServerOptions& options,
-                                const std::function<Result<>(std::string_view)>& on_piece) {
+                                const std::function<Result<>(std::string_view)>& on_piece,
+                                std::span<const DataFolder> others) {
   const Result<NodeIdentity> identity = own_identity(folder, options);
   if (!identity) return identity.error();
-  OfflineStorage offline(folder.storage, options);
-  const auto groups = offline.storage().recover();
-  if (!groups) return groups.error();
-  Result<MergedGroups> merged = salvage(offline.storage(), groups.value());
+  Survivors survivors;
+  if (Result<> read = survivors.add(folder, options); !read) return read.error();
+  for (const DataFolder& other : others) {
+    Result<> read = check_same_cluster(other, identity.value());
+    if (read) read = survivors.add(other, options);
+    if (!read) return read.error();
+  }
+  Result<MergedGroups> merged = salvage(survivors.disks);
   if (!merged) return merged.error();
   StateMachine& state = merged.value().state;
   if (!state.applied()) return Error{ErrorCode::kInvalid, "this node holds no data of a cluster"};
-  const auto is_whole = [](const auto& group) { return whole(group.second); };
-  Salvaged salvaged{groups.value().size(), state.key_count(),
-                    !std::ranges::all_of(groups.value(), is_whole), merged.value().incomplete};
+  Salvaged salvaged{survivors.groups, state.key_count(), survivors.damaged,
+                    merged.value().incomplete};
   if (Result<> written = write_sealed(state, on_piece); !written) return written.error();
   std::ranges::copy(identity.value().cluster.bytes, salvaged.header.cluster.begin());
   salvaged.header.node = identity.value().node.value;

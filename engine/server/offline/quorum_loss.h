@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -45,8 +46,9 @@ struct Salvaged {
 };
 
 // Passes on what the node has, of any number of groups, as the payload of a backup of one group.
-// Parks.
+// `others`: the folders of further survivors, which may have groups that it lacks. Parks.
 Result<Salvaged> salvage_folder(const DataFolder& folder, const ServerOptions& options,
-                                const std::function<Result<>(std::string_view)>& on_piece);
+                                const std::function<Result<>(std::string_view)>& on_piece,
+                                std::span<const DataFolder> others = {});
 
 }  // namespace synchrodb

@@ -10,6 +10,7 @@
 #include "engine/server/bootstrap/bootstrap.h"
 #include "engine/server/bootstrap/cluster_name.h"
 #include "engine/server/offline/offline_storage.h"
+#include "engine/server/offline/placed_restoration.h"
 #include "engine/sharding/cut.h"
 
 namespace synchrodb {
@@ -63,25 +64,42 @@ Result<std::uint32_t> lay_cut(Storage& storage, const BackupSource& backup, Rest
   StateMachine& state = merged.value();
   restored.groups = intake.groups();
   restored.index = state.applied();
-  std::uint64_t bytes = 0;
-  Result<> written = write_sealed(state, [&](std::string_view piece) {
-    bytes += piece.size();
-    return Result<>();
-  });
-  FirstState first(storage, kMetaGroup, founding_snapshot(restored.index, restored.members), bytes);
-  if (written) written = write_sealed(state, [&](std::string_view one) { return first.add(one); });
-  if (written) written = first.finish();
-  if (!written) return written.error();
+  if (Result<> laid = lay_state(storage, state, restored.members); !laid) return laid.error();
   return state.feature_level();
+}
+
+// The same for groups that stay apart.
+Result<std::uint32_t> lay_groups(Storage& storage, const BackupSource& backup,
+                                 const ServerOptions& options, Restored& restored) {
+  PlacedRestoration groups(storage, options);
+  CutIntake intake([&groups](StateMachine group) { return groups.add(std::move(group)); });
+  const Result<> read =
+      read_again(backup, restored.backup, [&](std::string_view piece) { intake.add(piece); });
+  if (!read) return read.error();
+  if (const Result<> whole = intake.end(); !whole) {
+    const bool of_backup = whole.error().code == ErrorCode::kCorrupt;
+    return of_backup ? unloadable(backup, whole.error()) : whole.error();
+  }
+  const Result<StateMachine> meta = groups.finish();
+  if (!meta) return meta.error();
+  restored.groups = intake.groups();
+  restored.index = meta.value().applied();
+  restored.held = groups.held();
+  return meta.value().feature_level();
+}
+
+Result<std::uint32_t> lay_backup(Storage& storage, const BackupSource& backup,
+                                 const ServerOptions& options, Restored& restored) {
+  if (!restored.is_cut) return lay_snapshot(storage, backup, restored);
+  if (parse_copies(options.cluster.copies) == 0U) return lay_cut(storage, backup, restored);
+  return lay_groups(storage, backup, options, restored);
 }
 
 Result<> found_member(const DataFolder& folder, const BackupSource& backup,
                       const ServerOptions& options, Restored& restored) {
   OfflineStorage offline(folder.storage, options);
   if (const auto empty = offline.storage().recover(); !empty) return empty.error();
-  const Result<std::uint32_t> laid = restored.is_cut
-                                         ? lay_cut(offline.storage(), backup, restored)
-                                         : lay_snapshot(offline.storage(), backup, restored);
+  const Result<std::uint32_t> laid = lay_backup(offline.storage(), backup, options, restored);
   if (!laid) return laid.error();
   AddressBook book;
   for (const FoundingMember& founder : founding_members(options)) {

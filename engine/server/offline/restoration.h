@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,8 +28,10 @@ struct Restored {
   ClusterId cluster;
   Configuration members;
   Index index;             // at which the log begins
-  std::size_t groups = 1;  // of the backup; the new cluster has one
+  std::size_t groups = 1;  // of the backup
   bool is_cut = false;     // the backup is of a cluster that was split
+  // Of those beside the first, this node has so many. Nothing: they were merged into one.
+  std::optional<std::size_t> held = {};
 };
 
 // Reads the whole backup, and touches no folder. `if_alone`: the id of a new cluster of one node.

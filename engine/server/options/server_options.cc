@@ -112,6 +112,12 @@ Configuration founding_configuration(const ServerOptions& options) {
   return configuration;
 }
 
+NodeLabels labels_of(const ServerOptions& options) {
+  const std::string& host = options.node.host;
+  return {options.node.zone,
+          host.empty() ? advertised_rpc(options).host.substr(0, NodeLabels::kMaxBytes) : host};
+}
+
 NodeOptions node_options(const ServerOptions& options) {
   const ConsensusSettings& consensus = options.consensus;
   const StorageSettings& storage = options.storage;

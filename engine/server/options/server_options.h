@@ -42,6 +42,8 @@ struct NodeSettings {
   std::int64_t node_id = 1;
   std::string dir = "./synchrodb-data";
   Persistence persistence = Persistence::kLog;
+  std::string zone;
+  std::string host;  // empty: see labels_of()
 
   bool operator==(const NodeSettings&) const = default;
 };
@@ -50,6 +52,8 @@ struct ClusterSettings {
   std::vector<FoundingMember> initial_cluster;  // empty: this node alone, or see join
   std::vector<HostPort> join;                   // RPC addresses of nodes that are members
   std::int64_t groups = 1;                      // of a new cluster
+  std::string copies = "all";                   // likewise; see parse_copies()
+  std::int64_t repair_after_ms = 300'000;
   bool auto_rebalance = false;
 
   bool operator==(const ClusterSettings&) const = default;
@@ -213,6 +217,7 @@ const std::vector<std::string>& http_bind(const ServerOptions& options);
 // wildcard.
 HostPort advertised_rpc(const ServerOptions& options);
 HostPort advertised_resp(const ServerOptions& options);
+NodeLabels labels_of(const ServerOptions& options);
 // On the host of advertised_resp(); 0: none.
 std::uint16_t advertised_tls_port(const ServerOptions& options);
 

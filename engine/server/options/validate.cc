@@ -126,6 +126,13 @@ Result<> check_cluster(const ServerOptions& options) {
         "advertise-host: must be given with join when the node listens on all addresses: "
         "the others need one to reach it at");
   }
+  const std::optional<std::uint32_t> copies = parse_copies(cluster.copies);
+  if (!copies) return invalid("copies: must be a number from 1 to 7, or all");
+  if (*copies > 0 && options.node.persistence == Persistence::kNone)
+    return invalid(
+        "copies: needs persistence, for a node must remember the groups that it has left");
+  if (std::max(options.node.zone.size(), options.node.host.size()) > NodeLabels::kMaxBytes)
+    return invalid("zone and host: have at most 255 bytes");
   return check_founders(options);
 }
 

@@ -13,6 +13,8 @@ namespace synchrodb {
 std::size_t CopyCount::known() const {
   if (parts_.meta_replica() == nullptr) return 0;
   const Protocol& protocol = parts_.meta_replica()->protocol();
+  const std::size_t copies = placement_of(parts_.node).copies;
+  if (copies > 0) return std::min(copies, protocol.configuration().voters.size()) / 2;
   if (parts_.sharded() || protocol.status().role != Role::kLeader) {
     return protocol.configuration().voters.size() / 2;
   }

@@ -1,9 +1,11 @@
 #include "engine/server/parts/health.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "consensus/defects.h"
 #include "engine/env/sync.h"
+#include "engine/server/feeds/feeds.h"
 #include "engine/server/parts/server_parts.h"
 
 namespace synchrodb {
@@ -56,6 +58,7 @@ bool Health::is_member() const {
 std::string Health::why_leaderless() const {
   for (const Replica* hosted : parts_.node.replicas()) {
     if (parts_.leader(hosted->group()) || !hosted->protocol().status().recovering) continue;
+    if (!parts_.node.is_needed_by(hosted->group())) continue;
     return hosted->protocol().configuration().voters.size() == 1
                ? "the log of this node is damaged, and no other node has what is lost: "
                  "`synchrodb-server recover` accepts the loss"
@@ -80,7 +83,8 @@ void Health::dismiss_listeners(Instant now) {
   if (parts_.meta_replica() == nullptr) return;
   const bool removed = std::exchange(was_member_, is_member()) && !is_member() &&
                        !defect(Defect::kRemovedNodeKeepsSubscribers);
-  if (!removed && (readiness_.lag() < kSubscribersPatience || now < next_dismissal_)) return;
+  const Duration lag = std::max(readiness_.lag(), parts_.feeds->silence(FeedKind::kNews));
+  if (!removed && (lag < kSubscribersPatience || now < next_dismissal_)) return;
   parts_.subscriptions.tell_gap();
   parts_.tracking.on_silence();
   next_dismissal_ = now + kSubscribersPatience;

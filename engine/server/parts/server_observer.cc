@@ -37,6 +37,9 @@ void ServerObserver::on_trace(GroupId group, const TraceEvent& event) {
     case TraceKind::kSnapshotInstalled:
       ++counters_.snapshots_installed;
       break;
+    case TraceKind::kDropped:
+      return host_.log(LogLevel::kInfo, topic_of("storage", group),
+                       "the replica was dropped: the group is placed on other nodes");
     case TraceKind::kRollbackDetected:
       ++counters_.rollbacks;
       return host_.log(

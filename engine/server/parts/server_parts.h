@@ -26,6 +26,7 @@
 
 namespace synchrodb {
 
+class Feeds;
 class TypedService;
 
 struct ServerParts {
@@ -54,6 +55,7 @@ struct ServerParts {
   Health* health = nullptr;
   TypedService* typed = nullptr;
   UserSync* users = nullptr;
+  Feeds* feeds = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
   // Of the meta group, which has the cluster's members. Null while the node recovers.
@@ -74,11 +76,7 @@ struct ServerParts {
   // Why this node must not take part in its cluster; empty: it may.
   std::string kept_out() const { return fence.why(); }
   // Whom this node takes for the leader; 0: nobody, or it recovers, or it is kept out.
-  NodeId leader(GroupId group) const {
-    if (fence.closed()) return NodeId{};
-    const Replica* known = node.replica(group);
-    return known != nullptr ? known->protocol().status().leader : NodeId{};
-  }
+  NodeId leader(GroupId group) const { return fence.closed() ? NodeId{} : node.leader(group); }
   NodeId meta_leader() const { return leader(kMetaGroup); }
   // One that begins at this node.
   Client make_client(const ClientOptions& client) const {

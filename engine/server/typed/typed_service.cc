@@ -7,6 +7,7 @@
 #include "consensus/defects.h"
 #include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
+#include "engine/server/feeds/feeds.h"
 
 namespace synchrodb {
 namespace {
@@ -156,7 +157,8 @@ std::optional<CallOutcome> TypedService::authorize(TypedConnection& connection,
                                                    const Request& request,
                                                    ReadConsistency consistency) {
   // A read over several groups is linearizable, whatever the caller asks for.
-  const bool local = consistency == ReadConsistency::kStale &&
+  // So is one of a group that this node lacks.
+  const bool local = consistency == ReadConsistency::kStale && !parts_.node.view().active() &&
                      (parts_.node.replicas().size() == 1 || names_one_key(request));
   if (!local && !parts_.users->confirm())
     return refuse(Answer::Reason::kNoLeader, "no leader was found in time");
@@ -256,6 +258,8 @@ BegunWatch TypedService::watch(TypedConnection& connection, KeyRange range,
                     "this node, or this connection, has too many watches")}};
   }
   if (recovering()) return {{refuse(Answer::Reason::kNoLeader, kNodeRecovers)}};
+  if (!parts_.feeds->await(FeedKind::kHistory))
+    return {{refuse(Answer::Reason::kNoLeader, "the leader of a group has not answered in time")}};
   BegunWatch begun{find_beginning(start)};
   if (!begun.response.outcome.ok()) return begun;
   if (!parts_.users->known().confirmed()) parts_.users->refresh();
@@ -285,7 +289,7 @@ bool TypedService::has_room_for_watch(const TypedConnection& connection) const {
 LogPosition TypedService::completed_position() const {
   LogPosition position;
   for (GroupId group = kMetaGroup; parts_.node.replica(group) != nullptr; group = group.next()) {
-    position.push_back(parts_.node.replica(group)->completed());
+    position.push_back(parts_.feeds->remembered(group));
   }
   return position;
 }

@@ -6,6 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/env/sync.h"
+#include "engine/server/feeds/feeds.h"
 
 namespace synchrodb {
 namespace {
@@ -97,9 +98,9 @@ std::optional<RunningWatch::End> RunningWatch::reason_to_end() {
 bool RunningWatch::knows_all_leaders() const {
   Node& node = registry_.parts_.node;
   for (GroupId group = kMetaGroup; node.replica(group) != nullptr; group = group.next()) {
-    if (!node.replica(group)->protocol().status().leader) return false;
+    if (!node.leader(group)) return false;
   }
-  return true;
+  return registry_.parts_.feeds->silence(FeedKind::kHistory) < seconds(1);
 }
 
 void RunningWatch::sleep(Instant until) {
@@ -121,9 +122,9 @@ WatchRegistry::~WatchRegistry() {
 }
 
 WatchCursor WatchRegistry::make_cursor(KeyRange range, LogPosition after) const {
-  const auto completed = [&node = parts_.node](GroupId group) {
-    const Replica* replica = node.replica(group);
-    return replica != nullptr ? std::optional(replica->completed()) : std::nullopt;
+  const auto completed = [&parts = parts_](GroupId group) {
+    const bool known = parts.node.replica(group) != nullptr;
+    return known ? std::optional(parts.feeds->remembered(group)) : std::nullopt;
   };
   auto wanted = [range = std::move(range)](std::string_view key) { return range.contains(key); };
   return {parts_.histories, completed, std::move(wanted), std::move(after)};

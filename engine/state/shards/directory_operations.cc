@@ -19,6 +19,8 @@ std::optional<Reply> objection_to(const ShardPlan& plan, const ShardState& shard
     return Reply::error("ERR there is no group " + std::to_string(assignment.target.value));
   }
   if (groups == directory.groups()) return std::nullopt;
+  if (directory.placement.copies > 0)
+    return Reply::error("ERR the placement has changed meanwhile");
   if (plan.initial_voters.empty()) return malformed();
   // The transaction that locks all groups has counted them.
   if (shards.transactions.locks_all()) return Refusal{}.reply();
@@ -38,6 +40,25 @@ Reply execute(const Call& call, const Plan&) {
     directory.initial_voters.push_back(wanted->initial_voters);
   directory.queue.assign(wanted->assignments.begin(), wanted->assignments.end());
   directory.advance(shards.map);
+  ++call.state.announced;
+  return Reply::ok();
+}
+
+Reply execute(const Call& call, const Place&) {
+  ShardState& shards = call.state.shards;
+  Directory& directory = shards.directory;
+  if (call.state.feature_level < kPlacementLevel) return malformed();
+  if (shards.self != kMetaGroup || call.arguments.size() != 1) return malformed();
+  std::optional<Placement> next = Placement::decode(call.arguments[0]);
+  if (!next) return malformed();
+  if (next->revision != directory.placement.revision + 1 || !directory.can_adopt(*next)) {
+    return Reply::error("ERR the placement has changed meanwhile");
+  }
+  const bool founds = next->groups.size() >= directory.groups();
+  if (founds && shards.transactions.locks_all()) return Refusal{}.reply();
+  while (const Placement::Group* group = next->find(GroupId{directory.groups() + 1}))
+    directory.initial_voters.push_back(group->voters);
+  directory.placement = *std::move(next);
   ++call.state.announced;
   return Reply::ok();
 }

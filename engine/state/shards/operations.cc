@@ -47,12 +47,13 @@ Reply apply(MachineState& state, const RequestHead& head) {
     const bool repeats = is_one_of<Finish, Forget>(operation);
     if (!repeats && rest.size() < state.views.arguments.size()) return malformed();
     // Until there are shards, nothing of them is in digests and snapshots.
-    if (!state.shards.in_use() && !is_one_of<Plan>(operation)) {
+    if (!state.shards.in_use() && !is_one_of<Plan, Place>(operation)) {
       return Reply::error("ERR the cluster has one group");
     }
     const Call call{state, head, rest.subspan(2, count - 2)};
     Reply reply = std::visit([&call](const auto& op) { return execute(call, op); }, *operation);
-    if (is_one_of<Plan, Cancel>(operation) || is_part_of_move(operation)) state.shards.changed();
+    if (is_one_of<Plan, Place, Cancel>(operation) || is_part_of_move(operation))
+      state.shards.changed();
     if (!repeats || reply.is_error()) return reply;
     rest = rest.subspan(count);
   }

@@ -41,6 +41,7 @@ Reply close_session(ClientSessions& sessions, SessionId id, std::uint64_t moves)
 
 // directory_operations.cc
 Reply execute(const Call& call, const Plan&);
+Reply execute(const Call& call, const Place&);
 Reply execute(const Call& call, const Cancel&);
 Reply execute(const Call& call, const Claim& op);
 Reply execute(const Call& call, const Done& op);

@@ -32,6 +32,7 @@ class Chaos {
     result.restores = cluster_.restores;
     result.recoveries = cluster_.recoveries;
     result.configurations = cluster_.configurations;
+    result.drops = cluster_.drops;
     flush_trace();
     return result;
   }
@@ -110,6 +111,7 @@ class Chaos {
   void event() {
     cluster_.lazy = lazy_ && random_.chance(1, 2);
     perform(pick());
+    if (shape_.drops && random_.chance(1, 10)) drop_removed();
     flush_trace();
     if (cluster_.lazy && random_.chance(1, 2)) cluster_.drain(any_node());
     if (striking_ && cluster_.elections > elections_seen_) strike();
@@ -286,6 +288,7 @@ class Chaos {
       const std::size_t fewer = change.remove.size() + change.add_learners.size();
       if (!node.raft || node.raft->configuration().voters.size() < 3 + fewer) return;
     }
+    if (shape_.drops) keep_lagging_nodes_learners(leader, change);
     const ProposeResult result = cluster_.change(leader, change);
     if (!std::holds_alternative<Proposed>(result)) return;
     for (const auto* list : {&change.add_voters, &change.add_learners}) {
@@ -293,6 +296,34 @@ class Chaos {
         if (!cluster_.nodes.count(id)) set_clocks(cluster_.join(id));
       }
     }
+  }
+
+  // As the engine does: a voter has the entry that added it as a learner, and so drops nothing.
+  void keep_lagging_nodes_learners(NodeId leader, ConfigurationChange& change) {
+    const Raft* raft = cluster_.node(leader).raft.get();
+    if (raft == nullptr || raft->leader_state() == nullptr) return;
+    std::erase_if(change.add_voters, [&](NodeId id) {
+      const Progress* peer = raft->leader_state()->find(id);
+      if (raft->configuration().is_voter(id)) return false;
+      if (peer != nullptr && peer->match >= raft->configurations().latest().index) return false;
+      change.add_learners.push_back(id);
+      return true;
+    });
+  }
+
+  // A node acts on what any leader has ever committed, however long ago.
+  void drop_removed() {
+    const NodeId id = any_node();
+    const Raft* leader = cluster_.node(likely_leader()).raft.get();
+    if (leader != nullptr && leader->leader_state() != nullptr && leader->commit() &&
+        !leader->configurations().as_of(leader->commit()).configuration.contains(id)) {
+      removals_.push_back({id, *leader->term_at(leader->commit()), leader->commit()});
+    }
+    if (removals_.empty()) return;
+    const Removal removal = removals_[random_.below(removals_.size())];
+    const Raft* raft = cluster_.node(removal.node).raft.get();
+    if (raft != nullptr && raft->log().last())
+      cluster_.drop(removal.node, removal.term, removal.index);
   }
 
   // Within the budget: one node at a time, of at least three voters, and whole again before the
@@ -396,6 +427,13 @@ class Chaos {
     cluster_.trace.clear();
   }
 
+  struct Removal {
+    NodeId node;
+    Term term;
+    Index index;
+  };
+
+  std::vector<Removal> removals_;
   ChaosShape shape_;
   TestRandom random_;
   TestCluster cluster_;
@@ -442,6 +480,7 @@ ChaosShape shape_of(std::uint64_t seed) {
   shape.damage = shape.nodes >= 3 && random.chance(1, 2);
   shape.drifting_clocks = random.chance(2, 3);
   shape.forget_faults = random.chance(1, 2);
+  shape.drops = shape.membership && !shape.damage && random.chance(2, 3);
   return shape;
 }
 

@@ -15,6 +15,7 @@ struct ChaosShape {
   RaftOptions options;
   bool membership = false;
   bool damage = false;
+  bool drops = false;  // nodes that were removed drop their logs, and may be added again
   bool drifting_clocks = false;
   bool forget_faults = false;
 };
@@ -25,7 +26,7 @@ ChaosShape shape_of(std::uint64_t seed);
 struct ChaosResult {
   std::string violation;  // empty: none
   std::uint64_t commits = 0, reads_ok = 0, lease_reads = 0, elections = 0, restores = 0,
-                recoveries = 0, configurations = 0;
+                recoveries = 0, configurations = 0, drops = 0;
 };
 
 ChaosResult run_chaos(std::uint64_t seed, bool print = false);

@@ -43,10 +43,15 @@ Index TestDisk::last() const {
 }
 
 void TestDisk::write(const AppendBatch& batch) {
+  if (batch.drop) {
+    dropped = true;
+    snapshot.reset();
+    entries.clear();
+  }
   if (batch.hard_state) {
     hard_state = *batch.hard_state;
     if (forgets_fault && hard_state.recovery_term) fault.reset();
-    if (!forgets_fault) {
+    if (!forgets_fault && !dropped) {
       hard_state.recovery_term = {};
       hard_state.recovery_index = {};
     }
@@ -301,7 +306,7 @@ void TestCluster::snapshot(NodeId id) {
   if (!n.raft || !n.applied || (n.disk.snapshot && n.disk.snapshot->index >= n.applied)) return;
   // Taken in memory, made durable at once; entries that are still being written come after it.
   for (const AppendBatch& batch : n.writing) {
-    if (batch.install) return;
+    if (batch.install || batch.drop) return;
   }
   const SnapshotMeta meta = n.raft->snapshot_meta(n.applied);
   n.disk.snapshot = meta;
@@ -309,6 +314,19 @@ void TestCluster::snapshot(NodeId id) {
   std::erase_if(n.disk.entries, [&](const EntryRef& e) { return e->index() <= meta.index; });
   n.raft->on_snapshot_taken(meta);
   after(id);
+}
+
+bool TestCluster::drop(NodeId id, Term term, Index index) {
+  drain(id);
+  TestNode& n = node(id);
+  if (!n.raft || !n.raft->drop(now(n), term, index)) return false;
+  ++drops;
+  n.applied = {};
+  n.state = 0;
+  n.invariants.on_dropped();
+  cluster.forget(id);
+  drain(id);
+  return true;
 }
 
 void TestCluster::crash(NodeId id, std::size_t keep) {

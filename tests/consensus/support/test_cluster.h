@@ -68,6 +68,7 @@ struct TestDisk {
   // Forget the fault once the hard state remembers it; otherwise report it until it is mended, and
   // do not keep what the hard state says of it. A core must be right over both.
   bool forgets_fault = false;
+  bool dropped = false;  // ever: then only the hard state knows the bound
 
   void write(const AppendBatch& batch);
   Index last() const;
@@ -125,6 +126,8 @@ class TestCluster {
   // The oldest `batches` unfinished writes become durable.
   void sync(NodeId id, std::size_t batches = ~std::size_t{0});
   void snapshot(NodeId id);
+  // As Protocol::drop().
+  bool drop(NodeId id, Term term, Index index);
   // Loses all but the oldest `keep` unfinished writes.
   void crash(NodeId id, std::size_t keep = 0);
   void restart(NodeId id);
@@ -152,7 +155,7 @@ class TestCluster {
   std::map<ReadId, ReadReady> answers;  // kept only with keep_answers
   bool keep_answers = false;
   std::uint64_t reads_ok = 0, reads_failed = 0, lease_reads = 0, commits = 0, restores = 0,
-                elections = 0, recoveries = 0, configurations = 0;
+                elections = 0, recoveries = 0, configurations = 0, drops = 0;
   std::vector<std::pair<NodeId, TraceEvent>> trace;
   bool keep_trace = false;
   bool print_messages = false;  // as they are delivered

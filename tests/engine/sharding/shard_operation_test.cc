@@ -47,6 +47,7 @@ const Frozen kFrozen[] = {
     {ops::MoveSession{{GroupId{4}, SessionId{500}, 7, 6, true}}, "160000ff7f01010704f403060100"},
     {ops::ReadPart{16}, "170000ff7f0101000100001000"},
     {ops::Fingerprint{}, "180000ff7f0101000100000000"},
+    {ops::Place{}, "190000ff7f0101000100000000"},
 };
 // What follows the code when every field is set: kStep, kId, the number 2 and the index 88.
 constexpr std::string_view kAllFields = "ac0264807d0203ad0204f4030602aab4aed8c7bfce972f58";
@@ -95,7 +96,7 @@ TEST(ShardOperations, AreRefusedIfAnyFieldIsMalformed) {
   }
   EXPECT_TRUE(decode_shard_operation(cancel + unhex("00")));  // the optional index
   EXPECT_FALSE(decode_shard_operation(cancel + unhex("0101")));
-  EXPECT_FALSE(decode_shard_operation(unhex("190000ff7f0101000100000000")));  // unknown code
+  EXPECT_FALSE(decode_shard_operation(unhex("1a0000ff7f0101000100000000")));  // unknown code
   EXPECT_FALSE(decode_shard_operation(unhex("040000ff7f0001000100000000")));  // source 0
   EXPECT_FALSE(decode_shard_operation(unhex("040000ff7f0101000000000000")));  // coordinator 0
   EXPECT_FALSE(shard_operation_in(encode_command({"SET", cancel})));

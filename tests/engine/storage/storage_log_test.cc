@@ -553,6 +553,29 @@ TEST_F(StorageLog, TheParcelsOfAMoveAreWrittenOnce) {
   EXPECT_EQ(reopen().at(kGroup).entries.size(), index);
 }
 
+TEST_F(StorageLog, ADroppedGroupKeepsOnlyItsHardStateAndMayBeginAgain) {
+  open();
+  append(kSlow, 1, 1);  // keeps every segment
+  for (std::uint64_t index = 1; index <= 5; ++index) append(kGroup, index, 1);
+  ASSERT_TRUE(testing::save_snapshot(*storage_, kGroup, snapshot_meta(Index{3}, Term{1}), "state"));
+  const HardState promises{Term{2}, NodeId{7}, Term{2}, Index{9}};
+  GroupBatch drop{kGroup, {}};
+  drop.batch.hard_state = promises;
+  drop.batch.drop = true;
+  write(std::move(drop));
+  for (const std::string& name : disk_.names()) EXPECT_FALSE(name.starts_with("snapshot")) << name;
+
+  auto groups = reopen();
+  EXPECT_EQ(groups[kGroup].hard_state, promises);
+  EXPECT_TRUE(groups[kGroup].entries.empty());
+  EXPECT_FALSE(groups[kGroup].snapshot);
+  EXPECT_FALSE(groups[kGroup].fault);
+  EXPECT_EQ(groups[kSlow].entries.size(), 1U);
+
+  append(kGroup, 1, 1);
+  EXPECT_EQ(reopen()[kGroup].entries.size(), 1U);
+}
+
 }  // namespace storage_log_test
 }  // namespace
 }  // namespace synchrodb

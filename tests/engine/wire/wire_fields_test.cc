@@ -224,8 +224,8 @@ TEST(WireFields, RequestsSayWhatTheyWant) {
             "client request: payload: empty in a wait");
   EXPECT_EQ(error([](Root r) { r.setPatienceNs(~std::uint64_t{0}); }),
             "client request: patience: longer than two centuries");
-  EXPECT_EQ(error([](Root r) { r.setKind(static_cast<Kind>(9)); }),
-            "client request: kind: 9 is unknown to this build");
+  EXPECT_EQ(error([](Root r) { r.setKind(static_cast<Kind>(10)); }),
+            "client request: kind: 10 is unknown to this build");
   const auto change = [&](auto spoil) {
     return error([&](Root r) {
       r.setKind(Kind::CHANGE);

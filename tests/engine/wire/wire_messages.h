@@ -250,7 +250,7 @@ inline ClientRequest any_request() {
   ClientRequest request;
   request.kind = *rc::gen::element(Kind::kWrite, Kind::kRead, Kind::kLeaseRead, Kind::kStaleRead,
                                    Kind::kChange, Kind::kTransfer, Kind::kStatus, Kind::kWait,
-                                   Kind::kReplyPiece);
+                                   Kind::kReplyPiece, Kind::kNode);
   request.group = {any_word()};
   request.payload = "p" + any_bytes();
   request.change = {any_nodes(), any_nodes(), any_nodes()};

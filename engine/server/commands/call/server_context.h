@@ -118,6 +118,7 @@ struct GroupFacts {
   std::size_t slots = 0;
   std::size_t keys = 0;  // also those that are arriving, or have left and are not purged yet
   std::size_t memory_bytes = 0;
+  bool local = true;  // false: the node has no copy, and these are its leader's figures
 };
 
 struct ShutdownRequest {
@@ -157,7 +158,7 @@ class ServerContext {
   virtual KeyNotifications& notifications() = 0;
   virtual const acl::KnownUsers& users() = 0;
   virtual Result<std::string> random_bytes(std::size_t count) = 0;
-  // In the state that this node has applied.
+  // In the state that this node has applied. Parks to ask for a group that it lacks.
   virtual bool has_key(std::string_view key, std::size_t database) = 0;
 
   // ---- Options.
@@ -206,6 +207,8 @@ class ServerContext {
   virtual void sleep(ClientState& client, Duration duration) = 0;
   // Returns once the messages that this node has acknowledged are with their subscribers.
   virtual void await_messages() = 0;
+  // Before a listener is added: until the node hears of the groups that it lacks.
+  virtual void await_feeds() {}
   virtual Result<> save_snapshot() = 0;  // returns when it is on disk
   // Returns once a group that the node leads has the slot. The error's message is the reply.
   virtual Result<> give_slot(std::uint16_t slot, NodeId node) = 0;

@@ -124,6 +124,7 @@ Reply client_tracking(ServerCall& call) {
   if (!is(call[2], "ON")) return errors::syntax();
   if (auto error = clash(client, options)) return *std::move(error);
   if (auto error = overlapping(client.prefixes(), options.prefixes)) return *std::move(error);
+  call.context.await_feeds();
   call.client.redirect = options.redirect;
   call.client.redirect_broken = false;
   client.start(options.mode, options.prefixes);

@@ -47,6 +47,7 @@ Reply subscribe(ServerCall& call) {
         "CLUSTERDOWN this node is not a member of the cluster, and gets no messages");
   }
   call.context.await_messages();
+  call.context.await_feeds();
   Subscriber& subscriber = *call.client.subscriber;
   if (subscriber.names(topic).size() + call.size() - 1 > Subscriptions::kMostNames) {
     return errors::failed("a connection has at most " + std::to_string(Subscriptions::kMostNames) +

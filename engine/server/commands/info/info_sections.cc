@@ -206,13 +206,13 @@ void info_groups(ServerCall& call, InfoWriter& out) {
   out.put("synchrodb_groups", groups.size());
   out.put("synchrodb_groups_led", std::ranges::count(groups, self, &GroupFacts::leader));
   for (const GroupFacts& one : groups) {
-    out.put("group" + std::to_string(one.group.value),
-            "leader=" + std::to_string(one.leader.value) +
-                ",term=" + std::to_string(one.term.value) +
-                ",commit_index=" + std::to_string(one.committed.value) +
-                ",applied_index=" + std::to_string(one.applied.value) +
-                ",slots=" + std::to_string(one.slots) + ",keys=" + std::to_string(one.keys) +
-                ",memory_bytes=" + std::to_string(one.memory_bytes));
+    out.put(
+        "group" + std::to_string(one.group.value),
+        "leader=" + std::to_string(one.leader.value) + ",term=" + std::to_string(one.term.value) +
+            ",commit_index=" + std::to_string(one.committed.value) +
+            ",applied_index=" + std::to_string(one.applied.value) +
+            ",slots=" + std::to_string(one.slots) + ",keys=" + std::to_string(one.keys) +
+            ",memory_bytes=" + std::to_string(one.memory_bytes) + (one.local ? "" : ",local=0"));
   }
 }
 

@@ -1,0 +1,79 @@
+// copies, drain, merge.
+#include <memory>
+#include <string>
+
+#include "cmd/cli/cluster/commands.h"
+#include "cmd/cli/cluster/shard_progress.h"
+#include "cmd/cli/cluster/shard_tables.h"
+#include "engine/placement/placement.h"
+
+namespace synchrodb::cli {
+namespace {
+
+struct PlacementArguments {
+  net::administration::PlacementWish wish;
+  std::string copies;
+  bool undo = false;
+  bool no_wait = false;
+};
+
+int place_command(Operator& op, const PlacementArguments& arguments) {
+  Result<Operator::Client*> node = op.node();
+  if (!node) return op.fail(node.error());
+  const bool dry_run = arguments.wish.dry_run;
+  const auto change =
+      op.ask(node.value()->place(arguments.wish), dry_run ? kNothingChanged : kOutcomeUnknown);
+  if (!change) return op.fail(change.error());
+  if (dry_run || arguments.no_wait) return print_change(op, change.value(), dry_run);
+  const auto shards = await_moves(op);
+  return shards ? print_shards(op, shards.value()) : op.fail(shards.error());
+}
+
+int copies_command(Operator& op, PlacementArguments arguments) {
+  arguments.wish.copies = parse_copies(arguments.copies);
+  if (!arguments.wish.copies) {
+    return op.misuse("cluster copies: \"" + arguments.copies +
+                     "\" is not a number from 1 to 7, or all");
+  }
+  const std::uint32_t copies = *arguments.wish.copies;
+  const int exit_code = place_command(op, arguments);
+  if (exit_code == kExitOk && copies > 0 && !op.json()) {
+    complain("with " + arguments.copies + " of each, the groups survive the loss of " +
+             std::to_string((copies - 1) / 2) +
+             " of the nodes at a time, however many there are. Two groups for each node spread "
+             "the keys evenly: see `cluster split`");
+  }
+  return exit_code;
+}
+
+int drain_command(Operator& op, PlacementArguments arguments) {
+  if (arguments.undo) std::swap(arguments.wish.drain, arguments.wish.undrain);
+  return place_command(op, arguments);
+}
+
+}  // namespace
+
+void add_placement_words(CLI::App& cluster, Operator& op, int& exit_code) {
+  const auto arguments = std::make_shared<PlacementArguments>();
+  const auto add_planning = [&](const std::string& name) {
+    return add_planning_word(cluster, op, name, arguments->wish.dry_run, arguments->no_wait);
+  };
+
+  CLI::App* merge = add_planning("merge");
+  merge->add_option("groups", arguments->wish.merge_into, "how many are to keep slots")
+      ->required()
+      ->transform(without_leading_zeros)
+      ->check(CLI::Range(std::uint64_t{1}, kMaxGroups));
+  merge->callback([=, &op, &exit_code] { exit_code = place_command(op, *arguments); });
+
+  CLI::App* copies = add_planning("copies");
+  copies->add_option("copies", arguments->copies, "1 to 7, or all")->required();
+  copies->callback([=, &op, &exit_code] { exit_code = copies_command(op, *arguments); });
+
+  CLI::App* drain = add_planning("drain");
+  take_node(*drain, arguments->wish.drain)->required();
+  drain->add_flag("--undo", arguments->undo, "the node takes its share of the replicas again");
+  drain->callback([=, &op, &exit_code] { exit_code = drain_command(op, *arguments); });
+}
+
+}  // namespace synchrodb::cli

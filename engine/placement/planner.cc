@@ -1,0 +1,286 @@
+#include "engine/placement/planner.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "consensus/configuration.h"
+#include "consensus/defects.h"
+#include "engine/placement/leader_matching.h"
+
+namespace synchrodb {
+namespace {
+
+// Pairs of replicas on one host, and in one zone. Less is better.
+using Overlap = std::pair<int, int>;
+
+// A dead node stays dead until it answers.
+void update_nodes(Placement& placement, const Census& census) {
+  std::erase_if(placement.nodes,
+                [&](const auto& node) { return !contains(census.members, node.first); });
+  for (const auto& [id, facts] : census.answering) {
+    if (!contains(census.members, id)) continue;
+    placement.nodes[id].labels = facts.labels;
+    placement.nodes[id].dead = false;
+  }
+  for (auto& [id, node] : placement.nodes) node.dead = node.dead || contains(census.dead, id);
+}
+
+class Planner {
+ public:
+  Planner(PlannedPlacement& result, const Census& census)
+      : result_(result), placement_(result.placement), census_(census) {}
+
+  void run() {
+    last_data_ = placement_.last_data_group(census_.founded);
+    take_stock();
+    for (auto& [id, group] : placement_.groups) resize(id);
+    for (auto& [id, group] : placement_.groups) evacuate(id);
+    for (auto& [id, group] : placement_.groups) spread(id);
+    while (even_out(2)) {
+    }
+    if (defect(Defect::kPlannerActsOnOne)) even_out(1);
+    match_leaders(placement_, last_data_);
+  }
+
+ private:
+  std::vector<NodeId>& voters(GroupId id) { return placement_.groups[id].voters; }
+  bool answers(NodeId node) const { return census_.answering.contains(node); }
+  bool is_usable(NodeId node) const { return placement_.nodes.at(node).active() && answers(node); }
+  bool holds(NodeId node, GroupId id) const {
+    const auto group = census_.groups.find(id);
+    return group != census_.groups.end() && contains(group->second.holders, node);
+  }
+  // A copy need not be packed as tightly as the original.
+  std::uint64_t bytes_to_copy(GroupId id, NodeId node) const {
+    if (!census_.groups.contains(id) || holds(node, id)) return 0;
+    return census_.groups.at(id).bytes / 8 * 9;
+  }
+  bool fits(GroupId id, NodeId node) {
+    return !answers(node) || bytes_to_copy(id, node) == 0 ||
+           incoming_[node] + bytes_to_copy(id, node) <= census_.answering.at(node).free_bytes;
+  }
+
+  void take_stock() {
+    const GroupId last = std::max(last_data_, GroupId{census_.founded});
+    for (GroupId id = kMetaGroup.next(); id <= last; id = id.next()) {
+      for (const NodeId node : std::exchange(voters(id), {})) {
+        if (placement_.nodes.contains(node)) add(id, node);
+      }
+    }
+  }
+
+  void add(GroupId id, NodeId node) {
+    count(id, node, 1);
+    incoming_[node] += bytes_to_copy(id, node);
+    voters(id).insert(std::ranges::upper_bound(voters(id), node), node);
+  }
+
+  void remove(GroupId id, NodeId node) {
+    std::erase(voters(id), node);
+    incoming_[node] -= bytes_to_copy(id, node);
+    count(id, node, -1);
+  }
+
+  // Groups that a merge has emptied are no load.
+  void count(GroupId id, NodeId node, int change) {
+    if (id > last_data_) return;
+    load_[node] += change;
+    for (const NodeId other : voters(id)) shared_[std::minmax(node, other)] += change;
+  }
+
+  // Of `node` with the group's voters, itself and `leaving` apart.
+  Overlap overlap(GroupId id, NodeId node, NodeId leaving = {}) {
+    const NodeLabels& labels = placement_.nodes.at(node).labels;
+    Overlap sum;
+    for (const NodeId other : voters(id)) {
+      if (other == node || other == leaving) continue;
+      const NodeLabels& theirs = placement_.nodes.at(other).labels;
+      sum.first += theirs.host == labels.host ? 1 : 0;
+      sum.second += theirs.zone == labels.zone ? 1 : 0;
+    }
+    return sum;
+  }
+
+  // Nodes that share few groups with the other voters come first, so that a lost node's replicas
+  // can be rebuilt on all the others.
+  auto rank(GroupId id, NodeId node, NodeId leaving) {
+    int shared = 0;
+    for (const NodeId other : voters(id)) {
+      if (other != leaving) shared += shared_[std::minmax(node, other)];
+    }
+    return std::tuple(overlap(id, node, leaving), !answers(node), load_[node], !holds(node, id),
+                      shared, node);
+  }
+
+  template <class Allowed>
+  NodeId best_node(GroupId id, NodeId leaving, Allowed allowed) {
+    NodeId best;
+    for (const auto& [node, state] : placement_.nodes) {
+      if (contains(voters(id), node) || !allowed(node) || overlap(id, node, leaving).first > 0)
+        continue;
+      if (!best || rank(id, node, leaving) < rank(id, best, leaving)) best = node;
+    }
+    return best;
+  }
+
+  NodeId best_target(GroupId id, NodeId leaving) {
+    return best_node(id, leaving, [&](NodeId node) { return is_usable(node) && fits(id, node); });
+  }
+
+  void resize(GroupId id) {
+    while (voters(id).size() > placement_.copies) {
+      remove(id, std::ranges::max(voters(id), {}, [&](NodeId node) {
+               return std::tuple(!placement_.nodes.at(node).active(), overlap(id, node),
+                                 !answers(node), !holds(node, id), load_[node], node);
+             }));
+    }
+    const auto is_active = [&](NodeId node) { return placement_.nodes.at(node).active(); };
+    while (voters(id).size() < placement_.copies) {
+      const NodeId next =
+          best_node(id, {}, [&](NodeId node) { return is_active(node) && fits(id, node); });
+      if (!next) return note_lack(id, static_cast<bool>(best_node(id, {}, is_active)));
+      add(id, next);
+    }
+  }
+
+  // A group never goes without voters: rather all stay where they are.
+  void note_lack(GroupId id, bool of_memory) {
+    if (result_.lacking.empty()) result_.lacking = why_not(id, of_memory);
+    if (!voters(id).empty()) return;
+    for (const auto& [node, state] : placement_.nodes) {
+      if (voters(id).empty() || holds(node, id)) add(id, node);
+    }
+  }
+
+  std::string why_not(GroupId id, bool of_memory) const {
+    if (of_memory) {
+      constexpr std::uint64_t kMebibyte = 1 << 20;
+      return "no node that could take a copy of group " + std::to_string(id.value) + " has " +
+             std::to_string((bytes_to_copy(id, {}) + kMebibyte - 1) / kMebibyte) +
+             " MiB left of its maxmemory";
+    }
+    std::set<std::string> hosts;
+    for (const auto& [node, state] : placement_.nodes) {
+      if (state.active()) hosts.insert(state.labels.host);
+    }
+    return std::to_string(placement_.copies) + " copies need as many hosts, and the nodes that " +
+           "could hold them are on " + std::to_string(hosts.size());
+  }
+
+  void evacuate(GroupId id) {
+    for (const NodeId leaving : std::vector(voters(id))) {
+      if (placement_.nodes.at(leaving).active()) continue;
+      const NodeId target = best_target(id, leaving);
+      if (target && overlap(id, target, leaving) <= least_overlap(id, leaving)) {
+        move(id, leaving, target);
+      } else {
+        result_.stuck.try_emplace(leaving, why_stuck(id, leaving));
+      }
+    }
+  }
+
+  // Dead nodes count: a zone that is down will be back, and until then the others have a majority.
+  Overlap least_overlap(GroupId id, NodeId leaving) {
+    const auto stays = [&](NodeId node) { return !placement_.nodes.at(node).draining; };
+    const NodeId other = best_node(id, leaving, stays);
+    const Overlap own = overlap(id, leaving);
+    if (!other) return own;
+    return stays(leaving) ? std::min(own, overlap(id, other, leaving))
+                          : overlap(id, other, leaving);
+  }
+
+  std::string why_stuck(GroupId id, NodeId leaving) {
+    const Overlap least = least_overlap(id, leaving);
+    const auto is_active = [&](NodeId node) { return placement_.nodes.at(node).active(); };
+    if (!best_node(id, leaving, is_active)) return why_not(id, false);
+    const NodeId full = best_node(id, leaving, [&](NodeId node) { return is_usable(node); });
+    if (full && overlap(id, full, leaving) <= least) return why_not(id, true);
+    return "no node answers that could take a copy of group " + std::to_string(id.value) +
+           " and keep it spread over the zones";
+  }
+
+  void move(GroupId id, NodeId from, NodeId to) {
+    remove(id, from);
+    add(id, to);
+  }
+
+  // A group that lacks a voter takes no risk that it need not.
+  bool is_healthy(GroupId id) {
+    return std::ranges::all_of(voters(id), [&](NodeId node) { return is_usable(node); });
+  }
+
+  void spread(GroupId id) {
+    while (is_healthy(id)) {
+      const NodeId crowded = std::ranges::max(voters(id), {}, [&](NodeId node) {
+        return std::tuple(overlap(id, node), load_[node], node);
+      });
+      if (overlap(id, crowded) == Overlap{}) return;
+      const NodeId target = best_target(id, crowded);
+      if (!target || overlap(id, target, crowded) >= overlap(id, crowded)) return;
+      move(id, crowded, target);
+    }
+  }
+
+  // One move, from the fullest node to the emptiest that allows one. With a `difference` of two
+  // each lowers the sum of the squared loads, so this ends.
+  bool even_out(int difference) {
+    std::vector<NodeId> by_load;
+    for (const auto& [node, state] : placement_.nodes) {
+      if (is_usable(node)) by_load.push_back(node);
+    }
+    std::ranges::stable_sort(by_load, {}, [&](NodeId node) { return load_[node]; });
+    for (auto from = by_load.rbegin(); from != by_load.rend(); ++from) {
+      for (const NodeId to : by_load) {
+        if (load_[*from] - load_[to] < difference) break;
+        const GroupId id = best_group(*from, to);
+        if (!id) continue;
+        move(id, *from, to);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  // One that `from` has not received yet costs no further copy.
+  GroupId best_group(NodeId from, NodeId to) {
+    GroupId best;
+    const auto cost = [&](GroupId id) { return std::pair(holds(from, id), rank(id, to, from)); };
+    for (const auto& [id, group] : placement_.groups) {
+      if (id > last_data_ || !contains(group.voters, from) || contains(group.voters, to)) continue;
+      const Overlap after = overlap(id, to, from);
+      if (after.first > 0 || after > overlap(id, from) || !is_healthy(id) || !fits(id, to))
+        continue;
+      if (!best || cost(id) < cost(best)) best = id;
+    }
+    return best;
+  }
+
+  PlannedPlacement& result_;
+  Placement& placement_;
+  const Census& census_;
+  GroupId last_data_;
+  std::map<NodeId, int> load_;
+  std::map<std::pair<NodeId, NodeId>, int> shared_;  // groups that both nodes have
+  std::map<NodeId, std::uint64_t> incoming_;         // bytes that a node has yet to receive
+};
+
+}  // namespace
+
+PlannedPlacement plan_placement(Placement wanted, const Census& census) {
+  PlannedPlacement result{std::move(wanted)};
+  Placement& placement = result.placement;
+  if (placement.copies == 0) {
+    placement.nodes.clear();
+    placement.groups.clear();
+    return result;
+  }
+  const Placement before = placement;
+  update_nodes(placement, census);
+  if (placement.nodes.empty()) return {before, "no member answers"};
+  Planner(result, census).run();
+  return result;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,289 @@
+#include "engine/server/admin/placement_administration.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/placement/planner.h"
+#include "engine/placement/shard_operation.h"
+#include "engine/placement/shard_state.h"
+#include "engine/server/admin/move_memory.h"
+#include "engine/server/admin/refusal.h"
+#include "engine/server/admin/shard_administration.h"
+
+namespace synchrodb {
+namespace {
+
+constexpr Duration kBetweenPlans = milliseconds(200);
+// Finding out that the moves do not fit may take a pass over their keys.
+constexpr Duration kAfterUnfitMerge = seconds(10);
+
+const ShardState& meta_shards(const ServerParts& parts) {
+  return parts.meta_replica()->state_machine().shards();
+}
+
+std::string node_name(NodeId node) {
+  return "node " + std::to_string(node.value);
+}
+
+[[noreturn]] void refuse_unchanged(const std::string& why) {
+  refuse(why + ": nothing was changed");
+}
+
+std::string leaderless_text(const ServerParts& parts, GroupId group) {
+  constexpr std::size_t kShown = 3;
+  const std::vector<SlotRange> ranges = meta_shards(parts).map.ranges_of(group);
+  std::string slots;
+  for (std::size_t i = 0; i < std::min(ranges.size(), kShown); ++i) {
+    slots += (i == 0 ? " (slots " : ", ") + std::to_string(ranges[i].first) + "-" +
+             std::to_string(ranges[i].last);
+  }
+  if (!ranges.empty()) slots += ranges.size() > kShown ? " and more)" : ")";
+  return "group " + std::to_string(group.value) + slots +
+         " has no leader, and cannot move until most of its voters are running";
+}
+
+std::vector<NodeId> voters_by(const Placement& placement, GroupId id, const Census& census) {
+  const Placement::Group* placed = placement.find(id);
+  return placed != nullptr ? placed->voters : census.members;
+}
+
+std::uint32_t count_missing(const std::vector<NodeId>& of, const std::vector<NodeId>& in) {
+  return static_cast<std::uint32_t>(
+      std::ranges::count_if(of, [&](NodeId node) { return !contains(in, node); }));
+}
+
+// ---- an operator's wish ------------------------------------------------------------------------
+
+// An election is no reason to refuse.
+void await_leaders(const ServerParts& parts) {
+  const Instant deadline =
+      parts.host.now() + milliseconds(parts.options().consensus.election_timeout_ms) * 3;
+  for (GroupId id = kMetaGroup.next();
+       id.value <= meta_shards(parts).directory.groups() && parts.host.now() < deadline;) {
+    if (parts.leader(id)) {
+      id = id.next();
+    } else {
+      parts.host.sleep(milliseconds(20));
+    }
+  }
+}
+
+void require_all_answering(const Census& census) {
+  for (const NodeId node : census.members) {
+    if (!census.answering.contains(node))
+      refuse_unchanged(node_name(node) + " does not answer. Start or remove it first");
+  }
+}
+
+void require_room_for_all(const Census& census) {
+  for (const auto& [node, facts] : census.answering) {
+    std::uint64_t incoming = 0;
+    for (const auto& [id, group] : census.groups)
+      incoming += contains(group.holders, node) ? 0 : group.bytes;
+    if (incoming > facts.free_bytes)
+      refuse_unchanged("all groups together exceed the maxmemory of " + node_name(node));
+  }
+}
+
+void change_copies(const ServerParts& parts, std::uint32_t copies, const Census& census,
+                   Placement& wanted) {
+  if (copies == wanted.copies) return;
+  if (parts.options().node.persistence == Persistence::kNone)
+    refuse_unchanged("a node without persistence would forget which groups it has left");
+  if (wanted.copies == 0 || copies == 0) require_all_answering(census);
+  if (copies == 0) require_room_for_all(census);
+  wanted.copies = copies;
+  if (wanted.selective) return;
+  // As many groups have slots as before, with a new one in place of the meta group.
+  wanted.data_groups = std::min(wanted.last_data_group(census.founded).value, kMaxGroups - 1);
+  wanted.selective = true;
+}
+
+void change_draining(const PlacementWish& wish, const ServerParts& parts, Placement& wanted) {
+  for (const NodeId node : {wish.drain, wish.undrain}) {
+    if (!node) continue;
+    if (!parts.meta_replica()->protocol().configuration().contains(node))
+      refuse_unchanged(node_name(node) + " is not a member of the cluster");
+    if (wanted.copies == 0)
+      refuse_unchanged("every node holds every group until `cluster copies` limits the copies");
+  }
+  if (wish.drain) wanted.nodes[wish.drain].draining = true;
+  if (wanted.nodes.contains(wish.undrain)) wanted.nodes[wish.undrain].draining = false;
+}
+
+void change_data_groups(std::uint64_t count, const Census& census, Placement& wanted) {
+  const std::uint64_t last = wanted.first_data_group().value + count - 1;
+  if (count > kMaxGroups || last > kMaxGroups)
+    refuse_unchanged("a cluster has at most 1024 groups, group 1 included");
+  // Without a limit on copies it is a ShardPlan that founds groups.
+  wanted.data_groups = wanted.copies == 0 && last >= census.founded ? 0 : count;
+}
+
+void require_feasible(const ServerParts& parts, const PlacementWish& wish,
+                      const PlannedPlacement& planned) {
+  const bool adds_copies = wish.copies || wish.data_groups > 0;
+  if (adds_copies && !planned.lacking.empty()) refuse_unchanged(planned.lacking);
+  if (planned.stuck.contains(wish.drain)) {
+    refuse_unchanged(node_name(wish.drain) + " cannot be emptied, for " +
+                     planned.stuck.at(wish.drain));
+  }
+  if (wish.undrain) return;
+  for (const Relocation& one : relocations_of(parts, planned.placement)) {
+    const bool founded = one.group.value <= meta_shards(parts).directory.groups();
+    if (founded && !parts.node.view().group(one.group))
+      refuse_unchanged(leaderless_text(parts, one.group));
+  }
+}
+
+// ---- the planner's fiber -----------------------------------------------------------------------
+
+class PlacementKeeper {
+ public:
+  explicit PlacementKeeper(const ServerParts& parts) : parts_(parts) {}
+
+  void run() {
+    while (true) {
+      parts_.host.sleep(scaled_for_all_groups(parts_.node, kBetweenPlans));
+      if (parts_.meta_leader() != parts_.identity.node) continue;
+      place_replicas();
+      empty_surplus_groups();
+    }
+  }
+
+ private:
+  void place_replicas() {
+    const Placement current = meta_shards(parts_).directory.placement;
+    if (current.copies == 0) return;
+    PlannedPlacement planned = plan_placement(current, parts_.node.view().census());
+    warn(planned.stuck.empty() ? planned.lacking : planned.stuck.begin()->second);
+    Placement& next = planned.placement;
+    if (next == current) return;
+    ++next.revision;
+    if (!ask_directory(parts_, step_to_adopt(next))) return;
+    for (const auto& [id, node] : next.nodes) {
+      if (!node.dead || (current.nodes.contains(id) && current.nodes.at(id).dead)) continue;
+      parts_.host.log(LogLevel::kWarning, "placement",
+                      "a node has been silent for repair-after-ms: its copies are rebuilt",
+                      {{"node", id.value}});
+    }
+    parts_.host.log(LogLevel::kInfo, "placement", "the placement has changed",
+                    {{"revision", next.revision}});
+  }
+
+  void empty_surplus_groups() {
+    const ShardState& shards = meta_shards(parts_);
+    if (shards.directory.move || slots_to_move(shards) == 0 || parts_.host.now() < next_merge_)
+      return;
+    const auto steps = fit_to_memory(parts_, shards.directory.rebalance(shards.map),
+                                     Placement(shards.directory.placement));
+    if (!steps) {
+      next_merge_ = parts_.host.now() + kAfterUnfitMerge;
+      return warn(steps.error().message);
+    }
+    const ShardPlan plan{0, {}, steps.value()};
+    if (ask_directory(parts_, shard_command(shard_ops::Plan{}, plan.encode())))
+      parts_.host.log(LogLevel::kInfo, "placement",
+                      "emptying the groups that are to have no slots");
+  }
+
+  void warn(const std::string& why) {
+    if (std::exchange(warned_, why) == why || why.empty()) return;
+    parts_.host.log(LogLevel::kWarning, "placement", "the placement cannot be reached",
+                    {{"why", why}});
+  }
+
+  const ServerParts& parts_;
+  std::string warned_;
+  Instant next_merge_;
+};
+
+}  // namespace
+
+std::optional<Placement> placement_for(const ServerParts& parts, const PlacementWish& wish) {
+  if (parts.meta_replica()->state_machine().feature_level() < kPlacementLevel) {
+    refuse_unchanged(
+        "a member runs an older release, or has not been heard from (see `cluster status`)");
+  }
+  if (!wish.undrain) await_leaders(parts);
+  parts.node.view().refresh();
+  const Census census = parts.node.view().census();
+  const Placement current = meta_shards(parts).directory.placement;
+  Placement wanted = current;
+  if (wish.copies) change_copies(parts, *wish.copies, census, wanted);
+  if (wish.data_groups > 0) change_data_groups(wish.data_groups, census, wanted);
+  change_draining(wish, parts, wanted);
+  PlannedPlacement planned = plan_placement(wanted, census);
+  require_feasible(parts, wish, planned);
+  if (planned.placement == current) return std::nullopt;
+  ++planned.placement.revision;
+  return std::move(planned.placement);
+}
+
+std::vector<Relocation> relocations_of(const ServerParts& parts, const Placement& placement) {
+  std::vector<Relocation> relocations;
+  if (!placement.selective) return relocations;
+  const Census census = parts.node.view().census();
+  const Placement& current = meta_shards(parts).directory.placement;
+  const GroupId last{std::max<std::uint64_t>(census.founded, placement.groups.size() + 1)};
+  for (GroupId id = kMetaGroup.next(); id <= last; id = id.next()) {
+    Relocation one{id, {}, voters_by(placement, id, census)};
+    if (id.value <= census.founded) one.from = voters_by(current, id, census);
+    if (census.groups.contains(id)) one.bytes = census.groups.at(id).bytes;
+    if (one.from != one.to) relocations.push_back(std::move(one));
+  }
+  return relocations;
+}
+
+std::vector<std::string> step_to_adopt(const Placement& placement) {
+  return shard_command(shard_ops::Place{}, placement.encode());
+}
+
+// By the plan that the meta group's leader is about to write, so that a new node's share counts.
+PlacementProgress placement_progress(const ServerParts& parts) {
+  const ClusterView& view = parts.node.view();
+  if (!meta_shards(parts).directory.placement.selective) return {};
+  const Census census = view.census();
+  const PlannedPlacement planned = plan_placement(meta_shards(parts).directory.placement, census);
+  PlacementProgress progress{
+      0, planned.stuck.empty() ? planned.lacking : planned.stuck.begin()->second};
+  std::vector<NodeReport> reports;
+  for (const auto& [node, facts] : census.answering) reports.push_back(*view.report_of(node));
+  for (GroupId id = kMetaGroup.next(); id.value <= census.founded; id = id.next()) {
+    const std::optional<LedGroup> led = view.group(id);
+    if (!led) {
+      ++progress.replicas_to_move;
+      progress.obstacle = leaderless_text(parts, id);
+      continue;
+    }
+    const std::vector<NodeId> wanted = voters_by(planned.placement, id, census);
+    const auto is_stray = [&](const NodeReport& report) {
+      return report.quotas.contains(id) && !contains(wanted, report.node);
+    };
+    const bool unfinished = !led->settled || led->members.voters != wanted ||
+                            (planned.placement.copies > 0 && !led->members.learners.empty()) ||
+                            std::ranges::any_of(reports, is_stray);
+    if (unfinished)
+      progress.replicas_to_move += std::max(count_missing(wanted, led->members.voters), 1U);
+  }
+  return progress;
+}
+
+std::size_t count_groups_left_on(const ServerParts& parts, NodeId node) {
+  const auto is_left = [&](const auto& placed) {
+    const std::optional<LedGroup> led = parts.node.view().group(placed.first);
+    return contains(placed.second.voters, node) || !led || !led->settled ||
+           led->members.contains(node);
+  };
+  return static_cast<std::size_t>(
+      std::ranges::count_if(meta_shards(parts).directory.placement.groups, is_left));
+}
+
+bool has_placement(const ServerParts& parts) {
+  return parts.meta_replica() != nullptr && meta_shards(parts).directory.placement.revision > 0;
+}
+
+void keep_placement(const ServerParts& parts) {
+  PlacementKeeper(parts).run();
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,51 @@
+// What operators ask about the places of replicas. Refusals are thrown as CommandRefused.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/placement/placement.h"
+#include "engine/server/parts/server_parts.h"
+
+namespace synchrodb {
+
+// What is left out stays as it is.
+struct PlacementWish {
+  std::optional<std::uint32_t> copies = {};  // 0: on every node
+  std::uint64_t data_groups = 0;             // so many groups are to have slots
+  NodeId drain = {};
+  NodeId undrain = {};
+};
+
+struct Relocation {
+  GroupId group;
+  std::vector<NodeId> from;  // empty: the group is new
+  std::vector<NodeId> to;
+  std::uint64_t bytes = 0;  // of one copy
+};
+
+// How far the cluster is from its placement, by what this node has heard.
+struct PlacementProgress {
+  std::uint32_t replicas_to_move = 0;  // to be copied or dropped
+  std::string obstacle = {};           // why it cannot get there, or not in full; empty: it can
+};
+
+// The next revision, or nothing if the wish changes nothing. Asks the members. Parks.
+std::optional<Placement> placement_for(const ServerParts& parts, const PlacementWish& wish);
+// The groups whose members `placement` changes.
+std::vector<Relocation> relocations_of(const ServerParts& parts, const Placement& placement);
+std::vector<std::string> step_to_adopt(const Placement& placement);
+
+// The node must have recovered.
+PlacementProgress placement_progress(const ServerParts& parts);
+// Groups that have the node as a member, or whose members are unknown.
+std::size_t count_groups_left_on(const ServerParts& parts, NodeId node);
+
+bool has_placement(const ServerParts& parts);
+// The fiber that plans while this node leads the meta group: it replaces dead nodes, gives new ones
+// their share, and empties the groups that should have no slots.
+void keep_placement(const ServerParts& parts);
+
+}  // namespace synchrodb

@@ -1,0 +1,96 @@
+// What a node knows of the other nodes, and of groups that it lacks: their NodeReports.
+//
+// All of it is a hint. It finds leaders and informs the planner; nothing is ever dropped by it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "engine/env/sync.h"
+#include "engine/placement/planner.h"
+#include "engine/sharding/node_report.h"
+#include "engine/sharding/shard_host.h"
+
+namespace synchrodb {
+
+struct ViewOptions {
+  NodeLabels labels;
+  Duration repair_after = seconds(300);
+};
+
+// Destroyed after its fiber has unwound.
+class ClusterView {
+ public:
+  // References outlive this.
+  ClusterView(Env& env, ShardHost& host, ViewOptions options, Duration election_timeout);
+
+  // Begins to send reports, unless it has. Never parks.
+  void start();
+  // Nodes may lack groups.
+  bool active() const { return active_; }
+  // Called once it is, and when it hears of a group's new leader. Neither may park.
+  std::function<void()> on_active = [] {};
+  std::function<void(GroupId)> on_leader = [](GroupId) {};
+
+  // ---- Input; none of it parks.
+
+  void set_options(ViewOptions options) { options_ = std::move(options); }
+  // This node's `maxmemory`, and the share of each group.
+  void set_memory(std::uint64_t max_bytes, std::map<GroupId, std::uint64_t> quotas);
+  // This node has begun to lead a group.
+  void announce() { news_.set(); }
+  // Answers a request for NodeRequest::kReport or kDescribe.
+  ClientReply answer(const ClientRequest& request);
+  void on_sign_of_life(NodeId from);
+  void on_unreachable(NodeId node);
+
+  // Asks every member for its report, also while none are sent. Parks.
+  void refresh();
+
+  // ---- What it knows.
+
+  // Another node that has lately said that it leads the group, in `least` or a later term; or 0.
+  NodeId leader(GroupId group, Term least = {}) const;
+  // As its leader sees it, this node or another; nothing if none is known.
+  std::optional<LedGroup> group(GroupId id) const;
+  // Of this node, too; nothing unless the node has been heard lately.
+  std::optional<NodeReport> report_of(NodeId node) const;
+  // The least share of `maxmemory` that another member of the group has for it; 0: no limit.
+  std::uint64_t least_quota(const Replica& replica) const;
+  // The node must have recovered.
+  Census census() const;
+
+ private:
+  struct Peer {
+    std::optional<NodeReport> report;  // nothing: it is unreachable, or has sent none
+    Instant heard;                     // or when it was first expected
+  };
+  struct Leadership {
+    NodeId leader;
+    LedGroup group;  // stays when the leader goes
+  };
+
+  void run();
+  void hear(NodeReport report);
+  const NodeReport* fresh_report(NodeId node) const;
+  NodeReport own_report() const;
+  const Configuration& members() const;
+
+  Env& env_;
+  ShardHost& host_;
+  ViewOptions options_;
+  Duration interval_;
+  Duration expiry_;
+  Event news_;
+  bool active_ = false;
+  std::uint64_t max_bytes_ = 0;
+  std::map<GroupId, std::uint64_t> quotas_;
+  std::map<NodeId, Peer> peers_;
+  std::map<GroupId, Leadership> groups_;
+};
+
+}  // namespace synchrodb

@@ -1,0 +1,43 @@
+#include "sim/oracle/placement_oracle.h"
+
+#include <algorithm>
+#include <string>
+
+#include "engine/placement/shard_state.h"
+#include "sim/base/text.h"
+
+namespace synchrodb::sim {
+
+void PlacementOracle::note(const Directory& directory) {
+  if (directory.placement.revision <= placement_.revision) return;
+  placement_ = directory.placement;
+  for (const auto& [id, placed] : placement_.groups) {
+    Group& group = groups_[id];
+    group.fewest = std::min(group.fewest, placed.voters.size());
+    group.most = std::max(group.most, placed.voters.size());
+  }
+  if (placement_.copies > 0) return;
+  // Groups follow the members of the meta group, however many those are.
+  for (auto& [id, group] : groups_) group = {0, SIZE_MAX - 1};
+}
+
+void PlacementOracle::on_applied(const Entry& entry, const StateMachine& machine,
+                                 MembershipMode mode) {
+  const GroupId id = machine.shards().self;
+  if (id == kMetaGroup) return note(machine.shards().directory);
+  if (entry.kind() != EntryKind::kConfiguration || !groups_.contains(id)) return;
+  Group& group = groups_.at(id);
+  if (entry.index() <= group.applied) return;
+  group.applied = entry.index();
+  const std::size_t voters =
+      decode_configuration(entry.payload()).value_or(Configuration{}).voters.size();
+  const std::size_t slack = mode == MembershipMode::kJoint ? 0 : 1;
+  if (group.arrived && (voters + slack < group.fewest || voters > group.most + slack)) {
+    on_violation_({"copies-kept", "group " + std::to_string(id.value) + " has " +
+                                      std::to_string(voters) + " voters at " + text(entry.index()) +
+                                      ", a number that no placement has asked for"});
+  }
+  group.arrived = group.arrived || (voters >= group.fewest && voters <= group.most);
+}
+
+}  // namespace synchrodb::sim
