@@ -17,6 +17,7 @@ MINUTES ?= 30
 ENTRIES ?= 2
 NODES ?= 3
 GROUPS = 1
+COPIES = all
 TIME =
 TUNED =
 PORT ?= 7001
@@ -74,9 +75,9 @@ demo: defects-sim-build ## A simulated cluster under faults; then a planted bug,
 	@.ci/demo $(SIM_DEFECTS) build/demo --seeds $(DEMO_SEEDS) --defect $(DEMO_DEFECT) --jobs $(JOBS)
 
 .PHONY: cluster
-cluster: setup-build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [GROUPS=3] [PORT=7001] [CLEAN=1]
+cluster: setup-build ## Three nodes on this machine, until Ctrl-C: make cluster [NODES=5] [GROUPS=3] [COPIES=3] [PORT=7001] [CLEAN=1]
 	$(call built,release,cluster)
-	@.ci/cluster build/release/bin --nodes $(NODES) --groups $(GROUPS) --port $(PORT) $(if $(CLEAN),--clean)
+	@.ci/cluster build/release/bin --nodes $(NODES) --groups $(GROUPS) --copies $(COPIES) --port $(PORT) $(if $(CLEAN),--clean)
 
 .PHONY: test
 test: ## The test suite and the linters, as continuous integration runs them

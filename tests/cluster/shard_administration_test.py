@@ -241,7 +241,7 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
         (["move", "16384", 2], "are not slots"),
         (["move", "1,,2", 2], "are not slots"),
         (["move", ",".join(["0-16383"] * 5), 2], "named too often"),
-        (["split", 2], "none is ever removed"),
+        (["split", 2], "`cluster merge`"),
         (["remove", 1], "ask another node"),
     ]:
         done = node.cli("cluster", *words, check=False)
@@ -252,7 +252,7 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
             sharded.move_slots(first, last, group)
     assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
     assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
-    assert "cannot be removed" in node.cli("cluster", "split", "--help")
+    assert "cluster merge" in node.cli("cluster", "split", "--help")
     client = connect(node)
     client.call("MULTI")
     client.call("DBSIZE")

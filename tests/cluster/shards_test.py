@@ -129,17 +129,18 @@ def test_pipeline_order_decides_how_many_entries_a_pipeline_takes(shared):
     node = shared.nodes[shared.leader()]
     client = Redis(port=node.port)
 
-    def entries_of_the_first_group(order):
+    def entries_of_the_first_group(order, command):
         node.call("CONFIG", "SET", "pipeline-order", order)
         before = client.info("replication")["master_repl_offset"]
         pipeline = client.pipeline(transaction=False)
         for key in [IN_1, IN_2] * 100:
-            pipeline.incr(key)
+            pipeline.execute_command(command, f"{{{key}}}{command}", 1)
         pipeline.execute()
         return client.info("replication")["master_repl_offset"] - before
 
-    assert entries_of_the_first_group("strict") >= 100
-    assert entries_of_the_first_group("per-slot") < 30
+    assert entries_of_the_first_group("strict", "RPUSH") >= 100
+    assert entries_of_the_first_group("strict", "INCRBY") < 30  # on strings: one transaction
+    assert entries_of_the_first_group("per-slot", "RPUSH") < 30
 
 
 def test_reads_over_groups_write_no_entry_and_move_no_value(shared):

@@ -27,6 +27,7 @@ RUN_FIGURES = {
     "availability": ("time (s)", "answered in time (%)"),
     "roles": ("time (s)", "node"),
     "slots": ("time (s)", "slot"),
+    "replicas": ("time (s)", "node"),
     "clocks": ("time (s)", "clock error (ms)"),
     "commit_lag": ("time (s)", "entries behind"),
     "timeline": ("time (s)", "process"),

@@ -188,3 +188,23 @@ def test_a_snapshot_travels_between_releases(cluster, binaries, released, late_i
         cluster.wait_until_level(10)
         assert "snapshot-installed" in cluster.nodes[3].log()
         assert cluster.nodes[3].status()["keys"] == cluster.nodes[1].status()["keys"]
+
+
+def test_a_cluster_of_the_second_release_is_upgraded_and_then_takes_three_copies(binaries, seed):
+    cluster = VersionedCluster(4, binaries, {**QUICK, "groups": 4})
+    cluster.begin_with(released_server(SECOND))
+    with cluster:
+        with Load(cluster, seed, clients=1) as load:
+            for node_id in (1, 2, 3):
+                load.run_for(WRITES)
+                cluster.change_version(node_id, binaries.server)
+            refused = cluster.nodes[1].cli("cluster", "copies", 3, check=False).stderr
+            assert "older release" in refused and "nothing was changed" in refused
+            cluster.change_version(4, binaries.server)
+            cluster.wait(lambda: "older release" not in cluster.nodes[1].cli(
+                "cluster", "copies", 3, "--dry-run", check=False).stderr, "all are upgraded")
+            assert all(group["voters"] == [1, 2, 3, 4] for group in cluster.groups())
+            cluster.set_copies(3)
+            load.run_for(WRITES)
+        print(load.verify())
+        assert [len(node.status()["groups"]) for node in cluster.running()] == [4] * 4

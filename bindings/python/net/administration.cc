@@ -110,12 +110,26 @@ class Administration {
     py::dict said;
     said["groups"] = groups;
     said["slots_to_move"] = told.slots_to_move;
+    said["copies"] = told.copies;
+    said["replicas_to_move"] = told.replicas_to_move;
+    said["obstacle"] = told.obstacle;
+    py::dict nodes;
+    for (const admin::PlacedNode& node : told.nodes) {
+      nodes[py::int_(node.node)] = py::dict(
+          py::arg("zone") = node.zone, py::arg("host") = node.host, py::arg("state") = node.state);
+    }
+    said["nodes"] = nodes;
     return said;
   }
   void rebalance(std::uint64_t groups) { plan({groups, true, {}}); }
   void move_slots(std::uint16_t first, std::uint16_t last, std::uint64_t group) {
     plan({0, false, {{.slots = {first, last}, .target = group}}});
   }
+  void set_copies(std::uint32_t copies) { place({.copies = copies}); }
+  void drain(std::uint64_t node, bool undo) {
+    place({.drain = undo ? 0 : node, .undrain = undo ? node : 0});
+  }
+  void merge(std::uint64_t groups) { place({.merge_into = groups}); }
   void cancel_moves() {
     order([](admin::Client& node) { return node.cancel_moves(); });
   }
@@ -135,6 +149,9 @@ class Administration {
   }
 
  private:
+  void place(const admin::PlacementWish& wish) {
+    ask<admin::PlacementChange>([&](admin::Client& node) { return node.place(wish); });
+  }
   void plan(const admin::ShardWish& wish) {
     order([&](admin::Client& node) { return node.plan_shards(wish).ignoreResult(); });
   }
@@ -176,6 +193,9 @@ void bind_administration(py::module_& module) {
       .def("rebalance", &Administration::rebalance, py::arg("groups"))
       .def("move_slots", &Administration::move_slots, py::arg("first"), py::arg("last"),
            py::arg("group"))
+      .def("set_copies", &Administration::set_copies, py::arg("copies"))
+      .def("drain", &Administration::drain, py::arg("node"), py::arg("undo"))
+      .def("merge", &Administration::merge, py::arg("groups"))
       .def("cancel_moves", &Administration::cancel_moves)
       .def("set_link", &Administration::set_link, py::arg("peer"), py::arg("drop"),
            py::arg("delay_ms"), py::arg("loss_ppm"))

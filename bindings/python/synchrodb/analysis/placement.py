@@ -1,4 +1,4 @@
-"""Which group had which slots, and which node led it, according to a run's event log."""
+"""Which group had which slots, and which nodes held and led it, according to a run's event log."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import numpy as np
 from .lanes import ENDS, end_of, recorded
 
 SLOTS = 16384
+_RECEIPTS = ("appended", "snapshot-installed", "became-leader")
 
 
 class Tenure(NamedTuple):
@@ -24,6 +25,15 @@ class Tenure(NamedTuple):
 
 class Leadership(NamedTuple):
     """A node (its index) led a group from `begin` to `end` (nanoseconds)."""
+
+    group: int
+    node: int
+    begin: int
+    end: int
+
+
+class Holding(NamedTuple):
+    """A node (its index) had a replica of a group from `begin` to `end` (nanoseconds)."""
 
     group: int
     node: int
@@ -80,6 +90,30 @@ def leaderships(run: Any) -> list[Leadership]:
         if word == "became-leader":
             current[group] = Leadership(group, row["node"], row["time"], last)
     return sorted([*made, *current.values()], key=lambda led: (led.group, led.begin))
+
+
+def holdings(run: Any) -> list[Holding]:
+    """By group, node and time. A replica outlasts a crash, and ends when it is dropped.
+
+    >>> import synchrodb as sdb
+    >>> options = {"groups": 3, "copies": 3, "founded-split": 1}
+    >>> run = sdb.Test(nodes=4, time_limit=10, options=options).simulate(seed=1)
+    >>> [sum(held.group == group for held in holdings(run)) for group in (1, 2, 3)]
+    [4, 3, 3]
+    """
+    current: dict[tuple[int, int], Holding] = {}
+    made: list[Holding] = []
+    last = end_of(run)
+    for row in _rows(run, *_RECEIPTS, "in-group", "wiped"):
+        further = row["event"] == "in-group"
+        word, group = (row["subject"], row["extra"]) if further else (row["event"], 1)
+        if word in _RECEIPTS:
+            current.setdefault((group, row["node"]), Holding(group, row["node"], row["time"], last))
+        elif word in ("dropped", "wiped"):
+            gone = [key for key in current
+                    if key[1] == row["node"] and (key[0] == group or word == "wiped")]
+            made.extend(current.pop(key)._replace(end=row["time"]) for key in gone)
+    return sorted([*made, *current.values()])
 
 
 def _rows(run: Any, *events: str) -> list[dict[str, Any]]:

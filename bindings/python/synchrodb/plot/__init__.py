@@ -22,6 +22,7 @@ from .marks import marks
 from .quantiles import quantiles
 from .rate import rate
 from .rates import rates
+from .replicas import replicas
 from .roles import roles
 from .slots import slots
 from .spacetime import spacetime
@@ -31,7 +32,7 @@ from .verdicts import verdicts
 
 __all__ = [
     "COLOURS", "STYLE", "CampaignPlots", "Plots", "availability", "clocks", "commit_lag", "latency",
-    "likelihood", "marks", "quantiles", "rate", "rates", "roles", "slots", "spacetime",
+    "likelihood", "marks", "quantiles", "rate", "rates", "replicas", "roles", "slots", "spacetime",
     "timeline", "verdicts",
 ]
 
@@ -63,11 +64,11 @@ def _bound(draw: Any) -> Any:
 
 class Plots(_Bound):
     """The figures of a run, as `run.plot`: `latency`, `quantiles`, `rate`, `availability`, `roles`,
-    `slots`, `clocks`, `commit_lag`, `timeline`, `spacetime`, `likelihood`. Each is the function of
-    that name in this module."""
+    `slots`, `replicas`, `clocks`, `commit_lag`, `timeline`, `spacetime`, `likelihood`. Each is the
+    function of that name in this module."""
 
-    _figures = (latency, quantiles, rate, availability, roles, slots, clocks, commit_lag, timeline,
-                spacetime)
+    _figures = (latency, quantiles, rate, availability, roles, slots, replicas, clocks, commit_lag,
+                timeline, spacetime)
 
     def likelihood(self, ax: Any = None, **how: Any) -> Any:
         """The share of failing futures over time: runs many; `how`: of `synchrodb.likelihood`.

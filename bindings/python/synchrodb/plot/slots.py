@@ -35,7 +35,7 @@ def slots(run: Any, ax: Any = None) -> Any:
             _draw_tenures(ax, served)
             _draw_leaders(ax, led, end)
             _slot_axis(ax, groups)
-            legend_below(ax, [Patch(facecolor=_colour(0), label="changing hands")])
+            legend_below(ax, [Patch(facecolor=group_colour(0), label="changing hands")])
         else:
             say_empty(ax, "no leader was seen")
         ax.set_ylabel("slot")
@@ -43,7 +43,12 @@ def slots(run: Any, ax: Any = None) -> Any:
         return ax
 
 
-def _colour(group: int) -> str:
+def group_colour(group: int) -> str:
+    """Black for group 0, which is nobody.
+
+    >>> group_colour(1) == group_colour(8)
+    True
+    """
     return COLOURS[_GROUPS[(group - 1) % len(_GROUPS)] if group else "black"]
 
 
@@ -67,7 +72,7 @@ def _draw_tenures(ax: Any, served: list[Tenure]) -> None:
     corners = [[(each.begin / 1e9, each.first), (each.end / 1e9, each.first),
                 (each.end / 1e9, each.last + 1), (each.begin / 1e9, each.last + 1)]
                for each in served]
-    colours = [_colour(each.group) for each in served]
+    colours = [group_colour(each.group) for each in served]
     ax.add_collection(PolyCollection(corners, facecolors=colours, edgecolors=colours,
                                      linewidths=0.5, zorder=2), autolim=False)
 
@@ -76,7 +81,7 @@ def _draw_leaders(ax: Any, led: list[Leadership], end: float) -> None:
     for each in led:
         begin, length, lane = each.begin / 1e9, (each.end - each.begin) / 1e9, _lane_of(each.group)
         ax.broken_barh([(begin, length)], (lane - _LANE * 0.4, _LANE * 0.8), zorder=2,
-                       facecolors=_colour(each.group), edgecolors="white", linewidth=0.8)
+                       facecolors=group_colour(each.group), edgecolors="white", linewidth=0.8)
         if length > end / 35:
             ax.text(begin + length / 2, lane, node_name(each.node), ha="center", va="center",
                     fontsize=7, zorder=3, clip_on=True)

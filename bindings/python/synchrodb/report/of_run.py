@@ -73,6 +73,8 @@ def _figures(run: Any) -> str:
     drawn.append(figure(plot.roles, run, _lane_height(nodes)))
     if run.plan is not None and run.plan.options.get("groups", 1) > 1:
         drawn.append(figure(plot.slots, run))
+    if run.plan is not None and run.plan.options.get("copies", 0) > 0:
+        drawn.append(figure(plot.replicas, run))
     drawn += [figure(draw, run) for draw in (plot.commit_lag, plot.clocks)]
     if run.verdict != "violation":
         processes = len(set(operations(run).process.tolist()))

@@ -96,6 +96,7 @@ class LocalCluster(Cluster):
     nodes: dict[int, Node]
     gone: dict[int, Node]
     speaks_redis = True
+    _poses_as_hosts = False
 
     def __init__(self, nodes: int | None = None, binary: str | os.PathLike | None = None,
                  directory: str | os.PathLike | None = None,
@@ -177,6 +178,8 @@ class LocalCluster(Cluster):
     def new_node(self, node_id: int, via: int) -> Node:
         """Another node, started with --join; it is not a member before `add`."""
         node = self.node_class(self, node_id, ["--join", self._node(via).rpc])
+        if self._poses_as_hosts:
+            node.pose_as_host()
         # Other threads watch the nodes, and one that does not run yet looks like one that has ended.
         self._launch(node)
         self.nodes[node_id] = node
@@ -236,9 +239,49 @@ class LocalCluster(Cluster):
         if wait:
             self.wait_for_slots()
 
+    def set_copies(self, copies: int | None, *, wait: bool = True, via: int | None = None) -> None:
+        """Keeps each group but the first on so many nodes; None: on all. Each node poses as a host
+        of its own.
+
+        >>> with LocalCluster(2, options={"groups": 2}) as cluster:
+        ...     cluster.set_copies(1)
+        ...     print(sorted(group["voters"] for group in cluster.groups()))
+        ...     cluster.drain(2)
+        ...     cluster.merge(1)
+        ...     print([(group["voters"], group["slots"]) for group in cluster.groups()])
+        [[1], [1, 2], [2]]
+        [([1, 2], []), ([1], [(0, 16383)]), ([1], [])]
+        """
+        if copies is not None:
+            check_integers(copies=copies)
+            if not 1 <= copies <= 7:
+                raise _core.InvalidInput(f"copies: {copies} is outside 1 to 7: nothing was changed")
+        self._poses_as_hosts = True
+        for node in self.nodes.values():
+            node.pose_as_host()
+        self._operator(via).set_copies(copies or 0)
+        if wait:
+            self.wait_for_slots()
+
+    def drain(self, node_id: int, *, undo: bool = False, wait: bool = True,
+              via: int | None = None) -> None:
+        """Moves all replicas off a node, or with `undo` gives it its share again."""
+        self._operator(via).drain(self._node(node_id).id, undo)
+        if wait:
+            self.wait_for_slots()
+
+    def merge(self, groups: int, *, wait: bool = True, via: int | None = None) -> None:
+        """Moves all slots into so many groups."""
+        check_integers(groups=groups)
+        if not 1 <= groups <= 1024:
+            raise _core.InvalidInput(f"groups: {groups} is outside 1 to 1024: nothing was changed")
+        self._operator(via).merge(groups)
+        if wait:
+            self.wait_for_slots()
+
     def wait_for_slots(self, seconds: float = 60) -> None:
-        """Until no running node sees a slot moving, and each knows the groups of the options.
-        ClusterError after `seconds` without progress."""
+        """Until no running node sees a slot or a replica moving, and each knows the groups of the
+        options. ClusterError after `seconds` without progress."""
         left = self._founding_and_moves_left()
         while left > 0:
             self.wait(lambda: self._founding_and_moves_left() != left,  # noqa: B023
@@ -248,12 +291,13 @@ class LocalCluster(Cluster):
     def _founding_and_moves_left(self) -> int:
         said = [node.administration().shards() for node in self.running()]
         return sum(max(self._groups_option() - len(told["groups"]), 0) + told["slots_to_move"]
-                   for told in said)
+                   + told["replicas_to_move"] for told in said)
 
     def _groups_option(self) -> int:
         # Whatever is not a number is the server's to refuse.
         text = str(self.options.get("groups", 1))
-        return int(text) if text.isdecimal() else 1
+        limited = str(self.options.get("copies", "all")) != "all"  # then group 1 has no slots
+        return (int(text) if text.isdecimal() else 1) + limited
 
     def _operator(self, via: int | None) -> Any:
         return self._node(self.leader() if via is None else via).administration(30)
@@ -271,7 +315,7 @@ class LocalCluster(Cluster):
         ...     print(cluster.leader_of(2), cluster.leader_of(3))
         1 None
         """
-        return self._elected(lambda node: _in_group(node.status(timeout=1), group).get("leader", 0))
+        return self._elected(lambda node: _leader_seen_by(node, group))
 
     def wait_until_serving(self, *node_ids: int, seconds: float = START_SECONDS) -> None:
         """Until a write through each of these nodes (default: all that run) is acknowledged."""
@@ -280,15 +324,23 @@ class LocalCluster(Cluster):
                       f"a write through node {node_id} is acknowledged", seconds)
 
     def wait_until_level(self, seconds: float = START_SECONDS) -> None:
-        """Until all running nodes have applied as much as each group's leader has committed now."""
-        for group in range(1, len(self._node(self.leader()).status()["groups"]) + 1):
+        """Until the running nodes that hold a group have applied as much as its leader has
+        committed now."""
+        for group in range(1, len(self.groups()) + 1):
             self._wait_until_level_in(group, seconds)
 
     def _wait_until_level_in(self, group: int, seconds: float) -> None:
         leader = self.wait(lambda: self.leader_of(group), f"group {group} has a leader", seconds)
         goal = _in_group(self._node(leader).status(), group).get("commit", 0)
+
+        def is_level(node: Node) -> bool:
+            if _in_group(node.status(), group).get("applied", -1) >= goal:
+                return True
+            told = self._node(leader).administration().shards()
+            return told["copies"] > 0 and node.id not in told["groups"][group - 1]["voters"]
+
         for node in self.running():
-            self.wait(lambda: _in_group(node.status(), group).get("applied", -1) >= goal,  # noqa: B023
+            self.wait(lambda: is_level(node),  # noqa: B023
                       f"node {node.id} has applied entry {goal} of group {group}", seconds)
 
     # ---- Faults; refused by servers without fault injection.
@@ -361,6 +413,13 @@ class LocalCluster(Cluster):
 def _in_group(status: dict[str, Any], group: int) -> dict[str, Any]:
     """Empty if the node does not run that group yet."""
     return next((each for each in status["groups"] if each["group"] == group), {})
+
+
+def _leader_seen_by(node: Node, group: int) -> int:
+    if held := _in_group(node.status(timeout=1), group):
+        return held["leader"]
+    groups = node.administration(1).shards()["groups"]
+    return groups[group - 1]["leader"] if 1 <= group <= len(groups) else 0
 
 
 def addresses(nodes: Iterable[Node]) -> list[str]:

@@ -55,7 +55,7 @@ _OPTIONS = {
     "read-linger-us": "read-linger-us", "read-round-interval-us": "read-round-interval-us",
     "max-uncommitted-bytes": "max-uncommitted-bytes", "compaction-tail": "compaction-tail",
     "confirm-after-ms": "wal-confirm-after-ms", "max-pending-requests": "max-pending-requests",
-    "groups": "groups",
+    "groups": "groups", "copies": "copies", "repair-after-ms": "repair-after-ms",
 }
 _SWITCHES = {"pre-vote", "fast-failover", "check-quorum", "thrifty-reads"}
 _LEASES = ("none", "log", "classical")
@@ -74,6 +74,10 @@ def server_options(options: dict[str, int]) -> dict[str, Any]:
                                     f"has; they have {', '.join(_OPTIONS)}")
         made[_OPTIONS[name]] = (bool(value) if name in _SWITCHES
                                 else _LEASES[value] if name == "lease" else value)
+    if not made.get("copies"):
+        made.pop("copies", None)
+    elif "groups" in made:
+        made["groups"] -= 1  # servers count the groups that have slots, and group 1 has none
     return made
 
 

@@ -372,7 +372,8 @@ class RealNemesis:
         first = stroke.parameter("first-slot")
         first = first if first >= 0 else self._draw_slot(via)
         count = stroke.parameter("slots") or self._draw.randint(1, SLOTS // 10)
-        group = stroke.parameter("group") or self._draw.randint(1, self._groups)
+        lowest = 2 if "copies" in self._cluster.options else 1
+        group = stroke.parameter("group") or self._draw.randint(lowest, self._groups)
         self._cluster.move_slots(first, min(first + count, SLOTS) - 1, group, wait=False, via=via)
         return True
 

@@ -113,7 +113,26 @@ class Node(BaseNode):
 
     @property
     def _options(self) -> dict[str, Any]:
-        return {**named(self.cluster.options), **named(self.own_options)}
+        given = {**named(self.cluster.options), **named(self.own_options)}
+        # Two copies never go to one host, so each node poses as a host of its own.
+        return {"host": f"node-{self.id}", **given} if "copies" in given else given
+
+    def pose_as_host(self) -> None:
+        """Gives it a host name of its own, unless it has the option `host`.
+
+        >>> from synchrodb import LocalCluster
+        >>> with LocalCluster(1) as cluster:
+        ...     cluster.nodes[1].pose_as_host()
+        ...     print(cluster.nodes[1].command()[-2:])
+        ['--host', 'node-1']
+        """
+        from .resp import Connection
+
+        host = self.own_options.setdefault("host", self._options.get("host", f"node-{self.id}"))
+        if self.alive:
+            password = str(self._options.get("requirepass", ""))
+            with Connection(self.address, timeout=5, password=password) as connection:
+                connection.call(["CONFIG", "SET", "host", host])
 
     def call(self, *words: Any, timeout: float = 5) -> Any:
         """One Redis command on a connection of its own; an error is an `ErrorReply`."""

@@ -1,0 +1,239 @@
+"""Limited copies on real servers: each group is on a few nodes, and any node answers everything."""
+
+import json
+import socket
+import time
+
+import pytest
+from load import Load
+from shards_support import connect, layout, shards
+from wire import read_resp_reply, resp_request
+
+QUICK = {"election_timeout_ms": 500, "wal_segment_mb": 1}
+KEYS = {f"key:{i}": b"value %d" % i for i in range(600)}
+
+
+def fill(node):
+    connect(node).call("MSET", *(word for pair in KEYS.items() for word in pair))
+
+
+def has_all_keys(node):
+    return connect(node).call("MGET", *KEYS) == list(KEYS.values())
+
+
+def replicas(cluster):
+    """By node: the groups with slots that it has, by its own word."""
+    return {node.id: [group["group"] for group in node.status()["groups"][1:]]
+            for node in cluster.running()}
+
+
+def refusal(node, *words):
+    done = node.cli("cluster", *words, check=False)
+    assert done.returncode != 0, done.stdout
+    assert "nothing was changed" in done.stderr
+    return done.stderr
+
+
+@pytest.fixture(scope="module")
+def four(cluster_of):
+    with cluster_of(4, groups=4, copies=2, **QUICK) as cluster:
+        fill(cluster.nodes[1])
+        yield cluster
+
+
+def absent_key(cluster, node, prefix):
+    """One of a group that the node lacks."""
+    for number in range(100):
+        slot = node.call("CLUSTER", "KEYSLOT", f"{prefix}{number}")
+        for group in cluster.groups():
+            if node.id not in group["voters"] and any(a <= slot <= b for a, b in group["slots"]):
+                return f"{prefix}{number}"
+    raise AssertionError("the node has every key")
+
+
+def test_each_node_holds_its_share_and_answers_for_all(four):
+    assert [len(groups) for groups in replicas(four).values()] == [2, 2, 2, 2]
+    for node in four.running():
+        assert has_all_keys(node)
+        held = sum(group["keys"] for group in node.status()["groups"])
+        assert 0.4 < held / len(KEYS) < 0.6
+    told = layout(four.nodes[1])
+    assert told["copies"] == 2 and told["groups"][0]["slots"] == []
+    assert [node["replicas"] for node in told["nodes"]] == [2, 2, 2, 2]
+
+
+def test_listeners_hear_of_groups_that_their_node_lacks(four):
+    node, other = four.nodes[1], connect(four.nodes[2])
+    queue, cached = absent_key(four, node, "queue"), absent_key(four, node, "cached")
+    with socket.create_connection(("127.0.0.1", node.port), 20) as connection:
+        stream = connection.makefile("rb")
+
+        def ask(*words):
+            connection.sendall(resp_request(*words))
+            return read_resp_reply(stream)
+
+        connection.sendall(resp_request("BLPOP", queue, 20))
+        other.call("RPUSH", queue, "job")
+        assert read_resp_reply(stream) == [queue.encode(), b"job"]
+
+        tracking = connect(node)
+        tracking.call("CLIENT", "TRACKING", "ON", "REDIRECT", ask("CLIENT", "ID"))
+        ask("SUBSCRIBE", "__redis__:invalidate")
+        tracking.call("GET", cached)
+        other.call("SET", cached, "1")
+        assert read_resp_reply(stream)[2] == [cached.encode()]
+
+        ask("SUBSCRIBE", "news")
+        other.call("EVAL", "redis.call('DEL', KEYS[1]) redis.call('PUBLISH', 'news', 'hello')", 1,
+                   cached)
+        assert read_resp_reply(stream) == [b"message", b"news", b"hello"]
+
+
+def test_what_cannot_be_done_is_refused_at_once(four):
+    node = four.nodes[1]
+    assert "5 copies need as many hosts" in refusal(node, "copies", 5)
+    assert "node 9 is not a member" in refusal(node, "drain", 9)
+    assert "only groups 2 to 5 take slots" in refusal(node, "move", 7, 1)
+    assert "`cluster split`" in refusal(node, "merge", 5)
+    assert node.cli("cluster", "copies", 0, check=False).returncode == 2
+    planned = json.loads(node.cli("cluster", "drain", 4, "--dry-run", "--json"))["relocations"]
+    assert len(planned) == 2 and all(4 in one["from"] and 4 not in one["to"] for one in planned)
+
+    def try_drain():
+        return node.cli("cluster", "drain", 4, "--dry-run", check=False)
+
+    for one in four.running():
+        one.call("CONFIG", "SET", "maxmemory", 1)
+    four.wait(lambda: "maxmemory" in try_drain().stderr, "a drain does not fit")
+    for one in four.running():
+        one.call("CONFIG", "SET", "maxmemory", 0)
+    four.wait(lambda: try_drain().returncode == 0, "it fits again")
+    assert len(replicas(four)[4]) == 2
+
+
+def test_a_backup_is_restored_onto_nodes_that_each_load_their_share(four, cluster_of, tmp_path):
+    four.nodes[3].cli("cluster", "backup", tmp_path / "backup")
+    restored = cluster_of(4, copies=1, groups=4, **QUICK)
+    for node in restored.nodes.values():
+        done = node.offline("restore", "--from", tmp_path / "backup")
+        assert "holds group 1 and 1 of the backup's 4 other groups" in done.stdout, done.stderr
+    with restored:
+        assert has_all_keys(restored.nodes[2])
+        assert sorted(replicas(restored).values()) == [[2], [3], [4], [5]]
+
+
+def test_survivors_that_each_lack_groups_are_recovered_together(cluster_of, tmp_path):
+    with cluster_of(3, groups=3, copies=2, **QUICK) as cluster:
+        fill(cluster.nodes[1])
+        cluster.wait_until_level()
+        cluster.terminate(1)
+        cluster.terminate(2)
+        words = ("recover", "--i-accept-data-loss", "--to")
+        assert "INCOMPLETE: slots" in cluster.nodes[1].offline(*words, tmp_path / "alone").stdout
+        done = cluster.nodes[1].offline(*words, tmp_path / "together", "--with",
+                                        cluster.nodes[2].folder / "data")
+        assert done.returncode == 0 and "INCOMPLETE" not in done.stdout, done.stderr
+    restored = cluster_of(1)
+    restored.nodes[1].offline("restore", "--from", tmp_path / "together")
+    with restored:
+        assert has_all_keys(restored.nodes[1])
+
+
+def test_a_cluster_in_use_takes_copies_merges_and_goes_back(cluster_of):
+    with cluster_of(3, groups=3, **QUICK) as cluster:
+        node = cluster.nodes[1]
+        fill(node)
+        assert "2 copies need as many hosts" in refusal(node, "copies", 2)
+        cluster.set_copies(2)
+        assert [len(groups) for groups in replicas(cluster).values()] == [2, 2, 2]
+        node.cli("cluster", "merge", 1)
+        assert [bool(group["slots"]) for group in cluster.groups()] == [False, True, False, False]
+        node.cli("cluster", "split", 4)
+        node.cli("cluster", "copies", "all")
+        assert list(replicas(cluster).values()) == [[2, 3, 4, 5]] * 3
+        assert has_all_keys(cluster.nodes[3])
+
+
+def test_a_dead_node_is_replaced_and_drops_its_old_replicas_when_it_returns(cluster_of):
+    with cluster_of(4, groups=4, copies=3, repair_after_ms=1000, **QUICK) as cluster:
+        fill(cluster.nodes[1])
+        cluster.kill(4)
+        cluster.wait(lambda: list(replicas(cluster).values()) == [[2, 3, 4, 5]] * 3, "a repair", 60)
+        assert shards(cluster.nodes[1])["nodes"][4]["state"] == "dead"
+        cluster.wait_for_slots()
+        cluster.nodes[1].call("SET", "late", "write")
+        cluster.restart(4)
+        cluster.wait(lambda: [len(groups) for groups in replicas(cluster).values()] == [3] * 4,
+                     "node 4 has its share", 60)
+        assert has_all_keys(cluster.nodes[4]) and cluster.nodes[4].call("GET", "late") == b"write"
+
+        cluster.wait_for_slots()
+        cluster.drain(1)
+        for node_id in (2, 3, 4):
+            cluster.nodes[node_id].call("CONFIG", "SET", "repair-after-ms", 600_000)
+        assert "3 copies need as many hosts" in refusal(cluster.nodes[1], "drain", 2)
+
+
+def test_a_group_without_a_majority_is_named_and_left_alone(cluster_of):
+    with cluster_of(3, groups=3, copies=1, **QUICK) as cluster:
+        cluster.kill(3)
+        cluster.wait(lambda: "has no leader" in shards(cluster.nodes[1])["obstacle"], "a loss")
+        cluster.wait(cluster.leader_or_none, "group 1 has a leader")
+        assert "(slots " in refusal(cluster.nodes[1], "remove", 3)
+
+
+def test_a_strict_pipeline_over_six_groups_takes_few_entries(cluster_of):
+    with cluster_of(1, groups=6) as cluster:
+        node = cluster.nodes[1]
+
+        def entries():
+            return sum(group["last_index"] for group in node.status()["groups"])
+
+        # In one piece: what arrives apart is executed apart.
+        pipeline = b"".join(resp_request("SET", f"key:{number}", number) for number in range(256))
+        with socket.create_connection(("127.0.0.1", node.port), 20) as connection:
+            stream = connection.makefile("rb")
+            counts = []
+            for _ in range(6):  # the first rounds open sessions, and enlarge the input buffer
+                before = entries()
+                connection.sendall(pipeline)
+                assert {stream.readline() for _ in range(256)} == {b"+OK\r\n"}
+                time.sleep(0.5)  # the entries that end the transaction count too
+                counts.append(entries() - before)
+        assert max(counts) <= 64 and min(counts[3:]) <= 16, counts
+
+
+@pytest.mark.long
+def test_three_nodes_grow_to_seven_and_back_under_load_kills_and_a_lost_zone(cluster_of, seed):
+    cluster = cluster_of(3, groups=12, copies=3, election_timeout_ms=1000, wal_segment_mb=1)
+    for node in cluster.nodes.values():
+        node.own_options["zone"] = f"zone-{node.id % 3}"
+    with cluster:
+        first = cluster.nodes[1]
+        with Load(cluster, seed, clients=1) as load:
+            load.run_for(writes=200)
+            for node_id in (4, 5, 6, 7):
+                cluster.options["zone"] = f"zone-{node_id % 3}"
+                node = cluster.new_node(node_id, via=1)
+                node.own_options["zone"] = cluster.options.pop("zone")
+                first.cli("cluster", "add", node_id, node.rpc, "--no-wait")
+                cluster.kill(node_id - 2)
+                load.run_for(writes=50)
+                cluster.restart(node_id - 2)
+                cluster.wait_for_slots()
+            assert sorted(map(len, replicas(cluster).values())) == [4, 4, 4, 6, 6, 6, 6]
+            cluster.kill(2, 5)
+            load.run_for(writes=200)
+            cluster.restart(2, 5)
+            for node_id in (7, 6, 5, 4):
+                cluster.wait_for_slots()
+                cluster.drain(node_id, wait=False)
+                cluster.lose_power(3)
+                load.run_for(writes=50)
+                cluster.restart(3)
+                cluster.wait_for_slots()
+                first.cli("cluster", "remove", node_id)
+                cluster.forget(node_id)
+            load.run_for(writes=50)
+        print(load.verify())
+        assert list(replicas(cluster).values()) == [list(range(2, 14))] * 3
