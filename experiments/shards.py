@@ -5,6 +5,7 @@ that it sends or receives, and each entry that it applies. The costs are assumed
 read the results as ratios. Clients send each write to its group's leader, as cluster clients do.
 
 Throughput: enough clients to saturate the cluster, each with one write under way.
+Copies: the same with three copies of each group, a group for each node, and more clients.
 Moves: a light load, while an operator keeps moving slots that are in use.
 """
 
@@ -21,6 +22,9 @@ COSTS = {"work-ns-per-request": 300_000, "work-ns-per-message": 100_000,
          "work-ns-per-entry": 40_000}
 NODES, MEDIUM_NODES, QUICK_NODES = (3, 5, 9, 15, 30), (3, 5, 9), (3, 9)
 GROUPS, QUICK_GROUPS = (1, 3, 5, 9, 15), (1, 3)
+#: With three copies.
+HOLDERS, MEDIUM_HOLDERS, QUICK_HOLDERS = (3, 6, 9, 15, 30), (3, 9, 15, 30), (3, 9)
+MOST_CLIENTS = 1_000  # of a plan
 #: The mean time between two moves, ms; 0: no slot moves.
 MOVES_MS, QUICK_MOVES_MS = (0, 1_000, 200, 50), (0, 50)
 SEEDS, MEDIUM_SEEDS, QUICK_SEEDS = 3, 1, 1
@@ -37,6 +41,9 @@ class Case(NamedTuple):
     move_ms: int
     settled: int
     seed: int
+    copies: int = 0
+    #: Seconds in which clients open a session in each group and learn the routes.
+    warm_up: int = 1
 
 
 class Service(NamedTuple):
@@ -50,22 +57,28 @@ def test_of(case: Case) -> sdb.Test:
     """Clients are silent until the cluster has settled. The measurement is over before the last
     third of the run, in which the simulator takes nodes away."""
     clients, rate, keys = (250, 100_000, 1_000) if case.saturated else (20, 500, 16)
+    placed = {}
+    if case.copies:
+        clients, keys = min(clients * case.nodes // 3, MOST_CLIENTS), keys * case.nodes
+        rate *= case.nodes // 3
+        placed = {"copies": case.copies, "groups": case.groups + 1, "founded-split": 1}
     return sdb.Test(
-        name="shards", nodes=case.nodes, time_limit=(case.settled + MEASURED + 1.5) * 1.5,
+        name="shards", nodes=case.nodes,
+        time_limit=(case.settled + case.warm_up + MEASURED + 0.5) * 1.5,
         workload=sdb.workloads.builtin("register", keys=keys, rate=rate, clients=clients,
                                        mix={"write": 1}),
         options={**COSTS, "groups": case.groups, "slot-move-ms": case.move_ms,
                  "clients-begin-ms": case.settled * 1_000, "sleep-after-ms": 250,
-                 "rate-after-faults-percent": 1})
+                 "rate-after-faults-percent": 1, **placed})
 
 
 def trial(case: Case) -> Service:
-    """The first second is left out: clients open their sessions and learn the routes."""
+    """The warm-up is left out."""
     run = test_of(case).simulate(seed=case.seed)
     if run.violated:
         raise RuntimeError(f"{case}: {run.violated}")
     table = run.history.operations
-    began = table["invoke_time"] / 1e9 - case.settled - 1
+    began = table["invoke_time"] / 1e9 - case.settled - case.warm_up
     asked = (began >= 0) & (began < MEASURED) & (table["f"].astype(str) == "write")
     good = asked & (table["type"].astype(str) == "ok")
     latencies = (table["complete_time"] - table["invoke_time"])[good] / 1e6
@@ -97,6 +110,20 @@ def throughput(settings: Settings) -> Table:
     return table
 
 
+def copies(settings: Settings) -> Table:
+    """Three copies of each group."""
+    cases = [Case(nodes, nodes, True, 0, QUICK_SETTLED, 0, copies=3, warm_up=4)
+             for nodes in settings.sized(QUICK_HOLDERS, MEDIUM_HOLDERS, HOLDERS)]
+    table = Table(("nodes", "ratio", "of linear", "median ms", "unanswered"), digits=2,
+                  title="Writes a second with three copies, as a ratio to three nodes")
+    served = measure(cases, settings, "copies")
+    for case, service in zip(cases, served, strict=True):
+        ratio = len(service.latencies_ms) / len(served[0].latencies_ms)
+        table.add(case.nodes, ratio, ratio * 3 / case.nodes,
+                  float(numpy.median(service.latencies_ms)), service.unanswered)
+    return table
+
+
 def moves(settings: Settings) -> Table:
     """Three nodes and three groups."""
     cases = [Case(3, 3, False, move_ms, QUICK_SETTLED, 0)
@@ -109,9 +136,9 @@ def moves(settings: Settings) -> Table:
     return table
 
 
-def draw(figure: Any, scaling: Table, moving: Table) -> None:
+def draw(figure: Any, scaling: Table, placed: Table, moving: Table) -> None:
     """A panel for each table."""
-    left, right = figure.subplots(1, 2)
+    left, middle, right = figure.subplots(1, 3)
     rows = scaling.records()
     for nodes in sorted({row["nodes"] for row in rows}):
         own = [row for row in rows if row["nodes"] == nodes]
@@ -119,29 +146,37 @@ def draw(figure: Any, scaling: Table, moving: Table) -> None:
                   label=f"{nodes} nodes")
     left.set(xlabel="groups", ylabel="writes a second\n(three nodes, one group: 1)",
              title="Throughput", ylim=(0, None))
+    sizes = [row["nodes"] for row in placed.records()]
+    middle.plot(sizes, [row["ratio"] for row in placed.records()], marker="o", label="simulated")
+    middle.plot(sizes, [nodes / 3 for nodes in sizes], linestyle=":", label="linear")
+    middle.set(xlabel="nodes, and groups", ylabel="writes a second\n(three nodes: 1)",
+               title="Three copies", ylim=(0, None))
     rows = moving.records()
     for name in ("median", "p99", "slowest"):
         right.plot([row["moves asked a second"] for row in rows],
                    [row[f"{name} ms"] for row in rows], marker="o", label=name)
     right.set(xlabel="moves asked for a second", ylabel="latency of a write (ms)",
               title="While slots move", ylim=(0, None))
-    for axes in (left, right):
+    for axes in (left, middle, right):
         axes.legend()
 
 
 def experiment(settings: Settings) -> Findings:
-    """Both questions."""
-    scaling, moving = throughput(settings), moves(settings)
+    """All three questions."""
+    scaling, placed, moving = throughput(settings), copies(settings), moves(settings)
+    widest = placed.records()[-1]
     best = max(scaling.records(), key=lambda row: row["ratio"])
     still, *_, busy = moving.records()
     least = min(scaling.records(), key=lambda row: row["ratio"])
     answer = (f"{best['nodes']} nodes with {best['groups']} groups write {best['ratio']:.1f} times "
-              f"as much as three nodes with one. Constant moves raise the p99 of a write from "
+              f"as much as three nodes with one. With three copies, {widest['nodes']} nodes write "
+              f"{widest['ratio']:.1f} times as much as three. "
+              "Constant moves raise the p99 of a write from "
               f"{still['p99 ms']:.1f} to {busy['p99 ms']:.1f} ms, with {busy['unanswered']} writes "
               f"unanswered. Worst case: {least['ratio']:.2f} times the throughput, and a write of "
               f"{busy['slowest ms']:.1f} ms during moves.")
-    return Findings({"shards": scaling, "shards_moves": moving}, answer,
-                    lambda figure: draw(figure, scaling, moving), (9.0, 3.8))
+    return Findings({"shards": scaling, "shards_copies": placed, "shards_moves": moving}, answer,
+                    lambda figure: draw(figure, scaling, placed, moving), (12.0, 3.8))
 
 
 def main() -> Any:
