@@ -78,7 +78,7 @@ class RemoteReader final : public SnapshotReader {
     std::string out;
     while (out.size() < max_bytes && offset + out.size() < size_) {
       const std::size_t wanted = max_bytes - out.size();
-      const auto piece = link_.ask({CutStep::Kind::kRead, 0, offset + out.size(), wanted});
+      auto piece = link_.ask({CutStep::Kind::kRead, 0, offset + out.size(), wanted});
       if (!piece) return piece;
       out.append(piece.value(), 0, wanted);
     }

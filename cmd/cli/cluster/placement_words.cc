@@ -1,10 +1,12 @@
 // copies, drain, merge.
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "cmd/cli/cluster/commands.h"
 #include "cmd/cli/cluster/shard_progress.h"
 #include "cmd/cli/cluster/shard_tables.h"
+#include "cmd/cli/common/exit_codes.h"
 #include "engine/placement/placement.h"
 
 namespace synchrodb::cli {
