@@ -339,10 +339,6 @@ const Directory& Administrator::directory() const {
   return replica().state_machine().shards().directory;
 }
 
-std::uint64_t Administrator::data_groups() const {
-  return directory().last_data_group().value + 1 - directory().placement.first_data_group().value;
-}
-
 std::vector<PlannedMove> Administrator::describe(const ShardPlan& plan) const {
   std::vector<PlannedMove> moves;
   for (const Move& move : moves_of(parts_, plan))
@@ -353,12 +349,12 @@ std::vector<PlannedMove> Administrator::describe(const ShardPlan& plan) const {
 Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wish, bool dry_run) {
   return result_of<std::vector<PlannedMove>>([&] {
     settle();
-    if (wish.groups != 0 && wish.groups < data_groups()) {
-      refuse("the cluster has " + std::to_string(data_groups()) +
+    if (wish.groups != 0 && wish.groups < count_data_groups(parts_)) {
+      refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
              " groups: nothing was changed. `cluster merge` moves the slots into fewer");
     }
     std::optional<Placement> next;
-    if (has_placement(parts_) && wish.groups > data_groups())
+    if (has_placement(parts_) && wish.groups > count_data_groups(parts_))
       next = placement_for(parts_, {.data_groups = wish.groups});
     const ShardPlan plan = plan_for(parts_, wish, next.value_or(directory().placement));
     std::vector<PlannedMove> moves = describe(plan);
@@ -372,8 +368,8 @@ Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wis
 Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry_run) {
   return result_of<PlacementChange>([&] {
     settle();
-    if (wish.data_groups > data_groups()) {
-      refuse("the cluster has " + std::to_string(data_groups()) +
+    if (wish.data_groups > count_data_groups(parts_)) {
+      refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
              " groups: nothing was changed. `cluster split` founds more");
     }
     PlacementChange change;

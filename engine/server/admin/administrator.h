@@ -78,7 +78,6 @@ class Administrator {
   void change_directory(std::vector<std::string> step) const;
   void await_other_groups(Duration patience) const;
   const Directory& directory() const;
-  std::uint64_t data_groups() const;
   std::vector<PlannedMove> describe(const ShardPlan& plan) const;
 
   const ServerParts& parts_;

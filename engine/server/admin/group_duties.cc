@@ -68,11 +68,6 @@ void found_groups(const ServerParts& parts, std::uint64_t groups, std::uint32_t 
                  {{"why", asked.error().message}});
 }
 
-std::uint64_t count_data_groups(const ServerParts& parts) {
-  const Directory& directory = parts.meta_replica()->state_machine().shards().directory;
-  return directory.last_data_group().value + 1 - directory.placement.first_data_group().value;
-}
-
 void warn_of_late_members(const ServerParts& parts) {
   while (!parts.meta_leader()) parts.host.sleep(seconds(1));
   parts.host.sleep(seconds(2));

@@ -278,6 +278,11 @@ std::size_t count_groups_left_on(const ServerParts& parts, NodeId node) {
       std::ranges::count_if(meta_shards(parts).directory.placement.groups, is_left));
 }
 
+std::uint64_t count_data_groups(const ServerParts& parts) {
+  const Directory& directory = meta_shards(parts).directory;
+  return directory.last_data_group().value + 1 - directory.placement.first_data_group().value;
+}
+
 bool has_placement(const ServerParts& parts) {
   return parts.meta_replica() != nullptr && meta_shards(parts).directory.placement.revision > 0;
 }

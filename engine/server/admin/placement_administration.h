@@ -43,6 +43,9 @@ PlacementProgress placement_progress(const ServerParts& parts);
 // Groups that have the node as a member, or whose members are unknown.
 std::size_t count_groups_left_on(const ServerParts& parts, NodeId node);
 
+// Those that are to have slots. The node must have recovered.
+std::uint64_t count_data_groups(const ServerParts& parts);
+
 bool has_placement(const ServerParts& parts);
 // The fiber that plans while this node leads the meta group: it replaces dead nodes, gives new ones
 // their share, and empties the groups that should have no slots.
