@@ -30,6 +30,11 @@ bool LockQueue::must_wait(Instant now, const SlotUse& use) const {
   return !repeats && !may_go(now, use, last_ticket_ + 1);
 }
 
+bool LockQueue::is_locked(std::uint16_t slot) const {
+  return locked_.contains(slot) ||
+         std::ranges::any_of(locks_, [](const auto& lock) { return lock.second.slots.empty(); });
+}
+
 bool LockQueue::is_locked(const SlotUse& use) const {
   return std::ranges::any_of(use.slots, [this](auto slot) { return locked_.contains(slot); });
 }

@@ -37,7 +37,8 @@ class LockQueue {
 
   // Nothing has to wait.
   bool idle() const { return locks_.empty() && gaps_.empty() && waiters_.empty(); }
-  bool is_locked(std::uint16_t slot) const { return locked_.contains(slot); }
+  // Also by a lock that names no slot: one on the whole group, or one too large to be read.
+  bool is_locked(std::uint16_t slot) const;
   // A write that takes no lock delays no other, so it passes those that wait. One that takes a lock
   // yields to a waiter that is the oldest on all its slots, unless an old lock holds that one up.
   bool must_wait(Instant now, const SlotUse& use) const;

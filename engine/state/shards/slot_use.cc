@@ -35,6 +35,12 @@ SlotUse slot_use_of(std::string_view payload, const ShardState& shards) {
   if (const auto* finish = operation_as<shard_ops::Finish>(operation)) {
     return {SlotUse::Kind::kUnlock, {}, finish->transaction};
   }
+  if (const auto* all = operation_as<shard_ops::PrepareAll>(operation)) {
+    return {SlotUse::Kind::kLock, {}, all->transaction};
+  }
+  if (const auto* all = operation_as<shard_ops::DecideAll>(operation)) {
+    return {SlotUse::Kind::kUnlock, {}, all->transaction};
+  }
   SlotUse use;
   if (const auto* prepare = operation_as<shard_ops::Prepare>(operation)) {
     use = {SlotUse::Kind::kLock, {}, prepare->transaction};

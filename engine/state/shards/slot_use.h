@@ -14,7 +14,7 @@ struct ShardState;
 struct SlotUse {
   enum class Kind : std::uint8_t {
     kAccess,  // it is refused if one of `slots` is locked
-    kLock,    // the same; otherwise `transaction` locks them
+    kLock,    // the same; otherwise `transaction` locks them, or with none the whole group
     kUnlock,  // it ends `transaction`
   } kind = Kind::kAccess;
   std::vector<std::uint16_t> slots;  // ascending, and served by the group

@@ -360,6 +360,17 @@ TEST_F(LockedWaitsTest, ALineStandsStillAndFollowsTheUnlock) {
   EXPECT_EQ(answers_[0], line_of(Reply::array({Reply::bulk("q"), Reply::bulk("b")})));
 }
 
+TEST_F(LockedWaitsTest, ALockOnTheWholeGroupHoldsUpEveryLine) {
+  note(SlotUse::Kind::kUnlock);
+  locks_.on_proposed(now_.mono, {SlotUse::Kind::kLock, {}}, Index{protocol_.last});
+  wait(0, {"BLPOP", "q", "0"});
+  EXPECT_TRUE(protocol_.log.empty());
+  note(SlotUse::Kind::kUnlock);
+  blocked_.follow_unlocks(now_);
+  commit();
+  EXPECT_EQ(answers_[0], line_of(Reply::array({Reply::bulk("q"), Reply::bulk("a")})));
+}
+
 TEST_F(LockedWaitsTest, ALockThatWasNeverGrantedHoldsUpNobody) {
   wait(0, {"BLPOP", "q", "0"});
   locks_.on_applied(Index{protocol_.last}, {});

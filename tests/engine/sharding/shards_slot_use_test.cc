@@ -49,6 +49,19 @@ TEST_F(SlotUses, FollowTheOperationsOfATransaction) {
   EXPECT_EQ(finish.transaction, transaction_);
 }
 
+TEST_F(SlotUses, FollowALockOnTheWholeGroup) {
+  const SlotUse prepare =
+      use_of(encode_command(shard_command(shard_ops::PrepareAll{transaction_})));
+  EXPECT_EQ(prepare.kind, SlotUse::Kind::kLock);
+  EXPECT_EQ(prepare.slots, Slots{});
+  EXPECT_EQ(prepare.transaction, transaction_);
+
+  Request decision = one_command(shard_command(shard_ops::DecideAll{transaction_}));
+  decision.commands.push_back({"FLUSHALL"});
+  EXPECT_EQ(use_of(encode(decision)).kind, SlotUse::Kind::kUnlock);
+  EXPECT_EQ(use_of(encode(decision)).transaction, transaction_);
+}
+
 TEST_F(SlotUses, AreNoneOfWhatIsCutShortOrLarge) {
   const std::string whole = encode_command(step<shard_ops::Prepare>("b"));
   for (std::size_t size = 0; size < whole.size(); ++size) {
