@@ -312,8 +312,9 @@ void Server::shut_down(bool hand_over) {
     resp_->stop_accepting();
     typed_->shut_down();
     if (hand_over) hand_groups_over(*parts_);
+    resp_->stop_serving();
     const Instant deadline = host.now() + kDrainTimeout;
-    // A group may come back while commands end, and commands may begin while it goes again.
+    // A group may come back while commands end, and a wait may end while it goes again.
     do {
       while (resp_->busy() && host.now() < deadline) {
         resp_->end_waits();

@@ -99,7 +99,7 @@ void RespConnection::run() {
   try {
     while (!must_close()) {
       const std::size_t bytes = receive();
-      if (bytes == 0) break;
+      if (bytes == 0 || !server_.serving_) break;
       parser_.commit(bytes);
       busy_ = true;
       serve_what_came();

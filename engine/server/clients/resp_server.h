@@ -54,6 +54,8 @@ class RespServer {
   bool accepting() const { return accepting_; }
   // No new connections are accepted from now on.
   void stop_accepting() { accepting_ = false; }
+  // No connection begins on more input from now on: it is closed instead.
+  void stop_serving() { serving_ = false; }
   // Clients that wait for something to take, as BLPOP does, are told that this server ends.
   void end_waits();
   // Whether a request of any connection is under way; one that just waits, as WAIT does, is not.
@@ -82,6 +84,7 @@ class RespServer {
   std::map<std::uint64_t, class RespConnection*> connections_;
   std::uint64_t last_id_ = 0;
   bool accepting_ = true;
+  bool serving_ = true;
   RespCounters counters_;
 };
 
