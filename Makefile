@@ -144,6 +144,12 @@ bench-shards: $(server_build) ## What several groups cost: a move, a transaction
 	$(call built,release,binaries)
 	@tests/bench/shards.py $(server_option) $(ARGS)
 
+.PHONY: bench-copies
+bench-copies: $(server_build) ## A node's share of keys and memory with three copies, and what its work costs
+	@.ci/setup build test && mkdir -p build
+	$(call built,release,binaries)
+	@tests/bench/copies.py $(server_option) $(ARGS)
+
 .PHONY: bench-eviction
 bench-eviction: setup build ## The hit rate of each eviction policy on a Zipf trace, beside Redis
 	@tests/bench/eviction.py $(ARGS)

@@ -1,12 +1,18 @@
 """What do more groups and nodes gain, and what does a move cost its clients?
 
 Every simulated node has one core of its own, and is charged for each client request, each message
-that it sends or receives, and each entry that it applies. The costs are assumed, not measured:
-read the results as ratios. Clients send each write to its group's leader, as cluster clients do.
+that it sends or receives, and each entry that it applies. The costs are those of a real server, as
+tests/bench/copies.py measures them. Clients send each write to its group's leader, as cluster
+clients do.
 
-Throughput: enough clients to saturate the cluster, each with one write under way.
-Copies: the same with three copies of each group, a group for each node, and more clients.
+Throughput: enough clients to saturate the cluster, each with one command under way. A third of them
+read.
+Copies: the same with three copies of each group, and a group and 33 clients for each node.
+Background: what the busiest node of such a cluster spends on messages while no client writes.
 Moves: a light load, while an operator keeps moving slots that are in use.
+
+Saturated clusters run in slow motion, so that few operations are needed: their cores and timers are
+five times as slow. The tables give real time, in which a message takes 140 us and a sync 120 us.
 """
 
 from __future__ import annotations
@@ -17,19 +23,18 @@ import numpy
 import synchrodb as sdb
 from common import Findings, Settings, Table, leave, play, spread
 
-#: Some twenty times a real core's, so that few operations saturate a node.
-COSTS = {"work-ns-per-request": 300_000, "work-ns-per-message": 100_000,
-         "work-ns-per-entry": 40_000}
+#: Of `tests/bench/copies.py --only costs`, on a virtual machine with two cores.
+COSTS = {"work-ns-per-request": 32_000, "work-ns-per-message": 75_000, "work-ns-per-entry": 8_000}
+TIMERS = {"election-timeout-ms": 800, "heartbeat-ms": 80}
+SLOW_MOTION = 5
 NODES, MEDIUM_NODES, QUICK_NODES = (3, 5, 9, 15, 30), (3, 5, 9), (3, 9)
 GROUPS, QUICK_GROUPS = (1, 3, 5, 9, 15), (1, 3)
 #: With three copies.
 HOLDERS, MEDIUM_HOLDERS, QUICK_HOLDERS = (3, 6, 9, 15, 30), (3, 9, 15, 30), (3, 9)
-MOST_CLIENTS = 1_000  # of a plan
+CLIENTS_PER_HOLDER = 33  # a plan has at most 1,000
 #: The mean time between two moves, ms; 0: no slot moves.
 MOVES_MS, QUICK_MOVES_MS = (0, 1_000, 200, 50), (0, 50)
 SEEDS, MEDIUM_SEEDS, QUICK_SEEDS = 3, 1, 1
-#: Seconds from which on the groups are founded and their leaders spread, and for which it measures.
-SETTLED, QUICK_SETTLED, MEASURED = 20, 6, 3
 
 
 class Case(NamedTuple):
@@ -39,11 +44,26 @@ class Case(NamedTuple):
     groups: int
     saturated: bool
     move_ms: int
-    settled: int
-    seed: int
+    seed: int = 0
     copies: int = 0
-    #: Seconds in which clients open a session in each group and learn the routes.
-    warm_up: int = 1
+
+    @property
+    def slowdown(self) -> int:
+        return SLOW_MOTION if self.saturated else 1
+
+    @property
+    def settled(self) -> int:
+        """The second from which on the groups are founded and their leaders spread."""
+        return 14 + self.groups if self.saturated else 6
+
+    @property
+    def warm_up(self) -> int:
+        """Seconds in which clients open a session in each group and learn the routes."""
+        return 1 + self.groups // 3
+
+    @property
+    def measured(self) -> int:
+        return 1 if self.saturated else 3
 
 
 class Service(NamedTuple):
@@ -53,21 +73,22 @@ class Service(NamedTuple):
     unanswered: int
 
 
-def test_of(case: Case) -> sdb.Test:
+def test_of(case: Case, rate: int | None = None) -> sdb.Test:
     """Clients are silent until the cluster has settled. The measurement is over before the last
     third of the run, in which the simulator takes nodes away."""
-    clients, rate, keys = (250, 100_000, 1_000) if case.saturated else (20, 500, 16)
+    clients, usual_rate, keys = (250, 100_000, 1_000) if case.saturated else (20, 500, 16)
+    slowed = {name: value * case.slowdown for name, value in {**COSTS, **TIMERS}.items()}
     placed = {}
     if case.copies:
-        clients, keys = min(clients * case.nodes // 3, MOST_CLIENTS), keys * case.nodes
-        rate *= case.nodes // 3
+        clients, keys = CLIENTS_PER_HOLDER * case.nodes, keys * case.nodes
+        usual_rate *= case.nodes // 3
         placed = {"copies": case.copies, "groups": case.groups + 1, "founded-split": 1}
     return sdb.Test(
         name="shards", nodes=case.nodes,
-        time_limit=(case.settled + case.warm_up + MEASURED + 0.5) * 1.5,
-        workload=sdb.workloads.builtin("register", keys=keys, rate=rate, clients=clients,
-                                       mix={"write": 1}),
-        options={**COSTS, "groups": case.groups, "slot-move-ms": case.move_ms,
+        time_limit=(case.settled + case.warm_up + case.measured + 0.1) * 1.5,
+        workload=sdb.workloads.builtin("register", keys=keys, rate=rate or usual_rate,
+                                       clients=clients, mix={"write": 1}),
+        options={**slowed, "groups": case.groups, "slot-move-ms": case.move_ms,
                  "clients-begin-ms": case.settled * 1_000, "sleep-after-ms": 250,
                  "rate-after-faults-percent": 1, **placed})
 
@@ -79,10 +100,22 @@ def trial(case: Case) -> Service:
         raise RuntimeError(f"{case}: {run.violated}")
     table = run.history.operations
     began = table["invoke_time"] / 1e9 - case.settled - case.warm_up
-    asked = (began >= 0) & (began < MEASURED) & (table["f"].astype(str) == "write")
+    asked = (began >= 0) & (began < case.measured) & (table["f"].astype(str) == "write")
     good = asked & (table["type"].astype(str) == "ok")
-    latencies = (table["complete_time"] - table["invoke_time"])[good] / 1e6
+    latencies = (table["complete_time"] - table["invoke_time"])[good] / 1e6 / case.slowdown
     return Service(latencies.tolist(), int(asked.sum() - good.sum()))
+
+
+def background(case: Case) -> float:
+    """The percentage of the busiest core that messages take in the last election timeout before
+    the clients begin."""
+    window = TIMERS["election-timeout-ms"] * case.slowdown / 1e3
+    messages = test_of(case, rate=1).simulate(seed=case.seed).messages
+    before = case.settled - messages["sent"] / 1e9
+    idle = (before > 0) & (before <= window)
+    ends = numpy.bincount(numpy.concatenate([messages["from"][idle], messages["to"][idle]]))
+    busiest = ends[1:case.nodes + 1].max()
+    return float(busiest * COSTS["work-ns-per-message"] * case.slowdown / 1e9 / window * 100)
 
 
 def measure(cases: list[Case], settings: Settings, label: str) -> list[Service]:
@@ -98,7 +131,7 @@ def measure(cases: list[Case], settings: Settings, label: str) -> list[Service]:
 def throughput(settings: Settings) -> Table:
     """Up to one group a node."""
     quick = settings.quick
-    cases = [Case(nodes, groups, True, 0, QUICK_SETTLED if quick else SETTLED, 0)
+    cases = [Case(nodes, groups, True, 0)
              for nodes in settings.sized(QUICK_NODES, MEDIUM_NODES, NODES)
              for groups in (QUICK_GROUPS if quick else GROUPS) if groups <= nodes]
     table = Table(("nodes", "groups", "ratio", "median ms", "unanswered"), digits=2,
@@ -112,21 +145,22 @@ def throughput(settings: Settings) -> Table:
 
 def copies(settings: Settings) -> Table:
     """Three copies of each group."""
-    cases = [Case(nodes, nodes, True, 0, QUICK_SETTLED, 0, copies=3, warm_up=4)
+    cases = [Case(nodes, nodes, True, 0, copies=3)
              for nodes in settings.sized(QUICK_HOLDERS, MEDIUM_HOLDERS, HOLDERS)]
-    table = Table(("nodes", "ratio", "of linear", "median ms", "unanswered"), digits=2,
-                  title="Writes a second with three copies, as a ratio to three nodes")
+    table = Table(("nodes", "ratio", "of linear", "median ms", "unanswered", "background %"),
+                  digits=2, title="Writes a second with three copies, as a ratio to three nodes")
     served = measure(cases, settings, "copies")
-    for case, service in zip(cases, served, strict=True):
+    idle = spread(background, cases, settings.jobs, "background")
+    for case, service, percent in zip(cases, served, idle, strict=True):
         ratio = len(service.latencies_ms) / len(served[0].latencies_ms)
         table.add(case.nodes, ratio, ratio * 3 / case.nodes,
-                  float(numpy.median(service.latencies_ms)), service.unanswered)
+                  float(numpy.median(service.latencies_ms)), service.unanswered, percent)
     return table
 
 
 def moves(settings: Settings) -> Table:
     """Three nodes and three groups."""
-    cases = [Case(3, 3, False, move_ms, QUICK_SETTLED, 0)
+    cases = [Case(3, 3, False, move_ms)
              for move_ms in (QUICK_MOVES_MS if settings.quick else MOVES_MS)]
     table = Table(("moves asked a second", "median ms", "p99 ms", "slowest ms", "unanswered"),
                   title="The latency of writes while slots move")

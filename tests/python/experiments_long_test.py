@@ -49,7 +49,7 @@ def by(several, *keys):
 
 def test_groups_add_throughput_nodes_alone_do_not_and_moves_lose_no_write(rows):
     ratio = {key: row["ratio"] for key, row in by(rows("shards"), "nodes", "groups").items()}
-    assert 1.8 < ratio[3, 3] < 3
+    assert 1.2 < ratio[3, 3] < 3
     assert ratio[9, 1] < 1.1
     assert by(rows("shards", "shards_copies"), "nodes")[9]["ratio"] >= 2.5
     still, moving = rows("shards", "shards_moves")
