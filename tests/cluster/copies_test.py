@@ -7,7 +7,7 @@ import time
 import pytest
 from load import Load
 from shards_support import connect, layout, shards
-from wire import read_resp_reply, resp_request
+from wire import ServerError, read_resp_reply, resp_request
 
 QUICK = {"election_timeout_ms": 500, "wal_segment_mb": 1}
 KEYS = {f"key:{i}": b"value %d" % i for i in range(600)}
@@ -180,6 +180,49 @@ def test_a_group_without_a_majority_is_named_and_left_alone(cluster_of):
         cluster.wait(lambda: "has no leader" in shards(cluster.nodes[1])["obstacle"], "a loss")
         cluster.wait(cluster.leader_or_none, "group 1 has a leader")
         assert "(slots " in refusal(cluster.nodes[1], "remove", 3)
+
+
+def test_keys_are_served_while_group_1_has_no_leader(cluster_of):
+    with cluster_of(3, groups=3, copies=1, **QUICK) as cluster:
+        node = cluster.nodes[1]
+        (own,) = (group for group in cluster.groups()[1:] if group["voters"] == [1])
+        key = next(key for key in KEYS
+                   if any(a <= node.call("CLUSTER", "KEYSLOT", key) <= b for a, b in own["slots"]))
+        cluster.kill(2, 3)
+        cluster.wait(lambda: not node.status()["groups"][0]["leader"], "group 1 has no leader")
+        assert node.call("SET", key, "written") == b"OK"
+        assert node.call("GET", key) == b"written"
+
+
+def test_a_group_refuses_growth_while_a_follower_is_full(cluster_of):
+    with cluster_of(2, groups=1, copies=2, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        leader_id = cluster.groups()[1]["leader"]
+        leader, follower = cluster.nodes[leader_id], cluster.nodes[3 - leader_id]
+
+        def is_refused():
+            try:
+                leader.call("SET", "key", "value")
+            except ServerError as error:
+                return "OOM" in str(error)
+            return False
+
+        fill(leader)
+        follower.call("CONFIG", "SET", "maxmemory", 1)
+        cluster.wait(is_refused, "the leader refuses a write")
+        follower.call("CONFIG", "SET", "maxmemory", 0)
+        cluster.wait(lambda: not is_refused(), "it takes writes again")
+
+
+def test_an_import_may_be_larger_than_a_node(cluster_of, tmp_path):
+    values = {f"large:{i}": b"%1000d" % i for i in range(6_000)}
+    with cluster_of(1) as source:
+        connect(source.nodes[1]).call("MSET", *(word for pair in values.items() for word in pair))
+        source.nodes[1].cli("export", tmp_path / "dump.rdb")
+    with cluster_of(3, groups=3, copies=1, maxmemory=4_000_000, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        cluster.nodes[1].cli("import", tmp_path / "dump.rdb")
+        assert connect(cluster.nodes[2]).call("MGET", *values) == list(values.values())
 
 
 def test_a_strict_pipeline_over_six_groups_takes_few_entries(cluster_of):
