@@ -77,6 +77,14 @@ constexpr auto kDecodersByCode = decoders_of(ShardOperation{});
 constexpr std::array<std::string_view, 4> kMoveStatusWords = {"OK", "ALREADY", "MORE",
                                                               "SUPERSEDED"};
 
+template <class Operation, class Argument>
+std::optional<Argument> argument_in(std::string_view payload) {
+  if (!is_one_of<Operation>(shard_operation_in(payload))) return std::nullopt;
+  const Result<Request> request = decode(payload);
+  if (!request || request.value().commands[0].size() != 3) return std::nullopt;
+  return Argument::decode(request.value().commands[0][2]);
+}
+
 }  // namespace
 
 std::vector<std::string> shard_command(const ShardOperation& operation) {
@@ -121,10 +129,11 @@ std::optional<ShardOperation> shard_operation_in(std::string_view payload) {
 }
 
 std::optional<ShardPlan> shard_plan_in(std::string_view payload) {
-  if (!is_one_of<shard_ops::Plan>(shard_operation_in(payload))) return std::nullopt;
-  const Result<Request> request = decode(payload);
-  if (!request || request.value().commands[0].size() != 3) return std::nullopt;
-  return ShardPlan::decode(request.value().commands[0][2]);
+  return argument_in<shard_ops::Plan, ShardPlan>(payload);
+}
+
+std::optional<Placement> placement_in(std::string_view payload) {
+  return argument_in<shard_ops::Place, Placement>(payload);
 }
 
 bool is_part_of_move(const std::optional<ShardOperation>& operation) {

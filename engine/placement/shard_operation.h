@@ -160,6 +160,8 @@ std::optional<ShardOperation> decode_shard_operation(std::string_view bytes);
 std::optional<ShardOperation> shard_operation_in(std::string_view payload);
 // The argument of a well-formed Plan that an encoded request begins with.
 std::optional<ShardPlan> shard_plan_in(std::string_view payload);
+// The same of a Place.
+std::optional<Placement> placement_in(std::string_view payload);
 
 template <class... Operations>
 bool is_one_of(const std::optional<ShardOperation>& operation) {

@@ -24,7 +24,7 @@ constexpr Duration kUnlockLinger = milliseconds(1);
 RequestClass class_of(std::string_view payload) {
   const std::optional<ShardOperation> operation = shard_operation_in(payload);
   if (!operation) return RequestClass::kOrdinary;
-  if (is_one_of<shard_ops::Plan>(operation)) return RequestClass::kPlan;
+  if (is_one_of<shard_ops::Plan, shard_ops::Place>(operation)) return RequestClass::kPlan;
   if (is_one_of<shard_ops::Finish>(operation)) return RequestClass::kUnlock;
   const bool frees =
       is_part_of_move(operation) ||

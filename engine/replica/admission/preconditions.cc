@@ -1,5 +1,6 @@
 #include "engine/replica/admission/preconditions.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "engine/placement/shard_operation.h"
@@ -67,10 +68,18 @@ ClientReply Preconditions::refuse_feature_gated(std::string_view command) const 
 // Removed nodes never hear of a group, so one with them as its initial voters would never start.
 // Only the leader can tell: its configuration is the one in force at the entry's index.
 bool Preconditions::has_stale_voters(const std::string& plan_payload) const {
-  const std::optional<ShardPlan> plan = shard_plan_in(plan_payload);
-  if (!plan || plan->groups <= state_.shards().directory.groups()) return false;
+  if (!leads()) return false;
   const Configuration& members = protocol_.configuration();
-  return leads() && (members.joint() || plan->initial_voters != members.voters);
+  const std::uint64_t founded = state_.shards().directory.groups();
+  if (const std::optional<Placement> placement = placement_in(plan_payload)) {
+    return std::ranges::any_of(placement->groups, [&](const auto& placed) {
+      return placed.first.value > founded &&
+             !std::ranges::includes(members.voters, placed.second.voters);
+    });
+  }
+  const std::optional<ShardPlan> plan = shard_plan_in(plan_payload);
+  return plan && plan->groups > founded &&
+         (members.joint() || plan->initial_voters != members.voters);
 }
 
 void Preconditions::raise_feature_level_if_due(const Now& now) {
