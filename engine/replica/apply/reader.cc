@@ -121,10 +121,14 @@ bool Reader::awaits_unlock(PendingReads::Waiting& waiting) {
 // The read has met a key that is due to expire. Once the log says so, the key is gone for this and
 // every later read.
 bool Reader::awaits_log_time(PendingReads::Read& read) {
-  if (std::exchange(read.awaited_stamp, true)) return false;
-  const std::optional<Index> index = stamps_.bring_up();
-  if (!index) return false;
-  clients_.reads.wait_for(*index, std::move(read));
+  if (read.awaited_stamp) return false;
+  const std::optional<Index> stamp = stamps_.bring_up();
+  const ProtocolStatus status = protocol_.status();
+  // A log that has no room for the stamp has some once its entries are applied.
+  const bool is_full = status.role == Role::kLeader && status.last > state_.applied();
+  if (!stamp && !is_full) return false;
+  read.awaited_stamp = stamp.has_value();
+  clients_.reads.wait_for(stamp.value_or(status.last), std::move(read));
   wake_.set();
   return true;
 }
