@@ -177,12 +177,15 @@ void Balancer::follow_meta_group(const Replica& replica) {
   }
 }
 
-// This node sends another one group at a time: copies that run together all end late.
+// This node sends another one group at a time: copies that run together all end late. A learner
+// that has caught up does not count, or two groups could wait for each other's learners.
 bool Balancer::may_begin(const Replica& replica, const ConfigurationChange& change) const {
   if (placement_of(host_).copies == 0) return true;
   const auto is_being_copied = [&](const Replica* other) {
+    const NodeId target = change.add_learners.front();
     return leads(*other) && other->group() != kMetaGroup &&
-           other->protocol().configuration().is_learner(change.add_learners.front());
+           other->protocol().configuration().is_learner(target) &&
+           !contains(caught_up(*other), target);
   };
   if (!change.add_learners.empty()) return std::ranges::none_of(host_.replicas(), is_being_copied);
   return keeps_quorum(replica.protocol().configuration(), change, caught_up(replica));
