@@ -36,6 +36,8 @@ class Interview {
     if (protocol == nullptr) return name + " does not host the group yet";
     const ProtocolStatus status = protocol->status();
     const std::string in_term = " term " + std::to_string(status.term.value);
+    if (status.recovering && !status.last && !cluster_.configuration(group).contains(process.id()))
+      return name + " has dropped its replica";
     if (status.recovering) {
       return name + " has a damaged log, and waits in" + in_term + " for a leader to mend it";
     }
