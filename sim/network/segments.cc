@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint64_t kAlwaysPpm = 1'000'000;
 constexpr int kMaxRetransmissions = 15;
+// A late segment holds up all behind it. That must end well before the quiet phase does.
+constexpr Duration kLatestSegment = seconds(15);
 
 }  // namespace
 
@@ -21,7 +23,7 @@ Duration Network::segment_delay(NodeId from, NodeId to, std::size_t bytes, Strea
   if (random.bernoulli(options.bimodal_ppm))
     delay = delay + random.exponential(options.bimodal_mean);
   if (random.bernoulli(options.reorder_ppm))
-    delay = delay + random.exponential(options.reorder_mean);
+    delay = delay + std::min(random.exponential(options.reorder_mean), kLatestSegment);
   if (options.bytes_per_second > 0) {
     delay = delay +
             Duration{static_cast<std::int64_t>(bytes * 1'000'000'000 / options.bytes_per_second)};
