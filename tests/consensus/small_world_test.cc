@@ -16,11 +16,13 @@ unsigned number_from(const char* variable, unsigned otherwise) {
   return text != nullptr ? static_cast<unsigned>(std::strtoul(text, nullptr, 10)) : otherwise;
 }
 
-TEST(SmallWorld, NoOrderOfEventsBreaksAnything) {
-  SmallWorldShape shape;
-  shape.entries = number_from("SYNCHRODB_SMALL_WORLD_ENTRIES", 1);
-  shape.timeouts = number_from("SYNCHRODB_SMALL_WORLD_TIMEOUTS", 1);
-  const SmallWorldResult result = explore(shape, {});
+SmallWorldShape asked_shape() {
+  return {.entries = number_from("SYNCHRODB_SMALL_WORLD_ENTRIES", 1),
+          .timeouts = number_from("SYNCHRODB_SMALL_WORLD_TIMEOUTS", 1)};
+}
+
+SmallWorldResult expect_sound(const SmallWorldShape& shape) {
+  SmallWorldResult result = explore(shape, {});
   std::string story;
   for (const std::string& deed : result.story) story += deed + "\n";
   EXPECT_EQ(result.violation, "") << story;
@@ -28,8 +30,25 @@ TEST(SmallWorld, NoOrderOfEventsBreaksAnything) {
               static_cast<unsigned long long>(result.states),
               static_cast<unsigned long long>(result.events));
   EXPECT_GT(result.states, 1'000U);
+  return result;
+}
+
+TEST(SmallWorld, NoOrderOfEventsBreaksAnything) {
   // The founding configuration, the entry, and what a new leader begins with.
-  EXPECT_GE(result.commits, 2U + shape.entries);
+  EXPECT_GE(expect_sound(asked_shape()).commits, 2U + asked_shape().entries);
+}
+
+TEST(SmallWorld, AReplicaIsDroppedAndReturnsInAnyOrder) {
+  SmallWorldShape shape = asked_shape();
+  if (shape.entries > 0) --shape.entries;  // the return has three of its own
+  shape.drops = 2;
+  EXPECT_GT(expect_sound(shape).returns, 0U);
+}
+
+TEST(SmallWorld, ADropThatForgetsItsBoundRevivesTheOldConfiguration) {
+  const SmallWorldResult result =
+      explore({.entries = 0, .disasters = 0, .drops = 1, .drops_forget_bound = true}, {});
+  EXPECT_TRUE(result.violation.starts_with("leader-completeness")) << result.violation;
 }
 
 }  // namespace small_world_test

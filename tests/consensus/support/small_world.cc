@@ -13,6 +13,8 @@ namespace synchrodb::test {
 namespace {
 
 constexpr NodeId kFirst{1};
+constexpr NodeId kLeaver{2};
+constexpr NodeId kLagging{3};
 
 // A hash of all that decides what can happen next, but for times and ids that only ever rise.
 class Fingerprint {
@@ -72,7 +74,8 @@ void Fingerprint::add_leader(const role::Leader& leader) {
   add(leader.first_own, leader.round, leader.round_wanted, leader.uncommitted_bytes);
   for (const Progress& peer : leader.peers) {
     add(peer.node, static_cast<std::uint64_t>(peer.state), peer.paused, peer.match, peer.next,
-        peer.asked_round, peer.sent_round, peer.acked_round, peer.inflight.count(), peer.recovery);
+        peer.asked_round, peer.sent_round, peer.acked_round, peer.inflight.count(), peer.recovery,
+        peer.fresh_round, peer.recovery_bound);
   }
 }
 
@@ -82,6 +85,7 @@ void Fingerprint::add_node(const TestNode& node) {
   add(node.writing.size(), node.raft != nullptr);
   for (const AppendBatch& batch : node.writing) {
     if (batch.hard_state) add_hard_state(*batch.hard_state);
+    add(batch.drop);
     add_entries(batch.entries);
   }
   for (const GatedMessage& gated : node.gated) {
@@ -105,15 +109,25 @@ void Fingerprint::add_node(const TestNode& node) {
 }
 
 struct Deed {
-  enum class Kind : std::uint8_t { kDeliver, kSync, kPropose, kTimeout, kCrash, kCut, kRestart };
+  enum class Kind : std::uint8_t {
+    kDeliver,
+    kSync,
+    kPropose,
+    kTimeout,
+    kCrash,
+    kCut,
+    kRestart,
+    kDrop,
+    kAdd
+  };
   Kind kind;
   NodeId node;
   NodeId from = {};      // kDeliver
   std::size_t kept = 0;  // kCrash: batches that were written all the same
 
   std::string text() const {
-    constexpr const char* kWords[] = {"deliver", "sync", "propose", "timeout",
-                                      "crash",   "cut",  "restart"};
+    constexpr const char* kWords[] = {"deliver", "sync",    "propose", "timeout",      "crash",
+                                      "cut",     "restart", "drop",    "add node 2 at"};
     std::string words = std::string(kWords[static_cast<std::size_t>(kind)]) + " ";
     if (from) words += std::to_string(from.value) + "->";
     words += std::to_string(node.value);
@@ -132,6 +146,7 @@ class SmallWorld {
     settle();
     fire(kFirst);  // tells the others what is committed
     settle();
+    if (shape.drops > 0) remove_followers();
   }
 
   std::vector<Deed> possible() const;
@@ -139,6 +154,11 @@ class SmallWorld {
   std::uint64_t fingerprint() const;
   const std::optional<std::string>& violation() const { return cluster_.violation; }
   std::uint64_t committed() const { return cluster_.cluster.committed().value; }
+  bool has_returned() const {
+    const Raft* leaver = cluster_.nodes.at(kLeaver).raft.get();
+    return cluster_.drops > 0 && leaver != nullptr && !leaver->recovering() &&
+           leaver->configuration().is_voter(kLeaver);
+  }
 
  private:
   // Its timer is due, whatever that of others says.
@@ -149,6 +169,9 @@ class SmallWorld {
   }
   void deliver(NodeId from, NodeId to);
   void settle();
+  void remove_followers();
+  void drop();
+  std::optional<ConfigurationChange> step_of_return(const Raft& raft) const;
   bool lost(const FlyingMessage& flying) const {
     return !cluster_.nodes.at(flying.to).raft || flying.from == cut_ || flying.to == cut_;
   }
@@ -157,6 +180,8 @@ class SmallWorld {
   SmallWorldShape left_;
   NodeId cut_;                      // 0: nobody
   std::map<Term, NodeId> leaders_;  // whom the invariants remember
+  Term removal_term_;
+  Index removal_index_;  // 0: nobody was removed
 };
 
 void SmallWorld::settle() {
@@ -166,6 +191,42 @@ void SmallWorld::settle() {
     const FlyingMessage& oldest = cluster_.network.front();
     deliver(oldest.from, oldest.to);
   }
+}
+
+void SmallWorld::remove_followers() {
+  cluster_.crash(kLagging);
+  cluster_.change(kFirst, {{}, {}, {kLeaver, kLagging}});
+  settle();
+  cluster_.restart(kLagging);
+  const Raft& leader = *cluster_.node(kFirst).raft;
+  SYNCHRODB_ASSERT(!leader.configurations().as_of(leader.commit()).configuration.contains(kLeaver),
+                   "the removal is committed");
+  removal_term_ = leader.term();
+  removal_index_ = leader.commit();
+}
+
+void SmallWorld::drop() {
+  TestNode& leaver = cluster_.node(kLeaver);
+  *leaver.random = TestRandom(left_.drops);  // or no two worlds would have the same nonce
+  if (!cluster_.drop(kLeaver, removal_term_, removal_index_)) return;
+  --left_.drops;
+  const Raft* first = cluster_.node(kFirst).raft.get();
+  if (first != nullptr && first->configuration().is_voter(kLeaver))
+    cluster_.violation = "a voter has dropped its replica";
+  if (!left_.drops_forget_bound) return;
+  cluster_.crash(kLeaver, leaver.writing.size());
+  leaver.disk.hard_state.recovery_term = {};
+  leaver.disk.hard_state.recovery_index = {};
+}
+
+// As the engine does it: a learner gets its vote once it has the entry that added it.
+std::optional<ConfigurationChange> SmallWorld::step_of_return(const Raft& raft) const {
+  const role::Leader* leader = raft.leader_state();
+  if (!removal_index_ || leader == nullptr || raft.configuration().is_voter(kLeaver)) return {};
+  if (!raft.configuration().contains(kLeaver)) return ConfigurationChange{{}, {kLeaver}, {}};
+  const Progress* learner = leader->find(kLeaver);
+  if (learner == nullptr || learner->match < raft.configurations().latest().index) return {};
+  return ConfigurationChange{{kLeaver}, {}, {}};
 }
 
 // The oldest message between the two.
@@ -197,6 +258,9 @@ std::vector<Deed> SmallWorld::possible() const {
     if (!node.writing.empty()) deeds.push_back({Kind::kSync, id});
     if (left_.entries > 0 && node.raft->leader_state()) deeds.push_back({Kind::kPropose, id});
     if (left_.timeouts > 0) deeds.push_back({Kind::kTimeout, id});
+    if (left_.drops > 0 && id == kLeaver && node.raft->log().last())
+      deeds.push_back({Kind::kDrop, id});
+    if (step_of_return(*node.raft)) deeds.push_back({Kind::kAdd, id});
     if (left_.disasters == 0) continue;
     for (std::size_t kept = 0; kept <= node.writing.size(); ++kept) {
       deeds.push_back({Kind::kCrash, id, {}, kept});
@@ -232,6 +296,12 @@ void SmallWorld::perform(const Deed& deed) {
     case Deed::Kind::kRestart:
       cluster_.restart(deed.node);
       break;
+    case Deed::Kind::kDrop:
+      drop();
+      break;
+    case Deed::Kind::kAdd:
+      cluster_.change(deed.node, *step_of_return(*cluster_.node(deed.node).raft));
+      break;
   }
   std::erase_if(cluster_.network, [this](const FlyingMessage& flying) { return lost(flying); });
   for (const auto& [id, node] : cluster_.nodes) {
@@ -241,7 +311,8 @@ void SmallWorld::perform(const Deed& deed) {
 
 std::uint64_t SmallWorld::fingerprint() const {
   Fingerprint print;
-  print.add(left_.entries, left_.timeouts, left_.disasters, cut_, cluster_.cluster.committed());
+  print.add(left_.entries, left_.timeouts, left_.disasters, left_.drops, cut_,
+            cluster_.cluster.committed());
   for (const auto& [term, leader] : leaders_) print.add(term, leader);
   for (const auto& [id, node] : cluster_.nodes) {
     print.add_node(node);
@@ -264,8 +335,9 @@ class Explorer {
 
  private:
   void follow(SmallWorld world) {
-    if (!seen_.insert(world.fingerprint()).second) return;
+    if (!seen_.insert(world.fingerprint()).second && !world.violation()) return;
     ++result_.states;
+    if (world.has_returned()) ++result_.returns;
     result_.commits = std::max(result_.commits, world.committed());
     if (world.violation()) {
       result_.violation = *world.violation();
