@@ -39,7 +39,10 @@ void link_fields([[maybe_unused]] Op& op, [[maybe_unused]] WireFields& wire,
   if constexpr (is_same_v<Op, ops::Open>) link(op.sealed, wire.number);
   if constexpr (is_same_v<Op, ops::Import>) link(op.source_version, wire.number);
   if constexpr (is_same_v<Op, ops::Release>) link(op.max_purged, wire.number);
-  if constexpr (is_same_v<Op, ops::Prepare>) link(op.databases, wire.number);
+  if constexpr (is_same_v<Op, ops::Prepare>) {
+    link(op.databases, wire.number);
+    link(op.grows, wire.attempt);
+  }
   if constexpr (is_same_v<Op, ops::Activate>) {
     link(op.source_version, wire.number);
     link(op.sealed_at, wire.index);

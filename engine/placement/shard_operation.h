@@ -100,6 +100,7 @@ struct Done : MoveStep {};
 struct Prepare {
   TransactionId transaction;
   std::uint64_t databases = 0;  // a bit for each database to read; 0: all
+  bool grows = false;  // a leader without memory does not propose it; no effect once it is logged
 };
 // Locks the whole group. Answers with a Layout.
 struct PrepareAll {

@@ -5,6 +5,7 @@
 
 #include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
+#include "engine/command_table/command_table.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/read_set.h"
 
@@ -30,6 +31,13 @@ std::uint64_t databases_of(const Request& request) {
   return databases;
 }
 
+bool may_grow(const Request& request) {
+  return std::ranges::any_of(request.commands, [](const std::vector<std::string>& argv) {
+    const CommandSpec* command = argv.empty() ? nullptr : find_command(argv[0]);
+    return command != nullptr && command->has(kDenyOom);
+  });
+}
+
 }  // namespace
 
 std::optional<std::string> read_decision(GroupChannel& coordinator, const TransactionId& id,
@@ -52,7 +60,7 @@ TwoPhaseCommit::TwoPhaseCommit(Groups groups, Coordinator coordinator, Request r
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the keys are sorted and moved
 Outcome TwoPhaseCommit::commit(KeysByGroup participants) && {
   if (std::optional<Outcome> failed = begin()) return *std::move(failed);
-  const shard_ops::Prepare locking{id_, databases_of(request_)};
+  const shard_ops::Prepare locking{id_, databases_of(request_), may_grow(request_)};
   std::vector<std::string> read_sets;
   std::size_t bytes = 0;
   for (auto& [group, keys] : participants) {

@@ -277,6 +277,8 @@ bool StateMachine::may_need_memory(std::string_view payload) const {
   if (!read_request(payload, head, views) || head.kind != RequestKind::kExecute) return false;
   if (head.waiting == Waiting::kOver) return false;
   if (head.session && state_->sessions.has_applied(head.session, head.sequence)) return false;
+  const std::optional<ShardOperation> operation = shard_operation_in(payload);
+  if (const auto* prepare = operation_as<shard_ops::Prepare>(operation)) return prepare->grows;
   return find_in(views, [](const CommandSpec& one, std::size_t) { return one.has(kDenyOom); }) !=
          nullptr;
 }

@@ -59,7 +59,7 @@ Outcome unknown() {
   return outcomes::give_up({}, true);
 }
 Argv prepare(const char* key) {
-  return shard_command(shard_ops::Prepare{kId, 1}, key);
+  return shard_command(shard_ops::Prepare{kId, 1, true}, key);
 }
 Argv finish(const char* write_set, const TransactionId& id = kId) {
   return shard_command(shard_ops::Finish{id}, write_set);
