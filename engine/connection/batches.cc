@@ -157,6 +157,9 @@ bool Connection::execute_together(Request& batch, bool writes) {
   const Instant begin = clock_.now();
   if (runs <= groups.size() * (writes ? 4 : 2) || begin < together_from_) return false;
   if (!writes && consistency_ == ReadConsistency::kStale) return false;
+  // The other groups would stay locked while it waits for that one.
+  const auto is_leaderless = [this](GroupId group) { return !gateway_.leader_of(group); };
+  if (std::ranges::any_of(groups, is_leaderless)) return false;
   batch.transaction = true;
   std::optional<Outcome> outcome = gateway_.try_together(batch, writes, consistency_);
   if (!outcome) {

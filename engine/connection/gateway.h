@@ -65,6 +65,8 @@ class Gateway {
   // As read() or write() for each, several at a time and in no particular order. Parks until all
   // have their outcomes.
   std::vector<Call> call_concurrently(std::vector<Call> calls, ReadConsistency consistency);
+  // 0: none is known.
+  NodeId leader_of(GroupId group) const;
   // Client::try_together. Parks.
   std::optional<Outcome> try_together(const Request& transaction, bool writes,
                                       ReadConsistency consistency);
@@ -96,7 +98,6 @@ class Gateway {
   class Lease;
   Outcome read_by_client(const std::string& request, ReadConsistency consistency, bool led_here,
                          Instant latest);
-  NodeId leader_of(GroupId group) const;
   NodeId leader_or_self(GroupId group) const;
   // What this node's state at `index` does not know yet of a request; empty: nothing. Parks.
   std::string_view feature_gated_at(Index index, const std::string& payload);
