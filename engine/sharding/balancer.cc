@@ -31,14 +31,28 @@ bool learner_trails(const Replica& replica, const Configuration& wanted, Index e
   });
 }
 
-// `own` must have a voter that `wanted` lacks. One that does not answer goes first: the others are
+// How many of `voters` are on the node's host, and in its zone.
+std::pair<int, int> count_neighbours(NodeId node, const std::vector<NodeId>& voters,
+                                     const Placement& placement) {
+  std::pair<int, int> count;
+  for (const NodeId other : voters) {
+    if (!placement.nodes.contains(node) || !placement.nodes.contains(other)) continue;
+    const NodeLabels& own = placement.nodes.at(node).labels;
+    count.first += placement.nodes.at(other).labels.host == own.host ? 1 : 0;
+    count.second += placement.nodes.at(other).labels.zone == own.zone ? 1 : 0;
+  }
+  return count;
+}
+
+// `voters` must have one that `wanted` lacks. One that does not answer goes first: the others are
 // needed for the changes to come.
-NodeId next_to_retire(const Configuration& own, const Configuration& wanted,
-                      const std::vector<NodeId>& caught_up) {
-  std::vector<NodeId> surplus = own.voters;
+NodeId next_to_retire(const std::vector<NodeId>& voters, const Configuration& wanted,
+                      const std::vector<NodeId>& caught_up, const Placement& placement) {
+  std::vector<NodeId> surplus = voters;
   std::erase_if(surplus, [&](NodeId node) { return wanted.is_voter(node); });
-  return std::ranges::min(surplus, {},
-                          [&](NodeId one) { return std::ranges::count(caught_up, one); });
+  return std::ranges::max(surplus, {}, [&](NodeId one) {
+    return std::pair(!contains(caught_up, one), count_neighbours(one, voters, placement));
+  });
 }
 
 ConfigurationChange retirement(NodeId node, const Configuration& wanted) {
@@ -49,9 +63,12 @@ ConfigurationChange retirement(NodeId node, const Configuration& wanted) {
 // A replacement must not vote beside a dead predecessor. Three voters would become four that need
 // all three living ones, and if the newcomer lost its disk the group would stop for good.
 ConfigurationChange promotion(NodeId learner, const Configuration& own, const Configuration& wanted,
-                              const std::vector<NodeId>& caught_up, MembershipMode mode) {
+                              const std::vector<NodeId>& caught_up, MembershipMode mode,
+                              const Placement& placement) {
   if (own.voters.size() < wanted.voters.size()) return ConfigurationChange{{learner}, {}, {}};
-  const NodeId old = next_to_retire(own, wanted, caught_up);
+  std::vector<NodeId> voters = own.voters;
+  voters.push_back(learner);
+  const NodeId old = next_to_retire(voters, wanted, caught_up, placement);
   ConfigurationChange change = retirement(old, wanted);
   if (mode == MembershipMode::kJoint && !defect(Defect::kPromotionBeforeRemoval)) {
     change.add_voters = {learner};
@@ -94,18 +111,18 @@ bool keeps_quorum(const Configuration& own, const ConfigurationChange& change,
 std::optional<ConfigurationChange> next_change(const Configuration& own,
                                                const Configuration& wanted,
                                                const std::vector<NodeId>& caught_up,
-                                               MembershipMode mode) {
+                                               MembershipMode mode, const Placement& placement) {
   for (const NodeId node : wanted.members()) {
     if (!own.contains(node)) return ConfigurationChange{{}, {node}, {}};
   }
   for (const NodeId node : own.learners) {
     if (!wanted.contains(node)) return ConfigurationChange{{}, {}, {node}};
     if (wanted.is_voter(node) && std::ranges::count(caught_up, node) > 0) {
-      return promotion(node, own, wanted, caught_up, mode);
+      return promotion(node, own, wanted, caught_up, mode, placement);
     }
   }
   if (own.voters.size() <= wanted.voters.size()) return std::nullopt;
-  return retirement(next_to_retire(own, wanted, caught_up), wanted);
+  return retirement(next_to_retire(own.voters, wanted, caught_up, placement), wanted);
 }
 
 Balancer::Balancer(Env& env, ShardHost& host, MembershipMode membership)
@@ -169,7 +186,7 @@ void Balancer::follow_meta_group(const Replica& replica) {
   const Configuration& now = replica.protocol().configuration();
   if (!wanted || wanted->joint() || now.joint() || !leads(replica)) return;
   const std::optional<ConfigurationChange> change =
-      next_change(now, *wanted, caught_up(replica), membership_);
+      next_change(now, *wanted, caught_up(replica), membership_, placement_of(host_));
   if (change && may_begin(replica, *change)) {
     propose_here(env_, *host_.replica(replica.group()), *change);
   } else if (!wanted->contains(env_.self)) {

@@ -7,17 +7,20 @@
 #include <vector>
 
 #include "consensus/options.h"
+#include "engine/placement/placement.h"
 #include "engine/sharding/shard_host.h"
 
 namespace synchrodb {
 
 // One change that brings `own` closer to `wanted`, neither of which is joint. A learner gets its
 // vote once it is among `caught_up`, and no voter goes before its replacement has caught up. Joint
-// consensus swaps the two; without it, a voter that does not answer goes first.
+// consensus swaps the two; without it, a voter that does not answer goes first. Otherwise the one
+// goes that shares a host or a zone with the most others, by the labels in `placement`.
 std::optional<ConfigurationChange> next_change(const Configuration& own,
                                                const Configuration& wanted,
                                                const std::vector<NodeId>& caught_up,
-                                               MembershipMode mode);
+                                               MembershipMode mode,
+                                               const Placement& placement = {});
 
 class Balancer {
  public:

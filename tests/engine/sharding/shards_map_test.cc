@@ -164,6 +164,16 @@ TEST(Balancer, WithoutJointConsensusRemovesADeadVoterBeforeThePromotion) {
   EXPECT_EQ(next_change(own, wanted, ids({1, 2, 4}), kSingle)->add_voters, ids({4}));
 }
 
+TEST(Balancer, SwapsALearnerForTheVoterInItsOwnZone) {
+  Placement placement;
+  for (std::uint64_t node = 1; node <= 5; ++node)
+    placement.nodes[NodeId{node}].labels = {std::to_string(node % 3), std::to_string(node)};
+  const Configuration own{ids({1, 2, 3}), {}, ids({4, 5})};
+  const Configuration wanted{ids({3, 4, 5}), {}, {}};
+  EXPECT_EQ(next_change(own, wanted, ids({1, 2, 3, 5}), kJoint, placement)->remove, ids({2}));
+  EXPECT_EQ(next_change(own, wanted, ids({1, 2, 3, 4}), kJoint, placement)->remove, ids({1}));
+}
+
 TEST(Balancer, RemovesADeadVoterBeforeALivingOne) {
   const Configuration own{ids({1, 2, 3, 4, 5}), {}, {}};
   EXPECT_EQ(next_change(own, {ids({1, 2, 3}), {}, {}}, ids({1, 2, 4}), kJoint)->remove, ids({5}));
