@@ -9,12 +9,26 @@
 #include "engine/router/status.h"
 
 namespace synchrodb {
+namespace {
+
+// A group may not have reached the placement's number yet, or have reached it since its last
+// report.
+std::size_t fewest_voters(const ServerParts& parts) {
+  const std::size_t copies = placement_of(parts.node).copies;
+  std::size_t fewest = parts.meta_replica()->protocol().configuration().voters.size();
+  for (GroupId id = kMetaGroup.next(); parts.node.replica(id) != nullptr; id = id.next()) {
+    const std::optional<LedGroup> led = parts.node.view().group(id);
+    fewest = std::min(fewest, led && led->settled ? led->members.voters.size() : 0);
+  }
+  return copies > 0 ? std::min(fewest, copies) : fewest;
+}
+
+}  // namespace
 
 std::size_t CopyCount::known() const {
   if (parts_.meta_replica() == nullptr) return 0;
   const Protocol& protocol = parts_.meta_replica()->protocol();
-  const std::size_t copies = placement_of(parts_.node).copies;
-  if (copies > 0) return std::min(copies, protocol.configuration().voters.size()) / 2;
+  if (parts_.node.view().active()) return fewest_voters(parts_) / 2;
   if (parts_.sharded() || protocol.status().role != Role::kLeader) {
     return protocol.configuration().voters.size() / 2;
   }
