@@ -14,7 +14,7 @@ void Dropper::look() {
     const ProtocolStatus status = replica.protocol().status();
     const Placement::Group* placed = placement_of(host_).find(id);
     if (placed == nullptr || contains(placed->voters, env_.self)) continue;
-    if (!status.last && !host_.holds(id)) continue;
+    if (!status.last && !host_.holds(id) && replica.snapshot_received() == 0) continue;
     const bool unasked = defect(Defect::kDropTrustsLocalDirectory) ||
                          (defect(Defect::kDropBeforeRemovalCommits) && !host_.holds(id));
     if (unasked) {

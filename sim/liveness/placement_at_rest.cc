@@ -13,7 +13,8 @@ std::string stray_replica(Cluster& cluster) {
   for (const NodeId id : cluster.configuration(kMetaGroup).members()) {
     for (const Replica* replica : cluster.find(id)->replicas()) {
       const bool empty = !replica->protocol().status().last && !replica->snapshot_index() &&
-                         replica->state_machine().key_count() == 0;
+                         replica->state_machine().key_count() == 0 &&
+                         replica->snapshot_received() == 0;
       if (empty || cluster.wanted(replica->group()).contains(id)) continue;
       return host_of(id) + " keeps a replica of group " + std::to_string(replica->group().value);
     }
