@@ -7,6 +7,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "engine/placement/placement.h"
+
 namespace synchrodb {
 namespace {
 
@@ -47,6 +49,9 @@ std::optional<ClusterId> restored_cluster(const ServerOptions& options,
   text.append(backup.cluster.begin(), backup.cluster.end());
   text += " at " + std::to_string(backup.index) + ", " + std::to_string(backup.bytes) +
           " bytes that hash to " + std::to_string(backup.checksum);
+  // Founders that differ in this lay different states.
+  if (const std::uint32_t copies = parse_copies(options.cluster.copies).value_or(0); copies > 0)
+    text += ", with " + std::to_string(copies) + " copies";
   return hash_of(text);
 }
 

@@ -41,6 +41,9 @@ TEST(ClusterName, OfARestoredClusterIsAnother) {
   ASSERT_TRUE(restored);
   EXPECT_EQ(restored, restored_cluster(founders({kThird, kSecond, kFirst}), backup));
   EXPECT_NE(restored, cluster_of_founders(options));
+  ServerOptions limited = options;
+  limited.cluster.copies = "2";
+  EXPECT_NE(restored, restored_cluster(limited, backup));
   BackupHeader other = backup;
   other.checksum = 2;
   EXPECT_NE(restored, restored_cluster(options, other));
