@@ -100,6 +100,7 @@ bool CommandContext::has_key(std::string_view key, std::size_t database) {
   if (replica == nullptr) return false;
   if (parts_.node.holds(replica->group()))
     return replica->state_machine().version_of(key, database) != 0;
+  if (!parts_.leader(replica->group())) return true;  // no miss is known
   return read({"EXISTS", std::string(key)}, static_cast<std::uint8_t>(database)) !=
          Reply::integer(0);
 }
@@ -341,7 +342,7 @@ Result<> CommandContext::save_snapshot() {
   for (Replica* replica : std::vector(parts_.node.replicas())) {
     const Index wanted = replica->visible();
     replica->request_snapshot();
-    while (replica->snapshot_index() < wanted) {
+    while (replica->snapshot_index() < wanted && !replica->vacant()) {
       if (parts_.host.now() > deadline)
         return Error{ErrorCode::kTimeout, "the snapshot takes long"};
       parts_.host.sleep(milliseconds(10));

@@ -25,21 +25,27 @@ using Readers = std::vector<std::unique_ptr<SnapshotReader>>;
 // Keeps the parts at other nodes from being forgotten while earlier ones are made or read.
 class KeepAlive {
  public:
-  explicit KeepAlive(Clock& clock) : clock_(&clock), due_(clock.now() + kInterval) {}
-
-  void add(std::function<void()> keep_alive) { parts_.push_back(std::move(keep_alive)); }
-  void renew_if_due() {
-    if (clock_->now() < due_) return;
-    due_ = clock_->now() + kInterval;
-    for (const auto& keep_alive : parts_) keep_alive();
+  void add(Env& env, std::function<void()> keep_alive) {
+    if (parts_->empty())
+      env.fibers.spawn("cut keep-alive",
+                       [&env, parts = std::weak_ptr(parts_)] { run(env, parts); });
+    parts_->push_back(std::move(keep_alive));
   }
 
  private:
+  using Parts = std::vector<std::function<void()>>;
   static constexpr Duration kInterval = seconds(5);
 
-  Clock* clock_;
-  Instant due_;
-  std::vector<std::function<void()>> parts_;
+  static void run(Env& env, const std::weak_ptr<Parts>& of_owner) {
+    while (true) {
+      sleep_until(env.fibers, env.clock.now() + kInterval);
+      const std::shared_ptr<Parts> parts = of_owner.lock();
+      if (parts == nullptr) return;
+      for (const auto& keep_alive : *parts) keep_alive();
+    }
+  }
+
+  std::shared_ptr<Parts> parts_ = std::make_shared<Parts>();
 };
 
 class CutReader final : public SnapshotReader {
@@ -57,7 +63,6 @@ class CutReader final : public SnapshotReader {
     return bytes;
   }
   Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) override {
-    remote_.renew_if_due();
     std::string out = offset < head_.size() ? head_.substr(offset, max_bytes) : "";
     std::uint64_t begin = head_.size();
     for (const auto& group : groups_) {
@@ -81,8 +86,7 @@ class CutReader final : public SnapshotReader {
 // One attempt. Its errors say what it waited for in vain.
 class Cutting {
  public:
-  Cutting(Env& env, ShardHost& host, Client& client)
-      : env_(env), host_(host), client_(client), remote_(env.clock) {}
+  Cutting(Env& env, ShardHost& host, Client& client) : env_(env), host_(host), client_(client) {}
 
   Result<std::unique_ptr<SnapshotReader>> run() {
     // What can take long comes before the lock.
@@ -100,7 +104,6 @@ class Cutting {
  private:
   Result<> with_each(const std::function<Result<>(CutPart&)>& step) {
     for (const std::unique_ptr<CutPart>& part : parts_) {
-      remote_.renew_if_due();
       if (Result<> done = step(*part); !done) return done;
     }
     return {};
@@ -115,7 +118,7 @@ class Cutting {
     if (!host_.leader(id)) return cut_failure(id, "has no leader");
     RemoteCutPart remote = make_remote_cut_part(env_, id, host_.leader(id));
     parts_.push_back(std::move(remote.part));
-    remote_.add(std::move(remote.keep_alive));
+    remote_.add(env_, std::move(remote.keep_alive));
     return {};
   }
 
@@ -149,8 +152,8 @@ class Cutting {
     const Duration hold = scaled_for_all_groups(host_, kLongestHold);
     if (Result<> level = catch_up(groups, hold); !level) return level;
     // Round trips do not count: another attempt would take as many.
-    const Instant deadline = env_.clock.now() + hold;
-    return with_each([&](CutPart& part) { return part.begin_snapshot(lock, deadline); });
+    return with_each(
+        [&](CutPart& part) { return part.begin_snapshot(lock, env_.clock.now() + hold); });
   }
 
   // Each as soon as it is made: a group whose next one is overdue begins it in spite of the hold.

@@ -17,7 +17,7 @@ void take_snapshot(Host& host, Replica& replica) {
   const Index wanted = replica.visible();
   if (replica.snapshot_index() >= wanted) return;
   replica.request_snapshot();
-  while (replica.snapshot_index() < wanted) host.sleep(kSnapshotPollInterval);
+  while (replica.snapshot_index() < wanted && !replica.vacant()) host.sleep(kSnapshotPollInterval);
 }
 
 void SnapshotDownload::open(std::uint64_t index) {
@@ -62,6 +62,8 @@ SnapshotDownload::Piece SnapshotDownload::read(std::uint64_t index, std::uint64_
   Result<std::string> bytes = reader_->read(offset, kPieceBytes);
   if (!bytes) {
     reader_.reset();
+    if (bytes.error().code == ErrorCode::kUnavailable)
+      refuse("the backup was interrupted: " + bytes.error().message + ". Try again");
     refuse(
         "the snapshot on this node's disk is damaged: back up another node, or take a new snapshot "
         "first (" +
