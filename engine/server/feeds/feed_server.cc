@@ -39,21 +39,22 @@ bool FeedServer::try_to_answer(GroupId group, Poll& poll, bool progress) {
     poll.responder->reply(node_refusal("this node does not lead the group"));
     return true;
   }
-  FeedRequest& request = poll.request;
+  const FeedRequest& request = poll.request;
   const Index completed = replica.completed();
   const Index after = request.after.value_or(completed);
   GroupListener& listener = listeners_(group);
   const bool watches = request.kind == FeedKind::kHistory;
-  const FeedBatch batch = watches ? read_history(listener.history(), after, completed)
-                                  : listener.news_log().read(after, completed, request.filter);
+  const FeedBatch batch =
+      watches ? read_history(listener.history(), after, completed)
+              : listener.news_log().read(std::max(after, poll.passed), completed, request.filter);
   const bool tells =
-      batch.forgotten || !batch.items.empty() || (progress && watches && batch.position > after);
+      batch.forgotten || !batch.items.empty() || (progress && batch.position > after);
   if (tells || env_.clock.now() >= poll.deadline) {
     poll.responder->reply(node_reply(batch.encode()));
     return true;
   }
   // What its filter has passed over may be forgotten meanwhile.
-  if (!watches) request.after = batch.position;
+  poll.passed = batch.position;
   return false;
 }
 

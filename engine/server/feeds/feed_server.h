@@ -35,9 +35,10 @@ class FeedServer {
     FeedRequest request;
     std::unique_ptr<Responder> responder;
     Instant deadline;
+    Index passed = {};  // up to here its filter has let nothing through
   };
 
-  // True: it is answered. `progress`: a watch hears of entries that have changed nothing, too.
+  // True: it is answered. `progress`: also if all new entries have nothing to tell.
   bool try_to_answer(GroupId group, Poll& poll, bool progress);
   void answer_polls(GroupId group, bool progress);
 

@@ -73,13 +73,22 @@ bool Feeds::all_current(FeedKind kind) const {
          });
 }
 
+// One that has let a listener wait in vain does not hold up the next.
+bool Feeds::any_expected(FeedKind kind) const {
+  return feeds_.size() + 1 < node_.replicas().size() ||
+         std::ranges::any_of(feeds_, [&](const auto& both) {
+           const Feed& one = both[static_cast<std::size_t>(kind)];
+           return !one.current && env_.clock.now() < one.heard + kAwaitTimeout;
+         });
+}
+
 bool Feeds::await(FeedKind kind) {
   if (!node_.view().active()) return true;
   const Instant deadline = env_.clock.now() + kAwaitTimeout;
   look_at_all();  // a feed that has lingered too long ends here
   wanted_until_[static_cast<std::size_t>(kind)] = deadline + kLinger;
   look_at_all();
-  while (!all_current(kind) && env_.clock.now() < deadline)
+  while (any_expected(kind) && env_.clock.now() < deadline)
     sleep_until(env_.fibers, env_.clock.now() + milliseconds(1));
   wake();  // for the filter that the new listener needs
   return all_current(kind);
@@ -183,6 +192,10 @@ void Feeds::take(const Answer& answer) {
   // Whoever has not waited for the feed has missed something.
   if (news && !one.live) to.take(answer.kind, {answer.batch->position, {}, answer.batch->position});
   to.take(answer.kind, *answer.batch);
+  if (news) {  // a client would cache an older value, whose invalidation is past
+    Index& shown = node_.routes().shown[answer.group];
+    shown = std::max(shown, answer.batch->position);
+  }
   one.live = true;
   one.current = !answer.batch->more;
   one.heard = env_.clock.now();

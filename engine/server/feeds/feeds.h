@@ -67,6 +67,7 @@ class Feeds {
   bool has_listeners(FeedKind kind) const;
   NewsFilter filter() const;
   bool all_current(FeedKind kind) const;
+  bool any_expected(FeedKind kind) const;
   void run();
   void look_at_all();
   void look_at(GroupId group, FeedKind kind);

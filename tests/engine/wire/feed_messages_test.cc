@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/keyspace/databases.h"
+#include "engine/server/feeds/news_log.h"
 
 namespace synchrodb {
 namespace {
@@ -117,6 +118,18 @@ TEST(FeedMessages, ADamagedHistoryIsRefusedOrNoLargerThanItsBytes) {
     }
   }
   EXPECT_GT(refused, 0);
+}
+
+TEST(NewsLog, TellsOfAGapOnlyToAReaderBehindItsLimit) {
+  NewsLog log;
+  const PublishedMessage message{"channel", std::string(1'000, 'x'), false};
+  for (Index index{1}; index <= Index{100}; index = index.next()) log.add(index, message, 20'000);
+  const FeedBatch near = log.read(Index{95}, Index{100}, {.messages = true});
+  EXPECT_FALSE(near.forgotten);
+  EXPECT_EQ(near.items.size(), 5U);
+  const FeedBatch far = log.read(Index{50}, Index{100}, {.messages = true});
+  EXPECT_GT(far.forgotten, Index{75});
+  EXPECT_EQ(far.items.size(), 100 - far.forgotten.value);
 }
 
 }  // namespace feed_messages_test
