@@ -169,9 +169,16 @@ class Planner {
            "could hold them are on " + std::to_string(hosts.size());
   }
 
+  // A group that has lost its majority cannot move, and its goal tells whom it waits for.
+  bool awaits_return(GroupId id, NodeId dead) const {
+    return !placement_.nodes.at(dead).draining && census_.groups.contains(id) &&
+           census_.groups.at(id).leaderless;
+  }
+
   void evacuate(GroupId id) {
     for (const NodeId leaving : std::vector(voters(id))) {
       if (placement_.nodes.at(leaving).active()) continue;
+      if (awaits_return(id, leaving)) continue;
       const NodeId target = best_target(id, leaving);
       if (target && overlap(id, target, leaving) <= least_overlap(id, leaving)) {
         move(id, leaving, target);
@@ -182,8 +189,13 @@ class Planner {
   }
 
   // Dead nodes count: a zone that is down will be back, and until then the others have a majority.
+  // An operator who drains a dead node has given up on that.
   Overlap least_overlap(GroupId id, NodeId leaving) {
-    const auto stays = [&](NodeId node) { return !placement_.nodes.at(node).draining; };
+    const bool given_up =
+        placement_.nodes.at(leaving).dead && placement_.nodes.at(leaving).draining;
+    const auto stays = [&](NodeId node) {
+      return given_up ? placement_.nodes.at(node).active() : !placement_.nodes.at(node).draining;
+    };
     const NodeId other = best_node(id, leaving, stays);
     const Overlap own = overlap(id, leaving);
     if (!other) return own;

@@ -25,8 +25,9 @@ struct Census {
     std::uint64_t free_bytes = kUnlimited;
   };
   struct Group {
-    std::vector<NodeId> holders;  // its members
+    std::vector<NodeId> holders;  // its voters: a learner's copy may not count in free_bytes yet
     std::uint64_t bytes = 0;
+    bool leaderless = false;
   };
 
   std::vector<NodeId> members;  // the meta group's voters

@@ -103,6 +103,26 @@ TEST(Planner, RebuildsADeadNodeButNotALostZone) {
   EXPECT_TRUE(cluster.last.stuck.contains(NodeId{4}));
 }
 
+TEST(Planner, DrainsTheNodesOfALostZoneOneByOne) {
+  Planned cluster(6, 12, 3);
+  cluster.kill(1);
+  cluster.kill(4);
+  cluster.placement.nodes[NodeId{1}].draining = true;
+  cluster.plan();
+  EXPECT_EQ(cluster.replicas_on(1), 0);
+  EXPECT_EQ(cluster.replicas_on(4), 6);
+}
+
+TEST(Planner, KeepsTheGoalOfAGroupWithoutAMajority) {
+  Planned cluster(6, 12);
+  const std::vector<NodeId> voters = cluster.placement.groups[GroupId{2}].voters;
+  cluster.kill(voters[0].value);
+  cluster.kill(voters[1].value);
+  cluster.census.groups[GroupId{2}].leaderless = true;
+  EXPECT_GT(cluster.plan(), 0);
+  EXPECT_EQ(cluster.placement.groups[GroupId{2}].voters, voters);
+}
+
 TEST(Planner, SaysWhyACopyHasNoPlace) {
   EXPECT_EQ(Planned(2, 4).last.lacking,
             "3 copies need as many hosts, and the nodes that could hold them are on 2");
