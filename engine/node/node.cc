@@ -15,7 +15,7 @@ Node::Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups)
     : env_(env),
       options_(options),
       groups_(std::move(groups)),
-      view_(env, *this, options_.view, options_.raft.election_timeout) {}
+      view_(env, *this, options_.view, options_.raft) {}
 
 Node::~Node() = default;
 
@@ -215,7 +215,8 @@ void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> respon
   responder->reply(std::move(elsewhere));
 }
 
-// A new replica must not show a stale read less than the leader has shown through this node.
+// A new replica must not show a stale read less than the leader has shown or told through this
+// node.
 bool Node::can_answer(const Replica& replica, const ClientRequest& request) const {
   if (!view_.active()) return true;
   if (!holds(request.group)) return false;

@@ -183,6 +183,7 @@ void Server::watch_options() {
   };
   limit_commands(options());
   config_.on_change("command-timeout-ms", limit_commands);
+  share_out_memory(*parts_);  // or the node's first reports would name no limit
   for (const char* name : {"maxmemory", "maxmemory-policy"})
     config_.on_change(name, [this](const ServerOptions&) { share_out_memory(*parts_); });
   watch_news_options();

@@ -29,12 +29,13 @@ LedGroup describe_led(const Replica& replica) {
 
 }  // namespace
 
-ClusterView::ClusterView(Env& env, ShardHost& host, ViewOptions options, Duration election_timeout)
+ClusterView::ClusterView(Env& env, ShardHost& host, ViewOptions options, const RaftOptions& raft)
     : env_(env),
       host_(host),
       options_(std::move(options)),
-      interval_(election_timeout / 4),
-      expiry_(std::max(election_timeout * 3 / 2, seconds(1))),
+      interval_(raft.election_timeout / 4),
+      expiry_(std::max(raft.election_timeout * 3 / 2, seconds(1))),
+      volatile_log_(raft.volatile_log),
       news_(env.fibers) {}
 
 const Configuration& ClusterView::members() const {
@@ -72,9 +73,11 @@ void ClusterView::set_memory(std::uint64_t max_bytes, std::map<GroupId, std::uin
 
 NodeReport ClusterView::own_report() const {
   NodeReport report{env_.self, options_.labels, 0, max_bytes_};
+  report.volatile_log = volatile_log_;
   for (const Replica* replica : host_.replicas()) {
     const GroupId id = replica->group();
     report.used_bytes += replica->state_machine().memory_bytes();
+    report.received_bytes += replica->snapshot_received();
     if (id == kMetaGroup || !replica->protocol().status().last) continue;
     report.quotas[id] = quotas_.contains(id) ? quotas_.at(id) : 0;
     if (leads(*replica)) report.led[id] = describe_led(*replica);
@@ -201,8 +204,7 @@ Census ClusterView::census() const {
   for (const NodeId node : census.members) {
     const std::optional<NodeReport> report = report_of(node);
     if (!report) continue;
-    const std::uint64_t free = report->max_bytes - std::min(report->used_bytes, report->max_bytes);
-    census.answering[node] = {report->labels, report->max_bytes > 0 ? free : Census::kUnlimited};
+    census.answering[node] = {report->labels, report->free_bytes()};
     for (const NodeId silent : report->silent) ++missed_by[silent];
   }
   for (const auto& [node, count] : missed_by) {
@@ -210,8 +212,10 @@ Census ClusterView::census() const {
   }
   for (GroupId id = kMetaGroup.next(); id.value <= census.founded; id = id.next()) {
     std::optional<LedGroup> led = group(id);
-    if (!led && groups_.contains(id)) led = groups_.at(id).group;
-    if (led) census.groups[id] = {led->members.members(), led->bytes};
+    const bool leaderless = !led;
+    if (leaderless) led = groups_.contains(id) ? groups_.at(id).group : LedGroup{};
+    led->members.learners.clear();
+    census.groups[id] = {led->members.members(), led->bytes, leaderless};
   }
   return census;
 }

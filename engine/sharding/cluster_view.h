@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "consensus/options.h"
 #include "engine/env/sync.h"
 #include "engine/placement/planner.h"
 #include "engine/sharding/node_report.h"
@@ -26,7 +27,7 @@ struct ViewOptions {
 class ClusterView {
  public:
   // References outlive this.
-  ClusterView(Env& env, ShardHost& host, ViewOptions options, Duration election_timeout);
+  ClusterView(Env& env, ShardHost& host, ViewOptions options, const RaftOptions& raft);
 
   // Begins to send reports, unless it has. Never parks.
   void start();
@@ -85,6 +86,7 @@ class ClusterView {
   ViewOptions options_;
   Duration interval_;
   Duration expiry_;
+  bool volatile_log_;
   Event news_;
   bool active_ = false;
   std::uint64_t max_bytes_ = 0;

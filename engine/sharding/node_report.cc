@@ -25,6 +25,11 @@ LedGroup read_led_group(ByteReader& in) {
 
 }  // namespace
 
+std::uint64_t NodeReport::free_bytes() const {
+  if (max_bytes == 0) return ~std::uint64_t{0};
+  return used_bytes < max_bytes ? max_bytes - used_bytes : 0;
+}
+
 std::string NodeReport::encode() const {
   std::string out;
   put_varint(node.value, out);
@@ -42,6 +47,8 @@ std::string NodeReport::encode() const {
     put_varint(id.value, out);
     put_varint(bytes, out);
   }
+  put_varint(received_bytes, out);
+  put_varint(volatile_log ? 1 : 0, out);
   return out;
 }
 
@@ -58,6 +65,8 @@ std::optional<NodeReport> NodeReport::decode(std::string_view bytes) {
     const GroupId id = read_group(in);
     report.quotas[id] = in.varint();
   }
+  report.received_bytes = in.varint();
+  report.volatile_log = in.varint() != 0;
   if (!in.ok() || !report.node) return std::nullopt;
   return report;
 }

@@ -34,6 +34,11 @@ struct NodeReport {
   std::map<GroupId, LedGroup> led = {};
   // The groups of which it has data, with their shares of `max_bytes`; 0: no limit.
   std::map<GroupId, std::uint64_t> quotas = {};
+  std::uint64_t received_bytes = 0;  // of the snapshots that are arriving
+  bool volatile_log = false;
+
+  // Without a limit, the greatest number.
+  std::uint64_t free_bytes() const;
 
   std::string encode() const;
   // Hostile input is safe.

@@ -56,7 +56,7 @@ interface Administration {
   # while slots are moving.
   planShards @14 (groups :UInt64, rebalance :Bool, moves :List(SlotMove), dryRun :Bool)
       -> (moves :List(SlotMove));
-  # Empties the queue. The move under way, of at most 512 slots, is finished.
+  # Empties the queue, and ends a merge. The move under way, of at most 512 slots, is finished.
   cancelMoves @15 () -> ();
   # Changes where replicas should be. Returns what will move; the cluster goes on by itself, and
   # `shards` shows how far it is. May be repeated when its outcome is unknown.
@@ -71,6 +71,7 @@ struct Shards {
   replicasToMove @3 :UInt32;
   obstacle @4 :Text;  # what keeps replicas from their places; empty: nothing
   nodes @5 :List(PlacedNode);  # empty while `copies` is 0
+  receivedBytes @6 :UInt64;  # of the replicas that are being copied
 }
 
 struct PlacedNode {
@@ -87,6 +88,7 @@ struct PlacementWish {
   mergeInto @2 :UInt64;  # so many groups keep slots
   drain @3 :UInt64;  # a node
   undrain @4 :UInt64;
+  newcomer @5 :UInt64;  # for a dry run: a node that has joined, planned as if it were a voter
 }
 
 struct Relocation {

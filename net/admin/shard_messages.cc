@@ -26,6 +26,7 @@ void fill_placement(const ServerParts& parts, const Placement& placement,
   const PlacementProgress progress = placement_progress(parts);
   out.setCopies(placement.copies);
   out.setReplicasToMove(progress.replicas_to_move);
+  out.setReceivedBytes(progress.received_bytes);
   out.setObstacle(progress.obstacle);
   auto nodes = out.initNodes(size_of(placement.nodes));
   unsigned position = 0;
@@ -86,7 +87,8 @@ ShardWish read_shard_wish(wire::Administration::PlanShardsParams::Reader params)
 PlacementWish read_placement_wish(wire::PlacementWish::Reader wish) {
   require(wish.getCopies() <= kMaxCopies, "a group has 1 to 7 copies, or all: nothing was changed");
   return {wish.getSetsCopies() ? std::optional(wish.getCopies()) : std::nullopt,
-          wish.getMergeInto(), NodeId{wish.getDrain()}, NodeId{wish.getUndrain()}};
+          wish.getMergeInto(), NodeId{wish.getDrain()}, NodeId{wish.getUndrain()},
+          NodeId{wish.getNewcomer()}};
 }
 
 void fill_shards(const ServerParts& parts, const Replica& meta, wire::Shards::Builder out) {

@@ -75,6 +75,7 @@ Shard shard_of(wire::Shard::Reader in) {
 Shards shards_of(wire::Shards::Reader in) {
   Shards out{
       {}, in.getSlotsToMove(), in.getCopies(), in.getReplicasToMove(), text_of(in.getObstacle())};
+  out.received_bytes = in.getReceivedBytes();
   for (const auto shard : in.getGroups()) out.groups.push_back(shard_of(shard));
   for (const auto node : in.getNodes()) {
     out.nodes.push_back({node.getNode(), text_of(node.getZone()), text_of(node.getHost()),
@@ -207,6 +208,7 @@ kj::Promise<PlacementChange> Client::place(const PlacementWish& wish) {
   out.setMergeInto(wish.merge_into);
   out.setDrain(wish.drain);
   out.setUndrain(wish.undrain);
+  out.setNewcomer(wish.newcomer);
   return request.send().then([](auto&& response) {
     PlacementChange change{{}, slot_moves_of(response.getMoves())};
     for (const auto one : response.getRelocations())

@@ -92,6 +92,7 @@ struct Shards {
   std::uint32_t replicas_to_move = 0;
   std::string obstacle = {};           // what keeps replicas from their places; empty: nothing
   std::vector<PlacedNode> nodes = {};  // empty while `copies` is 0
+  std::uint64_t received_bytes = 0;    // of the replicas that are being copied
 };
 
 struct SlotMove {
@@ -115,6 +116,7 @@ struct PlacementWish {
   std::uint64_t drain = 0;                   // a node
   std::uint64_t undrain = 0;
   bool dry_run = false;
+  std::uint64_t newcomer = 0;  // for a dry run: planned as if it were a voter
 };
 
 struct Relocation {

@@ -178,6 +178,18 @@ def test_a_move_that_is_cancelled_fails(sharded):
     assert f"{astray} slots are not where they were to go" in moved.result().stderr
 
 
+def test_a_merge_that_is_cancelled_fails_and_does_not_resume(sharded):
+    node = sharded.nodes[1]
+    for one in sharded.nodes:
+        sharded.disk(one, sync_delay_ms=50)
+    with ThreadPoolExecutor() as pool:
+        merged = pool.submit(node.cli, "cluster", "merge", 1, check=False)
+        sharded.wait(lambda: slot_counts(sharded)[0] > 5462, "slots have moved")
+        sharded.nodes[2].cli("cluster", "cancel-moves")
+    assert "the merge was cancelled" in merged.result().stderr
+    assert slot_counts(sharded)[2] > 0 and layout(node)["slots_to_move"] == 0
+
+
 def test_a_node_without_a_leader_says_that_its_groups_may_be_stale(sharded):
     assert not layout(sharded.nodes[1])["may_be_stale"]
     assert "out of date" not in sharded.nodes[1].cli("cluster", "groups")

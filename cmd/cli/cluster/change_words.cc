@@ -4,6 +4,7 @@
 #include "cmd/cli/cluster/commands.h"
 
 #include "cmd/cli/cluster/shard_progress.h"
+#include "cmd/cli/cluster/shard_tables.h"
 
 namespace synchrodb::cli {
 namespace {
@@ -14,15 +15,24 @@ struct ChangeArguments {
   std::uint64_t node = 0;
   std::string rpc;
   bool learner = false;
+  bool dry_run = false;
   bool no_wait = false;
   std::string level;
 };
+
+int show_share(Operator& op, Client& asked, std::uint64_t node) {
+  const auto change = op.ask(asked.place({.dry_run = true, .newcomer = node}), kNothingChanged);
+  if (!change) return op.fail(change.error());
+  if (op.json() || limits_copies(op)) return print_change(op, change.value(), true);
+  return op.done("every node holds every group\na dry run: nothing was changed", {});
+}
 
 int add_command(Operator& op, const ChangeArguments& arguments) {
   Result<net::Destination> rpc = net::parse_destination(arguments.rpc);
   if (!rpc) return op.misuse("cluster add: " + rpc.error().message);
   Result<Client*> node = op.node();
   if (!node) return op.fail(node.error());
+  if (arguments.dry_run) return show_share(op, *node.value(), arguments.node);
   Result<bool> added =
       op.ask(node.value()->add(arguments.node, arguments.rpc, arguments.learner, op.timeout()));
   if (!added) return op.fail(added.error());
@@ -97,6 +107,8 @@ void add_change_words(CLI::App& cluster, Operator& op, int& exit_code) {
   take_node(*add, arguments->node)->required();
   add->add_option("rpc", arguments->rpc, "HOST:PORT of its RPC port")->required();
   add->add_flag("--learner", arguments->learner, "it stays a learner: it follows, and has no vote");
+  add->add_flag("--dry-run", arguments->dry_run, "shows the replicas that it would get")
+      ->excludes("--learner");
   add->add_flag("--no-wait", arguments->no_wait, "returns before it has its share of the replicas");
   add->callback([=, &op, &exit_code] { exit_code = add_command(op, *arguments); });
 

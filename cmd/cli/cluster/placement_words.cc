@@ -1,4 +1,5 @@
 // copies, drain, merge.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -28,7 +29,15 @@ int place_command(Operator& op, const PlacementArguments& arguments) {
   if (!change) return op.fail(change.error());
   if (dry_run || arguments.no_wait) return print_change(op, change.value(), dry_run);
   const auto shards = await_moves(op);
-  return shards ? print_shards(op, shards.value()) : op.fail(shards.error());
+  if (!shards) return op.fail(shards.error());
+  const auto with_slots = std::ranges::count_if(
+      shards.value().groups, [](const auto& group) { return !group.slots.empty(); });
+  if (arguments.wish.merge_into > 0 && std::cmp_greater(with_slots, arguments.wish.merge_into)) {
+    return op.fail({ErrorCode::kInvalid,
+                    std::to_string(with_slots) +
+                        " groups have slots: the merge was cancelled. See `cluster groups`"});
+  }
+  return print_shards(op, shards.value());
 }
 
 int copies_command(Operator& op, PlacementArguments arguments) {

@@ -79,6 +79,7 @@ Result<Shards> await_moves(Operator& op, std::uint64_t newcomer) {
   auto progressed = start;
   MoveCount slots("slots");
   MoveCount replicas("replicas");
+  std::uint64_t received = 0;
   while (true) {
     Result<Shards> asked = ask_shards(op, kMovesGoOn);
     if (shows) std::fputs("\r\033[K", stderr);
@@ -89,9 +90,12 @@ Result<Shards> await_moves(Operator& op, std::uint64_t newcomer) {
     if (placed && shards.slots_to_move == 0 && shards.replicas_to_move == 0) return asked;
     if (slots.update(shards.slots_to_move)) progressed = Clock::now();
     if (replicas.update(shards.replicas_to_move)) progressed = Clock::now();
+    if (std::exchange(received, shards.received_bytes) < shards.received_bytes)
+      progressed = Clock::now();
     if (since(progressed) > op.timeout_seconds()) return stall_of(op, shards);
     if (shows) {
-      const std::string line = slots.text(since(start)) + replicas.text(since(start));
+      std::string line = slots.text(since(start)) + replicas.text(since(start));
+      if (received > 0) line += "+" + std::to_string(received >> 20) + " MiB ";
       std::fprintf(stderr, "%s(after Ctrl-C they go on moving)", line.c_str());
     }
     op.context().dialer.timer().afterDelay(50 * kj::MILLISECONDS).wait(op.context().io.waitScope);

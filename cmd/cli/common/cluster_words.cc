@@ -12,7 +12,8 @@ namespace {
 constexpr std::array<ClusterWord, 23> kWords = {{
     {"status", "", "every node: role, term, log, keys, memory"},
     {"members", "", "who belongs to the cluster, as the asked node knows it"},
-    {"add", "ID HOST:RPCPORT [--learner] [--no-wait]", "adds a node: learner first, then voter"},
+    {"add", "ID HOST:RPCPORT [--learner] [--dry-run] [--no-wait]",
+     "adds a node: learner first, then voter"},
     {"remove", "ID", "removes a node; its id is never to be given to another"},
     {"transfer-leader", "[ID]", "hands group 1 to a voter (the most up to date)"},
     {"groups", "",

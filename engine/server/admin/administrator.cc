@@ -170,6 +170,7 @@ bool Administrator::add_member(NodeId node, const std::string& rpc, bool learner
   if (!known) change({{}, {node}, {}}, "adding " + name + " as a learner");
   if (learner) return known;
   await_caught_up(node, rpc, !known, deadline);
+  require_fit_for_replicas(parts_, node);
   if (configuration().is_voter(node)) return false;  // somebody else has asked for it, too
   change({{node}, {}, {}}, "making a voter of " + name + ", a learner,");
   return false;
@@ -367,6 +368,7 @@ Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wis
 
 Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry_run) {
   return result_of<PlacementChange>([&] {
+    require(dry_run || !wish.newcomer, "only a dry run takes a newcomer: nothing was changed");
     settle();
     if (wish.data_groups > count_data_groups(parts_)) {
       refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
@@ -387,6 +389,8 @@ Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry
 Result<> Administrator::cancel_moves() {
   return result_of<Unit>([&] {
     settle();
+    if (const std::optional<Placement> next = placement_without_merge(parts_))
+      change_directory(step_to_adopt(*next));
     if (parts_.sharded()) change_directory(shard_command(shard_ops::Cancel{}));
     return Unit();
   });

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/placement/node_request.h"
 #include "engine/placement/planner.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr Duration kBetweenPlans = milliseconds(200);
 // Finding out that the moves do not fit may take a pass over their keys.
 constexpr Duration kAfterUnfitMerge = seconds(10);
+constexpr Duration kNewcomerTimeout = seconds(2);
 
 const ShardState& meta_shards(const ServerParts& parts) {
   return parts.meta_replica()->state_machine().shards();
@@ -85,11 +87,35 @@ void require_room_for_all(const Census& census) {
   }
 }
 
+std::string volatile_text(NodeId node) {
+  return node_name(node) + " has no persistence, and would forget which groups it has left";
+}
+
+// Only members send their reports unasked.
+std::optional<NodeReport> ask_for_report(const ServerParts& parts, NodeId node) {
+  const Result<ClientReply> answer = parts.transport.call_and_wait(
+      parts.host.fibers(), node, make_node_request(NodeRequest::kDescribe),
+      parts.host.now() + kNewcomerTimeout);
+  const std::string* body = body_of(answer);
+  return body != nullptr ? NodeReport::decode(*body) : std::nullopt;
+}
+
+void add_newcomer(const ServerParts& parts, NodeId node, Census& census) {
+  if (contains(census.members, node)) return;
+  const std::optional<NodeReport> report = ask_for_report(parts, node);
+  if (!report)
+    refuse_unchanged(node_name(node) + " does not answer. Start it with --join, naming this node");
+  census.members.insert(std::ranges::upper_bound(census.members, node), node);
+  census.answering[node] = {report->labels, report->free_bytes()};
+}
+
 void change_copies(const ServerParts& parts, std::uint32_t copies, const Census& census,
                    Placement& wanted) {
   if (copies == wanted.copies) return;
-  if (parts.options().node.persistence == Persistence::kNone)
-    refuse_unchanged("a node without persistence would forget which groups it has left");
+  for (const NodeId node : census.members) {
+    const std::optional<NodeReport> report = parts.node.view().report_of(node);
+    if (copies > 0 && report && report->volatile_log) refuse_unchanged(volatile_text(node));
+  }
   if (wanted.copies == 0 || copies == 0) require_all_answering(census);
   if (copies == 0) require_room_for_all(census);
   wanted.copies = copies;
@@ -111,12 +137,12 @@ void change_draining(const PlacementWish& wish, const ServerParts& parts, Placem
   if (wanted.nodes.contains(wish.undrain)) wanted.nodes[wish.undrain].draining = false;
 }
 
-void change_data_groups(std::uint64_t count, const Census& census, Placement& wanted) {
+void change_data_groups(std::uint64_t count, std::uint64_t founded, Placement& wanted) {
   const std::uint64_t last = wanted.first_data_group().value + count - 1;
   if (count > kMaxGroups || last > kMaxGroups)
     refuse_unchanged("a cluster has at most 1024 groups, group 1 included");
   // Without a limit on copies it is a ShardPlan that founds groups.
-  wanted.data_groups = wanted.copies == 0 && last >= census.founded ? 0 : count;
+  wanted.data_groups = wanted.copies == 0 && last >= founded ? 0 : count;
 }
 
 void require_feasible(const ServerParts& parts, const PlacementWish& wish,
@@ -206,17 +232,35 @@ std::optional<Placement> placement_for(const ServerParts& parts, const Placement
   }
   if (!wish.undrain) await_leaders(parts);
   parts.node.view().refresh();
-  const Census census = parts.node.view().census();
+  Census census = parts.node.view().census();
+  if (wish.newcomer) add_newcomer(parts, wish.newcomer, census);
   const Placement current = meta_shards(parts).directory.placement;
   Placement wanted = current;
   if (wish.copies) change_copies(parts, *wish.copies, census, wanted);
-  if (wish.data_groups > 0) change_data_groups(wish.data_groups, census, wanted);
+  if (wish.data_groups > 0) change_data_groups(wish.data_groups, census.founded, wanted);
   change_draining(wish, parts, wanted);
   PlannedPlacement planned = plan_placement(wanted, census);
   require_feasible(parts, wish, planned);
   if (planned.placement == current) return std::nullopt;
   ++planned.placement.revision;
   return std::move(planned.placement);
+}
+
+void require_fit_for_replicas(const ServerParts& parts, NodeId learner) {
+  if (meta_shards(parts).directory.placement.copies == 0) return;
+  const std::optional<NodeReport> report = ask_for_report(parts, learner);
+  if (report && report->volatile_log) refuse(volatile_text(learner) + ". It stays a learner");
+}
+
+std::optional<Placement> placement_without_merge(const ServerParts& parts) {
+  const ShardState& shards = meta_shards(parts);
+  const GroupId last = std::ranges::max(shards.map.runs(), {}, &SlotMap::Run::group).group;
+  if (last <= shards.directory.last_data_group()) return std::nullopt;
+  Placement next = shards.directory.placement;
+  change_data_groups(last.value + 1 - next.first_data_group().value, shards.directory.groups(),
+                     next);
+  ++next.revision;
+  return next;
 }
 
 std::vector<Relocation> relocations_of(const ServerParts& parts, const Placement& placement) {
@@ -247,7 +291,12 @@ PlacementProgress placement_progress(const ServerParts& parts) {
   PlacementProgress progress{
       0, planned.stuck.empty() ? planned.lacking : planned.stuck.begin()->second};
   std::vector<NodeReport> reports;
-  for (const auto& [node, facts] : census.answering) reports.push_back(*view.report_of(node));
+  for (const auto& [node, facts] : census.answering) {
+    std::optional<NodeReport> report = view.report_of(node);
+    if (!report) continue;  // it has expired since the census
+    progress.received_bytes += report->received_bytes;
+    reports.push_back(*std::move(report));
+  }
   for (GroupId id = kMetaGroup.next(); id.value <= census.founded; id = id.next()) {
     const std::optional<LedGroup> led = view.group(id);
     if (!led) {

@@ -17,6 +17,7 @@ struct PlacementWish {
   std::uint64_t data_groups = 0;             // so many groups are to have slots
   NodeId drain = {};
   NodeId undrain = {};
+  NodeId newcomer = {};  // for a dry run: planned as if it were a voter
 };
 
 struct Relocation {
@@ -30,10 +31,16 @@ struct Relocation {
 struct PlacementProgress {
   std::uint32_t replicas_to_move = 0;  // to be copied or dropped
   std::string obstacle = {};           // why it cannot get there, or not in full; empty: it can
+  std::uint64_t received_bytes = 0;    // of the snapshots under way
 };
 
 // The next revision, or nothing if the wish changes nothing. Asks the members. Parks.
 std::optional<Placement> placement_for(const ServerParts& parts, const PlacementWish& wish);
+// Before a learner gets its vote, and with it a share. Parks.
+void require_fit_for_replicas(const ServerParts& parts, NodeId learner);
+// The next revision, in which the groups that a merge has yet to empty keep their slots; or nothing
+// if no merge is under way.
+std::optional<Placement> placement_without_merge(const ServerParts& parts);
 // The groups whose members `placement` changes.
 std::vector<Relocation> relocations_of(const ServerParts& parts, const Placement& placement);
 std::vector<std::string> step_to_adopt(const Placement& placement);

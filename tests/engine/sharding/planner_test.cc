@@ -177,8 +177,8 @@ void expect_robust(const std::string& bytes) {
 TEST(PlacementMessages, SurviveDamage) {
   expect_robust<Placement>(Planned(4, 3, 2).placement.encode());
   const LedGroup led{Term{2}, Index{300}, {{NodeId{1}, NodeId{2}}, {}, {NodeId{3}}}, true, 5, 900};
-  const NodeReport report{NodeId{1},           {"zone", "host"}, 10, 20, {NodeId{4}},
-                          {{GroupId{2}, led}}, {{GroupId{2}, 7}}};
+  const NodeReport report{NodeId{1},           {"zone", "host"},  10,  20,  {NodeId{4}},
+                          {{GroupId{2}, led}}, {{GroupId{2}, 7}}, 300, true};
   EXPECT_EQ(NodeReport::decode(report.encode()), report);
   expect_robust<NodeReport>(report.encode());
   expect_robust<FeedRequest>(FeedRequest{FeedKind::kNews, Index{9}, {.keys = true}, true}.encode());
