@@ -41,6 +41,20 @@ def four(cluster_of):
         yield cluster
 
 
+def keys_of(group, node):
+    link = connect(node)
+    slots = {key: link.call("CLUSTER", "KEYSLOT", key) for key in KEYS}
+    return [key for key in KEYS if any(a <= slots[key] <= b for a, b in group["slots"])]
+
+
+def is_full(node, *command):
+    try:
+        node.call(*command)
+    except ServerError as error:
+        return "OOM" in str(error)
+    return False
+
+
 def absent_key(cluster, node, prefix):
     """One of a group that the node lacks."""
     for number in range(100):
@@ -186,8 +200,7 @@ def test_keys_are_served_while_group_1_has_no_leader(cluster_of):
     with cluster_of(3, groups=3, copies=1, **QUICK) as cluster:
         node = cluster.nodes[1]
         (own,) = (group for group in cluster.groups()[1:] if group["voters"] == [1])
-        key = next(key for key in KEYS
-                   if any(a <= node.call("CLUSTER", "KEYSLOT", key) <= b for a, b in own["slots"]))
+        key = keys_of(own, node)[0]
         cluster.kill(2, 3)
         cluster.wait(lambda: not node.status()["groups"][0]["leader"], "group 1 has no leader")
         assert node.call("SET", key, "written") == b"OK"
@@ -199,19 +212,90 @@ def test_a_group_refuses_growth_while_a_follower_is_full(cluster_of):
         cluster.wait_for_slots()
         leader_id = cluster.groups()[1]["leader"]
         leader, follower = cluster.nodes[leader_id], cluster.nodes[3 - leader_id]
-
-        def is_refused():
-            try:
-                leader.call("SET", "key", "value")
-            except ServerError as error:
-                return "OOM" in str(error)
-            return False
-
         fill(leader)
         follower.call("CONFIG", "SET", "maxmemory", 1)
-        cluster.wait(is_refused, "the leader refuses a write")
+        cluster.wait(lambda: is_full(leader, "SET", "key", 1), "the leader refuses a write")
         follower.call("CONFIG", "SET", "maxmemory", 0)
-        cluster.wait(lambda: not is_refused(), "it takes writes again")
+        cluster.wait(lambda: not is_full(leader, "SET", "key", 1), "it takes writes again")
+
+
+def test_a_full_group_refuses_its_part_of_a_transaction(cluster_of):
+    with cluster_of(2, groups=2, copies=1, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        node, groups = cluster.nodes[1], cluster.groups()[1:]
+        fill(node)
+        low, high = (keys_of(group, node)[0] for group in groups)  # the higher group coordinates
+        cluster.nodes[groups[0]["leader"]].call("CONFIG", "SET", "maxmemory", 1)
+        cluster.wait(lambda: is_full(node, "SET", low, 1), "the lower group is full")
+        assert is_full(node, "MSET", low, 2, high, 2)
+        assert node.call("GET", high) == KEYS[high]
+        assert node.call("DEL", low, high) == 2
+
+
+def test_a_lost_group_holds_up_neither_other_groups_nor_subscribers(cluster_of):
+    with cluster_of(3, groups=3, copies=1, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        _, sound, _, lost = cluster.groups()
+        node = cluster.nodes[sound["leader"]]
+        fill(node)
+        pairs = list(zip(keys_of(sound, node), keys_of(lost, node)))[:20]
+        cluster.kill(lost["leader"])
+        cluster.wait(lambda: not shards(node)["groups"][3]["leader"], "a group is lost")
+        with socket.create_connection(("127.0.0.1", node.port), 20) as writer:
+            writer.sendall(b"".join(resp_request("SET", key, 1) for pair in pairs for key in pair))
+            cluster.wait(lambda: node.call("GET", pairs[0][0]) == b"1", "the first SET has run", 3)
+        subscriber, began = connect(node), time.monotonic()
+        for channel in range(10):
+            subscriber.call("SUBSCRIBE", channel)
+        assert time.monotonic() - began < 10  # only the first waits 2 s for the group's feed
+
+
+def test_wait_counts_no_copy_that_is_still_to_be_made(cluster_of):
+    with cluster_of(5, groups=1, copies=3, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        kept, other, last = cluster.groups()[1]["voters"]
+        cluster.kill(*(set(cluster.nodes) - {kept, other, last}))
+        cluster.nodes[kept].cli("cluster", "copies", 5, "--no-wait")
+        cluster.kill(last)
+        link = connect(cluster.nodes[kept])
+        link.call("SET", "key", "value")
+        assert link.call("WAIT", 2, 100) < 2
+
+
+def test_a_new_node_gets_what_its_dry_run_shows_and_no_more_than_fits(cluster_of):
+    with cluster_of(1, groups=6, copies=1, **QUICK) as cluster:
+        cluster.wait_for_slots()
+        first = cluster.nodes[1]
+        link = connect(first)
+        for key in KEYS:
+            link.call("SET", key, b"x" * 20_000)
+        first.call("SAVE")
+        assert "node 2 does not answer" in refusal(first, "add", 2, first.rpc, "--dry-run")
+        cluster.options["maxmemory"] = 3_500_000  # a group has 2 MB
+        second = cluster.new_node(2, via=1)
+        words = ("cluster", "add", 2, second.rpc)
+        cluster.wait(lambda: first.cli(*words, "--dry-run", check=False).returncode == 0, "a join")
+        (planned,) = json.loads(first.cli(*words, "--dry-run", "--json"))["relocations"]
+        assert cluster.groups()[0]["voters"] == [1]
+        cluster.disk(2, sync_delay_ms=100)  # the planner looks again while the copy is under way
+        first.cli(*words)
+        assert replicas(cluster)[2] == [planned["group"]]
+
+
+def test_a_learner_without_persistence_gets_no_share_and_one_without_slots_no_recovery(cluster_of):
+    with cluster_of(1, groups=2) as cluster:
+        cluster.set_copies(1)
+        learner = cluster.new_node(2, via=1)
+        cluster.add(2, via=1, learner=True)
+        cluster.wait(lambda: learner.cli("cluster", "snapshot", check=False).returncode == 0
+                     and shards(learner)["copies"] == 1, "node 2 has caught up")
+        cluster.terminate(2)
+        assert "add --to FILE" in learner.offline("recover", "--i-accept-data-loss").stderr
+
+        cluster.options["persistence"] = "none"
+        volatile = cluster.new_node(3, via=1)
+        added = cluster.nodes[1].cli("cluster", "add", 3, volatile.rpc, check=False)
+        assert "node 3 has no persistence" in added.stderr
 
 
 def test_an_import_may_be_larger_than_a_node(cluster_of, tmp_path):
