@@ -276,7 +276,7 @@ def test_a_new_node_gets_what_its_dry_run_shows_and_no_more_than_fits(cluster_of
         words = ("cluster", "add", 2, second.rpc)
         cluster.wait(lambda: first.cli(*words, "--dry-run", check=False).returncode == 0, "a join")
         (planned,) = json.loads(first.cli(*words, "--dry-run", "--json"))["relocations"]
-        assert cluster.groups()[0]["voters"] == [1]
+        assert cluster.groups(via=1)[0]["voters"] == [1]
         cluster.disk(2, sync_delay_ms=100)  # the planner looks again while the copy is under way
         first.cli(*words)
         assert replicas(cluster)[2] == [planned["group"]]
