@@ -18,15 +18,18 @@ void PlacementOracle::note(const Directory& directory) {
   }
   if (placement_.copies > 0) return;
   // Groups follow the members of the meta group, however many those are.
-  for (auto& [id, group] : groups_) group = {0, SIZE_MAX - 1};
+  for (auto& [id, group] : groups_) {
+    if (group.most > 0) group = {0, SIZE_MAX - 1, false, group.applied};
+  }
 }
 
 void PlacementOracle::on_applied(const Entry& entry, const StateMachine& machine,
                                  MembershipMode mode) {
   const GroupId id = machine.shards().self;
   if (id == kMetaGroup) return note(machine.shards().directory);
-  if (entry.kind() != EntryKind::kConfiguration || !groups_.contains(id)) return;
-  Group& group = groups_.at(id);
+  if (entry.kind() != EntryKind::kConfiguration) return;
+  // Also before it is placed: a restarted node applies the entries of that time again.
+  Group& group = groups_[id];
   if (entry.index() <= group.applied) return;
   group.applied = entry.index();
   const std::size_t voters =
