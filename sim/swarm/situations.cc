@@ -36,6 +36,8 @@ void scene_of_trusted_lease(const PlanShape& shape, std::set<FaultKind>& enabled
   enabled = {FaultKind::kPartitionIsolateLeader, FaultKind::kClockOffset};
   set_unless_fixed(shape, plan, "lease", 1);
   set_unless_fixed(shape, plan, "check-quorum", 0);
+  // Moves remove voters, and a lease this long needs pre-vote then: see draw_lease_duration().
+  if (asks_for_copies(shape)) set_unless_fixed(shape, plan, "pre-vote", 1);
   if (option_value(plan, "lease") == 1) {
     set_unless_fixed(shape, plan, "lease-duration-ms",
                      option_value(plan, "election-timeout-ms") * 3);
