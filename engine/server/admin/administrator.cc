@@ -223,6 +223,8 @@ void Administrator::remove_member(NodeId node) const {
 void Administrator::drain(NodeId node) const {
   if (const std::optional<Placement> next = placement_for(parts_, {.drain = node}))
     change_directory(step_to_adopt(*next));
+  // A group may have taken the node in since its leader's last report.
+  parts_.node.view().refresh();
   const Instant deadline = parts_.host.now() + kChangePatience;
   while (const std::size_t left = count_groups_left_on(parts_, node)) {
     if (parts_.host.now() >= deadline) {
@@ -381,7 +383,9 @@ Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry
     const Placement& current = directory().placement;
     if (next->selective != current.selective || next->data_groups != current.data_groups)
       change.moves = describe(plan_for(parts_, {.rebalance = true}, *next));
-    if (!dry_run) change_directory(step_to_adopt(*next));
+    if (dry_run) return change;
+    change_directory(step_to_adopt(*next));
+    if (wish.drain) parts_.node.view().refresh();  // as in drain(), for whoever waits
     return change;
   });
 }
