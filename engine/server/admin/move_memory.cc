@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::size_t kKeysWeighedAtOnce = 4096;
 constexpr std::size_t kTableBytesPerKey = 32;
+// Where sizes are estimates, empty slots count too: without a floor each could become a move.
+constexpr std::uint64_t kLeastEstimatedStep = 64 << 10;
 constexpr Duration kWeighingPatience = seconds(30);
 constexpr Duration kBetweenLooksForMoves = milliseconds(50);
 constexpr Duration kBetweenShares = milliseconds(2);
@@ -129,7 +131,7 @@ Result<std::vector<Assignment>> fit_to_holders(const ServerParts& parts,
     }
   }
   if (least_room == Census::kUnlimited) return assignments;
-  return cut_into_steps(assignments, bytes, least_room / 2);
+  return cut_into_steps(assignments, bytes, std::max(least_room / 2, kLeastEstimatedStep));
 }
 
 }  // namespace

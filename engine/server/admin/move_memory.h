@@ -13,8 +13,8 @@ namespace synchrodb {
 
 // The same assignments, cut into steps that take at most half of what this node has left of its
 // `maxmemory`; a larger slot is a step of its own. If one does not fit at all, the error says how
-// much it needs. Under a selective placement it is each node's `maxmemory`, and the keys of a group
-// count as spread evenly over its slots. Parks.
+// much it needs. Under a selective placement it is each node's `maxmemory`, the keys of a group
+// count as spread evenly over its slots, and a step may always take 64 KiB. Parks.
 Result<std::vector<Assignment>> fit_to_memory(const ServerParts& parts,
                                               std::vector<Assignment> assignments,
                                               const Placement& placement);
