@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "consensus/options.h"
+#include "engine/placement/directory.h"
 #include "engine/state/state_machine.h"
 #include "sim/oracle/oracle.h"
 
