@@ -14,6 +14,7 @@ from synchrodb.client import (
 )
 from synchrodb.cluster import addresses
 from synchrodb.resp import Connection, ErrorReply, Session
+from synchrodb.servers.roaming import RoamingClient
 from synchrodb.workloads.base import read, transaction, unwatch, watch, write
 
 QUICK = {"election_timeout_ms": 400, "wal_segment_mb": 1}
@@ -366,6 +367,23 @@ def test_a_watched_key_that_changes_aborts(cluster):
     assert mine.outcome(transaction(("SET", "w", "5"),)).kind == "failed"
     assert mine.outcome(transaction(("SET", "w", "6"),)).ok
     mine.close(), other.close()
+
+
+@pytest.mark.parametrize("roaming", [False, True])
+@pytest.mark.parametrize("end", [transaction(("SET", "w", "7"),), unwatch()], ids=lambda c: c.kind)
+def test_a_lost_watch_leaves_none_behind(cluster, roaming, end):
+    def connect(node):
+        return Session(lambda: node.address)
+
+    node = cluster.nodes[1]
+    mine = RoamingClient(connect, [node], 0) if roaming else connect(node)
+    assert mine.outcome(watch("w")).ok
+    mine.close()
+    assert mine.outcome(watch("w")).ok
+    assert mine.outcome(end).ok == (end.kind == "unwatch")
+    assert node.call("SET", "w", "8") == "OK"
+    assert mine.outcome(transaction(("GET", "w"),)).reply == ["8"]
+    mine.close()
 
 
 def test_what_is_not_known_is_unknown(cluster):

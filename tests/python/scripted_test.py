@@ -8,6 +8,7 @@ import synchrodb as sdb
 from synchrodb import generators as gen
 from synchrodb import workloads
 from synchrodb.scripted import RunRandom, invariant, live_nemesis, simulate, state_at
+from synchrodb.workloads.base import Outcome
 from synchrodb.workloads.commands import CommandWorkload
 
 WORKLOADS = sorted(workloads.ALL)
@@ -160,6 +161,19 @@ def test_a_broken_client_is_convicted(workload, property):
 
 
 # ---- Invariants and nemeses ------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("name, op", [
+    ("bank", {"f": "transfer", "value": {"from": 0, "to": 1, "amount": 1}}),
+    ("queue", {"f": "enqueue", "value": 1}),
+    ("queue", {"f": "dequeue"}),
+    ("lock", {"f": "release", "process": 0}),
+])
+def test_an_operation_that_gives_up_ends_its_watch(name, op):
+    calls = made(name).invoke(op)
+    assert next(calls).kind == "watch"
+    assert calls.send(Outcome("ok", "OK")).kind == "read"
+    assert calls.send(Outcome("failed")).kind == "unwatch"
 
 
 def test_an_invariant_sees_all_nodes_and_changes_nothing():

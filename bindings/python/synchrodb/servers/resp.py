@@ -15,6 +15,7 @@ from typing import Any
 
 from .. import _core
 from ..workloads.base import Call, ErrorReply, Outcome
+from .roaming import outcome_without_watch
 
 # Replies that mean that nothing was executed, by their first word or their end.
 _NOT_EXECUTED = ("LOADING", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN",
@@ -103,10 +104,10 @@ class Session:
         if call.kind == "request":
             raise _core.Unsupported("request(…): real servers have SynchroDB's own protocol; only "
                                     "a simulated Protocol understands requests")
-        if call.kind == "transaction" and self._watch_lost:
-            # It would not notice changes.
+        if call.kind in ("transaction", "unwatch") and self._watch_lost:
+            self.close()  # keys watched since then must not abort a later transaction
             self._watch_lost = False
-            return Outcome("failed", why="the connection that watched the keys is gone")
+            return outcome_without_watch(call)
         try:
             connection = self._connected(call)
         except _core.Error as error:
@@ -136,8 +137,8 @@ class Session:
             outcome = _judged(connection.call(["WATCH", *call.commands[0]]))
             self._watching = self._watching or outcome.ok
         elif call.kind == "unwatch":
+            self._watching = False
             outcome = _judged(connection.call(["UNWATCH"]))
-            self._watching = self._watch_lost = False
         elif call.kind == "transaction":
             outcome = self._transact(connection, call.commands)
         else:

@@ -19,6 +19,18 @@ class NodeClient(Protocol):
         """Ends its connections."""
 
 
+def outcome_without_watch(call: Call) -> Outcome:
+    """How a transaction or an unwatch ends once the connection that watched is gone. Another
+    connection would commit the transaction without noticing a change.
+
+    >>> outcome_without_watch(Call("unwatch")).kind
+    'ok'
+    """
+    if call.kind == "unwatch":
+        return Outcome("ok", "OK")
+    return Outcome("failed", why="the connection that watched the keys is gone")
+
+
 class RoamingClient:
     """Begins at `nodes[first]`, and takes the next node after each call that fails or gets no
     answer. It tries dead nodes too, since a client does not know which are."""
@@ -33,9 +45,10 @@ class RoamingClient:
 
     def outcome(self, call: Call) -> Outcome:
         """Performs a call at the present node."""
-        if call.kind == "transaction" and self._watch_lost:
-            self._watch_lost = False  # another node would commit it without the watch
-            return Outcome("failed", why="the connection that watched the keys is gone")
+        if call.kind in ("transaction", "unwatch") and self._watch_lost:
+            self.close()  # keys watched since then must not abort a later transaction
+            self._watch_lost = False
+            return outcome_without_watch(call)
         try:
             self._client = self._client or self._connect(next(self._nodes))
         except OSError as error:
@@ -48,7 +61,7 @@ class RoamingClient:
             raise TypeError(f"{type(self._client).__name__}.outcome returned {outcome!r}; it must "
                             'return an Outcome of the kind "ok", "failed" or "unknown"')
         if call.kind in ("transaction", "unwatch"):
-            self._watching = self._watch_lost = False
+            self._watching = False
         elif call.kind == "watch" and outcome.ok:
             self._watching = True
         if outcome.kind != "ok":

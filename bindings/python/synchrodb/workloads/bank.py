@@ -61,6 +61,7 @@ class Bank(Workload):
             return failed(op)
         outcome = yield read("MGET", source, target)
         if not outcome.ok:
+            yield unwatch()
             return failed(op)
         there, here = (self._balance(reply) for reply in outcome.reply)
         if there < amount:

@@ -51,6 +51,7 @@ class Queue(Workload):
             return failed(op)
         outcome = yield read("GET", tail)
         if not outcome.ok:
+            yield unwatch()
             return failed(op)
         place = int(outcome.reply or 0)
         outcome = yield transaction(
@@ -64,6 +65,7 @@ class Queue(Workload):
             return failed(op)
         outcome = yield read("MGET", head, f"{self.key}:tail")
         if not outcome.ok:
+            yield unwatch()
             return failed(op)
         place, end = (int(value or 0) for value in outcome.reply)
         if place >= end:  # beyond it: somebody took what was not there
