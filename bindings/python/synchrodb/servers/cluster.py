@@ -326,7 +326,7 @@ class LocalCluster(Cluster):
     def wait_until_level(self, seconds: float = START_SECONDS) -> None:
         """Until the running nodes that hold a group have applied as much as its leader has
         committed now."""
-        for group in range(1, len(self.groups()) + 1):
+        for group in range(1, len(_placement(self._node(self.leader()))) + 1):
             self._wait_until_level_in(group, seconds)
 
     def _wait_until_level_in(self, group: int, seconds: float) -> None:
@@ -336,8 +336,8 @@ class LocalCluster(Cluster):
         def is_level(node: Node) -> bool:
             if _in_group(node.status(), group).get("applied", -1) >= goal:
                 return True
-            told = self._node(leader).administration().shards()
-            return told["copies"] > 0 and node.id not in told["groups"][group - 1]["voters"]
+            holders = _placement(self._node(leader))[group - 1]
+            return holders is not None and node.id not in holders
 
         for node in self.running():
             self.wait(lambda: is_level(node),  # noqa: B023
@@ -413,6 +413,15 @@ class LocalCluster(Cluster):
 def _in_group(status: dict[str, Any], group: int) -> dict[str, Any]:
     """Empty if the node does not run that group yet."""
     return next((each for each in status["groups"] if each["group"] == group), {})
+
+
+def _placement(node: Node) -> list[list[int] | None]:
+    """For each group the nodes that hold it; None: all do."""
+    try:
+        told = node.administration().shards()
+    except _core.Unsupported:  # a server of the first release, which has one group
+        return [None]
+    return [group["voters"] if told["copies"] > 0 else None for group in told["groups"]]
 
 
 def _leader_seen_by(node: Node, group: int) -> int:
