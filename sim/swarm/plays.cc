@@ -51,6 +51,7 @@ class Play {
   void wrong_clock();
   void lost_answers();
   void maintenance();
+  void rival_log();
 
   using Parameters = std::map<std::string, std::int64_t>;
 
@@ -421,6 +422,18 @@ void Play::maintenance() {
   }
 }
 
+// The snapshot must be taken at an index that the deposed leader has filled with another entry,
+// so just after the election.
+void Play::rival_log() {
+  for (std::int64_t at = draw_.between(800, 1'200); at < end_; at += 2 * election_) {
+    add(FaultKind::kPartitionIsolateLeader, at, 2 * election_, {}, {{"follow-ms", 0}});
+    add(FaultKind::kSnapshotNow, at + election_ + draw_.between(60, 120), 0, {"all"});
+    at += 2 * election_;
+    add(FaultKind::kCrash, at, 0, {"there", {}, "snapshot-installed"},
+        {{"down-ms", 10}, {"while-writing-percent", 100}});
+  }
+}
+
 void Play::perform(Situation situation) {
   switch (situation) {
     case Situation::kNone:
@@ -455,6 +468,8 @@ void Play::perform(Situation situation) {
       return lost_answers();
     case Situation::kMaintenance:
       return maintenance();
+    case Situation::kRivalLog:
+      return rival_log();
   }
 }
 

@@ -156,6 +156,15 @@ void scene_of_maintenance(Draw& draw, const PlanShape& shape, Plan& plan) {
   set_unless_fixed(shape, plan, "drill-failover-ms", 200);
 }
 
+// Elections at a known time, and snapshots only when the play asks for one.
+void scene_of_rival_log(const PlanShape& shape, Plan& plan) {
+  keep_options(shape, plan, {});
+  set_unless_fixed(shape, plan, "election-timeout-ms", 300);
+  set_unless_fixed(shape, plan, "election-spread-ms", 30);
+  set_unless_fixed(shape, plan, "snapshot-every-bytes", std::int64_t{1} << 30);
+  set_unless_fixed(shape, plan, "compaction-tail", 0);
+}
+
 }  // namespace
 
 void trust_leases(Plan& plan, std::int64_t times) {
@@ -175,6 +184,7 @@ Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   if (!shape.faults.empty() || shape.beyond_budget) return Situation::kNone;
   const std::uint64_t first = Draw(seed, "situation/server").below(kRuns);
   if (first < kFirstChoices.size()) return kFirstChoices[first];
+  if (Draw(seed, "situation/rival-log").chance(1, 2 * kRuns)) return Situation::kRivalLog;
   std::uint64_t drawn = Draw(seed, "situation").below(kRuns);
   for (std::size_t i = 0; i < kShares.size(); ++i) {
     if (drawn < kShares[i]) return static_cast<Situation>(i);
@@ -227,6 +237,8 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
       return scene_of_lost_answers(draw, shape, plan);
     case Situation::kMaintenance:
       return scene_of_maintenance(draw, shape, plan);
+    case Situation::kRivalLog:
+      return scene_of_rival_log(shape, plan);
     default:
       return keep_options(shape, plan, {"lease"});
   }

@@ -53,13 +53,16 @@ enum class Situation : std::uint8_t {
   kLostAnswers,
   // An operator restarts, adds and removes nodes, and lets the cluster calm down in between.
   kMaintenance,
+  // A deposed leader loses its power while it replaces the entries that it wrote alone with its
+  // successor's snapshot.
+  kRivalLog,
 };
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape);
 
 // Whether it aims at the server's own features: then drills always run, and groups are likelier.
 inline bool is_about_the_server(Situation situation) {
-  return situation >= Situation::kLostAnswers;
+  return situation == Situation::kLostAnswers || situation == Situation::kMaintenance;
 }
 
 // Before the faults are drawn: which kinds there may be, and the options and clients that the
