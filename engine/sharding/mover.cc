@@ -258,6 +258,7 @@ bool Mover::send_batch(std::string key_batch, SendAs kind) {
 std::optional<MoveStatus> Mover::send(GroupId group, const std::vector<std::string>& command,
                                       bool idempotent) {
   delay_if_buggified();
+  if (env_.buggify.buggify("mover.gives-up")) return std::nullopt;  // as after a long outage
   while (true) {
     Outcome outcome = client_.run_operation(group, command);
     // The session has been idle while the import pipeline worked.

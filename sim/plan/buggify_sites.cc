@@ -5,9 +5,10 @@
 namespace synchrodb::sim {
 namespace {
 
-constexpr std::array<std::string_view, 18> kSites{
+constexpr std::array<std::string_view, 19> kSites{
     "dropper.slow",
     "links.partitions-reject",
+    "mover.gives-up",
     "mover.slow",
     "replica.long-commands",
     "replica.memory-full",
@@ -33,7 +34,7 @@ std::span<const std::string_view> buggify_sites() {
 }
 
 bool needs_groups(std::string_view site) {
-  return site == "dropper.slow" || site == "mover.slow" || site == "replica.skips-lock-queue";
+  return site == "dropper.slow" || site.starts_with("mover.") || site == "replica.skips-lock-queue";
 }
 
 bool denies_service(std::string_view site) {

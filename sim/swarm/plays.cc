@@ -52,6 +52,7 @@ class Play {
   void lost_answers();
   void maintenance();
   void rival_log();
+  void paused_mover();
 
   using Parameters = std::map<std::string, std::int64_t>;
 
@@ -434,6 +435,15 @@ void Play::rival_log() {
   }
 }
 
+void Play::paused_mover() {
+  std::uint32_t node = 0;
+  for (std::int64_t at = 500; at < end_; at += election_ / 3) {
+    const std::int64_t lasting = draw_.between(4 * election_, 6 * election_);
+    add(FaultKind::kPauseClockRunning, at, lasting, {{}, {node++ % plan_.nodes}});
+    at += lasting;
+  }
+}
+
 void Play::perform(Situation situation) {
   switch (situation) {
     case Situation::kNone:
@@ -470,6 +480,10 @@ void Play::perform(Situation situation) {
       return maintenance();
     case Situation::kRivalLog:
       return rival_log();
+    case Situation::kPausedMover:
+      return paused_mover();
+    case Situation::kHungDisk:
+      return to_the_end(FaultKind::kDiskHang, draw_.between(2'000, 4'000), {"leader"}, {});
   }
 }
 

@@ -123,6 +123,7 @@ void draw_moves(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
       option_value(plan, "split-after-ms") > 0 && Draw(seed, "split-twice").coin() ? 1 : 0);
   set("auto-rebalance", Draw(seed, "auto-rebalance").chance(1, 6) ? 1 : 0);
   if (draw.chance(1, 3)) plan.buggify["mover.slow"] = 250'000;
+  if (Draw(seed, "mover/gives-up").chance(1, 12)) plan.buggify["mover.gives-up"] = 100'000;
   // Otherwise few entries would meet a lock when they are applied.
   if (Draw(seed, "lock-queue").chance(1, 4)) plan.buggify["replica.skips-lock-queue"] = 500'000;
   set("backup-ms", stretch * draw.pick<std::int64_t>({0, 0, 500, 3'000}));

@@ -165,6 +165,12 @@ void scene_of_rival_log(const PlanShape& shape, Plan& plan) {
   set_unless_fixed(shape, plan, "compaction-tail", 0);
 }
 
+void scene_of_paused_mover(const PlanShape& shape, Plan& plan) {
+  keep_options(shape, plan, {});
+  set_unless_fixed(shape, plan, "election-timeout-ms", 150);
+  plan.buggify["mover.slow"] = 250'000;
+}
+
 }  // namespace
 
 void trust_leases(Plan& plan, std::int64_t times) {
@@ -184,7 +190,12 @@ Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   if (!shape.faults.empty() || shape.beyond_budget) return Situation::kNone;
   const std::uint64_t first = Draw(seed, "situation/server").below(kRuns);
   if (first < kFirstChoices.size()) return kFirstChoices[first];
+  // These aim at one narrow window each.
   if (Draw(seed, "situation/rival-log").chance(1, 2 * kRuns)) return Situation::kRivalLog;
+  if (Draw(seed, "situation/hung-disk").chance(1, 3 * kRuns)) return Situation::kHungDisk;
+  if (asks_for_groups(shape) && Draw(seed, "situation/moves").chance(1, 16)) {
+    return Situation::kPausedMover;
+  }
   std::uint64_t drawn = Draw(seed, "situation").below(kRuns);
   for (std::size_t i = 0; i < kShares.size(); ++i) {
     if (drawn < kShares[i]) return static_cast<Situation>(i);
@@ -239,6 +250,11 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
       return scene_of_maintenance(draw, shape, plan);
     case Situation::kRivalLog:
       return scene_of_rival_log(shape, plan);
+    case Situation::kPausedMover:
+      return scene_of_paused_mover(shape, plan);
+    case Situation::kHungDisk:
+      keep_options(shape, plan, {"lease"});
+      return set_unless_fixed(shape, plan, "max-uncommitted-bytes", 4'096);
     default:
       return keep_options(shape, plan, {"lease"});
   }

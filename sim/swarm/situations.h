@@ -56,6 +56,10 @@ enum class Situation : std::uint8_t {
   // A deposed leader loses its power while it replaces the entries that it wrote alone with its
   // successor's snapshot.
   kRivalLog,
+  // With several groups: a mover wakes up after its successor has ended the move and begun another.
+  kPausedMover,
+  // The leader's disk hangs until its log is full, and then until service is overdue.
+  kHungDisk,
 };
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape);

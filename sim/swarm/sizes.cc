@@ -39,6 +39,7 @@ std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
 
 bool is_slow(std::uint64_t seed, Situation situation) {
   return situation == Situation::kMaintenance || situation == Situation::kWrongClock ||
+         situation == Situation::kPausedMover ||
          (situation == Situation::kLostAnswers && Draw(seed, "size/slow").chance(1, 3));
 }
 
@@ -46,7 +47,8 @@ Duration draw_time(std::uint64_t seed, Situation situation, const PlanShape& sha
                    const Plan& plan) {
   Duration time = seconds(draw_share(Draw(seed, "size/time"), kSeconds));
   if (plan.nodes > 7 || asks_for_groups(shape)) time = std::min(time, seconds(16));
-  if (situation == Situation::kLongPartition) return kLongPartition;
+  if (situation == Situation::kLongPartition || situation == Situation::kHungDisk)
+    return kLongPartition;
   if (is_slow(seed, situation)) return kSlowPlay;
   if (situation == Situation::kLostAnswers) return kShortestPlay;
   return situation == Situation::kNone ? time : std::max(time, kShortestPlay);
