@@ -1,10 +1,12 @@
 #include "sim/operators/disaster_drill.h"
 
 #include <algorithm>
+#include <array>
+#include <functional>
+#include <optional>
+#include <string_view>
 #include <utility>
 
-#include <array>
-#include <string_view>
 #include "engine/keyspace/databases.h"
 #include "engine/keyspace/snapshot_format.h"
 #include "engine/server/admin/administrator.h"
@@ -53,6 +55,33 @@ void add_functions(const Replica& replica, std::map<std::string, std::string>& k
     keys["(functions)"] = to_string(libraries);
 }
 
+// Nothing while a group has no leader.
+std::optional<std::map<std::string, std::string>> lasting_keys(Cluster& cluster) {
+  std::map<std::string, std::string> keys;
+  for (GroupId id = kMetaGroup; id.value <= cluster.groups(); id = id.next()) {
+    Process* leader = cluster.leader(id);
+    if (leader == nullptr) return std::nullopt;
+    add_lasting_keys(*leader->replica(id), keys);
+    if (id == kMetaGroup) add_functions(*leader->replica(id), keys);
+  }
+  return keys;
+}
+
+// Runs `save`, and returns the keys that it must have saved. A write that a fault has held up in a
+// connection may still arrive meanwhile: then `save` runs again.
+std::map<std::string, std::string> save_at_rest(Cluster& cluster,
+                                                const std::function<void()>& save) {
+  constexpr int kAttempts = 5;
+  auto keys = lasting_keys(cluster);
+  SYNCHRODB_ASSERT(keys.has_value(), "a cluster at rest has its leaders");
+  for (int attempt = 1;; ++attempt) {
+    save();
+    auto after = lasting_keys(cluster);
+    if (!after || after == keys || attempt == kAttempts) return *std::move(keys);
+    keys = std::move(after);
+  }
+}
+
 }  // namespace
 
 void DisasterDrill::start(std::function<void()> done) {
@@ -65,11 +94,6 @@ void DisasterDrill::start(std::function<void()> done) {
 
 Result<> DisasterDrill::run() {
   old_members_ = cluster_.configuration(kMetaGroup);
-  Keys before;
-  for (GroupId id = kMetaGroup; id.value <= cluster_.groups(); id = id.next()) {
-    add_lasting_keys(*cluster_.leader(id)->replica(id), before);
-  }
-  add_functions(*cluster_.leader(kMetaGroup)->replica(kMetaGroup), before);
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) unused_.push_back(&cluster_[i]);
   machine_.random.shuffle(unused_);
   Process& witness = *unused_machine(true);
@@ -81,11 +105,15 @@ Result<> DisasterDrill::run() {
     way_ = Way::kRestore;
   }
   Result<Backup> backup = Backup{};
-  if (way_ == Way::kRestore) backup = insist_on_backup(machine_, witness.id());
   const bool in_place =
       way_ == Way::kRecoverInPlace && cluster_.groups() == 1 && old_members_.voters.size() > 1;
-  if (way_ != Way::kRestore)
-    machine_.sleep(seconds(1));  // for what it has applied to reach its disk
+  const Keys before = save_at_rest(cluster_, [&] {
+    if (way_ == Way::kRestore) {
+      backup = insist_on_backup(machine_, witness.id());
+    } else {
+      machine_.sleep(seconds(1));  // for what it has applied to reach its disk
+    }
+  });
   machine_.on_event_loop([this] {
     for (Process* process : unused_) {
       process->crash(false);
