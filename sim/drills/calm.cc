@@ -40,6 +40,16 @@ Duration longest_work(const Plan& plan) {
          cost("work-ns-per-entry", 1'000);
 }
 
+// Writes that go in parts enter the log one after the other. With the smallest parts even a timed
+// command does, and may wait for a commit of each part of the large drill's write.
+Duration longest_wait_for_parts(const Plan& plan, Duration commit) {
+  constexpr std::int64_t kTimedBytes = 256;
+  constexpr std::int64_t kLargeBytes = 8'192;
+  const std::int64_t part = option_value(plan, "part-bytes");
+  const bool queues = part < kTimedBytes && option_value(plan, "drill-large-ms") > 0;
+  return queues ? commit * (kLargeBytes / part) : Duration{};
+}
+
 // A forwarded write in a new session takes about ten hops and four syncs. Their delays are
 // exponential, and each sum exceeds its share less than once in ten million commands.
 Duration longest_command(const Plan& plan) {
@@ -51,7 +61,9 @@ Duration longest_command(const Plan& plan) {
   if (option_value(plan, "socket-buffer-bytes") < 1'024) bound = bound * 2;
   // A lock may come and go between two looks.
   if (option_value(plan, "groups") > 1) bound = bound * 2 + Calm::kLook * 3;
-  return has_narrow_knobs(plan) ? bound * 4 + seconds(1) : bound;
+  if (!has_narrow_knobs(plan)) return bound;
+  const Duration commit = (links.delay_min + links.delay_mean) * 2 + sync.min + sync.mean;
+  return bound * 4 + seconds(1) + longest_wait_for_parts(plan, commit);
 }
 
 // Forwarded requests share a TCP connection, so one late segment holds up all behind it.
