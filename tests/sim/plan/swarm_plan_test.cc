@@ -48,9 +48,9 @@ std::vector<Plan> plans(const PlanShape& shape, std::uint64_t seeds = kSeeds) {
 }
 
 // Those that play no situation: what the swarm draws, and nothing else.
-std::vector<Plan> free_plans() {
+std::vector<Plan> free_plans(std::uint64_t count = kSeeds) {
   std::vector<Plan> free;
-  for (std::uint64_t seed = 0; free.size() < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; free.size() < count; ++seed) {
     if (draw_situation(seed, {}) == Situation::kNone) free.push_back(generate_plan(seed, {}));
   }
   return free;
@@ -82,9 +82,10 @@ TEST(Swarm, DrawsArePinned) {
 }
 
 TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
+  constexpr std::uint64_t kPlans = 10'000;  // a family of two faults is close to the lower bound
   std::map<std::string, std::uint64_t> seen;
   std::map<std::string, std::uint64_t> families;
-  for (const Plan& plan : free_plans()) {
+  for (const Plan& plan : free_plans(kPlans)) {
     std::set<std::string> here;
     for (const std::string& fault : faults_of(plan)) {
       ++seen[fault];
@@ -96,13 +97,13 @@ TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
     if (spec.family == "shards" || spec.family == "code" || spec.family == "beyond") continue;
     if (spec.family == "application") continue;
     const std::uint64_t count = seen[std::string(spec.name)];
-    EXPECT_GT(count, kSeeds / 25) << spec.name;
+    EXPECT_GT(count, kPlans / 25) << spec.name;
     // One coin for the family, one for the fault.
-    EXPECT_LT(count, kSeeds * 9 / 20) << spec.name;
+    EXPECT_LT(count, kPlans * 9 / 20) << spec.name;
   }
   for (const auto& [family, count] : families) {
-    EXPECT_GT(count, kSeeds * 6 / 20) << family;
-    EXPECT_LT(count, kSeeds * 13 / 20) << family;
+    EXPECT_GT(count, kPlans * 6 / 20) << family;
+    EXPECT_LT(count, kPlans * 13 / 20) << family;
   }
 }
 
