@@ -275,17 +275,8 @@ void Server::keep_house() {
     context_->sample_rates();
     share_out_memory(*parts_);  // of a node that has recovered since the option was set
     note_silence();
-    dial_members();
     if (has_placement(*parts_) && !std::exchange(placing_, true))
       env_.host.fibers().spawn("placement", [this] { keep_placement(*parts_); });
-  }
-}
-
-// A node that has removed a member stops dialling it, and another node may add it again.
-void Server::dial_members() {
-  if (parts_->meta_replica() == nullptr) return;
-  for (const NodeId member : parts_->meta_replica()->protocol().configuration().members()) {
-    if (const NodeAddress* address = membership_.book.find(member)) links_->learn({*address});
   }
 }
 

@@ -76,7 +76,6 @@ class Server {
   void on_leader(GroupId group);
   void keep_addresses();
   void keep_house();
-  void dial_members();
   void note_silence();
 
   ServerEnv env_;

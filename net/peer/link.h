@@ -62,7 +62,7 @@ struct RpcTransport::Link final : kj::TaskSet::ErrorHandler {
     window_full = false;
   }
 
-  // The other's connection has ended, or is not to be used.
+  // The other's connection has ended.
   void give_up_back() {
     back = nullptr;
     back_number = 0;
@@ -119,7 +119,6 @@ struct RpcTransport::Link final : kj::TaskSet::ErrorHandler {
   std::deque<Queued> queue;
   std::size_t queued_bytes = 0;
   LinkFault fault;
-  bool forgotten = false;
   std::string lost;  // why the connection is of no use any more, if that is known
   Event closed;
 };

@@ -44,20 +44,9 @@ RpcTransport::~RpcTransport() = default;
 
 void RpcTransport::dial(NodeId node) {
   std::unique_ptr<Link>& link = links_[node];
-  if (link == nullptr) {
-    link = std::make_unique<Link>(node, self() < node, loop_);
-    link->fiber = loop_.spawn("peer link", [this, one = link.get()] { run_link(*one); });
-  }
-  if (std::exchange(link->forgotten, false)) link->closed.set();
-}
-
-void RpcTransport::forget(NodeId node) {
-  const auto it = links_.find(node);
-  if (it == links_.end()) return;
-  Link& link = *it->second;
-  link.forgotten = true;
-  link.give_up_back();
-  link.closed.set();
+  if (link != nullptr) return;
+  link = std::make_unique<Link>(node, self() < node, loop_);
+  link->fiber = loop_.spawn("peer link", [this, one = link.get()] { run_link(*one); });
 }
 
 bool RpcTransport::connected(NodeId node) const {
@@ -74,10 +63,6 @@ void RpcTransport::set_fault(NodeId peer, LinkFault fault) {
 void RpcTransport::run_link(Link& link) {
   Duration pause = options_.reconnect_min;
   while (true) {
-    if (link.forgotten) {
-      link.closed.wait();
-      continue;
-    }
     std::string failure;
     try {
       connect(link);

@@ -69,7 +69,6 @@ class RpcTransport final : public PeerLinks {
   ~RpcTransport() override;
 
   bool send(PeerMessage message) override;
-  void forget(NodeId node) override;
 
   // The capability for a peer that has said hello, to which `from` is bound.
   wire::Peer::Client peer_service(NodeId from);

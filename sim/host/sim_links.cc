@@ -60,9 +60,7 @@ bool SimLinks::admitted(NodeId node) const {
 }
 
 bool SimLinks::send(PeerMessage message) {
-  const auto link = links_.find(message.to);
-  const bool open = link != links_.end() && link->second.admitted && !link->second.forgotten;
-  return open && machine_.packets.send(std::move(message));
+  return admitted(message.to) && machine_.packets.send(std::move(message));
 }
 
 void SimLinks::on_message(PeerMessage message) {
@@ -86,20 +84,10 @@ void SimLinks::on_request(ClientRequest&& request, std::unique_ptr<Responder> re
 // ---- Connections -------------------------------------------------------------------------------
 
 void SimLinks::dial(NodeId node) {
-  const auto [at, is_new] = links_.try_emplace(node, machine_.fibers);
+  const auto [at, is_new] = links_.try_emplace(node);
   Link& link = at->second;
   if (is_new)
     machine_.fibers.spawn("peer link", [this, node, &link] { keep_dialling(node, link); });
-  if (std::exchange(link.forgotten, false)) link.learned_anew.set();
-}
-
-void SimLinks::forget(NodeId node) {
-  const auto at = links_.find(node);
-  if (at == links_.end()) return;
-  Link& link = at->second;
-  link.forgotten = true;
-  link.accepted.reset();
-  if (const auto own = link.dialled.lock()) own->socket->reset();
 }
 
 bool SimLinks::connected(NodeId node) const {
@@ -110,7 +98,6 @@ bool SimLinks::connected(NodeId node) const {
 
 void SimLinks::keep_dialling(NodeId node, Link& link) {
   for (Duration pause = kFirstRedial;; pause = std::min(pause * 2, kLongestRedial)) {
-    while (link.forgotten) link.learned_anew.wait();
     const Result<> ended = connect(node, link);
     if (ended) {
       pause = kFirstRedial;

@@ -26,7 +26,6 @@ class SimLinks final : public PeerLinks, private PeerHandler {
   SimLinks(const ServerMachine& machine, ClusterIdentity& identity, AddressBook& book);
 
   bool send(PeerMessage message) override;
-  void forget(NodeId node) override;
   bool connected(NodeId node) const override;
 
   // Answers a node that has dialled this one, and serves it until the connection ends. Parks.
@@ -39,12 +38,9 @@ class SimLinks final : public PeerLinks, private PeerHandler {
     int blocked_probes = 0;              // in a row
   };
   struct Link {
-    explicit Link(Fibers& fibers) : learned_anew(fibers) {}
     std::weak_ptr<Conversation> dialled;
     std::weak_ptr<Conversation> accepted;
     bool admitted = false;
-    bool forgotten = false;
-    Event learned_anew;
   };
   class RemoteResponder;
 

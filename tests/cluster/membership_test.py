@@ -53,6 +53,23 @@ def test_a_dead_node_is_replaced(cluster_of, seed):
         print(load.verify())
 
 
+def test_a_node_votes_for_one_that_it_removed_and_that_came_back_unnoticed(cluster_of):
+    with cluster_of(4) as cluster:
+        cluster.wait_until_level()
+        leader = cluster.leader()
+        remover, removed, other = (i for i in cluster.nodes if i != leader)
+        cluster.nodes[remover].cli("cluster", "remove", removed)
+        for source in (leader, other):
+            cluster.cut(source, remover)
+        cluster.nodes[leader].cli("cluster", "add", removed, cluster.nodes[removed].rpc)
+        cluster.wait(lambda: all(members(cluster.nodes[i]).get(removed) == "voter"
+                                 for i in (removed, other)), "both know the new voter")
+        assert removed not in members(cluster.nodes[remover])
+        # Only the node that came back reaches a majority.
+        cluster.kill(leader)
+        cluster.wait(lambda: cluster.leader_or_none() == removed, "the new voter leads")
+
+
 def test_a_whole_cluster_that_has_changed_restarts(cluster_of, seed):
     with cluster_of(3) as cluster:
         fourth = cluster.new_node(4, via=2)

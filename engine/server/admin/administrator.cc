@@ -118,11 +118,6 @@ std::string Administrator::rpc_address(NodeId node) const {
   return address != nullptr ? address->rpc : "an address that this node does not know";
 }
 
-void Administrator::withdraw_learner(NodeId node) const {
-  change({{}, {}, {node}}, "removing node " + std::to_string(node.value) + ", a learner,");
-  parts_.transport.forget(node);
-}
-
 // A learner that lags would hold commits up as a voter (thesis 4.2.1).
 void Administrator::await_caught_up(NodeId node, const std::string& rpc, bool added,
                                     Instant deadline) const {
@@ -137,7 +132,7 @@ void Administrator::await_caught_up(NodeId node, const std::string& rpc, bool ad
     if (lack.empty() && member) return;
     if (parts_.host.now() >= look_closer && parts_.host.now() + kLookCloser < deadline) {
       if (const std::string never = what_keeps_it_out(parts_, node, rpc); !never.empty()) {
-        if (added) withdraw_learner(node);
+        if (added) change({{}, {}, {node}}, "removing " + name + ", a learner,");
         refuse(never + (added ? ": nothing was changed" : ". It stays a learner: remove it"));
       }
       look_closer = parts_.host.now() + kLookCloser;
@@ -217,7 +212,6 @@ void Administrator::remove_member(NodeId node) const {
   if (directory().placement.copies > 0) drain(node);
   change({{}, {}, {node}}, "removing " + name);
   await_other_groups(kChangePatience);
-  parts_.transport.forget(node);
 }
 
 void Administrator::drain(NodeId node) const {

@@ -33,9 +33,9 @@ class PeerLinks : public Transport {
   // ---- Peers.
 
   // Takes addresses up and connects to nodes that are new. True if anything was news.
+  // A link outlasts the node's membership: a removed node may be added again by an entry that this
+  // node lacks, and then need its vote (thesis 4.1).
   bool learn(const std::vector<NodeAddress>& addresses);
-  // A node left the cluster: its connection is closed and not made again until it is learned anew.
-  virtual void forget(NodeId node) = 0;
   virtual bool connected(NodeId node) const = 0;
   // Connected, and heard from lately, as a leader hears from all.
   bool alive(NodeId node) const;

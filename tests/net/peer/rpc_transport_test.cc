@@ -60,6 +60,19 @@ struct TestPeer final : PeerHandler {
   void knows(const TestPeer& other, const std::string& where) {
     transport.learn({{other.identity.node, where, "", 1}});
   }
+  // Ends the connection that this node has dialled, until it knows() the address again.
+  void loses_its_connection_to(const TestPeer& other) {
+    knows(other, kNowhere);
+    int ended = 0;
+    for (int fd = 0; fd < 1024; ++fd) {
+      sockaddr_in peer{};
+      socklen_t size = sizeof peer;
+      const bool dialled = ::getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) == 0 &&
+                           other.address.ends_with(":" + std::to_string(ntohs(peer.sin_port)));
+      if (dialled && ::shutdown(fd, SHUT_RDWR) == 0) ++ended;
+    }
+    EXPECT_EQ(ended, 1);
+  }
   void rest(Duration duration) { sleep_until(loop, monotonic_now() + duration); }
   void tell(const TestPeer& other, std::uint64_t term) {
     TimeoutNow message;
@@ -194,7 +207,7 @@ TEST(RpcTransport, TheConnectionOfTheHigherIdServesWhereItIsTheOnlyOne) {
 TEST(RpcTransport, WhenASharedConnectionEndsTheOtherServes) {
   with_each_mix_of_versions([](TestPeer& low, TestPeer& high) {
     acquaint(low, high);
-    low.transport.forget(NodeId{2});
+    low.loses_its_connection_to(high);
     EXPECT_TRUE(high.reaches(low));
     low.knows(high, high.address);  // and makes a new one
     EXPECT_TRUE(low.reaches(high));
@@ -208,21 +221,12 @@ TEST(RpcTransport, AConnectionThatHasEndedIsNoWay) {
     low.knows(high, high.address);
     ASSERT_TRUE(low.reaches(high));
     ASSERT_TRUE(high.transport.connected(NodeId{1}));
-    low.transport.forget(NodeId{2});
+    low.loses_its_connection_to(high);
     // Without a word of its own that would fail.
     for (int i = 0; i < 500 && high.transport.connected(NodeId{1}); ++i)
       high.rest(milliseconds(10));
     EXPECT_FALSE(high.transport.connected(NodeId{1}));
     EXPECT_EQ(high.ask(low, [] {}), "not connected");
-  });
-}
-
-TEST(RpcTransport, WhoIsForgottenIsNotSpokenTo) {
-  with_two([](TestPeer& low, TestPeer& high) {
-    acquaint(low, high);
-    high.transport.forget(NodeId{1});
-    high.rest(milliseconds(50));
-    EXPECT_FALSE(high.transport.connected(NodeId{1}));
   });
 }
 
@@ -266,7 +270,7 @@ TEST(RpcTransport, RequestsUseTheConnectionOfTheHigherId) {
     with_two([&](TestPeer& low, TestPeer& high) {
       acquaint(low, high);
       const auto end_the_connection_of_the_lower = [&] {
-        low.transport.forget(NodeId{2});
+        low.loses_its_connection_to(high);
         high.rest(milliseconds(100));
       };
       TestPeer& asker = low_asks ? low : high;
