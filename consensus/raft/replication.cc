@@ -137,6 +137,11 @@ bool Raft::may_follow_log(const Progress& peer) const {
 }
 
 void Raft::on_conflict(Progress& peer, const AppendReply& reply) {
+  // The append that follows `match` overtook its predecessor, whose acknowledgement overtook this
+  // refusal. Nothing else would show the gap before the next heartbeat.
+  if (peer.inflight.count() > 0 && reply.index && reply.index == peer.match) {
+    return peer.probe_from(peer.match.next());
+  }
   // Stale: `match` is known to agree, a probe awaits its own answer, and what was never sent cannot
   // be refused.
   if (peer.state == Progress::State::kSnapshot || reply.index <= peer.match) return;
