@@ -180,6 +180,7 @@ enum class Defect : std::uint8_t {
   kStalledLeaderStays,
   kRollbackUnnoticed,
   kRepeatedPopCalledFailed,
+  kSilentMemberCountsAsUpgraded,
   // The server around the node.
   kStaysReady,
   kShutdownKeepsLeadership,

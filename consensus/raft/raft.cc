@@ -177,12 +177,13 @@ std::uint32_t Raft::common_feature_level() const {
   const auto* leader = std::get_if<role::Leader>(&role_);
   if (leader == nullptr) return 0;
   std::uint32_t common = options_.feature_level;
+  const std::uint32_t unheard = defect(Defect::kSilentMemberCountsAsUpgraded) ? common : 0;
   const Configuration& members = configuration();
   for (const auto* nodes : {&members.voters, &members.outgoing, &members.learners}) {
     for (const NodeId node : *nodes) {
       if (node == self_) continue;
       const Progress* peer = leader->find(node);
-      common = std::min(common, peer != nullptr ? peer->feature_level.value_or(0) : 0);
+      common = std::min(common, peer != nullptr ? peer->feature_level.value_or(unheard) : unheard);
     }
   }
   return common;
