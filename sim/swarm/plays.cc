@@ -482,6 +482,9 @@ void Play::perform(Situation situation) {
       return rival_log();
     case Situation::kPausedMover:
       return paused_mover();
+    case Situation::kEvictedSessions:
+      return to_the_end(FaultKind::kDiskStall, 1'000, {"all"},
+                        {{"ppm", 100'000}, {"stall-ms", draw_.between(60, 200)}});
     case Situation::kHungDisk:
       return to_the_end(FaultKind::kDiskHang, draw_.between(2'000, 4'000), {"leader"}, {});
   }

@@ -171,6 +171,15 @@ void scene_of_paused_mover(const PlanShape& shape, Plan& plan) {
   plan.buggify["mover.slow"] = 250'000;
 }
 
+void scene_of_evicted_sessions(Draw& draw, const PlanShape& shape, Plan& plan) {
+  keep_options(shape, plan, {"lease"});
+  set_unless_fixed(shape, plan, "max-sessions", draw.between(3, 4));
+  set_unless_fixed(shape, plan, "client-attempt-ms", 40);
+  if (shape.clients == 0) plan.workload.clients = 12;
+  // A blocking command has retries of its own.
+  if (plan.workload.name == "lists") plan.workload.mix["blocking-pop"] = 20;
+}
+
 }  // namespace
 
 void trust_leases(Plan& plan, std::int64_t times) {
@@ -193,6 +202,9 @@ Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   // These aim at one narrow window each.
   if (Draw(seed, "situation/rival-log").chance(1, 2 * kRuns)) return Situation::kRivalLog;
   if (Draw(seed, "situation/hung-disk").chance(1, 3 * kRuns)) return Situation::kHungDisk;
+  if (!asks_for_groups(shape) && Draw(seed, "situation/sessions").chance(1, kRuns)) {
+    return Situation::kEvictedSessions;
+  }
   if (asks_for_groups(shape) && Draw(seed, "situation/moves").chance(1, 16)) {
     return Situation::kPausedMover;
   }
@@ -252,6 +264,8 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
       return scene_of_rival_log(shape, plan);
     case Situation::kPausedMover:
       return scene_of_paused_mover(shape, plan);
+    case Situation::kEvictedSessions:
+      return scene_of_evicted_sessions(draw, shape, plan);
     case Situation::kHungDisk:
       keep_options(shape, plan, {"lease"});
       return set_unless_fixed(shape, plan, "max-uncommitted-bytes", 4'096);

@@ -60,6 +60,9 @@ enum class Situation : std::uint8_t {
   kPausedMover,
   // The leader's disk hangs until its log is full, and then until service is overdue.
   kHungDisk,
+  // Clients outnumber the sessions, and disks stall for longer than an attempt lasts: a retry finds
+  // that the session of its first attempt is gone.
+  kEvictedSessions,
 };
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape);

@@ -92,6 +92,7 @@ void draw_workload(std::uint64_t seed, const PlanShape& shape, Situation situati
   const WorkloadSpec* named = find_workload(shape.workload);
   if (named == nullptr && situation == Situation::kLostAnswers) named = draw_redis_spec(seed);
   if (named == nullptr && situation == Situation::kWrongClock) named = find_workload("expiry");
+  if (named == nullptr && situation == Situation::kEvictedSessions) named = find_workload("lists");
   const WorkloadSpec& spec = named == nullptr ? drawn : *named;
   workload.name = spec.name;
   const auto clients = static_cast<std::uint32_t>(draw.between(3, 10));
