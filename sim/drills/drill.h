@@ -65,5 +65,6 @@ void add_shutdown_drills(DrillSite& site, DrillList& drills);
 void add_failover_drill(DrillSite& site, DrillList& drills);
 void add_eviction_drill(DrillSite& site, DrillList& drills);
 void add_users_drill(DrillSite& site, DrillList& drills);
+void add_scan_drill(DrillSite& site, DrillList& drills);
 
 }  // namespace synchrodb::sim

@@ -233,6 +233,9 @@ constexpr std::array kOptions{
                "about so often a client writes keys of several slots at once, while another reads "
                "them; 0: never"},
     OptionSpec{
+        "drill-scan-ms", "ms", 0, 0, 600'000,
+        "about so often a client continues a SCAN, and deletes keys under its cursor; 0: never"},
+    OptionSpec{
         "drill-failover-ms", "ms", 0, 0, 600'000,
         "with fast-failover, the followers of a killed leader are timed, and the next leader "
         "is watched about so much later; 0: never"},

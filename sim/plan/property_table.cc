@@ -152,6 +152,9 @@ constexpr std::array kProperties{
     PropertySpec{"expired-key-read",
                  "no read finds a key once its leader's time is past its expiry"},
     PropertySpec{"atomicity", "no read sees a part of a write to several keys, after READONLY too"},
+    PropertySpec{"scan",
+                 "SCAN returns every key that exists from its first call to its last, and no "
+                 "deleted one, whichever nodes get its cursor"},
     PropertySpec{
         "fast-failover",
         "followers stop following a leader whose process has died, without waiting for the "

@@ -30,9 +30,6 @@ PLANS = pathlib.Path(__file__).parent / "plans"
 # A change of the engine shifts the timing of a run, and a plan's few faults may then miss their
 # moment by a little: the same plan with other noise is as good.
 MOST_NOISES = 40
-# Without a plan: no run has met with what they do wrong. SCAN skips keys only if the part that was
-# emptied is followed by one whose very first slot has keys.
-UNMET = {"scan-skips-after-emptied"}
 
 
 class CampaignFailed(Exception):
@@ -155,10 +152,7 @@ def replay(options):
     status = 0
     for name in options.names or known:
         path = PLANS / f"{name}.json"
-        if path.exists():
-            wrong = judge(name, json.loads(path.read_text()), options)
-        else:
-            wrong = None if name in UNMET else "no plan"
+        wrong = judge(name, json.loads(path.read_text()), options) if path.exists() else "no plan"
         if wrong:
             print(f"{name}: {wrong}")
             status = 1

@@ -41,6 +41,7 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair("pipeline", "a pipeline ended in a protocol error"),
                       std::pair("server", "WAIT's count was checked"),
                       std::pair("large", "a large collection was read whole"),
+                      std::pair("scan", "a scan went on from a slot that had been emptied"),
                       std::pair("scripts", "a function was called")));
 
 TEST(Bounds, AreBelowAHeartbeatUnlessWindowsAreSmall) {
