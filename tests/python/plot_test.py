@@ -216,7 +216,7 @@ def test_latency_has_a_dot_for_each_answer(run, axes):
     expected = np.column_stack([
         table["invoke_time"][answered] / 1e9,
         (table["complete_time"] - table["invoke_time"])[answered] / 1e6])
-    order = lambda rows: rows[np.lexsort(rows.T)]  # noqa: E731
+    order = lambda rows: rows[np.lexsort(rows.round(6).T)]  # noqa: E731
     np.testing.assert_allclose(order(np.asarray(dots)), order(expected))
 
 
