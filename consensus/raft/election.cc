@@ -92,8 +92,8 @@ void Raft::become_follower(const Now& now, Term term, NodeId leader) {
   if (term > hard_state_.term || defect(Defect::kVoteForgottenInTerm)) {
     hard_state_.term = term;
     hard_state_.voted_for = {};  // only here: a vote lives as long as its term
+    leader_commit_ = {};
   }
-  if (leader != leader_) leader_commit_ = {};
   leader_ = leader;
   role_.emplace<role::Follower>();
   if (news) {
@@ -126,6 +126,7 @@ void Raft::rehearse(const Now& now) {
 
 void Raft::campaign(const Now& now, bool transfer) {
   hard_state_.term = hard_state_.term.next();
+  leader_commit_ = {};
   hard_state_.voted_for = self_;
   leader_ = {};
   role_.emplace<role::Candidate>().transfer = transfer;
@@ -185,7 +186,6 @@ void Raft::become_leader(const Now& now) {
   declined_ = false;
   absences_ = 0;
   heard_leader_.reset();
-  leader_commit_ = {};
   staging_.reset();
   leader.elected = now.mono;
   leader.check_quorum_at = now.mono + options_.election_timeout;

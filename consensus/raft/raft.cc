@@ -212,7 +212,7 @@ ProtocolStatus Raft::status() const {
   status.recovering = recovering();
   status.asleep = asleep_;
   status.log_bytes = log_.bytes();
-  status.leader_commit = std::max(leader_commit_, commit_);
+  status.leader_commit = leader_ ? std::max(leader_commit_, commit_) : commit_;
   return status;
 }
 

@@ -338,7 +338,7 @@ class Raft final : public Protocol {
   Index compaction_goal_;  // the log's entries up to here leave, step by step
   std::size_t log_limit_ = 0;
   Index commit_;
-  Index leader_commit_;  // the highest that a leader has named
+  Index leader_commit_;  // the highest that this term's leader has named
   Index applied_;
   Index released_;  // handed to the state machine up to here
   Duration stamp_shift_;

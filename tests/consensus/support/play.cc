@@ -506,6 +506,7 @@ class Play {
         {"last", status.last.value},
         {"first", status.first.value},
         {"durable", status.durable.value},
+        {"leader-commit", status.leader_commit.value},
         {"voted", raft.hard_state().voted_for.value},
         {"follows", status.leader.value}};
     const auto value = values.find(what);

@@ -28,6 +28,7 @@
 //   clock 1 error 10ms | uncertainty 5ms | unsynchronised | synchronised
 //   expect 1 leader|follower|candidate|pre-candidate|learner|down|recovering|whole
 //   expect 1 term 2 | commit 3 | applied 3 | last 4 | durable 4 | first 2 | voted 2 | follows 2
+//   expect 1 leader-commit 3
 //   expect 1 log 1 1 2     the terms of its entries
 //   expect 1 voters 1 2 3 | outgoing 1 2 | learners 4 | no outgoing
 //   expect message 1->2 kind     expect no message 1->2 [kind]
