@@ -54,7 +54,7 @@ bool Administrator::catch_up(Duration patience) const {
   const Instant deadline = parts_.host.now() + patience;
   const Outcome fresh = make_client(patience).read_index(kMetaGroup);
   if (fresh.kind != Outcome::Kind::kOk) return false;
-  while (replica().state_machine().applied() < fresh.index) {
+  while (replica().completed() < fresh.index) {
     if (parts_.host.now() >= deadline) return false;
     parts_.host.sleep(milliseconds(10));
   }
