@@ -52,7 +52,9 @@ void Cluster::start_all() {
     // An operator who upgrades by readiness has until the end of the faults.
     const Duration at =
         by_operator_ ? faulty_time_ * 99 / 100 : faulty_time_ / (older_ + 1) * (i + 1);
-    world_.kernel.after(at, [this, i] { upgrade(*processes_[i]); });
+    world_.kernel.after(at, [this, i] {
+      if (i < older_) upgrade(*processes_[i]);
+    });
   }
   for (std::uint32_t i = 0; i < founders_; ++i) processes_[i]->start();
 }

@@ -55,6 +55,8 @@ class Cluster {
   void restart(Process& process, Duration after);
   // No process that ends itself is started again from now on (see Process::ended_itself).
   void stop_restarting() { restarting_ = false; }
+  // Nodes that still run an older release keep it.
+  void cancel_upgrades() { older_ = 0; }
 
   // Set by the world: ids() has changed.
   std::function<void()> on_ids_changed;

@@ -49,6 +49,7 @@ void World::lose_power() {
 
 void World::end_early(std::uint32_t machine) {
   last_struck_ = machine;
+  cluster_->cancel_upgrades();  // each kills a node, and the faults are over
   for (const auto& client : clients_) client->stop();
   start_healing();
   start_quiet_phase();
