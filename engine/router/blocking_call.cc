@@ -81,6 +81,8 @@ Outcome BlockingCall::end() {
     Outcome seen = left_ ? outcomes::of(Reply::nil_array()) : look_for_elements();
     if (seen.kind != Outcome::Kind::kOk || seen.reply.is_nil()) return seen;
   }
+  // A removed node knows no leader any more, and the request would go on to pop for nobody.
+  if (holder_) group_.begin_with(holder_);
   request_.waiting = left_ ? Waiting::kOver : Waiting::kLast;
   Outcome outcome = group_.conclude(group_.execute_for(request_),
                                     uncertain_ ? Sent::kEarlierToo : Sent::kByLastCall);
@@ -134,6 +136,7 @@ Result<ClientReply> BlockingCall::exchange(NodeId node, ClientRequest request, I
   while (!pending->answer) {
     pending->done->wait(options_.look > Duration{} ? clock_.now() + options_.look : kNever);
     if (!pending->answer && !is_wanted()) {
+      holder_ = node;
       return Error{ErrorCode::kTimeout, "nobody waits for the answer any more"};
     }
   }

@@ -52,6 +52,7 @@ class BlockingCall final : private HeldRequest {
   const WaitOptions& options_;
   Instant since_;
   Instant until_;
+  NodeId holder_;           // of the request when the client disconnected
   bool accepted_ = false;   // a leader has let it wait
   bool uncertain_ = false;  // an attempt without an answer may still pop something
   bool left_ = false;       // the client has disconnected

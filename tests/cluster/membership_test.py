@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import socket
 import subprocess
 import time
 
@@ -9,6 +10,7 @@ import pytest
 
 from load import Load
 from local_cluster import Node
+from shards_support import shards
 from synchrodb.processes import quiet_ports
 
 
@@ -68,6 +70,21 @@ def test_a_node_votes_for_one_that_it_removed_and_that_came_back_unnoticed(clust
         # Only the node that came back reaches a majority.
         cluster.kill(leader)
         cluster.wait(lambda: cluster.leader_or_none() == removed, "the new voter leads")
+
+
+def test_nothing_is_popped_for_a_client_that_left_a_removed_node(sharded):
+    key = "{b}jobs"  # in the first group
+    leader = sharded.nodes[sharded.leader()]
+    gone = next(i for i, node in sharded.nodes.items() if node is not leader)
+    removed = sharded.nodes[gone]
+    with socket.create_connection(("127.0.0.1", removed.port), timeout=30) as worker:
+        worker.sendall(f"BLPOP {key} 0\r\n".encode())
+        leader.cli("cluster", "remove", gone)
+        sharded.wait(lambda: not shards(removed)["groups"][0]["leader"], "it knows no leader")
+        worker.shutdown(socket.SHUT_WR)
+        worker.recv(1024)  # until the node has ended the command
+    leader.call("RPUSH", key, "job")
+    assert leader.call("RPUSH", key, "another") == 2
 
 
 def test_a_whole_cluster_that_has_changed_restarts(cluster_of, seed):
