@@ -177,6 +177,8 @@ void Nemesis::replace(Process& process, Duration down) {
   world_.counters.apply(FaultKind::kWipeAndRejoin);
   damaged_ = true;
   process.wipe(fresh);
+  // The feature level may rise between the old member's removal and the new one's arrival.
+  process.options().replica.feature_level = kFeatureLevel;
   cluster_.restart(process, down);
   if (cluster_.on_ids_changed) cluster_.on_ids_changed();
   refresh_links();
