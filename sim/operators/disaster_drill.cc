@@ -121,7 +121,7 @@ Result<> DisasterDrill::run() {
     }
   });
   if (way_ != Way::kRestore && !in_place) backup = recover_to_backup(take(witness, true));
-  // A snapshot that a fault has damaged is refused, rightly.
+  // A snapshot that a fault has damaged is refused, rightly, and such a log is reported.
   if (!backup) {
     if (world_.oracles.first().disk_struck(witness.index())) return {};
     return wrong(host_of(witness.id()) + " gave no backup: " + backup.error().message);
@@ -221,6 +221,8 @@ Result<Backup> DisasterDrill::recover_to_backup(BareServer& survivor) {
       },
       others);
   if (!salvaged) return salvaged.error();
+  if (salvaged.value().damaged && world_.oracles.first().disk_struck(survivor.machine().index()))
+    return wrong("its log is damaged");
   backup.header = salvaged.value().header;
   backup.seal();
   return backup;
