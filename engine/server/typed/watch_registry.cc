@@ -68,12 +68,13 @@ void RunningWatch::run() {
   while (!dropped_) {
     if (const auto end = reason_to_end()) return watcher_->end(end->reason, end->why, kEndTimeout);
     const WatchCursor::Batch batch = cursor_.next();
-    if (batch.items.empty()) {
-      if (!batch.caught_up) host_.sleep(Duration{});  // lets other fibers run
-      if (host_.now() < sign_of_life_due) {
-        if (batch.caught_up) sleep(sign_of_life_due);
-        continue;
+    if (batch.items.empty() && host_.now() < sign_of_life_due) {
+      if (batch.caught_up) {
+        sleep(sign_of_life_due);
+      } else {
+        host_.sleep(Duration{});  // lets other fibers run
       }
+      continue;
     }
     if (!watcher_->tell(batch, cursor_.position(), kWatcherTimeout)) return;
     sign_of_life_due = host_.now() + kSignOfLifeInterval;
