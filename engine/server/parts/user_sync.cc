@@ -49,7 +49,8 @@ void UserSync::adopt(const acl::UserTable& table) {
 
 void UserSync::follow_log() {
   const Replica* meta = parts_.meta_replica();
-  if (meta == nullptr) return;
+  // At a start, the node shows its replica only after it has restored the snapshot.
+  if (meta == nullptr) return changed_.set();
   const acl::UserTable& applied = meta->state_machine().users();
   if (applied.version() > known_.table().version()) adopt(applied);
   if (!known_.confirmed()) confirm_if_level();
