@@ -81,10 +81,8 @@ Outcome BlockingCall::end() {
     Outcome seen = left_ ? outcomes::of(Reply::nil_array()) : look_for_elements();
     if (seen.kind != Outcome::Kind::kOk || seen.reply.is_nil()) return seen;
   }
-  // A removed node knows no leader any more, and the request would go on to pop for nobody.
-  if (holder_) group_.begin_with(holder_);
   request_.waiting = left_ ? Waiting::kOver : Waiting::kLast;
-  Outcome outcome = group_.conclude(group_.execute_for(request_),
+  Outcome outcome = group_.conclude(holder_ ? withdraw() : group_.execute_for(request_),
                                     uncertain_ ? Sent::kEarlierToo : Sent::kByLastCall);
   if (defect(Defect::kRepeatedPopCalledFailed) && !uncertain_ && !group_.session()) {
     return outcomes::give_up(std::move(outcome), false);
@@ -92,6 +90,19 @@ Outcome BlockingCall::end() {
   if (outcome.kind == Outcome::Kind::kOk && outcome.reply.is_nil())
     outcome.set_reply(Reply::nil_array());
   return outcome;
+}
+
+// As long as the request is held, it may pop for nobody. Its holder is asked first, since a removed
+// node knows no leader any more.
+Outcome BlockingCall::withdraw() {
+  constexpr Duration kPause = milliseconds(100);
+  const Instant held_until = clock_.now() + hold_time();
+  while (true) {
+    group_.begin_with(holder_);
+    Outcome outcome = group_.execute_for(request_);
+    if (outcome.kind == Outcome::Kind::kOk || clock_.now() >= held_until) return outcome;
+    sleep_until(fibers_, clock_.now() + kPause);
+  }
 }
 
 Outcome BlockingCall::look_for_elements() {

@@ -36,6 +36,7 @@ class BlockingCall final : private HeldRequest {
   std::optional<Outcome> judge(Outcome outcome);
   // Afterwards it is certain that the request pops nothing any more.
   Outcome end();
+  Outcome withdraw();
   // A nil array: none of the keys exists.
   Outcome look_for_elements();
 
