@@ -149,6 +149,7 @@ Process* DisasterDrill::unused_machine(bool member) {
 
 BareServer& DisasterDrill::take(Process& machine, bool with_its_folder) {
   std::erase(unused_, &machine);
+  machine.options().replica.feature_level = kFeatureLevel;  // it may never have been upgraded
   machine_.on_event_loop([&] {
     servers_.emplace_back(world_, machine, kMaxFaultActions + servers_.size());
     if (with_its_folder) servers_.back().copy_folder();
@@ -178,7 +179,6 @@ Result<> DisasterDrill::restore(const Backup& backup) {
     const ServerOptions options = options_of_node(common, member->machine().id(), voters);
     const Result<Restored> restored = restore_backup(backup, member->folder(), options);
     if (!restored) return wrong("the backup cannot be restored: " + restored.error().message);
-    if (keeps_groups_) member->machine().options().replica.feature_level = kFeatureLevel;
     member->start(options);
   }
   SOMETIMES(true, "a cluster was started from a backup");
@@ -295,8 +295,6 @@ Result<> DisasterDrill::add_member() {
   const NodeId asked = members_.front()->machine().id();
   BareServer& newcomer = take(*unused_machine(false), false);
   const NodeId node = newcomer.machine().id();
-  newcomer.machine().options().replica.feature_level =
-      kFeatureLevel;  // it may never have been upgraded
   newcomer.start(options_of_node({}, node, {}, {asked}));
   const auto added = machine_.call(asked, [node](const ServerParts& parts) {
     return Administrator(parts).add(node, to_string(rpc_address_of(node)), false, kStepTimeout);
