@@ -127,6 +127,7 @@ std::vector<Reply> RedisClient::exchange(const Commands& commands, std::optional
     std::optional<Reply> reply = connection_->receive(leaves.value_or(deadline));
     if (!reply && leaves && !connection_->socket().over()) {
       left_ = true;
+      awaiting_ = true;  // its node must reach the leader to withdraw the command
       connection_->socket().end();
       reply = connection_->receive(deadline);
       if (!reply && connection_->socket().state() == Socket::State::kEnded)

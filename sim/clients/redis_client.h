@@ -40,7 +40,7 @@ class RedisClient {
   void set_nodes(std::vector<NodeId> nodes) { nodes_ = std::move(nodes); }
 
   // The node whose replies it awaits now; 0: none. A client that waits until it leaves is owed
-  // none, and neither is one whose bytes are on their way.
+  // none before it does, and neither is one whose bytes are on their way.
   NodeId awaited() const;
   // Whether it left during the last command, which was then neither served nor refused.
   bool left() const { return left_; }
