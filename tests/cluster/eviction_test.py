@@ -45,7 +45,10 @@ def test_cold_keys_make_room_through_a_fail_over(cluster_of, groups, policy):
         fill(client, "first", 4000, hot)
         leader = cluster.leader()
         cluster.kill(leader)
-        fill(client, "second", 2000)
+        fill(client, "second", 1000)
+        # A pipeline over groups leaves a decision, which takes the room of keys for a moment.
+        for n in range(1000):
+            client.set(f"third:{n}", VALUE)
         cluster.restart(leader)
         cluster.wait(lambda: used(node) <= LIMIT, "memory is within the limit")
         assert used(node) > LIMIT * 0.9
