@@ -29,10 +29,12 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
       last_id_(plan.nodes + kSpares) {
   Configuration founding;
   for (std::uint32_t i = 0; i < founders_; ++i) founding.voters.push_back(NodeId{i + 1});
+  const auto priorities = static_cast<std::uint64_t>(option_value(plan, "election-priorities"));
   for (std::uint32_t i = 0; i < founders_ + kSpares; ++i) {
     processes_.push_back(std::make_unique<Process>(world_, i, NodeId{i + 1}, server_tuning(plan),
                                                    i < founders_ ? founding : Configuration{},
                                                    disk));
+    processes_.back()->options().raft.priority = i % priorities;
     if (i < older_) {
       processes_.back()->options().replica.feature_level =
           static_cast<std::uint32_t>(option_value(plan, "older-level"));

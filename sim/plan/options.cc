@@ -26,6 +26,9 @@ constexpr std::array kOptions{
     OptionSpec{"fast-failover", "", 0, 0, 1,
                "followers campaign as soon as their leader refuses connections, as the server does "
                "by default"},
+    OptionSpec{"election-priorities", "", 1, 1, 15,
+               "so many different election priorities, dealt to the machines in turn from the "
+               "lowest"},
     OptionSpec{"check-quorum", "", 1, 0, 1,
                "a leader without a quorum for an election timeout resigns (thesis 6.2)"},
     OptionSpec{"lease", "", 1, 0, 2,

@@ -52,6 +52,12 @@ void ElectionRules::note_message(const Transition& step) {
     Term& granted = (reply->pre_vote ? pre_votes_ : votes_)[step.from];
     granted = std::max(granted, reply->term);
   }
+  // A node may hurry ahead of a rival of lower priority, unless a lease rests on its waiting.
+  if (const auto* request = step.received<VoteRequest>()) {
+    const RaftOptions& options = raft_.options();
+    if (request->priority < options.priority && options.lease != LeaseKind::kClassical)
+      heard_leader_.reset();
+  }
   if (term_of(*step.message) != raft_.term() || raft_.leader_state() != nullptr) return;
   if (step.received<AppendRequest>() != nullptr || step.received<SnapshotChunk>() != nullptr) {
     heard_leader_ = quiet_since_ = step.now.mono;

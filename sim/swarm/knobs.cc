@@ -124,6 +124,8 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
 void draw_server_features(std::uint64_t seed, Duration faulty_time, OptionMap& options) {
   if (stream(seed, "follower-mode").chance(1, 3)) options["follower-mode"] = 1;
   if (stream(seed, "fast-failover").chance(2, 3)) options["fast-failover"] = 1;
+  Draw priorities = stream(seed, "election-priorities");
+  if (priorities.chance(1, 8)) options["election-priorities"] = priorities.between(2, 5);
   if (stream(seed, "operator-commands").coin()) options["operator-commands"] = 1;
   Draw backups = stream(seed, "backups");
   if (backups.chance(1, 8)) options["backup-ms"] = backups.pick<std::int64_t>({1'000, 3'000});

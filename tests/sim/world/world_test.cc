@@ -330,6 +330,27 @@ TEST(World, FewerSessionsThanClients) {
   EXPECT_GT(result.ok, 500U);
 }
 
+// In how many of 30 runs of three nodes the first machine wins the first election.
+int wins_of_the_first_machine(std::int64_t priorities) {
+  Plan plan;
+  plan.workload.mix = default_mix(plan.workload.name);
+  plan.options["election-priorities"] = priorities;
+  RunOptions options;
+  options.stop_at = TrueTime{} + seconds(3);
+  options.sample_every = seconds(2);
+  int wins = 0;
+  options.sample = [&wins](const WorldView& view) {
+    if (view.node(0, kMetaGroup).role == Role::kLeader) ++wins;
+  };
+  for (plan.noise_key = 0; plan.noise_key < 30; ++plan.noise_key) run(plan, options);
+  return wins;
+}
+
+TEST(World, TheLowestElectionPrioritySeldomWins) {
+  EXPECT_GE(wins_of_the_first_machine(1), 5);
+  EXPECT_LE(wins_of_the_first_machine(3), 1);
+}
+
 }  // namespace world_test
 }  // namespace
 }  // namespace synchrodb::sim
