@@ -116,6 +116,7 @@ Result<> DisasterDrill::run() {
   });
   machine_.on_event_loop([this] {
     for (Process* process : unused_) {
+      if (process->parts() != nullptr) joined_.insert(process->id());
       process->crash(false);
       process->retire();
     }
@@ -275,7 +276,7 @@ Result<> DisasterDrill::await_ready(const BareServer& server) {
 
 Result<> DisasterDrill::bring_back_old_member() {
   const auto old = std::ranges::find_if(unused_, [this](const Process* process) {
-    return old_members_.contains(process->id()) &&
+    return old_members_.contains(process->id()) && joined_.contains(process->id()) &&
            !world_.oracles.first().disk_struck(process->index());
   });
   if (old == unused_.end() || unused_.size() < 2) return {};

@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,8 @@ class DisasterDrill {
   Way way_;
   bool keeps_groups_ = false;  // the restore has the option `copies`
   Configuration old_members_;
+  // A member that was added before its first start has an empty folder, and may join any cluster.
+  std::set<NodeId> joined_;
   std::vector<Process*> unused_;
   std::deque<BareServer> servers_;
   std::vector<BareServer*> members_;  // of the new cluster
