@@ -6,8 +6,11 @@ namespace synchrodb::sim {
 
 std::optional<std::string> StandstillWatch::look(TrueTime now, const Leader& leader,
                                                  const std::vector<Follower>& followers) {
+  // A replica that was dropped may come back at an index at which it was seen before.
+  std::erase_if(progress_, [&](const auto& known) {
+    return std::ranges::count(followers, known.first, &Follower::machine) == 0;
+  });
   for (const Follower& each : followers) {
-    if (each.machine >= progress_.size()) progress_.resize(each.machine + 1);
     Progress& progress = progress_[each.machine];
     const bool same = progress.leader == leader.id && progress.term == leader.term &&
                       progress.applied == each.applied && progress.received >= each.received;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,7 +50,7 @@ class StandstillWatch {
   };
 
   Duration patience_;
-  std::vector<Progress> progress_;  // by machine
+  std::map<std::uint32_t, Progress> progress_;  // by machine
 };
 
 }  // namespace synchrodb::sim

@@ -68,6 +68,13 @@ TEST_F(StandstillWatchTest, TimeCountsFromTheLastDisturbanceAndTheLastElection) 
   EXPECT_TRUE(look(25, 4));
 }
 
+TEST_F(StandstillWatchTest, AReplicaThatWasDroppedBeginsAnew) {
+  EXPECT_FALSE(look(1, 0));
+  EXPECT_FALSE(watch.look(at(2), leader, {}));
+  EXPECT_FALSE(look(7, 0));
+  EXPECT_TRUE(look(12, 0));
+}
+
 // A node is cut off until second 15. Meanwhile one of three groups drops its log, so the node needs
 // a snapshot of that group, and entries of the others.
 RunResult run_with_lagging_node(std::int64_t group, bool snapshots_arrive) {
