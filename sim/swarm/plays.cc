@@ -487,6 +487,8 @@ void Play::perform(Situation situation) {
                         {{"ppm", 100'000}, {"stall-ms", draw_.between(60, 200)}});
     case Situation::kHungDisk:
       return to_the_end(FaultKind::kDiskHang, draw_.between(2'000, 4'000), {"leader"}, {});
+    case Situation::kSilentNode:
+      return to_the_end(FaultKind::kPauseClockRunning, draw_.between(2'000, 4'000), {"leader"}, {});
   }
 }
 

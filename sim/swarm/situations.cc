@@ -202,6 +202,7 @@ Situation draw_situation(std::uint64_t seed, const PlanShape& shape) {
   // These aim at one narrow window each.
   if (Draw(seed, "situation/rival-log").chance(1, 2 * kRuns)) return Situation::kRivalLog;
   if (Draw(seed, "situation/hung-disk").chance(1, 3 * kRuns)) return Situation::kHungDisk;
+  if (Draw(seed, "situation/silent-node").chance(1, 2 * kRuns)) return Situation::kSilentNode;
   if (!asks_for_groups(shape) && Draw(seed, "situation/sessions").chance(1, kRuns)) {
     return Situation::kEvictedSessions;
   }
@@ -269,6 +270,10 @@ void set_scene(Situation situation, std::uint64_t seed, const PlanShape& shape,
     case Situation::kHungDisk:
       keep_options(shape, plan, {"lease"});
       return set_unless_fixed(shape, plan, "max-uncommitted-bytes", 4'096);
+    case Situation::kSilentNode:
+      keep_options(shape, plan, {"lease"});
+      if (shape.workload.empty()) set_unless_fixed(shape, plan, "typed-ms", 100);
+      return;
     default:
       return keep_options(shape, plan, {"lease"});
   }

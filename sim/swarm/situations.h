@@ -63,6 +63,9 @@ enum class Situation : std::uint8_t {
   // Clients outnumber the sessions, and disks stall for longer than an attempt lasts: a retry finds
   // that the session of its first attempt is gone.
   kEvictedSessions,
+  // The leader is paused with its connections open, for longer than a watch waits for a sign of
+  // life.
+  kSilentNode,
 };
 
 Situation draw_situation(std::uint64_t seed, const PlanShape& shape);

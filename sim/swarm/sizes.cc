@@ -39,7 +39,7 @@ std::int64_t draw_share(Draw draw, std::span<const Share> shares) {
 
 bool is_slow(std::uint64_t seed, Situation situation) {
   return situation == Situation::kMaintenance || situation == Situation::kWrongClock ||
-         situation == Situation::kPausedMover ||
+         situation == Situation::kPausedMover || situation == Situation::kSilentNode ||
          (situation == Situation::kLostAnswers && Draw(seed, "size/slow").chance(1, 3));
 }
 

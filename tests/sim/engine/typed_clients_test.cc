@@ -1,11 +1,13 @@
 // Whole runs with clients of the typed API.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
 
 #include "sim/plan/options.h"
+#include "sim/swarm/situations.h"
 #include "sim/world/run.h"
 
 namespace synchrodb::sim {
@@ -31,6 +33,17 @@ TEST(TypedClients, MeetTheirHardCasesWithoutAViolation) {
         "a watch was told that it had missed changes"}) {
     EXPECT_TRUE(marks.contains(mark)) << mark;
   }
+}
+
+TEST(TypedClients, AWatchLeavesASilentNodeInDefaultSeeds) {
+  int left = 0;
+  for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
+    if (draw_situation(seed, PlanShape{}) != Situation::kSilentNode) continue;
+    const RunResult result = run(generate_plan(seed, PlanShape{}));
+    EXPECT_EQ(result.verdict, Verdict::kOk) << seed << ": " << result.detail;
+    if (std::ranges::binary_search(result.marks, "a watch left a silent node")) ++left;
+  }
+  EXPECT_GT(left, 0);
 }
 
 TEST(TypedClients, AreDrawnWithOneGroup) {
