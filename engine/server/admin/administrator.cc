@@ -215,8 +215,7 @@ void Administrator::remove_member(NodeId node) const {
 }
 
 void Administrator::drain(NodeId node) const {
-  if (const std::optional<Placement> next = placement_for(parts_, {.drain = node}))
-    change_directory(step_to_adopt(*next));
+  change_placement([&] { return placement_for(parts_, {.drain = node}); });
   // A group may have taken the node in since its leader's last report.
   parts_.node.view().refresh();
   const Instant deadline = parts_.host.now() + kChangePatience;
@@ -325,9 +324,26 @@ Result<SnapshotDownload::Piece> Administrator::read_snapshot(std::uint64_t index
 // ---- Shards ------------------------------------------------------------------------------------
 
 void Administrator::change_directory(std::vector<std::string> step) const {
-  if (const Result<> asked = ask_directory(parts_, std::move(step)); !asked) {
-    refuse(asked.error().message);
+  await_effect(ask_directory(parts_, std::move(step)));
+}
+
+bool Administrator::change_placement(const std::function<std::optional<Placement>()>& plan) const {
+  constexpr int kAttempts = 5;
+  for (int attempt = 1;; ++attempt) {
+    const std::optional<Placement> next = plan();
+    if (!next) return false;
+    const Result<> asked = ask_directory(parts_, step_to_adopt(*next));
+    const bool refused = !asked && asked.error().code != ErrorCode::kTimeout;
+    const bool overtaken = refused && attempt < kAttempts && catch_up(kFreshnessPatience) &&
+                           directory().placement.revision >= next->revision;
+    if (overtaken) continue;
+    await_effect(asked);
+    return true;
   }
+}
+
+void Administrator::await_effect(const Result<>& asked) const {
+  if (!asked) refuse(asked.error().message);
   require(catch_up(kSettlePatience),
           "it has taken effect, but this node is behind: see `cluster groups` at another");
 }
@@ -343,21 +359,34 @@ std::vector<PlannedMove> Administrator::describe(const ShardPlan& plan) const {
   return moves;
 }
 
+PlacementChange Administrator::describe(const Placement& next) const {
+  PlacementChange change;
+  change.relocations = relocations_of(parts_, next);
+  const Placement& current = directory().placement;
+  if (next.selective != current.selective || next.data_groups != current.data_groups)
+    change.moves = describe(plan_for(parts_, {.rebalance = true}, next));
+  return change;
+}
+
 Result<std::vector<PlannedMove>> Administrator::plan_shards(const ShardWish& wish, bool dry_run) {
   return result_of<std::vector<PlannedMove>>([&] {
     settle();
-    if (wish.groups != 0 && wish.groups < count_data_groups(parts_)) {
-      refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
-             " groups: nothing was changed. `cluster merge` moves the slots into fewer");
-    }
-    std::optional<Placement> next;
-    if (has_placement(parts_) && wish.groups > count_data_groups(parts_))
-      next = placement_for(parts_, {.data_groups = wish.groups});
-    const ShardPlan plan = plan_for(parts_, wish, next.value_or(directory().placement));
-    std::vector<PlannedMove> moves = describe(plan);
-    if (dry_run) return moves;
-    if (next) change_directory(step_to_adopt(*next));
-    if (plan.groups > 1) change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
+    ShardPlan plan;
+    std::vector<PlannedMove> moves;
+    change_placement([&] {
+      if (wish.groups != 0 && wish.groups < count_data_groups(parts_)) {
+        refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
+               " groups: nothing was changed. `cluster merge` moves the slots into fewer");
+      }
+      std::optional<Placement> next;
+      if (has_placement(parts_) && wish.groups > count_data_groups(parts_))
+        next = placement_for(parts_, {.data_groups = wish.groups});
+      plan = plan_for(parts_, wish, next.value_or(directory().placement));
+      moves = describe(plan);
+      return dry_run ? std::nullopt : next;
+    });
+    if (!dry_run && plan.groups > 1)
+      change_directory(shard_command(shard_ops::Plan{}, plan.encode()));
     return moves;
   });
 }
@@ -366,20 +395,17 @@ Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry
   return result_of<PlacementChange>([&] {
     require(dry_run || !wish.newcomer, "only a dry run takes a newcomer: nothing was changed");
     settle();
-    if (wish.data_groups > count_data_groups(parts_)) {
-      refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
-             " groups: nothing was changed. `cluster split` founds more");
-    }
     PlacementChange change;
-    const std::optional<Placement> next = placement_for(parts_, wish);
-    if (!next) return change;
-    change.relocations = relocations_of(parts_, *next);
-    const Placement& current = directory().placement;
-    if (next->selective != current.selective || next->data_groups != current.data_groups)
-      change.moves = describe(plan_for(parts_, {.rebalance = true}, *next));
-    if (dry_run) return change;
-    change_directory(step_to_adopt(*next));
-    if (wish.drain) parts_.node.view().refresh();  // as in drain(), for whoever waits
+    const bool changed = change_placement([&] {
+      if (wish.data_groups > count_data_groups(parts_)) {
+        refuse("the cluster has " + std::to_string(count_data_groups(parts_)) +
+               " groups: nothing was changed. `cluster split` founds more");
+      }
+      const std::optional<Placement> next = placement_for(parts_, wish);
+      change = next ? describe(*next) : PlacementChange{};
+      return dry_run ? std::nullopt : next;
+    });
+    if (changed && wish.drain) parts_.node.view().refresh();  // as in drain(), for whoever waits
     return change;
   });
 }
@@ -387,8 +413,7 @@ Result<PlacementChange> Administrator::place(const PlacementWish& wish, bool dry
 Result<> Administrator::cancel_moves() {
   return result_of<Unit>([&] {
     settle();
-    if (const std::optional<Placement> next = placement_without_merge(parts_))
-      change_directory(step_to_adopt(*next));
+    change_placement([this] { return placement_without_merge(parts_); });
     if (parts_.sharded()) change_directory(shard_command(shard_ops::Cancel{}));
     return Unit();
   });

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -75,9 +76,14 @@ class Administrator {
 
   // Returns once this node has applied it.
   void change_directory(std::vector<std::string> step) const;
+  // Likewise. False: `plan` gave nothing. If the planner or another operator changes the placement
+  // first, `plan` is called again.
+  bool change_placement(const std::function<std::optional<Placement>()>& plan) const;
+  void await_effect(const Result<>& asked) const;
   void await_other_groups(Duration patience) const;
   const Directory& directory() const;
   std::vector<PlannedMove> describe(const ShardPlan& plan) const;
+  PlacementChange describe(const Placement& next) const;
 
   const ServerParts& parts_;
   SnapshotDownload download_;
