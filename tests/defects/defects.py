@@ -24,6 +24,7 @@ import signal
 import statistics
 import subprocess
 import sys
+import tempfile
 
 SEEDS = 5000
 PLANS = pathlib.Path(__file__).parent / "plans"
@@ -106,13 +107,28 @@ def detect(options, name):
             os.killpg(process.pid, signal.SIGKILL)
 
 
+def fails_anyway(options, name, seed):
+    """Whether the seed's plan has a violation without the defect too."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = pathlib.Path(folder, "plan.json")
+        subprocess.run([options.defects, "run", "--seed", str(seed), "--defect", name,
+                        "--write-plan", path, *options.shape.split()], capture_output=True)
+        plan = json.loads(path.read_text())
+    return run(options.defects, plan, "", 0)["verdict"] == "violation"
+
+
 def table(options):
     names = options.names or names_of(options.defects)
     width = max(map(len, names))
     costs = []
+    status = 0
     print(f"{'defect':<{width}}  seeds  CPU s  violated property", flush=True)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         for name, (row, cpu) in zip(names, pool.map(lambda name: detect(options, name), names)):
+            if row and fails_anyway(options, name, row["seed"]):
+                print(f"{name:<{width}}  seed {row['seed']} fails without the defect too", flush=True)
+                status = 1
+                continue
             count = row["seed"] - options.first + 1 if row else "-"
             costs += [cpu] if row else []
             print(f"{name:<{width}}  {count:>5}  {cpu:5.1f}  {row['violated'] if row else ''}".rstrip(),
@@ -122,7 +138,7 @@ def table(options):
     if costs:
         print(f"CPU seconds to detect one: geometric mean {statistics.geometric_mean(costs):.2f}, "
               f"most {max(costs):.1f}")
-    return 0
+    return status
 
 
 def run(binary, plan, defect, noise):
