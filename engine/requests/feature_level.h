@@ -22,7 +22,7 @@
 namespace synchrodb {
 
 // What this build knows. One higher than the last release, as soon as there is anything new.
-inline constexpr std::uint32_t kFeatureLevel = 2;
+inline constexpr std::uint32_t kFeatureLevel = 3;
 
 // What is new besides commands, which say it in their table; for people.
 struct Feature {
@@ -39,6 +39,10 @@ inline constexpr Feature kFeatures[] = {
     {2, "ACL users"},
     {2, "eviction"},
     {2, "copies, drain and merge"},
+    {3, "expiry of hash fields"},
+    {3, "RESTORE of newer encodings, and server.* in scripts"},
+    {3, "changes of users judged at their place in the log"},
+    {3, "subscribers counted over all nodes"},
 };
 
 constexpr std::uint32_t feature_level_of(RequestKind kind) {
@@ -67,6 +71,14 @@ inline constexpr std::uint32_t kUsersLevel = 2;
 inline constexpr std::uint32_t kEvictionLevel = 2;
 // Of the directory's Placement, and of requests of kind kNode.
 inline constexpr std::uint32_t kPlacementLevel = 2;
+// Of hashes whose fields expire.
+inline constexpr std::uint32_t kFieldExpiryLevel = 3;
+// Of what Redis 8 and Valkey 9 added to RESTORE and to scripts.
+inline constexpr std::uint32_t kCurrentServersLevel = 3;
+// Of changes of users that name their author, and of the rules of newer servers.
+inline constexpr std::uint32_t kUserChangesLevel = 3;
+// Of the table of subscriptions.
+inline constexpr std::uint32_t kSubscribersLevel = 3;
 
 // The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
 inline std::string encode_feature_level(std::uint32_t level) {
