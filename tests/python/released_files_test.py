@@ -11,7 +11,7 @@ from synchrodb.report import report
 
 DATA = Path(__file__).resolve().parents[1] / "data/store"
 VERSIONS = sorted(path.name for path in DATA.iterdir() if path.is_dir())
-assert {"0.1.0", "0.2.0"} <= set(VERSIONS)
+assert {"0.1.0", "0.2.0", "0.3.0"} <= set(VERSIONS)
 
 
 @pytest.fixture(params=VERSIONS)

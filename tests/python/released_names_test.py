@@ -19,7 +19,7 @@ RELEASED = {module: names.split()
 
 
 def test_the_list_is_whole_and_has_every_alias():
-    assert len(RELEASED) >= 123 and "simulate" in RELEASED["synchrodb.run"]
+    assert len(RELEASED) >= 200 and "simulate" in RELEASED["synchrodb.run"]
     assert {f"synchrodb.{old}" for old in MOVED} <= RELEASED.keys()
 
 

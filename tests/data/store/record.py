@@ -7,7 +7,8 @@ A version's files are never written again: they stand for the stores that users 
 
     store.tar.gz    a simulated run with its trace, a run of a Python workload, a run on real
                     servers, a campaign with failures
-    plans.json      the plans of a few seeds, each with other faults, as a list
+    plans.json      the plans of a few seeds, each with other faults, as a list; from 0.3.0 on, the
+                    last one limits the copies
     contents.json   what each of them says
 """
 
@@ -64,8 +65,9 @@ def main():
             else:
                 failures = [row.seed for row in what.failures]
                 contents[name] = {"seeds": len(what), "failures": failures}
-        plans = [json.loads(sdb.generate_plan(seed, sdb.PlanShape()).to_json())
-                 for seed in range(8)]
+        copies = sdb.PlanShape(nodes=5, time=20, options={"groups": 4, "copies": 3})
+        plans = [json.loads(sdb.generate_plan(seed, shape).to_json())
+                 for seed, shape in enumerate([sdb.PlanShape()] * 8 + [copies])]
         (target / "plans.json").write_text(json.dumps(plans, separators=(",", ":")) + "\n")
         packed = io.BytesIO()
         with tarfile.open(fileobj=packed, mode="w:gz") as tar:
