@@ -23,10 +23,11 @@ def says_not_executed(text):
 
 
 class Client:
-    """One connection at a time. Not for several threads."""
+    """One connection at a time. Not for several threads. `login`: a user and its password."""
 
-    def __init__(self, timeout=4.0):
+    def __init__(self, timeout=4.0, login=None):
         self.timeout = timeout
+        self.login = login
         self.port = None
         self._socket = None
         self._stream = None
@@ -53,6 +54,8 @@ class Client:
             except OSError as error:
                 self.close()
                 raise Refused(str(error)) from None
+            if self.login:
+                self._log_in()
         try:
             self._socket.sendall(resp_request(*words))
             return read_resp_reply(self._stream)
@@ -63,3 +66,10 @@ class Client:
         except OSError as error:
             self.close()
             raise Unknown(str(error)) from None
+
+    def _log_in(self):
+        try:
+            self.call("AUTH", *self.login)
+        except (Refused, Unknown) as error:
+            self.close()
+            raise Refused(str(error)) from None

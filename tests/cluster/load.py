@@ -35,7 +35,7 @@ class _Thread(threading.Thread):
         super().__init__(daemon=True)
         self.load = load
         self.draw = random.Random(seed)
-        self.client = Client()
+        self.client = Client(login=load.login)
         self.operations = 0
         self.failure = None
 
@@ -119,8 +119,10 @@ class _Unique(_Thread):
 
 
 class Load:
-    def __init__(self, cluster, seed, workloads=tuple(WORKLOADS), clients=2, unique_clients=2):
+    def __init__(self, cluster, seed, workloads=tuple(WORKLOADS), clients=2, unique_clients=2,
+                 login=None):
         self.cluster = cluster
+        self.login = login
         self.stopping = threading.Event()
         draw = random.Random(seed)
         self._unique = [_Unique(self, draw.random(), i) for i in range(unique_clients)]
@@ -198,7 +200,7 @@ class Load:
 
     def _read(self, keys, node=None):
         node = node or self.cluster.running()[0]
-        client = Client(timeout=30)
+        client = Client(timeout=30, login=self.login)
         client.connect(node.port)
         values = {}
         for at in range(0, len(keys), 500):
@@ -261,9 +263,8 @@ class Load:
                     return f"{key} is {mine} on node {first} and {theirs} on node {node_id}"
         return None
 
-    @staticmethod
-    def _copy(node, keys):
-        client = Client(timeout=30)
+    def _copy(self, node, keys):
+        client = Client(timeout=30, login=self.login)
         client.connect(node.port)
         client.call("READONLY")
         values = [value for at in range(0, len(keys), 500)

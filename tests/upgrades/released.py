@@ -6,6 +6,7 @@ usage: released.py    builds them, says where they are and how long that took
 """
 
 import os
+import re
 import subprocess
 import sys
 import time
@@ -13,9 +14,20 @@ from pathlib import Path
 
 FIRST = "a381003"
 SECOND = "e963e3c1"
+THIRD = "d391a764"
+RELEASES = (FIRST, SECOND, THIRD)
 ROOT = Path(__file__).resolve().parents[2]
 # Under the build folder, so that it goes with it.
 FOLDER = ROOT / "build/released"
+
+
+def _constant(name, header):
+    return re.search(rf'\b{name} = "?([\d.]+)', (ROOT / header).read_text(encoding="utf-8"))[1]
+
+
+# Of this build.
+VERSION = _constant("kVersion", "engine/version.h")
+FEATURE_LEVEL = int(_constant("kFeatureLevel", "engine/requests/feature_level.h"))
 
 
 def _run(*command, **options):
@@ -76,6 +88,6 @@ def released_server(release=FIRST):
 
 if __name__ == "__main__":
     start = time.monotonic()
-    for name in (FIRST, SECOND):
+    for name in RELEASES:
         print(released_server(name))
     print(f"{time.monotonic() - start:.1f} s", file=sys.stderr)

@@ -6,14 +6,17 @@ import time
 
 import pytest
 
+from backup_test import identity
 from load import Load
 from local_cluster import LocalCluster, Node
-from released import SECOND, released_server
+from released import FEATURE_LEVEL, SECOND, THIRD, VERSION, released_server
+from released_cluster_support import answers
 from shards_support import slot_counts
 from wire import ServerError
 
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
 WRITES = 60  # between two steps
+FORMAT = FEATURE_LEVEL + 1
 
 
 class VersionedNode(Node):
@@ -145,7 +148,7 @@ def test_a_sharded_cluster_of_the_second_release(cluster, binaries, seed):
         cluster.terminate(3)
         cluster.nodes[3].program = second
         said = cluster.nodes[3].offline("--loglevel", "info").stderr
-        assert "format 3, and this software knows 2" in said
+        assert f"format {FORMAT}, and this software knows 2" in said
 
 
 def check_no_way_back(cluster, released):
@@ -157,7 +160,7 @@ def check_no_way_back(cluster, released):
     done = subprocess.run(old.command(), cwd=old.folder, capture_output=True, text=True, timeout=60,
                           check=False)
     assert done.returncode == 1
-    assert "format 3, and this software knows 1: run synchrodb" in done.stderr
+    assert f"format {FORMAT}, and this software knows 1: run synchrodb" in done.stderr
     old.program = None
     cluster.restart(3)
 
@@ -166,8 +169,8 @@ def check_no_way_back(cluster, released):
         newcomer = cluster.new_node(4, via=1)
     finally:
         VersionedNode.program = None
-    cluster.wait(lambda: "which knows feature level 0, and its cluster uses 2" in newcomer.log(),
-                 "the newcomer is told why it cannot join")
+    why = f"which knows feature level 0, and its cluster uses {FEATURE_LEVEL}"
+    cluster.wait(lambda: why in newcomer.log(), "the newcomer is told why it cannot join")
     cluster.forget(4)
 
 
@@ -208,3 +211,86 @@ def test_a_cluster_of_the_second_release_is_upgraded_and_then_takes_three_copies
             load.run_for(WRITES)
         print(load.verify())
         assert [len(node.status()["groups"]) for node in cluster.running()] == [4] * 4
+
+
+class Users:
+    """Changes the users of a cluster, and remembers who may do what."""
+
+    ADMIN = ("admin", "admin-secret")
+    APP = ("app", "app-secret")
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.readers = []  # all but the last were deleted
+        node = cluster.nodes[1]
+        node.call("ACL", "SETUSER", "admin", "on", ">admin-secret", "~*", "&*", "+@all")
+        self.change(node, "SETUSER app on >app-secret ~* +@all -@admin")
+        self.change(node, "SETUSER default resetkeys -@all +set ~harness:*")
+
+    def change(self, node, line):
+        said = answers(node, [("AUTH", *self.ADMIN), ("ACL", *line.split())])
+        assert said in (["OK", "OK"], ["OK", 1]), (node.id, line, said)
+
+    def replace_reader(self, node):
+        for name in self.readers[-1:]:
+            self.change(node, f"DELUSER {name}")
+        self.readers.append(f"reader{len(self.readers)}")
+        self.change(node, f"SETUSER {self.readers[-1]} on >secret %R~public:* +@read")
+
+    def check(self):
+        denied, unknown = {"error": "NOPERM"}, {"error": "WRONGPASS"}
+        lists = []
+        for node in self.cluster.running():
+            asked = [("AUTH", name, "secret") for name in self.readers]
+            asked += [("GET", "public:k"), ("GET", "k"), ("SET", "public:k", "v")]
+            expected = [unknown] * (len(self.readers) - 1) + ["OK", None, denied, denied]
+            assert answers(node, asked) == expected, node.id
+            assert answers(node, [("GET", "k"), ("AUTH", *self.APP), ("ACL", "LIST")]) == [
+                denied, "OK", denied], node.id
+            lists.append(answers(node, [("AUTH", *self.ADMIN), ("ACL", "LIST")]))
+        assert lists == lists[:1] * len(lists)
+
+
+def storage_formats(cluster):
+    return {int(identity(node)["storage-format"]) for node in cluster.nodes.values()}
+
+
+@pytest.mark.parametrize("nodes, options", [(3, {}), (4, {"groups": 3, "copies": 3})])
+def test_a_cluster_of_the_third_release_is_upgraded_with_its_users(binaries, seed, nodes, options):
+    third = released_server(THIRD)
+    cluster = VersionedCluster(nodes, binaries, {**QUICK, **options})
+    cluster.begin_with(third)
+    first, last = cluster.nodes[1], cluster.nodes[nodes]
+    with cluster:
+        cluster.wait(lambda: storage_formats(cluster) == {3}, "the release is at its level")
+        users = Users(cluster)
+        with Load(cluster, seed, clients=1, login=Users.APP) as load:
+            def step(node_id, program):
+                cluster.change_version(node_id, program)
+                load.run_for(WRITES)
+                users.replace_reader(cluster.nodes[node_id])
+                users.check()
+
+            load.run_for(WRITES)
+            for node_id in range(1, nodes):
+                step(node_id, binaries.server)
+            for leader in (last, first):  # each version orders the changes of both
+                cluster.transfer_leadership(leader.id)
+                for asked in (first, last):
+                    users.replace_reader(asked)
+                    users.check()
+            assert f"held back until upgraded: node {last.id}\n" in first.cli("cluster", "status")
+            first.cli("cluster", "snapshot")
+            step(1, third)
+            assert storage_formats(cluster) == {3}
+            for node_id in (last.id, 1):
+                step(node_id, binaries.server)
+            cluster.wait(lambda: storage_formats(cluster) == {FORMAT}, "the level has risen")
+            cluster.wait(lambda: "held back" not in first.cli("cluster", "status"),
+                         "nothing is held back")
+            step(2, binaries.server)
+        print(load.verify())
+        cluster.terminate(last.id)
+        last.program = third
+        said = last.offline("--loglevel", "info").stderr
+        assert f"format {FORMAT}, and this software knows 3: run synchrodb {VERSION}" in said
