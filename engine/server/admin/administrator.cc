@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/placement/shard_operation.h"
+#include "engine/server/admin/elections.h"
 #include "engine/server/admin/refusal.h"
 #include "engine/server/admin/standing.h"
 #include "engine/server/options/host_port.h"
@@ -33,7 +34,7 @@ Result<T> result_of(Command command) {
 
 Client Administrator::make_client(Duration patience, std::optional<Duration> of_an_attempt) const {
   ClientOptions options;
-  options.retry.call_timeout = patience;
+  options.retry.call_timeout = at_least_an_election(parts_, patience);
   options.retry.attempt_timeout = of_an_attempt.value_or(options.retry.attempt_timeout);
   options.retry.timeout_growth = 2;  // or a slow network fails every attempt
   return parts_.make_client(options);
@@ -51,7 +52,7 @@ const Configuration& Administrator::configuration() const {
 
 // True: this node has applied whatever was acknowledged before.
 bool Administrator::catch_up(Duration patience) const {
-  const Instant deadline = parts_.host.now() + patience;
+  const Instant deadline = parts_.host.now() + at_least_an_election(parts_, patience);
   const Outcome fresh = make_client(patience).read_index(kMetaGroup);
   if (fresh.kind != Outcome::Kind::kOk) return false;
   while (replica().completed() < fresh.index) {
@@ -66,8 +67,8 @@ bool Administrator::catch_up(Duration patience) const {
 // A change must not be asked for twice, so an attempt may take as long as the call: where disks are
 // slow, it takes seconds.
 void Administrator::change(const ConfigurationChange& change, const std::string& what) const {
-  const Outcome outcome =
-      make_client(kChangePatience, kChangePatience).group(kMetaGroup).change(change);
+  const Duration timeout = at_least_an_election(parts_, kChangePatience);
+  const Outcome outcome = make_client(timeout, timeout).group(kMetaGroup).change(change);
   switch (outcome.kind) {
     case Outcome::Kind::kOk:
       return;
@@ -88,7 +89,7 @@ void Administrator::settle() const {
           "nothing was changed: this node reaches no leader that a majority follows, or is far "
           "behind it");
   const Index last = replica().protocol().status().last;
-  const Instant deadline = parts_.host.now() + kSettlePatience;
+  const Instant deadline = parts_.host.now() + at_least_an_election(parts_, kSettlePatience);
   while (replica().protocol().status().applied < last || configuration().joint()) {
     require(parts_.host.now() < deadline,
             "nothing was changed: an earlier change is still under way. Look at `cluster members`");
@@ -211,14 +212,14 @@ void Administrator::remove_member(NodeId node) const {
   }
   if (directory().placement.copies > 0) drain(node);
   change({{}, {}, {node}}, "removing " + name);
-  await_other_groups(kChangePatience);
+  await_other_groups(at_least_an_election(parts_, kChangePatience));
 }
 
 void Administrator::drain(NodeId node) const {
   change_placement([&] { return placement_for(parts_, {.drain = node}); });
   // A group may have taken the node in since its leader's last report.
   parts_.node.view().refresh();
-  const Instant deadline = parts_.host.now() + kChangePatience;
+  const Instant deadline = parts_.host.now() + at_least_an_election(parts_, kChangePatience);
   while (const std::size_t left = count_groups_left_on(parts_, node)) {
     if (parts_.host.now() >= deadline) {
       refuse("node " + std::to_string(node.value) + " is draining, and stays a member while " +
@@ -247,8 +248,12 @@ NodeId Administrator::leader() const {
   return replica().protocol().status().leader;
 }
 
-void Administrator::ask_for_transfer(NodeId target) const {
-  if (target && catch_up(kFreshnessPatience) && !configuration().is_voter(target)) {
+// Returns the node that was asked to hand over.
+NodeId Administrator::ask_for_transfer(NodeId target) const {
+  // Otherwise the winner of an election that is under way would be taken for the successor.
+  const bool fresh = catch_up(kFreshnessPatience);
+  const NodeId former = leader();
+  if (target && fresh && !configuration().is_voter(target)) {
     refuse("node " + std::to_string(target.value) +
            " is not a voter, and cannot lead: nothing was changed");
   }
@@ -256,6 +261,7 @@ void Administrator::ask_for_transfer(NodeId target) const {
   // Unknown: whether somebody takes over will show.
   require(outcome.kind != Outcome::Kind::kFailed,
           "no leader was found, or it has nobody to hand over to");
+  return former;
 }
 
 // Why `target` does not lead, although the leader was to hand over to it; 0: to anybody.
@@ -281,14 +287,14 @@ bool Administrator::given_up(NodeId former, NodeId target, Instant asked) const 
 
 // Only the leader knows who could follow it at once: without a target, it chooses.
 NodeId Administrator::hand_over(NodeId target) const {
-  const NodeId former = leader();
-  ask_for_transfer(target);
+  const NodeId former = ask_for_transfer(target);
   const auto done = [target, former](NodeId now) {
     return target ? now == target : now && now != former;
   };
   const Instant asked = parts_.host.now();
+  const Instant deadline = asked + at_least_an_election(parts_, kTransferPatience);
   while (!done(leader())) {
-    const bool late = parts_.host.now() >= asked + kTransferPatience;
+    const bool late = parts_.host.now() >= deadline;
     if (late || given_up(former, target, asked)) refuse(why_not_taken_over(target));
     parts_.host.sleep(milliseconds(10));
   }

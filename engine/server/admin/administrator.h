@@ -31,8 +31,8 @@ struct TakenSnapshots {
   bool stale = false;  // no leader has confirmed that it holds every acknowledged write
 };
 
-// One for each operator. Every command parks. An error's message tells the operator whether
-// anything was changed.
+// One for each operator. Every command parks, and waits for an election that is under way. An
+// error's message tells the operator whether anything was changed.
 class Administrator {
  public:
   // `parts` outlives this.
@@ -70,7 +70,7 @@ class Administrator {
   void drain(NodeId node) const;
 
   NodeId hand_over(NodeId target) const;
-  void ask_for_transfer(NodeId target) const;
+  NodeId ask_for_transfer(NodeId target) const;
   bool given_up(NodeId former, NodeId target, Instant asked) const;
   std::string why_not_taken_over(NodeId target) const;
 

@@ -7,6 +7,7 @@
 #include "engine/placement/planner.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
+#include "engine/server/admin/elections.h"
 #include "engine/server/admin/move_memory.h"
 #include "engine/server/admin/refusal.h"
 #include "engine/server/admin/shard_administration.h"
@@ -55,20 +56,6 @@ std::uint32_t count_missing(const std::vector<NodeId>& of, const std::vector<Nod
 }
 
 // ---- an operator's wish ------------------------------------------------------------------------
-
-// An election is no reason to refuse.
-void await_leaders(const ServerParts& parts) {
-  const Instant deadline =
-      parts.host.now() + milliseconds(parts.options().consensus.election_timeout_ms) * 3;
-  for (GroupId id = kMetaGroup.next();
-       id.value <= meta_shards(parts).directory.groups() && parts.host.now() < deadline;) {
-    if (parts.leader(id)) {
-      id = id.next();
-    } else {
-      parts.host.sleep(milliseconds(20));
-    }
-  }
-}
 
 void require_all_answering(const Census& census) {
   for (const NodeId node : census.members) {
@@ -145,7 +132,7 @@ void change_data_groups(std::uint64_t count, std::uint64_t founded, Placement& w
   wanted.data_groups = wanted.copies == 0 && last >= founded ? 0 : count;
 }
 
-void require_feasible(const ServerParts& parts, const PlacementWish& wish,
+void require_feasible(const ServerParts& parts, const PlacementWish& wish, const Census& census,
                       const PlannedPlacement& planned) {
   const bool adds_copies = wish.copies || wish.data_groups > 0;
   if (adds_copies && !planned.lacking.empty()) refuse_unchanged(planned.lacking);
@@ -155,8 +142,7 @@ void require_feasible(const ServerParts& parts, const PlacementWish& wish,
   }
   if (wish.undrain) return;
   for (const Relocation& one : relocations_of(parts, planned.placement)) {
-    const bool founded = one.group.value <= meta_shards(parts).directory.groups();
-    if (founded && !parts.node.view().group(one.group))
+    if (census.groups.contains(one.group) && census.groups.at(one.group).leaderless)
       refuse_unchanged(leaderless_text(parts, one.group));
   }
 }
@@ -230,9 +216,8 @@ std::optional<Placement> placement_for(const ServerParts& parts, const Placement
     refuse_unchanged(
         "a member runs an older release, or has not been heard from (see `cluster status`)");
   }
-  if (!wish.undrain) await_leaders(parts);
-  parts.node.view().refresh();
-  Census census = parts.node.view().census();
+  if (wish.undrain) parts.node.view().refresh();  // it is granted without leaders
+  Census census = wish.undrain ? parts.node.view().census() : census_after_elections(parts);
   if (wish.newcomer) add_newcomer(parts, wish.newcomer, census);
   const Placement current = meta_shards(parts).directory.placement;
   Placement wanted = current;
@@ -240,7 +225,7 @@ std::optional<Placement> placement_for(const ServerParts& parts, const Placement
   if (wish.data_groups > 0) change_data_groups(wish.data_groups, census.founded, wanted);
   change_draining(wish, parts, wanted);
   PlannedPlacement planned = plan_placement(wanted, census);
-  require_feasible(parts, wish, planned);
+  require_feasible(parts, wish, census, planned);
   if (planned.placement == current) return std::nullopt;
   ++planned.placement.revision;
   return std::move(planned.placement);

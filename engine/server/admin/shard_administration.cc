@@ -9,6 +9,7 @@
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
+#include "engine/server/admin/elections.h"
 #include "engine/server/admin/move_memory.h"
 #include "engine/server/admin/refusal.h"
 
@@ -118,6 +119,7 @@ ShardPlan plan_for(const ServerParts& parts, const ShardWish& wish, const Placem
 
 Result<> ask_directory(const ServerParts& parts, std::vector<std::string> step) {
   ClientOptions options;
+  options.retry.call_timeout = at_least_an_election(parts, options.retry.call_timeout);
   options.retry.timeout_growth = 2;  // or a slow network fails every attempt
   Client client = parts.make_client(options);
   const Outcome outcome = client.run_operation(kMetaGroup, std::move(step));

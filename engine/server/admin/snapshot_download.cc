@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "engine/server/admin/elections.h"
 #include "engine/server/admin/refusal.h"
 
 namespace synchrodb {
@@ -10,6 +11,8 @@ namespace {
 
 constexpr std::size_t kPieceBytes = 256 * 1024;
 constexpr Duration kSnapshotPollInterval = milliseconds(10);
+constexpr Duration kCutTimeout = seconds(5);
+constexpr Duration kCutRetryInterval = milliseconds(100);
 
 }  // namespace
 
@@ -41,7 +44,12 @@ void SnapshotDownload::open(std::uint64_t index) {
 void SnapshotDownload::open_cut(std::uint64_t index) {
   require(index == 0, "that snapshot is gone: begin again with index 0");
   reader_.reset();
+  const Instant deadline = parts_.host.now() + at_least_an_election(parts_, kCutTimeout);
   Result<std::unique_ptr<SnapshotReader>> cut = parts_.node.take_cut();
+  while (!cut && parts_.host.now() < deadline) {
+    parts_.host.sleep(kCutRetryInterval);
+    cut = parts_.node.take_cut();
+  }
   if (!cut) {
     refuse("no backup was taken: " + cut.error().message +
            ". Try again; if a majority is lost, see `synchrodb-server recover --help`");
