@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "net/peer/host_lookup.h"
+
 namespace synchrodb::net {
 namespace {
 
@@ -16,7 +18,7 @@ constexpr kj::Duration kSlowLookup = 1 * kj::SECONDS;
 constexpr kj::Duration kLongestLookup = 60 * kj::SECONDS;
 constexpr kj::Duration kBetweenComplaints = 60 * kj::SECONDS;
 
-// KJ passes on the C library's words, not its code.
+// The exception has the C library's words, not its code.
 bool is_lookup_error(const kj::Exception& failure, int code) {
   return std::strstr(failure.getDescription().cStr(), gai_strerror(code)) != nullptr;
 }
@@ -28,8 +30,7 @@ kj::Exception lookup_failure(const std::string& address, const std::string& what
 
 }  // namespace
 
-Resolver::Resolver(kj::AsyncIoContext& io)
-    : network_(io.provider->getNetwork()), timer_(io.provider->getTimer()) {}
+Resolver::Resolver(kj::AsyncIoContext& io) : io_(io), timer_(io.provider->getTimer()) {}
 
 kj::Promise<Resolver::Address> Resolver::resolve(const std::string& address) {
   Entry& entry = entries_[address];
@@ -79,7 +80,7 @@ void Resolver::look_up(const std::string& address, Entry& entry) {
                         ? lookup_failure(address, "failed: no name server answers")
                         : kj::mv(failure);
   };
-  entry.lookup = kj::evalNow([&] { return network_.parseAddress(address.c_str()); })
+  entry.lookup = kj::evalNow([&] { return look_up_host(io_, address); })
                      .exclusiveJoin(kj::mv(overdue))
                      .then(kj::mv(answered), kj::mv(failed))
                      .fork();

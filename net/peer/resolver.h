@@ -45,7 +45,7 @@ class Resolver {
   void look_up(const std::string& address, Entry& entry);
   void tell(const std::string& address, Entry& entry, const std::string& what);
 
-  kj::Network& network_;
+  kj::AsyncIoContext& io_;
   kj::Timer& timer_;
   std::map<std::string, Entry> entries_;
 };

@@ -62,6 +62,23 @@ class Names(Case):
         restarts.end()
         self.eventually(lambda: "no such host" in stays.log(), stays.log)
 
+    def test_a_node_answers_and_stops_while_a_lookup_hangs(self):
+        stays, restarts = self.pair()
+        self.names.answer("127.0.0.1", after_ms=2000 * DEADLINE)
+        restarts.end()
+        self.eventually(lambda: "is slow" in stays.log(), stays.log)
+        stays.get("/healthz")
+        stays.process.terminate()
+        self.assertEqual(stays.process.wait(DEADLINE), 0)
+
+    def test_the_addresses_of_a_name_are_tried_in_turn(self):
+        node = self.server("--bind", "127.0.0.1")
+        for addresses, served in (("127.0.0.2,127.0.0.1", True), ("127.0.0.2,127.0.0.3", False)):
+            self.names.answer(addresses)
+            done = self.cli("-h", "node.test", "-p", node.port, "PING")
+            self.assertEqual(done.returncode == 0, served, done.stderr)
+            self.assertEqual("Connection refused" in done.stderr, not served, done.stderr)
+
     def test_a_lookup_does_not_count_against_the_timeout_of_the_command_line(self):
         node = self.server()
         self.names.answer("127.0.0.1", after_ms=1200)

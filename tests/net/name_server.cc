@@ -1,12 +1,13 @@
 // A name server for tests, by LD_PRELOAD. It knows the names that end in ".test", and asks nobody.
 // The file $NAME_SERVER says how it answers: "MILLISECONDS ADDRESS", where the address may also be
-// "down" or "unknown".
+// "down" or "unknown", or several addresses with commas.
 #include <dlfcn.h>
 #include <netdb.h>
 
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -27,5 +28,10 @@ int look_up(const char* name, const char* service, const addrinfo* hints, addrin
   std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
   if (answer == "down") return EAI_AGAIN;
   if (answer == "unknown") return EAI_NONAME;
-  return real(answer.c_str(), service, hints, found);
+  std::istringstream addresses(answer);
+  for (std::string address; std::getline(addresses, address, ',');) {
+    if (const int status = real(address.c_str(), service, hints, found); status != 0) return status;
+    while (*found != nullptr) found = &(*found)->ai_next;
+  }
+  return 0;
 }
