@@ -174,7 +174,10 @@ def test_modules_count_as_workers_find_them_on_disk(tmp_path, monkeypatch):
     ("global late; import mine as late", True), ("held = mine; return lambda: held", True),
     ("return mine.__dict__[node]", True), ("return mine.inner.other()", False),
     ("import mine; return mine.inner.other", False),
-    ("from mine import inner; inner.other", False)])
+    ("from mine import inner; inner.other", False),
+    # Python 3.13 fuses the store of the import with the next load, or two loads.
+    ("import mine as alias; return alias", True), ("import mine; node(); return mine, node", True),
+    ("import mine; node(); return node, mine.inner.other", False)])
 def test_a_module_that_is_handed_on_counts_as_a_whole(body, noticed, monkeypatch):
     def with_answer(answer):
         mine = types.ModuleType("mine")

@@ -18,6 +18,7 @@ import hashlib
 import importlib
 import itertools
 import os
+import re
 import sys
 import sysconfig
 import types
@@ -183,12 +184,11 @@ class _Uses:
     def __init__(self, code: types.CodeType) -> None:
         codes = list(_nested(code))
         self.names = sorted({name for each in codes for name in each.co_names})
-        self.steps = [step for each in codes for step in dis.get_instructions(each)
-                      if step.opname != "EXTENDED_ARG"]
+        self.steps = [step for each in codes for step in _steps(each)]
         pairs = list(itertools.pairwise(self.steps))
         # Loaded for something else than an attribute: stored, passed or returned.
-        self._handed_on = {name for step, after in pairs for name in _loaded(step)
-                           if name != step.argval or after.opname not in _ATTRIBUTE_LOADS}
+        self._handed_on = {step.argval for step, after in pairs
+                           if _loads_name(step) and after.opname not in _ATTRIBUTE_LOADS}
         # What an import binds is handed on with its alias, and whenever others see that.
         for step, after in pairs:
             if step.opname in ("IMPORT_NAME", "IMPORT_FROM") and (
@@ -201,12 +201,19 @@ class _Uses:
         return name in self._handed_on or "getattr" in self.names or "__dict__" in self.names
 
 
-def _loaded(step: dis.Instruction) -> tuple[str, ...]:
-    """The names that an instruction loads; from Python 3.13 on there may be two."""
-    if "LOAD_" not in step.opname or step.opname in ("LOAD_CONST", "LOAD_CLOSURE"):
-        return ()
-    names = step.argval if isinstance(step.argval, tuple) else (step.argval,)
-    return tuple(name for name in names if isinstance(name, str))
+def _steps(code: types.CodeType) -> Iterator[dis.Instruction]:
+    """The instructions, each with one effect: Python 3.13 fuses two loads or stores of locals."""
+    for step in dis.get_instructions(code):
+        if fused := re.fullmatch(r"(\w+_FAST\w*?)_((?:LOAD|STORE)_FAST\w*)", step.opname):
+            for opname, name in zip(fused.groups(), step.argval, strict=True):
+                yield step._replace(opname=opname, argval=name)
+        elif step.opname != "EXTENDED_ARG":
+            yield step
+
+
+def _loads_name(step: dis.Instruction) -> bool:
+    return ("LOAD_" in step.opname and step.opname not in ("LOAD_CONST", "LOAD_CLOSURE")
+            and isinstance(step.argval, str))
 
 
 def _checksum(words: str) -> str:
