@@ -1,5 +1,6 @@
 """Applications in the simulator: what is found, what repeats, and what is refused."""
 
+import itertools
 import os
 import pickle
 import subprocess
@@ -46,8 +47,8 @@ def printed(run):
     return [event.text for event in run.events if event.kind == "output"]
 
 
-def first_failure(test):
-    return next(run for run in map(test.simulate, range(100)) if not run.ok)
+def failures(test):
+    return (run for run in map(test.simulate, range(100)) if not run.ok)
 
 
 def digests_in_a_fresh_interpreter(seeds, hash_seed):
@@ -65,10 +66,15 @@ def digests_in_a_fresh_interpreter(seeds, hash_seed):
 
 @pytest.mark.parametrize("make, message, fault", BUGS)
 def test_a_classic_bug_is_found_and_shrunk_and_its_correction_passes(make, message, fault):
-    failing = first_failure(make(fixed=False))
-    assert failing.violated == "app-assertion" and message in failing.detail
-    small = failing.shrink(max_runs=12).run
-    assert small.cause == failing.cause and len(small.plan.faults) == 1
+    # A failure may need a second fault that shifts a request into the first. Which seeds do depends
+    # on the handshake and the retries of the installed redis-py.
+    for failing in itertools.islice(failures(make(fixed=False)), 4):
+        assert failing.violated == "app-assertion" and message in failing.detail
+        small = failing.shrink(max_runs=12).run
+        assert small.cause == failing.cause
+        if len(small.plan.faults) == 1:
+            break
+    assert len(small.plan.faults) == 1
     assert fault in small.plan.faults[0].fault and message in str(small.explain())
     assert make(fixed=True).simulate(plan=failing.plan).ok
 
@@ -266,7 +272,7 @@ def test_the_page_keeps_a_programs_text_as_text(simulate, tmp_path):
 
 def test_an_app_is_a_workload_like_any_other(tmp_path):
     test = lost_job(fixed=False)
-    run = first_failure(test)
+    run = next(failures(test))
     done = sdb.campaign(test, [run.seed, run.seed + 1], jobs=1)
     assert done.causes[run.cause][0].row["digest"] == run.digest
     assert str(pickle.loads(pickle.dumps(run)).explain()) == str(run.explain())

@@ -6,6 +6,7 @@ Failovers are waited for, so a busy machine only slows these tests. experiments_
 
 import contextlib
 import os
+import re
 import sys
 import time
 
@@ -172,11 +173,12 @@ def test_bad_arguments(make, error, said):
         make()
 
 
-@pytest.mark.parametrize("system, said", [(sdb.RedisSentinel, "Bad directive"),
-                                          (sdb.Etcd, "ended with 2")])
+@pytest.mark.parametrize("system, said", [
+    # Redis 8 takes an unknown directive for that of a module, which it then misses.
+    (sdb.RedisSentinel, "Bad directive|Unresolved Configuration"), (sdb.Etcd, "ended with 2")])
 def test_an_unknown_option_is_reported_with_the_servers_output(tmp_path, system, said):
     error = failure(system(1, directory=tmp_path, options={"no-such": 1}))
-    assert error.startswith("node 1 ended with") and "no-such" in error and said in error
+    assert error.startswith("node 1 ended with") and "no-such" in error and re.search(said, error)
 
 
 WEB_SERVER = """
