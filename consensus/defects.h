@@ -193,6 +193,8 @@ enum class Defect : std::uint8_t {
   kQueuedScriptUnrestricted,
   kConnectionKeepsOldRules,
   kRestartTrustsOldUsers,
+  kDeletedAdminReturns,
+  kHandOverFailsWaiter,
   kStaleReadOverGroups,
   kReadAwaitsOlderStamp,
   // Placement.

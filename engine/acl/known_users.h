@@ -4,6 +4,7 @@
 // `nopass`, the node's option `requirepass` is its password.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "consensus/types.h"
 #include "engine/acl/user.h"
 #include "engine/acl/user_table.h"
 
@@ -40,7 +42,15 @@ class KnownUsers {
 
   // Whether this copy has been the cluster's newest at some time since the node's start.
   bool confirmed() const { return confirmed_; }
-  void confirm() { confirmed_ = true; }
+  void confirm() {
+    confirmed_ = true;
+    doubted_since_ = kNever;
+  }
+  // The node has lost touch with the leader, and may have missed changes since then.
+  void doubt_since(Instant time) { doubted_since_ = std::min(doubted_since_, time); }
+  bool doubted() const { return doubted_since_ != kNever; }
+  // Whether a login at that time may have been accepted by outdated users. Ends with confirm().
+  bool doubts_login_at(Instant time) const { return !confirmed_ || time >= doubted_since_; }
 
   const Users& all() const { return users_; }
   // Null if there is no such user.
@@ -61,6 +71,7 @@ class KnownUsers {
   UserTable table_;
   Users users_{{std::string(kDefaultUser), initial_default_user()}};
   bool confirmed_ = false;
+  Instant doubted_since_ = kNever;
 };
 
 }  // namespace synchrodb::acl

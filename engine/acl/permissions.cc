@@ -109,6 +109,17 @@ Reply error_for(const Denial& denial) {
                       (denial.of == Denial::Of::kKey ? "keys" : "channels") + " used as arguments");
 }
 
+Reply error_in_transaction(const Denial& denial) {
+  constexpr const char* kWhat[] = {"execute the command or subcommand", "touch the specified keys",
+                                   "access one of the channels used as arguments"};
+  return Reply::error(
+      std::string(
+          "NOPERM ACLs rules changed between the moment the transaction was accumulated and the "
+          "EXEC call. This command is no longer allowed for the following reason: no permission "
+          "to ") +
+      kWhat[static_cast<std::size_t>(denial.of)]);
+}
+
 Reply error_in_script(const Denial& denial) {
   constexpr const char* kWhat[] = {
       "run this command or subcommand",

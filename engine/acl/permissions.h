@@ -36,8 +36,9 @@ class Permissions {
   bool everything_ = false;
 };
 
-// The error for a client, and that for a script.
+// The error for a client, that for a command which was queued, and that for a script.
 Reply error_for(const Denial& denial);
+Reply error_in_transaction(const Denial& denial);
 Reply error_in_script(const Denial& denial);
 
 // Joins the words from one that begins with "(" to the next that ends with ")".

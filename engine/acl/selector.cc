@@ -27,6 +27,19 @@ Error after_wildcard(const std::string& kind, const std::string& list) {
                                    kind + "' to start with an empty list of " + list};
 }
 
+// Valkey 9.1 has these rules, and lists one of them for every user.
+bool is_about_databases(std::string_view rule) {
+  return equals_ignoring_case(rule, "alldbs") || equals_ignoring_case(rule, "resetdbs") ||
+         equals_ignoring_case(rule.substr(0, 3), "db=");
+}
+
+// "alldbs" is not stored: it always holds, and older nodes would take the user for unreadable.
+Result<> check_database_rule(std::string_view rule) {
+  if (equals_ignoring_case(rule, "alldbs")) return {};
+  return Error{ErrorCode::kInvalid,
+               "A user cannot be restricted to some databases: its rules hold in all of them"};
+}
+
 bool matches(std::string_view pattern, std::string_view name) {
   return pattern == "*" || glob_match(pattern, name);
 }
@@ -88,6 +101,8 @@ Result<> Selector::apply(std::string_view rule, const CommandNames& known) {
     keys_.clear();
   } else if (equals_ignoring_case(rule, "resetchannels")) {
     channels_.clear();
+  } else if (is_about_databases(rule)) {
+    return check_database_rule(rule);
   } else {
     return bad_syntax();
   }
@@ -104,7 +119,7 @@ Result<> Selector::add_command(bool allows, std::string name, const CommandNames
   for (std::size_t i = 0; name.starts_with('@') && i < all_categories().size(); ++i) {
     if (all_categories()[i] == std::string_view(name).substr(1)) category = i;
   }
-  if (!category && known && !known(name))
+  if (!category && known && !known(name, allows))
     return Error{ErrorCode::kInvalid, "Unknown command or category name in ACL"};
   const std::string parts = name + "|";
   std::erase_if(commands_, [&](const CommandRule& older) {

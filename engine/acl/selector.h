@@ -22,8 +22,10 @@ struct Denial {
   std::string object;  // the name of that
 };
 
-// Whether a rule may name this command: "get", "client|id", "select|0". Empty: any.
-using CommandNames = std::function<bool(std::string_view)>;
+// Whether a rule may allow this name, or else deny it: "get", "client|id", "select|0", or a
+// category that does not exist here. Empty: any. A rule about what does not exist is kept, and has
+// no effect.
+using CommandNames = std::function<bool(std::string_view name, bool allows)>;
 
 class Selector {
  public:

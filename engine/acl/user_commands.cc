@@ -1,5 +1,6 @@
 #include "engine/acl/user_commands.h"
 
+#include "consensus/defects.h"
 #include "engine/acl/user_table.h"
 
 namespace synchrodb::acl {
@@ -10,21 +11,24 @@ Reply read_users(const ReadContext& context, Args args) {
   return Reply::bulk(context.users->encode());
 }
 
+// The arguments of a change follow its name and its author.
+using Change = Reply (*)(WriteContext&, Args);
+
 Reply set_user(WriteContext& context, Args args) {
   UserTable& users = *context.users;
-  const std::string_view name = args[1];
-  if (users.find(name) != args[2]) return Reply::integer(0);
-  const std::size_t others = users.bytes() - (args[2].empty() ? 0 : name.size() + args[2].size());
-  if (others + name.size() + args[3].size() > UserTable::kMaxBytes)
+  const std::string_view name = args[0];
+  if (users.find(name) != args[1]) return Reply::integer(0);
+  const std::size_t others = users.bytes() - (args[1].empty() ? 0 : name.size() + args[1].size());
+  if (others + name.size() + args[2].size() > UserTable::kMaxBytes)
     return Reply::error("ERR the rules of all users together may take at most 1 MiB");
-  users.set(name, args[3]);
+  users.set(name, args[2]);
   context.announce();
   return Reply::integer(1);
 }
 
 Reply delete_users(WriteContext& context, Args args) {
   std::int64_t deleted = 0;
-  for (const std::string_view name : args.subspan(1)) {
+  for (const std::string_view name : args) {
     context.step();
     if (context.users->find(name).empty()) continue;
     context.users->set(name, "");
@@ -34,13 +38,33 @@ Reply delete_users(WriteContext& context, Args args) {
   return Reply::integer(deleted);
 }
 
+template <Change change>
+Reply with_author(WriteContext& context, Args args) {
+  if (context.users->find(args[1]) != args[2] && !defect(Defect::kDeletedAdminReturns))
+    return Reply::nil();
+  return change(context, args.subspan(3));
+}
+
+template <Change change>
+Reply without_author(WriteContext& context, Args args) {
+  if (context.feature_level >= kUserChangesLevel) return Reply::nil();
+  return change(context, args.subspan(1));
+}
+
 constexpr CommandSpec kUserRows[] = {
     command_row(CommandGroup::kServer, kReadUsers, 2, kRead, {}, &read_users, kUsersLevel, "digest",
                 "Returns the table of users, unless it has this digest.", "", "O(N)"),
-    command_row(CommandGroup::kServer, kSetUser, 4, kWrite, {}, &set_user, kUsersLevel,
-                "name old new", "Replaces a user's record.", "", "O(log(N))"),
-    command_row(CommandGroup::kServer, kDeleteUsers, -2, kWrite, {}, &delete_users, kUsersLevel,
-                "name [name ...]", "Deletes users.", "", "O(log(N)) for each name"),
+    command_row(CommandGroup::kServer, kSetUser, 4, kWrite, {}, &without_author<&set_user>,
+                kUsersLevel, "name old new", "Replaces a user's record.", "", "O(log(N))"),
+    command_row(CommandGroup::kServer, kDeleteUsers, -2, kWrite, {}, &without_author<&delete_users>,
+                kUsersLevel, "name [name ...]", "Deletes users.", "", "O(log(N)) for each name"),
+    command_row(CommandGroup::kServer, kSetUserAs, 6, kWrite, {}, &with_author<&set_user>,
+                kUserChangesLevel, "author record name old new",
+                "Replaces a user's record, if the author's is unchanged.", "", "O(log(N))"),
+    command_row(CommandGroup::kServer, kDeleteUsersAs, -4, kWrite, {}, &with_author<&delete_users>,
+                kUserChangesLevel, "author record name [name ...]",
+                "Deletes users, if the author's record is unchanged.", "",
+                "O(log(N)) for each name"),
 };
 
 }  // namespace

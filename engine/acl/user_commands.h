@@ -8,9 +8,17 @@ namespace synchrodb::acl {
 
 // digest: the encoded table; nil if it has that digest.
 inline constexpr const char* kReadUsers = "synchrodb.users";
-// name old-record new-record: 1; or 0 if the user's record is not the old one.
+
+// A change names its author, and the record by which the author's node has allowed it. If the table
+// has another record for the author by now, nothing is changed, and the reply is nil.
+//
+// author author-record name old-record new-record: 1; or 0 if the user's record is not the old one.
+inline constexpr const char* kSetUserAs = "synchrodb.setuseras";
+// author author-record name [name ...]: how many there were.
+inline constexpr const char* kDeleteUsersAs = "synchrodb.deluseras";
+
+// The same without the first two arguments. From kUserChangesLevel on, the reply is always nil.
 inline constexpr const char* kSetUser = "synchrodb.setuser";
-// name [name ...]: how many there were.
 inline constexpr const char* kDeleteUsers = "synchrodb.deluser";
 
 CommandRows user_rows();

@@ -45,12 +45,12 @@ void Connection::add(std::vector<std::string> argv) {
   if (auto* watched = std::get_if<WatchStep>(&step)) return watch(*watched);
   if (auto* waits = std::get_if<WaitStep>(&step)) return wait(std::move(*waits));
   if (auto* follows = std::get_if<FollowStep>(&step)) return follow(std::move(*follows));
-  Request& request = std::get<WriteStep>(step).request;
+  auto& [request, has_permissions] = std::get<WriteStep>(step);
   if (tracks()) track(request);
   if (!request.transaction) {
     return batch(std::move(request.commands.front()), request.database, true);
   }
-  transaction(std::move(request));
+  transaction(std::move(request), has_permissions);
 }
 
 void Connection::track(const Request& request) {
@@ -59,22 +59,21 @@ void Connection::track(const Request& request) {
 
 void Connection::restrict_scripts(Request& request) const {
   if (login_ == nullptr || !login_->is_restricted()) return;
-  const auto runs_script = [](const std::vector<std::string>& argv) {
-    const CommandSpec& command = *find_command(argv[0]);
-    return command.group == CommandGroup::kScripting && command.subcommands.empty();
+  const auto is_script = [](const std::vector<std::string>& argv) {
+    return runs_script(*find_command(argv[0]));
   };
-  if (std::ranges::any_of(request.commands, runs_script))
+  if (std::ranges::any_of(request.commands, is_script))
     request.permissions = login_->user->permissions.text();
 }
 
-void Connection::transaction(Request request) {
+void Connection::transaction(Request request, bool has_permissions) {
   execute_batch();
   if (lost_) return;
   const Instant begin = clock_.now();
   replies_.emplace_back();
   const std::size_t place = replies_.size() - 1;
   if (defect(Defect::kExecIgnoresSelect)) request.database = 0;
-  if (!defect(Defect::kQueuedScriptUnrestricted)) restrict_scripts(request);
+  if (!has_permissions && !defect(Defect::kQueuedScriptUnrestricted)) restrict_scripts(request);
   Reply reply = write(request, place);
   if (lost_) return;
   if (is_refused_before_the_log(internal_error_in(reply))) {

@@ -100,7 +100,7 @@ class Connection {
   bool tracks() const { return tracking_ != nullptr && tracking_->on(); }
   void track(const Request& request);
   void restrict_scripts(Request& request) const;
-  void transaction(Request request);
+  void transaction(Request request, bool has_permissions);
   void wait(WaitStep step);
   void follow(FollowStep step);
   Reply read_when_there_is_more(FollowStep& step, Instant until);

@@ -109,6 +109,8 @@ Step Session::exec() {
   step.request.database = database_;
   step.request.commands = std::move(queue_);
   step.request.watched = std::move(watched_);
+  step.has_permissions = permissions_.has_value();
+  step.request.permissions = permissions_.value_or("");
   leave_transaction();
   if (doomed) {
     return Reply::error("EXECABORT Transaction discarded because of previous errors.");
@@ -116,6 +118,12 @@ Step Session::exec() {
   // Nothing to do and nothing to compare: not worth a log entry.
   if (step.request.commands.empty() && step.request.watched.empty()) return Reply::array({});
   return step;
+}
+
+void Session::revise_queue(const std::vector<std::size_t>& dropped, std::string permissions) {
+  for (const std::size_t position : dropped) queue_.at(position).clear();
+  std::erase_if(queue_, [](const std::vector<std::string>& argv) { return argv.empty(); });
+  permissions_ = std::move(permissions);
 }
 
 bool Session::queued_writes() const {
@@ -148,6 +156,7 @@ void Session::leave_transaction() {
   in_transaction_ = false;
   doomed_ = false;
   queue_.clear();
+  permissions_.reset();
   unwatch();
 }
 

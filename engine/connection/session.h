@@ -15,6 +15,7 @@
 // command is handled, reads and writes need not be.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -34,6 +35,7 @@ struct ReadStep {
 // `request.session` and `request.sequence` are left zero: exactly-once is the submitter's business.
 struct WriteStep {
   Request request;
+  bool has_permissions = false;  // `request.permissions` is set already, by revise_queue()
 };
 
 // The same for `request`.
@@ -58,6 +60,11 @@ struct WatchStep {
 
 using Step = std::variant<Reply, ReadStep, WriteStep, WaitStep, FollowStep, WatchStep>;
 
+// Whether the permissions of the command's user must travel with it.
+inline bool runs_script(const CommandSpec& command) {
+  return command.group == CommandGroup::kScripting && command.subcommands.empty();
+}
+
 class Session {
  public:
   // `argv` is one command as the client sent it. An empty one is answered with an error.
@@ -74,6 +81,9 @@ class Session {
   bool in_transaction() const { return in_transaction_; }
   std::size_t queued() const { return queue_.size(); }
   const std::vector<std::vector<std::string>>& queue() const { return queue_; }
+  // Just before EXEC: drops the queued commands at these ascending positions, and gives the scripts
+  // among the others these permissions.
+  void revise_queue(const std::vector<std::size_t>& dropped, std::string permissions);
   bool queued_writes() const;  // a write is among them
   const std::vector<WatchedKey>& watched() const { return watched_; }
 
@@ -100,6 +110,7 @@ class Session {
   bool doomed_ = false;
   std::uint8_t database_ = 0;
   std::vector<std::vector<std::string>> queue_;
+  std::optional<std::string> permissions_;
   std::vector<WatchedKey> watched_;
   HashMap<std::string, bool> watched_names_;  // the same keys
 };

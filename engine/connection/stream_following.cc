@@ -13,6 +13,12 @@ namespace {
 constexpr Duration kLookAtStreams = seconds(30);
 constexpr Duration kLookWithoutNews = milliseconds(100);
 
+// There is no leader, or the slots are between two groups. A client that waits already outlasts
+// that.
+bool is_temporary_failure(const Reply& reply) {
+  return reply.has_error_code("CLUSTERDOWN") || reply.has_error_code("TRYAGAIN");
+}
+
 // Of what XINFO answers.
 const std::string& field_of(const Reply& facts, std::string_view name) {
   const std::vector<Reply>& pairs = facts.elements();
@@ -48,6 +54,10 @@ Reply Connection::read_when_there_is_more(FollowStep& step, Instant until) {
     Reply found = read(encode(step.request), consistency_);
     // There may be a stream again.
     if (!first && found.has_error_code("WRONGTYPE")) found = Reply::nil_array();
+    if (!first && is_temporary_failure(found) && clock_.now() < until) {
+      if (await_news(*news, std::min(until, clock_.now() + kLookWithoutNews))) continue;
+      return Reply::nil_array();
+    }
     if (!found.is_nil() || clock_.now() >= until) return found;
     if (tracks()) tracking_->settle();  // there may be no reply for long
     if (first) {

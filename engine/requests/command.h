@@ -69,7 +69,8 @@ struct Request {
   Waiting waiting = Waiting::kNot;
   // False: memory was full when it came, so its scripts may not call what needs more.
   bool may_grow = true;
-  // What its scripts may call, as acl::Permissions::text() has it. Empty: everything.
+  // What its scripts may call, as acl::Permissions::text() has it. Empty: everything. A
+  // transaction may have several lines: engine/acl/script_permissions.h.
   std::string permissions;
 
   bool operator==(const Request&) const = default;

@@ -75,7 +75,7 @@ inline constexpr std::uint32_t kPlacementLevel = 2;
 inline constexpr std::uint32_t kFieldExpiryLevel = 3;
 // Of what Redis 8 and Valkey 9 added to RESTORE and to scripts.
 inline constexpr std::uint32_t kCurrentServersLevel = 3;
-// Of changes of users that name their author, and of the rules of newer servers.
+// Of changes of users that name their author, and of permissions for each script of a request.
 inline constexpr std::uint32_t kUserChangesLevel = 3;
 // Of the table of subscriptions.
 inline constexpr std::uint32_t kSubscribersLevel = 3;

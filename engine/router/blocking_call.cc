@@ -12,16 +12,17 @@ namespace synchrodb {
 
 BlockingCall::BlockingCall(Clock& clock, Fibers& fibers, Transport& transport,
                            const RetryPolicy& retry, GroupClient& group, Request& request,
-                           const WaitOptions& options)
+                           const WaitOptions& options, bool has_waited)
     : clock_(clock),
       fibers_(fibers),
       transport_(transport),
-      renewal_(retry.wait_renewal),
+      retry_(retry),
       group_(group),
       request_(request),
       options_(options),
       since_(clock.now()),
-      until_(options.timeout == Duration{} ? kNever : since_ + options.timeout) {}
+      until_(options.timeout == Duration{} ? kNever : since_ + options.timeout),
+      accepted_(has_waited) {}
 
 Outcome BlockingCall::run() && {
   request_.waiting = Waiting::kFirst;
@@ -37,7 +38,9 @@ Outcome BlockingCall::run() && {
 std::optional<Outcome> BlockingCall::send_once() {
   if (!group_.session() || request_.session != group_.session()) {
     std::optional<Outcome> failed = group_.name(request_);
-    if (failed) return accepted_ ? std::nullopt : std::move(failed);
+    // Once its time is out, only a request that has a name can look for elements a last time.
+    const bool goes_on = accepted_ && (request_.session || clock_.now() < until_);
+    if (failed) return goes_on ? std::nullopt : std::move(failed);
   }
   return judge(group_.submit_held(request_, *this));
 }
@@ -48,9 +51,7 @@ std::optional<Outcome> BlockingCall::judge(Outcome outcome) {
   if (outcome.kind == Outcome::Kind::kFailed) {
     const bool refused = outcome.reply.is_error();
     if (!uncertain_) {
-      // A call that waits already outlasts the time without a leader.
-      const bool goes_on = accepted_ && clock_.now() < until_;
-      if (refused || !(goes_on || left_)) return outcome;
+      if (refused || !(outlasts_missing_leader() || left_)) return outcome;
       return std::nullopt;
     }
     if (!refused) return std::nullopt;
@@ -71,6 +72,14 @@ std::optional<Outcome> BlockingCall::judge(Outcome outcome) {
   if (!outcomes::answered(outcome) || is_wanted()) return outcome;
   uncertain_ = true;  // it has popped something for a client that is gone
   return std::nullopt;
+}
+
+// A call that waits already outlasts the time without a leader. Even past its own timeout, it gets
+// the whole call timeout to find the next one: the time that it was held was no search.
+bool BlockingCall::outlasts_missing_leader() const {
+  const Instant now = clock_.now();
+  if (accepted_ && now < until_) return true;
+  return released_ != kNever && now - released_ < retry_.call_timeout;
 }
 
 Outcome BlockingCall::end() {
@@ -122,7 +131,7 @@ Outcome BlockingCall::look_for_elements() {
 
 Duration BlockingCall::hold_time() const {
   if (defect(Defect::kWaitEndsAtFullSeconds)) return seconds(1);
-  return std::clamp(until_ - clock_.now(), Duration{}, renewal_);
+  return std::clamp(until_ - clock_.now(), Duration{}, retry_.wait_renewal);
 }
 
 bool BlockingCall::is_wanted() {
@@ -137,6 +146,7 @@ Result<ClientReply> BlockingCall::exchange(NodeId node, ClientRequest request, I
   };
   request.waited = defect(Defect::kWaiterLosesPlace) ? Duration{} : clock_.now() - since_;
   request.patience = hold_time();
+  const Instant sent = clock_.now();
   // Shared with the callback, which may outlive this fiber when the fiber is cancelled.
   const auto pending = std::make_shared<Pending>();
   pending->done = options_.news != nullptr ? options_.news : std::make_shared<Event>(fibers_);
@@ -150,6 +160,14 @@ Result<ClientReply> BlockingCall::exchange(NodeId node, ClientRequest request, I
       holder_ = node;
       return Error{ErrorCode::kTimeout, "nobody waits for the answer any more"};
     }
+  }
+  // A node that does not lead says so at once. A late redirect comes from one that has stepped
+  // down.
+  const Result<ClientReply>& answer = *pending->answer;
+  if (answer && answer.value().status == ClientReply::Status::kNotLeader &&
+      clock_.now() - sent > retry_.backoff_max && !defect(Defect::kHandOverFailsWaiter)) {
+    accepted_ = true;
+    released_ = clock_.now();
   }
   return std::move(*pending->answer);
 }

@@ -24,8 +24,9 @@ struct WaitOptions {
 class BlockingCall final : private HeldRequest {
  public:
   // References outlive the call. `request`: one command that may block (kBlocking).
+  // `has_waited`: it has done so at another group, or before a refusal.
   BlockingCall(Clock& clock, Fibers& fibers, Transport& transport, const RetryPolicy& retry,
-               GroupClient& group, Request& request, const WaitOptions& options);
+               GroupClient& group, Request& request, const WaitOptions& options, bool has_waited);
 
   // Parks. The reply is a nil array if there was nothing to pop in time.
   Outcome run() &&;
@@ -34,6 +35,7 @@ class BlockingCall final : private HeldRequest {
   // Both give nothing if the call has no outcome yet.
   std::optional<Outcome> send_once();
   std::optional<Outcome> judge(Outcome outcome);
+  bool outlasts_missing_leader() const;
   // Afterwards it is certain that the request pops nothing any more.
   Outcome end();
   Outcome withdraw();
@@ -47,16 +49,17 @@ class BlockingCall final : private HeldRequest {
   Clock& clock_;
   Fibers& fibers_;
   Transport& transport_;
-  Duration renewal_;
+  const RetryPolicy& retry_;
   GroupClient& group_;
   Request& request_;
   const WaitOptions& options_;
   Instant since_;
   Instant until_;
-  NodeId holder_;           // of the request when the client disconnected
-  bool accepted_ = false;   // a leader has let it wait
-  bool uncertain_ = false;  // an attempt without an answer may still pop something
-  bool left_ = false;       // the client has disconnected
+  Instant released_ = kNever;  // when a leader that stepped down gave the request back
+  NodeId holder_;              // of the request when the client disconnected
+  bool accepted_;              // a leader has let it wait
+  bool uncertain_ = false;     // an attempt without an answer may still pop something
+  bool left_ = false;          // the client has disconnected
 };
 
 }  // namespace synchrodb

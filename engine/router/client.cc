@@ -271,13 +271,14 @@ Outcome Client::wait(Request& request, WaitOptions wait_options) {
   const Instant until =
       wait_options.timeout == Duration{} ? kNever : clock_.now() + wait_options.timeout;
   std::optional<Retry> retry;
+  bool has_waited = false;
   while (true) {
     const Instant sent = clock_.now();
     if (until != kNever) wait_options.timeout = std::max(until - sent, nanoseconds(1));
     const GroupId id =
         routes().sharded ? routes().group_for(routing_scope_of(request)) : kMetaGroup;
     Outcome outcome = id ? BlockingCall(clock_, fibers_, transport_, options_.retry, group(id),
-                                        request, wait_options)
+                                        request, wait_options, has_waited)
                                .run()
                          : refuse_spread();
     const std::optional<Refusal>& refusal = outcome.refusal;
@@ -287,8 +288,13 @@ Outcome Client::wait(Request& request, WaitOptions wait_options) {
     if (wait_options.goes_on && !wait_options.goes_on()) return outcomes::of(Reply::nil_array());
     // To have waited for an element is no sign of trouble. Past `until`, it waited for a lock.
     const bool awaited_element = sent < until && clock_.now() - sent > options_.retry.backoff_max;
+    has_waited |= awaited_element;
     if (!retry || awaited_element) retry.emplace(*this);
-    if (!retry->goes_on(*refusal)) return outcomes::refused_too_long();
+    if (!retry->goes_on(*refusal)) {
+      // A client that waits already outlasts a move that is slow to end.
+      if (!has_waited || clock_.now() >= until) return outcomes::refused_too_long();
+      retry.reset();
+    }
     request.session = {};  // its name is used up
   }
 }

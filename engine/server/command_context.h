@@ -55,7 +55,8 @@ class CommandContext final : public ServerContext {
   Reply read(const std::vector<std::string>& argv, std::uint8_t database) override;
   std::optional<Reply> write(std::vector<std::string> argv) override;
   bool confirm_users() override { return parts_.users->confirm(); }
-  void refresh_users() override { parts_.users->refresh(); }
+  bool confirm_users_unless_alone() override { return parts_.users->confirm_unless_alone(); }
+  bool refresh_users() override { return parts_.users->refresh(); }
   std::optional<acl::Login> log_in(std::string_view name, std::string_view password) override {
     return parts_.users->log_in(name, password);
   }

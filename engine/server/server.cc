@@ -11,6 +11,7 @@
 #include "engine/server/bootstrap/founding.h"
 #include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/folder/data_directory.h"
+#include "engine/server/folder/users_file.h"
 #include "engine/server/redirect.h"
 #include "engine/server/typed/typed_service.h"
 
@@ -18,6 +19,14 @@ namespace synchrodb {
 namespace {
 
 constexpr Duration kDrainTimeout = seconds(3);
+
+// A leader that hands over has spoken a moment ago.
+bool is_lost(const ServerParts& parts, NodeId leader) {
+  if (leader == parts.identity.node) return false;
+  const Duration limit = milliseconds(parts.options().consensus.election_timeout_ms) / 2;
+  return !parts.transport.connected(leader) ||
+         parts.transport.silence_of(leader).value_or(limit) >= limit;
+}
 
 }  // namespace
 
@@ -246,8 +255,10 @@ void Server::on_leader(GroupId group) {
   links_->abandon_requests(group, leader);
   if (leader == membership_.identity.node) node_->view().announce();
   feeds_->wake();
-  if (group == kMetaGroup && leader && leader != master_)
-    announce_new_master(*context_, std::exchange(master_, leader));
+  if (group == kMetaGroup && leader && leader != master_) {
+    const NodeId before = std::exchange(master_, leader);
+    announce_new_master(*context_, before, is_lost(*parts_, before));
+  }
   // Clients may fill their caches now, and the leader may be gone by the next look.
   if (group.value > looks_without_leader_.size()) return;
   int& looks = looks_without_leader_[group.value - 1];

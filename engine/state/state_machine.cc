@@ -8,6 +8,7 @@
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
+#include "engine/acl/script_permissions.h"
 #include "engine/state/data/machine_state.h"
 #include "engine/state/dispatch.h"
 #include "engine/state/shards/operations.h"
@@ -147,6 +148,9 @@ std::string_view StateMachine::feature_gated(std::string_view payload) const {
     return "copies";
   if (head.database > 0 && state_->feature_level < kDatabasesLevel) return "select";
   if (head.restricted && state_->feature_level < kUsersLevel) return "acl";
+  if (state_->feature_level < kUserChangesLevel &&
+      acl::ScriptPermissionsReader::has_several_lines(head.permissions))
+    return "auth";
   const CommandSpec* command = find_in(views, [this](const CommandSpec& one, std::size_t argc) {
     return one.level_of_call(argc) > state_->feature_level;
   });

@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kWaiters = 3;
 // A new leader holds blocked clients back for 250 ms of its own clock.
 constexpr Duration kHeldBack = milliseconds(320);
+// A client that a leader has held so long outlasts any time without a leader.
+constexpr Duration kHeldForLong = milliseconds(300);
 
 std::string element(std::size_t number) {
   return "element-" + std::to_string(number);
@@ -148,7 +150,10 @@ class BlockingDrill final : public Drill {
   void feed() {
     // In the hope of a fail-over.
     const TrueTime latest = site_.now() + milliseconds(site_.random().chance(1, 2) ? 1'500 : 0);
+    const TrueTime queued = site_.now();
     while (is_settled() && site_.now() < latest && !site_.stopped) site_.machine.sleep(Calm::kLook);
+    held_for_long_ =
+        queued_in_order_ && site_.calm.bounds().right_clocks && site_.now() - queued > kHeldForLong;
     const bool for_all = kind_ >= Kind::kReader || !is_settled() || !queued_in_order_;
     const std::size_t count = for_all ? kWaiters : 1 + site_.random().below(kWaiters);
     const ClientConnection::Commands commands = pushes(kind_ == Kind::kReader ? 1 : count);
@@ -173,6 +178,8 @@ class BlockingDrill final : public Drill {
       // With too few elements for all, a later waiter may have had this one's.
       const std::optional<Reply> reply =
           count == kWaiters || await_turn(waiter, due) ? waiter.client->receive(due) : std::nullopt;
+      if (reply && held_for_long_ && reply->has_error_code("CLUSTERDOWN"))
+        site_.violate("blocking-order", what + " was given up: " + reply->text());
       if (!served(reply)) return false;
       judge(what, element_in(*reply), kind_ == Kind::kReader ? 0 : i, taken);
     }
@@ -232,6 +239,7 @@ class BlockingDrill final : public Drill {
   Kind kind_ = Kind::kList;
   std::vector<Waiter> waiters_;
   bool queued_in_order_ = false;
+  bool held_for_long_ = false;
 };
 
 }  // namespace

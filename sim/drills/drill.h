@@ -65,6 +65,7 @@ void add_shutdown_drills(DrillSite& site, DrillList& drills);
 void add_failover_drill(DrillSite& site, DrillList& drills);
 void add_eviction_drill(DrillSite& site, DrillList& drills);
 void add_users_drill(DrillSite& site, DrillList& drills);
+void add_deleted_user_drill(DrillSite& site, DrillList& drills);
 void add_scan_drill(DrillSite& site, DrillList& drills);
 
 }  // namespace synchrodb::sim

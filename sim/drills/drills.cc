@@ -29,6 +29,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-blocking-ms", &add_shutdown_drills},
     DrillRow{"drill-failover-ms", &add_failover_drill},
     DrillRow{"drill-users-ms", &add_users_drill},
+    DrillRow{"drill-deleted-user-ms", &add_deleted_user_drill},
     DrillRow{"drill-scan-ms", &add_scan_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
 };

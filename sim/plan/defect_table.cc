@@ -419,6 +419,12 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kRestartTrustsOldUsers, "restart-trusts-old-users",
                "a node forwards commands by the users that it knew before its restart",
                "none known"},
+    DefectName{Defect::kDeletedAdminReturns, "deleted-admin-returns",
+               "a change of users is judged only by the copy of the node that was asked",
+               "SynchroDB 0.3.0"},
+    DefectName{Defect::kHandOverFailsWaiter, "hand-over-fails-waiter",
+               "the time that a client has been blocked counts as time without a leader",
+               "SynchroDB 0.3.0"},
     DefectName{
         Defect::kStaleReadOverGroups, "stale-read-over-groups",
         "after READONLY, a read joins what the node's replicas of several groups have applied",

@@ -242,6 +242,9 @@ constexpr std::array kOptions{
         "drill-failover-ms", "ms", 0, 0, 600'000,
         "with fast-failover, the followers of a killed leader are timed, and the next leader "
         "is watched about so much later; 0: never"},
+    OptionSpec{"drill-deleted-user-ms", "ms", 0, 0, 600'000,
+               "about so often an administrator is deleted, and then tries to create a user and to "
+               "read; 0: never"},
     OptionSpec{"drill-users-ms", "ms", 0, 0, 600'000,
                "about so often an ACL user is given other keys, or tries those that it has lost; "
                "0: never"},

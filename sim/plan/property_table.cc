@@ -165,7 +165,8 @@ constexpr std::array kProperties{
     PropertySpec{
         "access-control",
         "a user reaches only its own keys, also in scripts and transactions; a node enforces "
-        "a change of its rules once it has applied it, or has started after it"},
+        "a change of its rules once it has applied it, or has started after it; a deleted user "
+        "changes no user"},
     PropertySpec{"term-regression", "no node's term goes back while its process lives"},
     PropertySpec{"commit-regression", "no node's commit goes back while its process lives"},
     PropertySpec{"protocol-rule",

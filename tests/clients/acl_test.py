@@ -77,6 +77,41 @@ TRANSCRIPT = """
     user eval_ro "return redis.pcall('get', 'b')" 0
     user eval "return redis.pcall('publish', 'other', 'm')" 0
     user eval "return {redis.acl_check_cmd('get', 'a'), redis.acl_check_cmd('get', 'b')}" 0
+    acl setuser bob on >word ~b* +@all -hset -echo
+    multi
+    set a 1
+    eval "return redis.pcall('get', 'a')" 0
+    auth bob word
+    set a 2
+    set b 2
+    hset b f v
+    acl whoami
+    echo hello
+    eval "return redis.pcall('get', 'a')" 0
+    auth ann wrong
+    get a
+    auth ann secret
+    client getname
+    get b
+    auth default any
+    eval "return redis.pcall('get', 'b')" 0
+    exec
+    multi
+    auth bob word
+    get a
+    exec
+    acl whoami
+    auth default any
+    user multi
+    user auth default any
+    user eval "return redis.pcall('get', 'b')" 0
+    user auth ann secret
+    user exec
+    user multi
+    user auth default any
+    user get b
+    user exec
+    acl deluser bob
     acl setuser ann off
     user get a
     user auth ann secret

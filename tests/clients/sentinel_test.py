@@ -54,6 +54,30 @@ class Sentinel(RedisPyTest):
         self.assertNotEqual(new, old)
         self.assertEqual(message, f"mymaster {host} {old} {host} {new}")
 
+    def test_patterns_without_a_password_hear_of_a_lost_master_and_of_nothing_else(self):
+        node = self.follower()
+        admin = self.connect(node)
+        host, old = admin.sentinel_get_master_addr_by_name("mymaster")
+        self.addCleanup(admin.execute_command, "CONFIG SET", "requirepass", "",
+                        "sentinel-auth", "yes")
+        admin.execute_command("CONFIG SET", "requirepass", "secret", "sentinel-auth", "no")
+        with self.connect(node).pubsub() as events:
+            def heard():
+                message = events.get_message(timeout=FAIL_OVER_SECONDS)
+                return message["channel"], message["data"]
+
+            events.psubscribe("*")
+            self.assertEqual(heard(), ("*", 1))
+            self.assertEqual(admin.publish("news", "private"), 0)
+            self.cluster.kill_leader()
+            self.assertEqual(heard(), ("+sdown", f"master mymaster {host} {old}"))
+            _, new = admin.sentinel_get_master_addr_by_name("mymaster")
+            self.assertEqual(heard(), ("+switch-master", f"mymaster {host} {old} {host} {new}"))
+            self.assertIn(("+slave", f"slave {host}:{old} {host} {old} @ mymaster {host} {new}"),
+                          [heard(), heard()])
+            events.punsubscribe()
+            self.assertEqual(heard(), ("*", 0))
+
     def test_the_master_has_the_configured_names(self):
         self.configure("sentinel-masters", "cache,jobs")
         self.assertTrue(self.sentinel().master_for("jobs").ping())
@@ -68,7 +92,8 @@ class Sentinel(RedisPyTest):
         self.configure("requirepass", "secret")
         self.assertEqual(self.sentinel(password="secret").master_for("mymaster").incr("count"), 1)
         self.assertEqual(resp_call(self.ports[0], "SUBSCRIBE", "+switch-master")[0], b"subscribe")
-        for command in ("GET count", "SUBSCRIBE news", "PUBLISH +switch-master x", "INFO", "MULTI"):
+        for command in ("GET count", "SUBSCRIBE news", "PSUBSCRIBE news*", "INFO", "MULTI",
+                        "PUBLISH +switch-master x"):
             with self.assertRaisesRegex(ServerError, "NOAUTH"):
                 resp_call(self.ports[0], *command.split())
         admin.config_set("sentinel-auth", "yes")

@@ -1,6 +1,7 @@
 """What the tests of Redis clients share: a cluster of three server processes, and its leader's end."""
 
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -117,8 +118,9 @@ def converse(cluster, command):
     """Runs a test that is another program; returns its exit code.
 
     The ports are in its environment. It asks on its standard output, a line with @ in front, and is
-    answered on its standard input, when it is done: leader, kill NODE, restart NODE, reset, balancer
-    NODE (the port of a new one that prefers this node). What else it says is for people.
+    answered on its standard input, when it is done: leader, kill NODE, restart NODE, pause NODE,
+    resume NODE, reset, balancer NODE (the port of a new one that prefers this node). What else it
+    says is for people.
     """
     def reset():
         cluster.heal()
@@ -128,8 +130,12 @@ def converse(cluster, command):
         cluster.restart(int(node))
         cluster.wait_until_node_serves(int(node))
 
+    def send(number):
+        return lambda node: os.kill(cluster.processes[int(node)].pid, number)
+
     words = {"leader": cluster.leader, "kill": lambda node: cluster.kill(int(node)),
              "restart": restart, "reset": reset,
+             "pause": send(signal.SIGSTOP), "resume": send(signal.SIGCONT),
              "balancer": lambda node: Balancer(cluster.ports, first=int(node)).port}
     environment = os.environ | {"CLUSTER_PORTS": ",".join(str(port) for port in cluster.ports)}
     program = subprocess.Popen(

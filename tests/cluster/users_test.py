@@ -1,12 +1,16 @@
 """ACL users hold at every node, on every interface, and through restarts and backups."""
 
 import hashlib
+import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
 
+from client import Refused, Unknown
 from shards_support import settle
+from shards_support import connect as raw_client
 from wire import ServerError
 import synchrodb as sdb
 
@@ -20,6 +24,13 @@ def connect(node, user=None):
 
 def set_user(node, name, *rules):
     assert node.call("ACL", "SETUSER", name, "on", ">" + PASSWORD, *rules, timeout=20) == b"OK"
+
+
+def answer(client, words):
+    try:
+        return client.call(*words)
+    except (ServerError, Refused) as error:
+        return str(error)
 
 
 def denied():
@@ -150,6 +161,138 @@ def test_a_restarted_node_checks_a_readonly_read_over_groups(cluster_of):
         client.readonly()
         with denied():
             client.mget("a", "b", "c", "d")
+
+
+def test_a_cut_off_node_lets_no_former_administrator_back_in(cluster_of):
+    with cluster_of(3, command_timeout_ms=20000) as cluster:
+        leader, away = cluster.nodes[cluster.leader()], cluster.nodes[cluster.followers()[0]]
+        attempts = {"deleted": "ACL SETUSER spare on nopass +@all", "demoted": "ACL DELUSER kept",
+                    "kept": "ACL SETUSER welcome"}
+        for name in (*attempts, "rotated"):
+            set_user(leader, name, "+@all", "~*")
+        clients = {name: raw_client(away) for name in (*attempts, "rotated")}
+        for name in attempts:
+            clients[name].call("AUTH", name, PASSWORD)
+        cluster.isolate(away.id)
+        leader.call("ACL", "DELUSER", "deleted")
+        leader.call("ACL", "SETUSER", "demoted", "-@admin")
+        leader.call("ACL", "SETUSER", "kept", "-flushall")
+        leader.call("ACL", "SETUSER", "rotated", "resetpass", ">another")
+        cluster.wait(lambda: cluster.leader_seen_by(away) is None, "the node has lost its leader")
+        assert clients["rotated"].call("AUTH", "rotated", PASSWORD) == b"OK"
+        assert "CLUSTERDOWN" in answer(clients["deleted"], "CONFIG SET requirepass mine".split())
+        with ThreadPoolExecutor(3) as pool:
+            replies = {name: pool.submit(answer, clients[name], command.split())
+                       for name, command in attempts.items()}
+            time.sleep(1.5)
+            cluster.heal()
+        assert "NOPERM" in replies["deleted"].result() and "NOPERM" in replies["demoted"].result()
+        assert replies["kept"].result() == b"OK"
+        assert leader.call("ACL", "USERS") == [b"default", b"demoted", b"kept", b"rotated",
+                                               b"welcome"]
+        assert b"user=rotated" not in away.call("CLIENT", "LIST")
+        with pytest.raises(Unknown):
+            clients["rotated"].call("ACL", "WHOAMI")
+
+
+def strangers_answers(cluster, node, *commands):
+    """Each on a connection of its own, after READONLY and without a password."""
+    def ask(command):
+        client = raw_client(node)
+        answer(client, ["READONLY"])
+        return str(answer(client, command.split()))
+
+    first_answer(cluster, node, "PING")
+    with ThreadPoolExecutor(len(commands)) as pool:
+        return list(pool.map(ask, commands))
+
+
+SHOW_DATA = ("GET k", "KEYS *", "OBJECT ENCODING k", "DEBUG DIGEST-VALUE k", "SUBSCRIBE news",
+             "CLUSTER GETKEYSINSLOT 7629 9", "MONITOR", "CLIENT TRACKING ON BCAST")
+
+
+def test_a_node_that_has_missed_a_change_of_users_shows_strangers_nothing(cluster_of):
+    with cluster_of(3) as cluster:
+        cluster.nodes[1].call("SET", "k", "v")
+        cluster.wait_until_level()
+        cluster.kill(3)
+        cluster.wait_until_serving()
+        cluster.nodes[1].call("ACL", "SETUSER", "default", "off", timeout=20)
+        cluster.launch(3)
+        for said in strangers_answers(cluster, cluster.nodes[3], *SHOW_DATA):
+            assert "NOAUTH" in said
+
+
+def test_a_new_node_serves_no_data_until_it_has_reached_its_cluster(cluster_of):
+    with cluster_of(3, command_timeout_ms=2500) as cluster:
+        node = cluster.nodes[3]
+        cluster.kill(1, 2, 3)
+        shutil.rmtree(node.data)
+        cluster.launch(3)
+        for said in strangers_answers(cluster, node, *SHOW_DATA):
+            assert "CLUSTERDOWN" in said
+        with pytest.raises(sdb.Error, match="timed out|no leader"):
+            sdb.Client(node.rpc, timeout=3).get("k", consistency="stale")
+        assert node.call("SUBSCRIBE", "+switch-master")[0] == b"subscribe"
+
+
+def test_a_restarted_node_without_a_leader_serves_by_the_users_that_it_knew(cluster_of):
+    with cluster_of(3) as cluster:
+        node = cluster.nodes[3]
+        node.call("MSET", "own", 1, "other", 2)
+        set_user(node, "reader", "+@all", "~own")
+        node.call("SAVE", timeout=20)
+        cluster.kill(1, 2, 3)
+        cluster.launch(3)
+        first_answer(cluster, node, "PING")
+        client = connect(node, "reader")
+        client.readonly()
+        assert client.get("own") == b"1"
+        with denied():
+            client.get("other")
+
+
+def test_a_restored_node_knows_the_users_before_it_has_loaded_its_state(cluster_of, tmp_path):
+    with cluster_of(1) as cluster:
+        node = cluster.nodes[1]
+        node.call("SET", "k", "v")
+        node.call("ACL", "SETUSER", "default", "off")
+        node.cli("cluster", "backup", tmp_path / "backup")
+        cluster.kill(1)
+        shutil.rmtree(node.data)
+        assert node.offline("restore", "--from", tmp_path / "backup").returncode == 0
+        assert b"off" in (node.data / "users").read_bytes()
+        cluster.launch(1)
+        for said in strangers_answers(cluster, node, *SHOW_DATA, "CONFIG GET dir"):
+            assert "NOAUTH" in said
+
+
+@pytest.mark.parametrize("rule", ["alldbs", "(alldbs)", "-hgetdel", "-@array", "+@array", "+vadd",
+                                  "-cluster|flushslots", "+json.get", "-@of-a-later-server"])
+def test_a_rule_of_a_newer_server_changes_no_right(shared, rule):
+    node = shared.nodes[1]
+    set_user(node, "newer", "resetkeys", "-@all", "+get", "~*", rule)
+    client = connect(shared.nodes[2], "newer")
+    assert client.get("k") is None
+    with denied():
+        client.set("k", "v")
+
+
+@pytest.mark.parametrize("rule", ["db=0", "resetdbs", "(db=0)", "+nosuch", "-flushal", "-flsuhall",
+                                  "-@dangerus", "-@al", "-config|sett", "-", "-get|"])
+def test_a_rule_that_would_not_restrict_as_meant_is_refused(shared, rule):
+    with pytest.raises(ServerError, match="Error in ACL SETUSER modifier"):
+        set_user(shared.nodes[1], "refused", "+@all", rule)
+
+
+def test_a_condition_that_is_denied_behind_auth_discards_its_transaction(shared):
+    set_user(shared.nodes[1], "writer", "+@all", "~own")
+    client = raw_client(shared.nodes[2])
+    for command in ("MULTI", f"HELLO 2 AUTH writer {PASSWORD}", "SYNCHRODB.REQUIRE pin VALUE 1",
+                    "SET own 1"):
+        client.call(*command.split())
+    assert "EXECABORT" in answer(client, ["EXEC"])
+    assert client.call("GET", "own") is None
 
 
 @pytest.mark.parametrize("rules, command", [

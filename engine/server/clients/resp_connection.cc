@@ -140,7 +140,7 @@ bool RespConnection::must_close() const {
 
 Instant RespConnection::idle_deadline() const {
   const std::int64_t idle = server_.options_.limits.timeout_s;
-  const bool listens = deliveries_->subscribed() || client_.monitors;
+  const bool listens = is_subscribed(client_) || client_.monitors;
   return idle > 0 && !listens ? host_.now() + seconds(idle) : kNever;
 }
 

@@ -3,10 +3,11 @@
 #include <algorithm>
 
 #include "consensus/assert.h"
-#include "engine/base/hash_slot.h"
 #include "engine/base/numbers.h"
 #include "engine/commands/command_keys.h"
 #include "engine/keyspace/databases.h"
+#include "engine/server/commands/acl/data_source.h"
+#include "engine/server/commands/acl/transaction_access.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/commands/subscriber_mode.h"
@@ -33,22 +34,6 @@ bool parks(const ServerCommand& command, const std::vector<std::string>& argv) {
   return command.has(kMayPark) && command.spec.accepts(argv.size());
 }
 
-bool spans_slots(const CommandSpec& command, const std::vector<std::string>& argv) {
-  const std::vector<std::size_t> keys = key_positions(command, argv);
-  return std::ranges::any_of(
-      keys, [&](std::size_t at) { return hash_slot(argv[at]) != hash_slot(argv[keys[0]]); });
-}
-
-// A node without a leader still serves the other commands, by the users that it knew last.
-bool needs_leader(ServerContext& context, const ClientState& client, const CommandSpec& command,
-                  const std::vector<std::string>& argv) {
-  if (client.session.in_transaction()) return command.name == "exec";
-  if (command.has(kWrite | kAsksLeader) || command.name == "watch") return true;
-  if (!command.has(kRead)) return false;
-  // A read over several groups is linearizable even after READONLY.
-  return !client.readonly || (spans_slots(command, argv) && context.groups().size() != 1);
-}
-
 bool selects_another(const Session& session, const std::string& database) {
   const std::optional<std::int64_t> number = parse_integer(database);
   return number && *number >= 0 && *number < static_cast<std::int64_t>(kDatabases) &&
@@ -58,33 +43,33 @@ bool selects_another(const Session& session, const std::string& database) {
 }  // namespace
 
 // The rest of a pipeline does not wait again.
-bool ServerCommands::await_users(ClientState& client) {
-  if (client.gave_up_on_users != client.last_interaction && context_.confirm_users()) return true;
-  client.gave_up_on_users = client.last_interaction;
-  return false;
+bool ServerCommands::await_users(ClientState& client, const CommandSpec& command,
+                                 const std::vector<std::string>& argv) {
+  const auto source = [&] { return data_source_of(context_, client, command, argv); };
+  if (source() == DataSource::kNone || subscribes_only_to_sentinel(command, argv)) return true;
+  // Which groups it has, a node knows only once it has recovered: so the source is asked twice.
+  const bool known = client.gave_up_on_users != client.last_interaction &&
+                     (source() != DataSource::kThisNode || context_.confirm_users_unless_alone()) &&
+                     (source() != DataSource::kLeader || context_.confirm_users());
+  if (!known) client.gave_up_on_users = client.last_interaction;
+  return known;
 }
 
 std::optional<Reply> ServerCommands::authorize(ClientState& client, const CommandSpec& command,
-                                               const std::vector<std::string>& argv) {
+                                               const std::vector<std::string>& argv,
+                                               bool was_queued) {
   if (command.has(kNoAuth)) return std::nullopt;
   const bool unsure = !context_.users().confirmed() && !needs_password(client);
-  if (unsure && needs_leader(context_, client, command, argv) && !await_users(client))
-    return errors::no_leader();
+  if (unsure && !await_users(client, command, argv)) return errors::no_leader();
   if (command.has(kFreshUsers) && !needs_password(client)) context_.refresh_users();
   if (open_sentinel_ && is_sentinel_discovery(command, argv)) return std::nullopt;
   if (needs_password(client)) return errors::no_auth();
-  if (!client.login.is_restricted()) return std::nullopt;
-
-  const acl::Permissions& permissions = client.login.user->permissions;
-  std::optional<acl::Denial> denial = permissions.check(command, argv);
-  // The rules may have changed since these were queued.
-  for (const std::vector<std::string>& queued : client.session.queue()) {
-    if (denial || command.name != "exec") break;
-    denial = permissions.check(*find_command(queued[0]), queued);
+  if (client.login.is_restricted()) {
+    if (const std::optional<acl::Denial> denial = check(client, client.login, command, argv))
+      return was_queued ? acl::error_in_transaction(*denial) : acl::error_for(*denial);
   }
-  if (!denial) return std::nullopt;
-  note_denial(client, acl::DenialLog::reason_of(*denial), denial->object, client.login.name);
-  return acl::error_for(*denial);
+  const bool executes = client.session.in_transaction() && command.name == "exec";
+  return executes ? authorize_transaction(*this, context_, client) : std::nullopt;
 }
 
 std::optional<Reply> ServerCommands::execute(ClientState& client,
@@ -192,7 +177,7 @@ Reply ServerCommands::finish(ClientState& client, const QueuedCommands& queued, 
   return queued.finish(std::move(answer), [&](const std::vector<std::string>& argv) {
     const ServerCommand* command = look_up(argv).command;
     SYNCHRODB_ASSERT(command != nullptr, "only commands that were found are queued");
-    if (auto denied = authorize(client, command->spec, argv)) return *std::move(denied);
+    if (auto denied = authorize(client, command->spec, argv, true)) return *std::move(denied);
     return run(client, *command, argv, true);
   });
 }

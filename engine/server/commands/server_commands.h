@@ -61,8 +61,9 @@ class ServerCommands : public CommandState {
             bool in_transaction);
   // Nothing: the client may make this call, which has a right number of arguments.
   std::optional<Reply> authorize(ClientState& client, const CommandSpec& command,
-                                 const std::vector<std::string>& argv);
-  bool await_users(ClientState& client);
+                                 const std::vector<std::string>& argv, bool was_queued = false);
+  bool await_users(ClientState& client, const CommandSpec& command,
+                   const std::vector<std::string>& argv);
   void show(const ClientState& client, const std::vector<std::string>& argv);
   void tell_misses(const ClientState& client, const CommandSpec& command,
                    const std::vector<std::string>& argv);

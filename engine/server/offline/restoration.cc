@@ -9,12 +9,23 @@
 #include "engine/replica/snapshots/snapshot_intake.h"
 #include "engine/server/bootstrap/bootstrap.h"
 #include "engine/server/bootstrap/cluster_name.h"
+#include "engine/server/folder/users_file.h"
 #include "engine/server/offline/offline_storage.h"
 #include "engine/server/offline/placed_restoration.h"
 #include "engine/sharding/cut.h"
 
 namespace synchrodb {
 namespace {
+
+// What the rest of the data folder needs of the meta group's state.
+struct LaidState {
+  std::uint32_t feature_level;
+  acl::UserTable users;
+};
+
+LaidState summary_of(const StateMachine& meta) {
+  return {meta.feature_level(), meta.users()};
+}
 
 // Reads the payload of a backup that was found whole before.
 Result<> read_again(const BackupSource& backup, const BackupHeader& header,
@@ -30,9 +41,9 @@ Error unloadable(const BackupSource& backup, const Error& why) {
 }
 
 // Writes the payload as the group's first state, and decodes it on the way: a snapshot that no node
-// could load is refused here, where somebody is looking. Returns the state's feature level.
-Result<std::uint32_t> lay_snapshot(Storage& storage, const BackupSource& backup,
-                                   const Restored& restored) {
+// could load is refused here, where somebody is looking.
+Result<LaidState> lay_snapshot(Storage& storage, const BackupSource& backup,
+                               const Restored& restored) {
   const SnapshotMeta meta = founding_snapshot(restored.index, restored.members);
   FirstState first(storage, kMetaGroup, meta, restored.backup.bytes);
   SnapshotIntake intake(meta, restored.backup.bytes);
@@ -50,11 +61,11 @@ Result<std::uint32_t> lay_snapshot(Storage& storage, const BackupSource& backup,
                  backup.name + ": its header names another index than the snapshot"};
   }
   if (Result<> finished = first.finish(); !finished) return finished.error();
-  return state.feature_level();
+  return summary_of(state);
 }
 
 // The same for a backup of several groups, which become one: their states name the old members.
-Result<std::uint32_t> lay_cut(Storage& storage, const BackupSource& backup, Restored& restored) {
+Result<LaidState> lay_cut(Storage& storage, const BackupSource& backup, Restored& restored) {
   CutIntake intake;
   const Result<> read =
       read_again(backup, restored.backup, [&](std::string_view piece) { intake.add(piece); });
@@ -65,12 +76,12 @@ Result<std::uint32_t> lay_cut(Storage& storage, const BackupSource& backup, Rest
   restored.groups = intake.groups();
   restored.index = state.applied();
   if (Result<> laid = lay_state(storage, state, restored.members); !laid) return laid.error();
-  return state.feature_level();
+  return summary_of(state);
 }
 
 // The same for groups that stay apart.
-Result<std::uint32_t> lay_groups(Storage& storage, const BackupSource& backup,
-                                 const ServerOptions& options, Restored& restored) {
+Result<LaidState> lay_groups(Storage& storage, const BackupSource& backup,
+                             const ServerOptions& options, Restored& restored) {
   PlacedRestoration groups(storage, options);
   CutIntake intake([&groups](StateMachine group) { return groups.add(std::move(group)); });
   const Result<> read =
@@ -85,11 +96,11 @@ Result<std::uint32_t> lay_groups(Storage& storage, const BackupSource& backup,
   restored.groups = intake.groups();
   restored.index = meta.value().applied();
   restored.held = groups.held();
-  return meta.value().feature_level();
+  return summary_of(meta.value());
 }
 
-Result<std::uint32_t> lay_backup(Storage& storage, const BackupSource& backup,
-                                 const ServerOptions& options, Restored& restored) {
+Result<LaidState> lay_backup(Storage& storage, const BackupSource& backup,
+                             const ServerOptions& options, Restored& restored) {
   if (!restored.is_cut) return lay_snapshot(storage, backup, restored);
   if (parse_copies(options.cluster.copies) == 0U) return lay_cut(storage, backup, restored);
   return lay_groups(storage, backup, options, restored);
@@ -99,19 +110,23 @@ Result<> found_member(const DataFolder& folder, const BackupSource& backup,
                       const ServerOptions& options, Restored& restored) {
   OfflineStorage offline(folder.storage, options);
   if (const auto empty = offline.storage().recover(); !empty) return empty.error();
-  const Result<std::uint32_t> laid = lay_backup(offline.storage(), backup, options, restored);
+  const Result<LaidState> laid = lay_backup(offline.storage(), backup, options, restored);
   if (!laid) return laid.error();
   AddressBook book;
   for (const FoundingMember& founder : founding_members(options)) {
     book.learn({founder.id, to_string(founder.rpc), "", 0});
   }
   if (Result<> saved = save_addresses(folder.identity, book); !saved) return saved;
+  // The node accepts connections while it loads its state, and must know whom to let in.
+  if (laid.value().users.version() > 0) {
+    if (Result<> saved = save_users(folder.identity, laid.value().users); !saved) return saved;
+  }
   // Last of all: only now the folder is a node's.
   NodeIdentity identity;
   identity.cluster = restored.cluster;
   if (defect(Defect::kRestoreKeepsClusterId)) identity.cluster.bytes = restored.backup.cluster;
   identity.node = node_id(options);
-  identity.storage_format = storage_format(laid.value());
+  identity.storage_format = storage_format(laid.value().feature_level);
   identity.created_by = kSoftware;
   identity.named = cluster_of_founders(options);
   return write_identity(folder.identity, identity);

@@ -3,37 +3,21 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "consensus/hash.h"
 #include "engine/acl/user_commands.h"
-#include "engine/base/codec.h"
-#include "engine/server/folder/replace_file.h"
+#include "engine/server/folder/users_file.h"
 #include "engine/server/parts/server_parts.h"
 
 namespace synchrodb {
 namespace {
 
-// The encoded table as a string, and its hash in 8 bytes.
-constexpr const char* kUsersFile = "users";
 constexpr Duration kRefreshTimeout = seconds(1);
 constexpr Duration kBetweenRefreshes = seconds(1);
 constexpr Duration kMaxLagOfUsers = seconds(2);
+// A restarted node waits this long for a leader before it serves by the users that it knew last.
+constexpr Duration kTimeToHearLeader = seconds(2);
+constexpr Duration kBetweenPollsForUsers = milliseconds(10);
 
 }  // namespace
-
-Result<acl::UserTable> load_users(Disk& folder) {
-  Result<std::unique_ptr<File>> file = folder.open(kUsersFile, Disk::Mode::kMustExist);
-  if (!file && file.error().code == ErrorCode::kNotFound) return acl::UserTable();
-  if (!file) return file.error();
-  const Result<std::string> bytes = file.value()->read(0, 2 * acl::UserTable::kMaxBytes);
-  if (!bytes) return bytes.error();
-  ByteReader in(bytes.value());
-  const std::string_view encoded = in.string();
-  std::optional<acl::UserTable> table = acl::UserTable::decode(encoded);
-  if (table && in.fixed64() == stable_hash(encoded)) return *std::move(table);
-  return Error{ErrorCode::kCorrupt,
-               "the file 'users' in the data folder is damaged. It is only a copy: delete it, or "
-               "take that of another node"};
-}
 
 UserSync::UserSync(const ServerParts& parts, Disk& folder, acl::UserTable saved)
     : parts_(parts), folder_(folder), saved_(saved.digest()), changed_(parts.host.fibers()) {
@@ -51,9 +35,10 @@ void UserSync::follow_log() {
   const Replica* meta = parts_.meta_replica();
   // At a start, the node shows its replica only after it has restored the snapshot.
   if (meta == nullptr) return changed_.set();
+  if (recovered_at_ == kNever) recovered_at_ = parts_.host.now();
   const acl::UserTable& applied = meta->state_machine().users();
   if (applied.version() > known_.table().version()) adopt(applied);
-  if (!known_.confirmed()) confirm_if_level();
+  if (!known_.confirmed() || known_.doubted()) confirm_if_level();
 }
 
 // The saved copy may be ahead of the log, after a recovery that has given up its end.
@@ -64,7 +49,7 @@ void UserSync::confirm_if_level() {
   if (!status.leader || applied < status.leader_commit ||
       meta.protocol().term_at(applied) != status.term)
     return;
-  adopt(meta.state_machine().users());
+  if (!known_.confirmed()) adopt(meta.state_machine().users());
   known_.confirm();
 }
 
@@ -95,8 +80,37 @@ bool UserSync::confirm() {
   return fetch(milliseconds(parts_.options().requests.command_timeout_ms));
 }
 
-void UserSync::refresh() {
-  if (parts_.meta_leader()) fetch(kRefreshTimeout);
+// Such a node has only the data that it had when it stopped, and the users of that time. One with a
+// new data folder has neither.
+bool UserSync::serves_by_saved_users() const {
+  const NodeCounters& counters = parts_.observer.counters();
+  const bool has_met_leader = counters.leader_changes > 0 || counters.times_leader > 0;
+  return !has_met_leader && recovered_at_ != kNever &&
+         parts_.host.now() - recovered_at_ >= kTimeToHearLeader &&
+         parts_.meta_replica()->protocol().status().last > Index{};
+}
+
+bool UserSync::confirm_unless_alone() {
+  const Instant deadline =
+      parts_.host.now() + milliseconds(parts_.options().requests.command_timeout_ms);
+  while (!known_.confirmed() && !parts_.fence.closed() && !serves_by_saved_users()) {
+    if (refresh()) break;
+    if (parts_.host.now() >= deadline) return false;
+    parts_.host.sleep(kBetweenPollsForUsers);
+  }
+  return true;
+}
+
+bool UserSync::refresh() {
+  return parts_.meta_leader() && fetch(kRefreshTimeout);
+}
+
+// A node notices that it is cut off within two election timeouts, and this is called once a second.
+void UserSync::doubt_if_out_of_touch() {
+  const Duration lag = parts_.health->lag();
+  if (parts_.meta_leader() && lag <= kMaxLagOfUsers) return;
+  const Duration election = milliseconds(parts_.options().consensus.election_timeout_ms);
+  known_.doubt_since(parts_.host.now() - (lag + election * 2 + kBetweenRefreshes));
 }
 
 // A cluster without users pays nothing for a right requirepass.
@@ -112,11 +126,7 @@ std::optional<acl::Login> UserSync::log_in(std::string_view name, std::string_vi
 
 void UserSync::save() {
   const std::uint64_t digest = known_.table().digest();
-  const std::string encoded = known_.table().encode();
-  std::string bytes;
-  put_string(encoded, bytes);
-  put_fixed64(stable_hash(encoded), bytes);
-  if (const Result<> written = replace_file(folder_, kUsersFile, bytes); !written) {
+  if (const Result<> written = save_users(folder_, known_.table()); !written) {
     return parts_.host.log(LogLevel::kWarning, "server", "the copy of the users was not saved",
                            {{"why", written.error().message}});
   }
@@ -127,6 +137,7 @@ void UserSync::run() {
   while (true) {
     changed_.wait(parts_.host.now() + kBetweenRefreshes);
     if (parts_.meta_replica() != nullptr && !parts_.meta_replica()->mid_command()) follow_log();
+    doubt_if_out_of_touch();
     if (known_.table().digest() != saved_) save();
     if (!known_.confirmed() || parts_.health->lag() > kMaxLagOfUsers) refresh();
   }

@@ -1,6 +1,5 @@
 // Keeps a node's copy of the users fresh. The copy follows the meta group's state on this node; a
-// node that is behind reads it from the leader. It is also saved in the data folder, so that a node
-// knows it from its start, long before it has applied its log.
+// node that is behind reads it from the leader. It is also saved in the data folder.
 #pragma once
 
 #include <optional>
@@ -13,9 +12,6 @@
 namespace synchrodb {
 
 struct ServerParts;
-
-// The copy that was saved last; an empty one if there is none. Parks.
-Result<acl::UserTable> load_users(Disk& folder);
 
 class UserSync {
  public:
@@ -34,13 +30,18 @@ class UserSync {
   // Before a node forwards its first command, it must know what has changed while it was down.
   // False: no leader has answered within the command timeout.
   bool confirm();
-  // Takes the leader's users, if one is known and answers soon.
-  void refresh();
+  // The same before it serves its own copy of the data; but a restarted node that hears of no
+  // leader goes by the users that it knew last.
+  bool confirm_unless_alone();
+  // Takes the leader's users. False: none is known, or it has not answered soon.
+  bool refresh();
   // By those.
   std::optional<acl::Login> log_in(std::string_view name, std::string_view password);
 
  private:
   void confirm_if_level();
+  bool serves_by_saved_users() const;
+  void doubt_if_out_of_touch();
   bool fetch(Duration timeout);
   void adopt(const acl::UserTable& table);
   void save();
@@ -49,6 +50,7 @@ class UserSync {
   Disk& folder_;
   acl::KnownUsers known_;
   std::uint64_t saved_;  // the digest of what the folder has
+  Instant recovered_at_ = kNever;
   Event changed_;
 };
 

@@ -16,6 +16,7 @@ using typed::Answer;
 using typed::CallOutcome;
 
 constexpr const char* kNodeRecovers = "the node is recovering";
+constexpr const char* kNoLeaderInTime = "no leader was found in time";
 
 // No leader has been asked, or none has taken the request. Another attempt may succeed.
 Outcome not_executed(std::string why) {
@@ -160,8 +161,10 @@ std::optional<CallOutcome> TypedService::authorize(TypedConnection& connection,
   // So is one of a group that this node lacks.
   const bool local = consistency == ReadConsistency::kStale && !parts_.node.view().active() &&
                      (parts_.node.replicas().size() == 1 || names_one_key(request));
-  if (!local && !parts_.users->confirm())
-    return refuse(Answer::Reason::kNoLeader, "no leader was found in time");
+  if (local && recovering()) return refuse(Answer::Reason::kNoLeader, kNodeRecovers);
+  UserSync& users = *parts_.users;
+  if (!(local ? users.confirm_unless_alone() : users.confirm()))
+    return refuse(Answer::Reason::kNoLeader, kNoLeaderInTime);
   std::string why = why_denied(parts_, connection.login, request);
   if (why.empty()) return std::nullopt;
   return refuse(Answer::Reason::kInvalid, std::move(why));
@@ -258,11 +261,12 @@ BegunWatch TypedService::watch(TypedConnection& connection, KeyRange range,
                     "this node, or this connection, has too many watches")}};
   }
   if (recovering()) return {{refuse(Answer::Reason::kNoLeader, kNodeRecovers)}};
+  if (!parts_.users->confirm_unless_alone())
+    return {{refuse(Answer::Reason::kNoLeader, kNoLeaderInTime)}};
   if (!parts_.feeds->await(FeedKind::kHistory))
     return {{refuse(Answer::Reason::kNoLeader, "the leader of a group has not answered in time")}};
   BegunWatch begun{find_beginning(start)};
   if (!begun.response.outcome.ok()) return begun;
-  if (!parts_.users->known().confirmed()) parts_.users->refresh();
   // A watch shows what a scan of its range would.
   const auto denial = [this,
                        scan = one_command({"SYNCHRODB.SCAN", "0", range.from, range.to, "1"})](

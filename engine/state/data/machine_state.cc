@@ -8,6 +8,7 @@
 #include "consensus/assert.h"
 #include "consensus/defects.h"
 #include "consensus/hash.h"
+#include "engine/acl/script_permissions.h"
 #include "engine/command_table/awaited.h"
 #include "engine/command_table/named_values.h"
 #include "engine/command_table/routing.h"
@@ -194,9 +195,12 @@ Reply MachineState::run(const RequestHead& head) {
   if (!transaction && views.counts.size() == 1) return execute(context, all);
   std::uint64_t entropy = context.entropy;
   ReplyLimit limit(feature_level);
+  acl::ScriptPermissionsReader permissions(head.permissions);
   return run_all(context.keys, views, [&](Args args) {
     WriteContext each = writing(head);  // SWAPDB may have come before
     each.entropy = entropy;
+    if (head.restricted && feature_level >= kUserChangesLevel)
+      each.permissions = permissions.next();
     Reply reply = execute(each, args);
     entropy = each.entropy;
     if (limit.add(bytes_of(reply, budget))) return reply;

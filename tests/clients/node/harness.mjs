@@ -26,6 +26,8 @@ export const cluster = {
   follower: async () => (await cluster.leader() + 1) % ports.length,
   kill: (node) => ask(`kill ${node}`),          // kill -9
   restart: (node) => ask(`restart ${node}`),    // returns when it serves
+  pause: (node) => ask(`pause ${node}`),        // SIGSTOP: its connections stay open
+  resume: (node) => ask(`resume ${node}`),
   reset: () => ask('reset'),                    // all nodes up, no keys
   // A port that leads to this node while it lives, and then to the next.
   balancer: async (node) => Number(await ask(`balancer ${node}`)),

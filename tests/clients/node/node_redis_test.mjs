@@ -1,5 +1,5 @@
 // npm's redis (node-redis) against a cluster of three nodes, in both versions of the protocol.
-import {RESP_TYPES, WatchError, createClient, createCluster} from 'redis';
+import {RESP_TYPES, WatchError, createClient, createCluster, createSentinel} from 'redis';
 import redis4 from 'redis4';
 
 import {MEBIBYTE, allBytes, assert, check, cluster, countAcross, finish, ports, sleep} from './harness.mjs';
@@ -155,6 +155,28 @@ await check('its cluster client goes on', async (defer) => {
     await cluster.restart(leader);
   };
   await countAcross(failOver, () => client.incr('count'), () => client.get('count'));
+});
+
+// It asks its sentinel again only after an event that matches one of its patterns.
+await check('its Sentinel client leaves a leader that hangs', async (defer) => {
+  const leader = await cluster.leader();
+  const client = createSentinel({
+    name: 'mymaster',
+    sentinelRootNodes: [1, 2, 0].map((step) => ({host: '127.0.0.1', port: ports[(leader + step) % 3]})),
+  });
+  client.on('error', () => {});
+  await client.connect();
+  defer(() => client.destroy());
+  assert.equal(await client.incr('count'), 1);
+  assert.equal(client.getMasterNode().port, ports[leader]);
+  await cluster.pause(leader);
+  defer(() => cluster.resume(leader));
+  const deadline = Date.now() + 30_000;
+  while (client.getMasterNode()?.port === ports[leader]) {
+    assert(Date.now() < deadline, 'it has not heard of a new leader');
+    await sleep(20);
+  }
+  assert.equal(await client.incr('count'), 2);
 });
 
 finish();

@@ -34,6 +34,20 @@ TEST_F(PipelineTest, AConnectionAnswersNothingAfterAWriteOfUnknownOutcome) {
   EXPECT_EQ(connection.take_replies(), std::vector<Reply>{Reply::status("PONG")});
 }
 
+TEST_F(PipelineTest, ABlockedStreamReaderOutlastsATimeWithoutALeader) {
+  machine_.upgrade();
+  const Reply entries = Reply::array({Reply::bulk("entries")});
+  nodes_.then_reply(Reply::nil_array(), Index{7});
+  for (int i = 0; i < 300; ++i) nodes_.then(Status::kNotLeader);
+  nodes_.then_reply(entries, Index{8});
+  Gateway gateway = make_gateway();
+  Session session;
+  Connection connection(gateway, session, time_, [](const auto&, Duration, Reply&) {});
+  connection.add({"XREAD", "BLOCK", "0", "STREAMS", "s", "0"});
+  EXPECT_EQ(connection.take_replies(), std::vector<Reply>{entries});
+  EXPECT_GT(time_.now() - Instant{}, options().retry.call_timeout);
+}
+
 // The keys that one entry writes have one version, which is all that WATCH compares.
 TEST_F(PipelineTest, DoesNotHideASwapOfDatabasesFromAWatch) {
   using testing::Argv;

@@ -244,6 +244,35 @@ TEST_F(WaitingClient, OutlastsATimeWithoutALeaderOnceItWaits) {
   EXPECT_EQ(client_.wait(request_, {}).reply, taken_);
 }
 
+TEST_F(WaitingClient, OutlastsAHandOverLaterThanTheCallTimeout) {
+  nodes_.latency = options().retry.call_timeout + seconds(1);
+  nodes_.then(Status::kNotLeader, 2);
+  nodes_.then_reply(taken_, Index{9});
+  EXPECT_EQ(client_.wait(request_, {}).reply, taken_);
+}
+
+TEST_F(WaitingClient, TimesOutWithoutAnErrorAfterAHandOverInItsLastMoment) {
+  nodes_.latency = seconds(6);
+  nodes_.then(Status::kNotLeader, 2);
+  nodes_.then_reply(Reply::array({Reply::integer(0)}), Index{6});
+  const Outcome outcome = client_.wait(request_, {seconds(6)});
+  EXPECT_EQ(outcome.kind, Outcome::Kind::kOk);
+  EXPECT_EQ(outcome.reply, Reply::nil_array());
+}
+
+TEST_F(WaitingClient, OutlastsASlowMoveOnceItWaits) {
+  then_nothing_yet();
+  for (int i = 0; i < 300; ++i) nodes_.then_reply(Refusal{}.reply(), Index{5});
+  nodes_.then_reply(taken_, Index{9});
+  EXPECT_EQ(client_.wait(request_, {}).reply, taken_);
+  EXPECT_GT(time_.now() - Instant{}, options().retry.call_timeout * 2);
+}
+
+TEST_F(WaitingClient, FailsIfNoLeaderHasEverHeldIt) {
+  nodes_.then(Status::kNotLeader);
+  EXPECT_EQ(client_.wait(request_, {}).kind, Outcome::Kind::kFailed);
+}
+
 }  // namespace client_test
 }  // namespace
 }  // namespace synchrodb

@@ -5,6 +5,7 @@
 
 #include "consensus/hash.h"
 #include "engine/acl/known_users.h"
+#include "engine/acl/script_permissions.h"
 #include "engine/acl/user_commands.h"
 #include "tests/engine/support/kv_support.h"
 
@@ -62,7 +63,7 @@ TEST(Users, ARangeMustLieWithinAReadablePrefix) {
 
 TEST(Users, ArePartOfTheStateAndChangeOnlyFromTheExpectedRecord) {
   Machine machine;
-  machine.upgrade();
+  machine.apply_payload(encode_feature_level(kUsersLevel), EntryKind::kFeatureLevel);
   EXPECT_EQ(machine.run({acl::kSetUser, "ann", "", "1 on nopass"}), Reply::integer(1));
   EXPECT_EQ(machine.run({acl::kSetUser, "ann", "", "2 off"}), Reply::integer(0));
   EXPECT_TRUE(machine.run({acl::kSetUser, "bob", "", std::string(1 << 20, 'x')}).is_error());
@@ -73,6 +74,50 @@ TEST(Users, ArePartOfTheStateAndChangeOnlyFromTheExpectedRecord) {
   EXPECT_EQ(restored.users().find("ann"), "1 on nopass");
   bytes[bytes.find("nopass")] = 'N';
   EXPECT_FALSE(restored.restore(bytes));
+}
+
+TEST(Users, ChangeOnlyWhileTheAuthorHasTheRecordThatAllowedIt) {
+  Machine machine;
+  machine.upgrade();
+  EXPECT_EQ(machine.run({acl::kSetUserAs, "default", "", "ann", "", "1 on"}), Reply::integer(1));
+  EXPECT_EQ(machine.run({acl::kSetUserAs, "ann", "1 on", "bob", "", "2 on"}), Reply::integer(1));
+  EXPECT_EQ(machine.run({acl::kDeleteUsersAs, "bob", "2 on", "ann"}), Reply::integer(1));
+  const std::uint64_t digest = machine.state().users().digest();
+  EXPECT_EQ(machine.run({acl::kSetUserAs, "ann", "1 on", "eve", "", "3 on"}), Reply::nil());
+  EXPECT_EQ(machine.run({acl::kDeleteUsersAs, "ann", "1 on", "bob"}), Reply::nil());
+  // These were proposed before the level rose.
+  EXPECT_EQ(machine.run({acl::kSetUser, "eve", "", "3 on"}), Reply::nil());
+  EXPECT_EQ(machine.run({acl::kDeleteUsers, "bob"}), Reply::nil());
+  EXPECT_EQ(machine.state().users().digest(), digest);
+}
+
+TEST(Users, TheScriptsOfATransactionHaveTheirOwnPermissionsFromTheLevelOn) {
+  const Argv script{"EVAL", "return redis.pcall('EXISTS', 'k')", "0"};
+  acl::ScriptPermissionsWriter writer;
+  writer.add_other_command();
+  for (const char* rules : {"+@all", "~* &* +@all", "~* &* +@all", "+@all"})
+    writer.add_script(acl::Permissions::from_text(rules));
+  Request request;
+  request.transaction = true;
+  request.commands = {{"PING"}, script, script, script, script};
+  request.permissions = std::move(writer).take();
+
+  Machine machine;
+  machine.apply_payload(encode_feature_level(kUsersLevel), EntryKind::kFeatureLevel);
+  EXPECT_EQ(machine.state().feature_gated(encode(request)), "auth");
+  machine.upgrade();
+  const Reply replies = machine.apply(request);
+  std::vector<bool> denied;
+  for (const Reply& reply : replies.elements()) denied.push_back(reply.is_error());
+  EXPECT_EQ(denied, (std::vector{false, true, false, false, true}));
+}
+
+// A node of the last release would disable a user whose record it cannot read.
+TEST(Users, AlldbsIsNotStored) {
+  acl::User user;
+  for (const char* rule : {"on", "alldbs", "+@all", "-@array", "(alldbs +get)"})
+    ASSERT_TRUE(user.apply(rule, {})) << rule;
+  EXPECT_EQ(user.rules(), "on resetchannels +@all -@array (resetchannels -@all +get)");
 }
 
 TEST(Users, ALoginDoesNotPassToANewUserOfItsName) {

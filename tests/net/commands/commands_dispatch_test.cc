@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "engine/acl/user_commands.h"
 #include "engine/base/ascii.h"
 #include "engine/requests/feature_level.h"
 #include "engine/server/commands/introspection/command_description.h"
@@ -88,6 +89,28 @@ TEST_F(Dispatch, HelpIsAboutWhatThereIs) {
       if (refused || alias) continue;
       EXPECT_TRUE(told.contains(std::string(sub.spec.name))) << sub.spec.name;
     }
+  }
+}
+
+// It is deleted after its node has allowed the command.
+TEST_F(Dispatch, ADeletedAdministratorChangesNoUserAtAnyFeatureLevel) {
+  for (const std::uint32_t level : {kUsersLevel, kUserChangesLevel}) {
+    context.machine.apply(*make_entry(Term{1}, context.machine.applied().next(),
+                                      EntryKind::kFeatureLevel, {}, encode_feature_level(level)));
+    EXPECT_EQ(ask({"AUTH", "default", ""}), "+\"OK\"");
+    EXPECT_EQ(ask({"ACL", "SETUSER", "former", "on", "nopass", "+@all"}), "+\"OK\"");
+    EXPECT_EQ(ask({"ACL", "DELUSER", "former"}), ":1");
+    EXPECT_EQ(ask({"ACL", "SETUSER", "former", "on", "nopass", "+@all"}), "+\"OK\"");
+    EXPECT_EQ(ask({"AUTH", "former", ""}), "+\"OK\"");
+    context.on_write = [&] {
+      context.apply(one_command(level == kUsersLevel
+                                    ? Argv{acl::kDeleteUsers, "former"}
+                                    : Argv{acl::kDeleteUsersAs, "default", "", "former"}));
+    };
+    context.on_refresh = [&] { commands.on_users_changed(); };
+    EXPECT_TRUE(ask({"ACL", "SETUSER", "spare"}).starts_with("-\"NOPERM")) << level;
+    EXPECT_TRUE(context.machine.users().records().empty());
+    context.on_write = [] {};
   }
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -48,6 +49,8 @@ class FakeContext : public ServerContext {
   std::map<std::string, std::string> options;
   StateMachine machine;
   acl::KnownUsers known_users;
+  std::function<void()> on_write = [] {};    // before a command of the server is applied
+  std::function<void()> on_refresh = [] {};  // after `known_users` is refreshed
   Subscriptions all_subscriptions;
   KeyNotifications key_notifications{all_subscriptions};
   std::string stale;             // what connections were told to forget: "2: a b; "
@@ -77,9 +80,17 @@ class FakeContext : public ServerContext {
   }
   const acl::KnownUsers& users() override { return known_users; }
   Result<std::string> random_bytes(std::size_t count) override { return std::string(count, 'r'); }
-  std::optional<Reply> write(Argv argv) override { return apply(one_command(std::move(argv))); }
+  std::optional<Reply> write(Argv argv) override {
+    on_write();
+    return apply(one_command(std::move(argv)));
+  }
   bool confirm_users() override { return true; }
-  void refresh_users() override { known_users.replace(machine.users()); }
+  bool confirm_users_unless_alone() override { return true; }
+  bool refresh_users() override {
+    known_users.replace(machine.users());
+    on_refresh();
+    return true;
+  }
   std::optional<acl::Login> log_in(std::string_view name, std::string_view given) override {
     return known_users.log_in(name, given, password());
   }

@@ -1,29 +1,19 @@
 #include "engine/server/commands/acl/user_changes.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "engine/acl/secrets.h"
 #include "engine/acl/user_commands.h"
 #include "engine/base/hex.h"
+#include "engine/server/commands/acl/rule_names.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/introspection/command_description.h"
 
 namespace synchrodb {
 namespace {
-
-// Rules that were written for Redis often name these, which we lack.
-constexpr std::string_view kOnlyInRedis[] = {
-    "migrate", "module|load", "module|loadex",  "module|unload", "pfdebug", "pfselftest",
-    "psync",   "replconf",    "restore-asking", "script|debug",  "sync"};
-
-// "select|0" names a first argument of a command without subcommands.
-bool may_be_in_rule(ServerCommandTable table, std::string_view name) {
-  if (find_description(table, name) || std::ranges::count(kOnlyInRedis, name) > 0) return true;
-  const auto command = find_description(table, name.substr(0, name.find('|')));
-  return command && command->subcommands.empty() && !name.ends_with('|');
-}
 
 Error rules_too_long() {
   return {ErrorCode::kInvalid, "the rules of a user may take at most 64 KiB"};
@@ -53,7 +43,9 @@ Result<acl::User> starting_point(ServerCall& call, const std::vector<std::string
 Result<std::string> changed_record(ServerCall& call, const std::vector<std::string>& rules) {
   Result<acl::User> user = starting_point(call, rules);
   if (!user) return user.error();
-  const auto known = [&](std::string_view name) { return may_be_in_rule(call.table, name); };
+  const auto known = [&](std::string_view name, bool allows) {
+    return may_be_in_rule(call.table, name, allows);
+  };
   for (const std::string& rule : rules) {
     const Result<> applied = user.value().apply(rule, known);
     if (applied) continue;
@@ -75,42 +67,97 @@ Result<std::vector<std::string>> rules_of(const ServerCall& call) {
   return acl::group_selectors(std::span(call.argv).subspan(3));
 }
 
-// As after any write, an unknown outcome closes the connection: an error would deny the change.
-Reply commit_change(ServerCall& call, std::vector<std::string> argv) {
-  std::optional<Reply> reply = call.context.write(std::move(argv));
-  if (!reply) {
-    call.client.close_at_once = true;
-    return Reply::error("ERR the outcome is unknown");
+// The users may have changed while the call, of a subcommand, was parked.
+std::optional<Reply> authorize_again(ServerCall& call) {
+  if (call.commands.needs_password(call.client)) return errors::no_auth();
+  const CommandSpec& command = *find_description(call.table, call[0] + "|" + call[1])->spec;
+  const auto denial = call.commands.check(call.client, call.client.login, command, call.argv);
+  return denial ? std::optional(acl::error_for(*denial)) : std::nullopt;
+}
+
+// One of the changes in engine/acl/user_commands.h.
+struct UserChange {
+  const char* with_author;
+  const char* without_author;
+  // Computes the arguments from the users that the node knows at that moment.
+  std::function<Result<std::vector<std::string>>()> arguments;
+  // The reply which says that those were outdated, besides nil.
+  std::optional<Reply> outdated = {};
+};
+
+Result<std::vector<std::string>> entry_for(ServerCall& call, const UserChange& change,
+                                           bool names_author) {
+  std::vector<std::string> argv{names_author ? change.with_author : change.without_author};
+  if (names_author) {
+    const std::string& author = call.client.login.name;
+    argv.push_back(author);
+    argv.emplace_back(call.context.users().table().find(author));
   }
-  if (internal_error_in(*reply) == InternalError::kFeatureGated)
-    return Reply::error(errors::feature_gated("acl"));
-  if (!reply->is_error()) call.context.refresh_users();
-  return *std::move(reply);
+  const Result<std::vector<std::string>> arguments = change.arguments();
+  if (!arguments) return arguments.error();
+  argv.insert(argv.end(), arguments.value().begin(), arguments.value().end());
+  return argv;
+}
+
+// Each attempt is authorized anew, by the author's record that its entry names. Below the feature
+// level no entry can name one, and the node asks the leader for the users just before it writes.
+Reply commit_change(ServerCall& call, const UserChange& change) {
+  constexpr int kAttempts = 32;
+  bool names_author = true;
+  for (int i = 0; i < kAttempts; ++i) {
+    if (std::optional<Reply> denied = authorize_again(call)) return *std::move(denied);
+    Result<std::vector<std::string>> argv = entry_for(call, change, names_author);
+    if (!argv) return errors::failed(argv.error().message);
+    std::optional<Reply> reply = call.context.write(std::move(argv).value());
+    if (!reply) {
+      // As after any write, the connection is closed: an error would deny the change.
+      call.client.close_at_once = true;
+      return Reply::error("ERR the outcome is unknown");
+    }
+    const InternalError error = internal_error_in(*reply);
+    const bool too_early =
+        error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand;
+    if (too_early && !names_author) return Reply::error(errors::feature_gated("acl"));
+    if (reply->is_error() && !too_early) return *std::move(reply);
+    const bool is_fresh = call.context.refresh_users();
+    if (!too_early && !reply->is_nil() && reply != change.outdated) return *std::move(reply);
+    names_author = !too_early || !is_fresh;
+  }
+  return Reply::error("TRYAGAIN others keep changing this user; nothing was executed");
 }
 
 }  // namespace
 
 Reply acl_setuser(ServerCall& call) {
-  constexpr int kAttempts = 32;
   const Result<std::vector<std::string>> rules = rules_of(call);
   if (!rules) return errors::failed(rules.error().message);
-  for (int i = 0; i < kAttempts; ++i) {
+  const auto arguments = [&]() -> Result<std::vector<std::string>> {
     const Result<std::string> record = changed_record(call, rules.value());
-    if (!record) return errors::failed(record.error().message);
+    if (!record) return record.error();
     const std::string old(call.context.users().table().find(call[2]));
-    Reply done = commit_change(call, {acl::kSetUser, call[2], old, record.value()});
-    if (done.is_error()) return done;
-    if (done == Reply::integer(1)) return Reply::ok();
-  }
-  return Reply::error("TRYAGAIN others keep changing this user; nothing was executed");
+    return std::vector{call[2], old, record.value()};
+  };
+  const Reply done =
+      commit_change(call, {acl::kSetUserAs, acl::kSetUser, arguments, Reply::integer(0)});
+  return done.is_error() ? done : Reply::ok();
 }
 
 Reply acl_deluser(ServerCall& call) {
-  std::vector<std::string> argv(call.argv.begin() + 1, call.argv.end());
-  if (std::ranges::count(argv, acl::kDefaultUser) > 0)
+  const std::vector<std::string> names(call.argv.begin() + 2, call.argv.end());
+  if (std::ranges::count(names, acl::kDefaultUser) > 0)
     return Reply::error("ERR The 'default' user cannot be removed");
-  argv.front() = acl::kDeleteUsers;
-  return commit_change(call, std::move(argv));
+  const auto arguments = [&]() -> Result<std::vector<std::string>> { return names; };
+  return commit_change(call, {acl::kDeleteUsersAs, acl::kDeleteUsers, arguments});
+}
+
+std::optional<Reply> refuse_new_requirepass(ServerCall& call) {
+  if (call.context.users().table().version() > 0) {
+    if (!call.context.refresh_users()) return errors::no_leader();
+    if (std::optional<Reply> denied = authorize_again(call)) return denied;
+  }
+  if (call.context.users().anonymous().user->nopass) return std::nullopt;
+  return Reply::error(
+      "ERR requirepass would have no effect: ACL SETUSER has set the default user's passwords");
 }
 
 }  // namespace synchrodb

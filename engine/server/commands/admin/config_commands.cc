@@ -1,4 +1,5 @@
 // CONFIG: the options of the running server; what they are is not known here.
+#include "engine/server/commands/acl/user_changes.h"
 #include "engine/server/commands/admin/families.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
@@ -20,9 +21,8 @@ Reply config_set(ServerCall& call) {
   std::vector<std::pair<std::string, std::string>> pairs;
   for (std::size_t i = 2; i < call.size(); i += 2) pairs.emplace_back(call[i], call[i + 1]);
   const auto sets_password = [](const auto& pair) { return is(pair.first, "requirepass"); };
-  if (std::ranges::any_of(pairs, sets_password) && !call.context.users().anonymous().user->nopass) {
-    return Reply::error(
-        "ERR requirepass would have no effect: ACL SETUSER has set the default user's passwords");
+  if (std::ranges::any_of(pairs, sets_password)) {
+    if (std::optional<Reply> refusal = refuse_new_requirepass(call)) return *std::move(refusal);
   }
   const Result<> done = call.context.config_set(pairs);
   if (!done) return errors::failed(done.error().message);
@@ -57,7 +57,7 @@ constexpr ServerCommand kConfig[] = {
     server_command(kGroup, "config|rewrite", 2, kGoverns, &config_rewrite, "",
                    "Rewrite the configuration file with the in memory configuration.", "2.8.0",
                    "O(1)"),
-    server_command(kGroup, "config|set", -4, kGoverns | kUncounted, &config_set,
+    server_command(kGroup, "config|set", -4, kGoverns | kUncounted | kMayPark, &config_set,
                    "parameter value [parameter value ...]",
                    "Set configuration parameters to the given values.", "2.0.0",
                    "O(N) when N is the number of configuration parameters provided",

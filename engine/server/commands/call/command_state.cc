@@ -45,20 +45,24 @@ void CommandState::reload_options() {
 void CommandState::greet(ClientState& client) {
   client.login = context_.users().anonymous();
   client.authenticated = is_open();
+  client.logged_in = context_.now();
 }
 
 // As in Redis, a connection outlives its password. But one that was let in before this node knew
-// the cluster's users may never have had a right to.
+// the cluster's users, or while it was cut off, may never have had a right to.
 void CommandState::on_users_changed() {
   const acl::KnownUsers& users = context_.users();
   for (ClientState* client : context_.clients()) {
     const acl::UserRef user = users.find(client->login);
     if (user == client->login.user) continue;
     client->login.user = user != nullptr ? user : std::make_shared<const acl::User>();
-    const bool intrudes = !users.confirmed() && client->authenticated &&
+    const bool intrudes = users.doubts_login_at(client->logged_in) && client->authenticated &&
                           !acl::KnownUsers::accepts(client->login, context_.password());
     if (user != nullptr && !intrudes && may_keep_channels(*client)) continue;
-    if (intrudes) {
+    if (intrudes && is_open()) {
+      // Logged out, it would go on as the default user without noticing.
+      client->login.user = std::make_shared<const acl::User>();
+    } else if (intrudes) {
       client->authenticated = false;
       client->login = users.anonymous();
       const bool tracks = client->tracking != nullptr && client->tracking->on();
@@ -71,6 +75,15 @@ void CommandState::on_users_changed() {
   }
 }
 
+std::optional<acl::Denial> CommandState::check(const ClientState& client, const acl::Login& login,
+                                               const CommandSpec& command,
+                                               const std::vector<std::string>& argv) {
+  if (!login.is_restricted()) return std::nullopt;
+  std::optional<acl::Denial> denial = login.user->permissions.check(command, argv);
+  if (denial) note_denial(client, acl::DenialLog::reason_of(*denial), denial->object, login.name);
+  return denial;
+}
+
 void CommandState::note_denial(const ClientState& client, std::string_view reason,
                                std::string object, std::string user) {
   const Instant now = context_.now();
@@ -80,6 +93,7 @@ void CommandState::note_denial(const ClientState& client, std::string_view reaso
 
 void CommandState::take_leave(ClientState& client) {
   if (client.subscriber != nullptr) context_.subscriptions().leave(*client.subscriber);
+  client.sentinel_patterns.clear();
   if (client.tracking != nullptr) client.tracking->stop();
   monitors_.remove(client);
 }

@@ -30,6 +30,10 @@ class CommandState {
   bool has_open_sentinel() const { return open_sentinel_; }
   // Gives each connection its user's new rules, and closes those that lose their user or a channel.
   void on_users_changed();
+  // Nothing: the login may make this call of the client. A denial is noted.
+  std::optional<acl::Denial> check(const ClientState& client, const acl::Login& login,
+                                   const CommandSpec& command,
+                                   const std::vector<std::string>& argv);
   void note_denial(const ClientState& client, std::string_view reason, std::string object,
                    std::string user);
 

@@ -195,7 +195,8 @@ class ServerContext {
   virtual std::optional<Reply> write(std::vector<std::string> argv) = 0;
   // As UserSync's of these names (engine/server/parts/user_sync.h).
   virtual bool confirm_users() = 0;
-  virtual void refresh_users() = 0;
+  virtual bool confirm_users_unless_alone() = 0;
+  virtual bool refresh_users() = 0;
   virtual std::optional<acl::Login> log_in(std::string_view name, std::string_view password) = 0;
   // Both of these wait on behalf of `client`, and unwind if it goes away meanwhile.
   //

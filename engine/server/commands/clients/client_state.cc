@@ -31,7 +31,8 @@ std::size_t subscriptions(const ClientState& client, Topic topic) {
 }  // namespace
 
 bool is_subscribed(const ClientState& client) {
-  return client.subscriber != nullptr && client.subscriber->subscribed();
+  return (client.subscriber != nullptr && client.subscriber->subscribed()) ||
+         !client.sentinel_patterns.empty();
 }
 
 std::int64_t redirect_of(const ClientState& client) {
@@ -73,7 +74,7 @@ std::string client_line(const ClientState& client, Instant now) {
   line.put("flags", client_flags(client));
   line.put_number("db", client.session.database());
   line.put_number("sub", subscriptions(client, Topic::kChannel));
-  line.put_number("psub", subscriptions(client, Topic::kPattern));
+  line.put_number("psub", subscriptions(client, Topic::kPattern) + client.sentinel_patterns.size());
   line.put_number("ssub", subscriptions(client, Topic::kShardChannel));
   line.put("multi", open ? std::to_string(queued) : "-1");
   line.put_number("qbuf", client.query_bytes);

@@ -92,6 +92,7 @@ struct ClientState {
   std::string library_name;
   std::string library_version;
   acl::Login login;
+  Instant logged_in;
   bool authenticated = false;  // meaningless while the default user needs no password
   bool executing = false;      // a command of the server's is running, or parked
   // The last_interaction after which it has waited for the users in vain.
@@ -108,6 +109,8 @@ struct ClientState {
   // "get", "client|list"; lives forever. Whether or not it was refused or queued.
   std::string_view last_command = kNoCommand;
   std::uint64_t commands = 0;
+  // The patterns by which it hears Sentinel's events and nothing else. `subscriber` has the others.
+  Subscriber::Names sentinel_patterns;
 
   // MULTI and WATCH, and what of an open transaction is not the log's business.
   Session session;

@@ -8,6 +8,8 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,10 +20,17 @@ namespace synchrodb {
 class QueuedCommands {
  public:
   using Execute = std::function<Reply(const std::vector<std::string>& argv)>;
+  struct Queued {
+    std::size_t log_commands;  // how many commands of the log are queued before it
+    std::vector<std::string> argv;
+    std::optional<Reply> refusal = {};  // it stands for a command of the log that was dropped
+  };
 
-  // `log_commands`: how many commands of the log are queued before it.
   void add(std::size_t log_commands, std::vector<std::string> argv);
+  // The commands of the log at these positions are dropped, and get these replies.
+  void refuse(std::map<std::size_t, Reply> refusals);
 
+  const std::vector<Queued>& all() const { return queue_; }
   bool empty() const { return queue_.empty(); }
   std::size_t size() const { return queue_.size(); }
   std::size_t bytes() const { return bytes_; }  // of the arguments
@@ -33,11 +42,6 @@ class QueuedCommands {
   Reply finish(Reply answer, const Execute& execute) const;
 
  private:
-  struct Queued {
-    std::size_t log_commands;
-    std::vector<std::string> argv;
-  };
-
   std::vector<Queued> queue_;
   std::size_t bytes_ = 0;
 };

@@ -1,17 +1,13 @@
 #include "engine/server/commands/cluster/sentinel.h"
 
 #include <algorithm>
-#include <memory>
 
-#include "engine/acl/permissions.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/cluster/cluster_names.h"
 #include "engine/server/commands/cluster/families.h"
 
 namespace synchrodb {
 namespace {
-
-constexpr const char* kSwitchMaster = "+switch-master";
 
 // The cluster as one client of a sentinel is shown it. Sentinel gives all numbers as text.
 class SentinelView {
@@ -196,32 +192,6 @@ constexpr ServerCommand kCommands[] = {
 
 std::span<const ServerCommand> sentinel_family() {
   return sentinel_table::kCommands;
-}
-
-bool is_sentinel_discovery(const CommandSpec& command, const std::vector<std::string>& argv) {
-  static const acl::Permissions kDiscovery = acl::Permissions::from_text(
-      "+sentinel +ping +client|setname +client|setinfo +subscribe +unsubscribe &+switch-master "
-      "&+replica-reconf-done &+slave-reconf-done");
-  return !command.has(kRead | kWrite) && !kDiscovery.check(command, argv);
-}
-
-// Each subscriber gets a message of its own, since TLS clients are told other ports.
-void announce_new_master(ServerContext& context, NodeId before) {
-  if (context.subscriptions().subscribers(Topic::kChannel, kSwitchMaster) == 0) return;
-  const ClusterFacts cluster = context.cluster();
-  const MemberFacts* master = cluster.find(cluster.leader);
-  if (master == nullptr) return;
-  const MemberFacts* old = cluster.find(before) != nullptr ? cluster.find(before) : master;
-  for (const ClientState* client : context.clients()) {
-    if (!client->subscriber->names(Topic::kChannel).contains(kSwitchMaster)) continue;
-    std::string addresses;
-    for (const MemberFacts* member : {old, master})
-      addresses += " " + member->host + " " + std::to_string(port_for(*client, *member));
-    for (const std::string& name : cluster.sentinel_masters) {
-      const PublishedMessage message{kSwitchMaster, name + addresses};
-      client->subscriber->on_delivery({std::make_shared<const PublishedMessage>(message), nullptr});
-    }
-  }
 }
 
 }  // namespace synchrodb

@@ -4,57 +4,34 @@
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/client_filter.h"
+#include "engine/server/commands/connection/credentials.h"
 #include "engine/server/commands/connection/families.h"
 
 namespace synchrodb {
 namespace {
 
-bool authenticate(ServerCall& call, std::string_view user, std::string_view password) {
-  std::optional<acl::Login> login = call.context.log_in(user, password);
+bool authenticate(ServerCall& call, const Credentials& given) {
+  std::optional<acl::Login> login = call.context.log_in(given.user, given.password);
   if (!login) {
-    call.commands.note_denial(call.client, "auth", "AUTH", std::string(user));
+    call.commands.note_denial(call.client, "auth", "AUTH", std::string(given.user));
     return false;
   }
   call.client.authenticated = true;
+  call.client.logged_in = call.context.now();
   call.client.login = *std::move(login);
   return true;
 }
 
 Reply auth(ServerCall& call) {
   if (call.size() > 3) return errors::syntax();
-  if (call.size() == 3) {
-    return authenticate(call, call[1], call[2]) ? Reply::ok() : errors::wrong_password();
-  }
-  if (call.commands.is_open()) call.context.refresh_users();
-  if (call.commands.is_open()) {
+  if (call.size() == 2 && call.commands.is_open()) call.context.refresh_users();
+  const std::optional<Credentials> given = credentials_in(call.argv, call.commands.is_open());
+  if (!given) {
     return Reply::error(
         "ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?");
   }
-  return authenticate(call, acl::kDefaultUser, call[1]) ? Reply::ok() : errors::wrong_password();
-}
-
-// What follows the version in HELLO.
-struct HelloOptions {
-  const std::string* user = nullptr;
-  const std::string* password = nullptr;
-  const std::string* name = nullptr;
-};
-
-std::optional<Reply> parse_hello(const ServerCall& call, HelloOptions& options) {
-  for (std::size_t i = 2; i < call.size(); ++i) {
-    const std::size_t left = call.size() - 1 - i;
-    if (is(call[i], "AUTH") && left >= 2) {
-      options.user = &call[i + 1];
-      options.password = &call[i + 2];
-      i += 2;
-    } else if (is(call[i], "SETNAME") && left >= 1) {
-      options.name = &call[++i];
-    } else {
-      return errors::failed("Syntax error in HELLO option '" + call[i] + "'");
-    }
-  }
-  return std::nullopt;
+  return authenticate(call, *given) ? Reply::ok() : errors::wrong_password();
 }
 
 Reply greeting(ServerCall& call) {
@@ -72,22 +49,10 @@ Reply greeting(ServerCall& call) {
 }
 
 Reply hello(ServerCall& call) {
-  int version = call.client.resp;
-  HelloOptions options;
-  if (call.size() > 1) {
-    const Number number = parse_number(call[1]);
-    if (number.error) {
-      return Reply::error("ERR Protocol version is not an integer or out of range");
-    }
-    if (number.value < 2 || number.value > 3) {
-      return Reply::error("NOPROTO unsupported protocol version");
-    }
-    version = static_cast<int>(number.value);
-    if (auto error = parse_hello(call, options)) return *error;
-  }
-  if (options.user != nullptr && !authenticate(call, *options.user, *options.password)) {
+  HelloArguments options;
+  if (auto error = parse_hello(call.argv, options)) return *error;
+  if (options.credentials && !authenticate(call, *options.credentials))
     return errors::wrong_password();
-  }
   if (call.commands.needs_password(call.client) && !call.commands.has_open_sentinel()) {
     return Reply::error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
@@ -96,7 +61,7 @@ Reply hello(ServerCall& call) {
   }
   if (options.name != nullptr && !valid_client_name(*options.name)) return invalid_client_name();
   if (options.name != nullptr) call.client.name = *options.name;
-  call.client.resp = version;
+  call.client.resp = options.version.value_or(call.client.resp);
   return greeting(call);
 }
 

@@ -1,17 +1,20 @@
 // SUBSCRIBE PSUBSCRIBE SSUBSCRIBE, the ends of each, and PUBSUB. (PUBLISH is the engine's.)
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
+#include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/commands/connection/families.h"
 
 namespace synchrodb {
 namespace {
 
-std::int64_t count_told(const Subscriber& subscriber, Topic topic) {
+std::int64_t count_told(const ClientState& client, Topic topic) {
+  const Subscriber& subscriber = *client.subscriber;
   if (topic == Topic::kShardChannel) {
     return static_cast<std::int64_t>(subscriber.names(topic).size());
   }
   return static_cast<std::int64_t>(subscriber.names(Topic::kChannel).size() +
-                                   subscriber.names(Topic::kPattern).size());
+                                   subscriber.names(Topic::kPattern).size() +
+                                   client.sentinel_patterns.size());
 }
 
 // One confirmation for each name; the first of them is the reply.
@@ -21,8 +24,8 @@ class Confirmations {
       : call_(call), verb_(verb), topic_(topic) {}
 
   void add(Reply name) {
-    Reply told = Reply::push({bulk(verb_), std::move(name),
-                              Reply::integer(count_told(*call_.client.subscriber, topic_))});
+    Reply told = Reply::push(
+        {bulk(verb_), std::move(name), Reply::integer(count_told(call_.client, topic_))});
     if (first_) {
       call_.client.more_replies.push_back(std::move(told));
     } else {
@@ -61,7 +64,8 @@ Reply subscribe(ServerCall& call) {
   }
   Confirmations confirmations(call, kVerbs[static_cast<std::size_t>(topic)], topic);
   for (std::size_t i = 1; i < call.size(); ++i) {
-    call.context.subscriptions().add(subscriber, topic, call[i]);
+    if (topic != Topic::kPattern || !subscribe_to_sentinel_alone(call, call[i]))
+      call.context.subscriptions().add(subscriber, topic, call[i]);
     confirmations.add(bulk(call[i]));
   }
   return confirmations.take();
@@ -75,12 +79,15 @@ Reply unsubscribe(ServerCall& call) {
   Confirmations confirmations(call, kVerbs[static_cast<std::size_t>(topic)], topic);
   const auto leave = [&](const std::string& name) {
     call.context.subscriptions().remove(subscriber, topic, name);
+    if (topic == Topic::kPattern) call.client.sentinel_patterns.erase(name);
     confirmations.add(bulk(name));
   };
   for (std::size_t i = 1; i < call.size(); ++i) leave(call[i]);
   if (call.size() > 1) return confirmations.take();
-  if (subscriber.names(topic).empty()) confirmations.add(Reply::nil());
-  while (!subscriber.names(topic).empty()) leave(std::string(*subscriber.names(topic).begin()));
+  Subscriber::Names names = subscriber.names(topic);
+  if (topic == Topic::kPattern) names.merge(Subscriber::Names(call.client.sentinel_patterns));
+  if (names.empty()) confirmations.add(Reply::nil());
+  for (const std::string& name : names) leave(name);
   return confirmations.take();
 }
 
