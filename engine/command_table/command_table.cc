@@ -13,6 +13,7 @@
 #include "engine/commands/sorted_sets/rows.h"
 #include "engine/commands/streams/rows.h"
 #include "engine/commands/strings/rows.h"
+#include "engine/commands/subscriber_commands.h"
 #include "engine/requests/feature_level.h"
 #include "engine/scripting/commands/rows.h"
 
@@ -36,7 +37,8 @@ constexpr CommandRows (*kRowsOfSources[])() = {
     &commands::hyperloglog_rows,  &commands::lcs_rows,
     &commands::string_set_rows,   &commands::string_rows};
 
-constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows, &acl::user_rows};
+constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows, &acl::user_rows,
+                                              &subscriber_rows};
 
 // Names are found through a hash table that is at most half full.
 constexpr std::size_t kBuckets = 512;

@@ -1,15 +1,23 @@
 #include "engine/command_table/footprint.h"
 
 #include "engine/command_table/command_table.h"
+#include "engine/commands/subscriber_commands.h"
 
 namespace synchrodb {
 namespace {
 
+// Stands for the table of subscribers among the keys. A key of this name only waits more often.
+constexpr std::string_view kSubscriberTableName = "synchrodb.subscribers";
+
 void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprint) {
   const bool writes = command.write != nullptr;
   std::vector<std::string_view>& keys = writes ? footprint.written : footprint.read;
-  if (command.group == CommandGroup::kPubSub) return;
-  if (command.group == CommandGroup::kScripting) {
+  if (command.group == CommandGroup::kPubSub) {
+    footprint.read.push_back(kSubscriberTableName);
+  } else if (command.has(kOnSubscribers)) {
+    if (!writes || !only_renews(args)) keys.push_back(kSubscriberTableName);
+    footprint.needs_more |= writes;  // the table is never copied
+  } else if (command.group == CommandGroup::kScripting) {
     footprint.scripts = true;
     footprint.writes_more |= writes;
   } else if (command.key_step == 0 && command.key_count_at == 0) {

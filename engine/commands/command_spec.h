@@ -64,6 +64,7 @@ enum CommandFlag : CommandFlags {
   kPopsHead = 1ULL << 13,    // takes from the head of a list without an argument that says so
   kAddsEntry = 1ULL << 14,   // appends an entry to a stream
   kScriptText = 1ULL << 15,  // its first argument is the text of a script
+  kOnSubscribers = 1ULL << 48,  // reads or changes the table of subscribers, and nothing else
 
   // How the server dispatches it.
   kAdmin = 1ULL << 16,

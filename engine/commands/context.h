@@ -21,6 +21,7 @@ namespace synchrodb {
 class Databases;
 class FunctionLibraries;
 class ScriptCache;
+class SubscriberTable;
 struct CommandSpec;
 struct ShardState;
 namespace acl {
@@ -71,6 +72,7 @@ struct ReadContext {
   CommandLookup find_command = nullptr;  // for the commands that a script calls
   std::string_view permissions = {};     // of those: Request's
   const acl::UserTable* users = nullptr;
+  const SubscriberTable* subscribers = nullptr;
 
   // Before each key that is visited.
   void step() const {
@@ -127,6 +129,7 @@ struct WriteContext {
   CommandLookup find_command = nullptr;  // as ReadContext's
   std::string_view permissions = {};     // as ReadContext's
   acl::UserTable* users = nullptr;
+  SubscriberTable* subscribers = nullptr;
 
   // Others wait for what this entry does, at any node.
   void announce() const {
@@ -152,6 +155,7 @@ struct WriteContext {
     context.find_command = find_command;
     context.permissions = permissions;
     context.users = users;
+    context.subscribers = subscribers;
     return context;
   }
 
@@ -160,6 +164,7 @@ struct WriteContext {
     WriteContext copy{others, now_ms, version, entropy, statistics, feature_level, budget};
     copy.databases = databases;
     copy.published = published;
+    copy.subscribers = subscribers;
     return copy;
   }
 

@@ -19,8 +19,10 @@ bool Subscriptions::add(Subscriber& subscriber, Topic topic, std::string_view na
   auto at = of(topic).find(name);
   if (at == of(topic).end()) {
     at = of(topic).emplace(name, Listened{std::make_shared<const std::string>(name), {}}).first;
+    name_bytes_ += name.size();
   }
   at->second.members.emplace(subscriber.id_, &subscriber);
+  on_count_changed(topic, name);
   return true;
 }
 
@@ -30,13 +32,17 @@ bool Subscriptions::remove(Subscriber& subscriber, Topic topic, std::string_view
   if (its == names.end()) return false;
   const auto at = of(topic).find(name);
   at->second.members.erase(subscriber.id_);
-  if (at->second.members.empty()) of(topic).erase(at);
+  if (at->second.members.empty()) {
+    name_bytes_ -= name.size();
+    of(topic).erase(at);
+  }
+  on_count_changed(topic, name);
   names.erase(its);  // last: `name` may be its own
   return true;
 }
 
 void Subscriptions::leave(Subscriber& subscriber) {
-  for (const Topic topic : {Topic::kChannel, Topic::kPattern, Topic::kShardChannel}) {
+  for (const Topic topic : kAllTopics) {
     while (!subscriber.names(topic).empty()) {
       remove(subscriber, topic, *subscriber.names(topic).begin());
     }

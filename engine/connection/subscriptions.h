@@ -20,9 +20,6 @@
 
 namespace synchrodb {
 
-enum class Topic : std::uint8_t { kChannel, kPattern, kShardChannel };
-inline constexpr std::size_t kTopics = 3;
-
 struct Delivery {
   PublishedRef message;
   std::shared_ptr<const std::string> pattern;  // by which it came; null: by its channel
@@ -54,6 +51,11 @@ class Subscriptions {
   // Above what real use brings, and below what would hurt the node.
   static constexpr std::size_t kMostNames = 100'000;  // of one subscriber and kind
   static constexpr std::size_t kLongestName = std::size_t{1} << 20;
+  // Of all names at this node, each counted once: every member keeps them.
+  static constexpr std::size_t kMaxNameBytes = std::size_t{128} << 20;
+
+  // Told after subscribers() has changed for a name. Must not park.
+  std::function<void(Topic, std::string_view)> on_count_changed = [](Topic, std::string_view) {};
 
   // False: it has that subscription already, or does not have it.
   bool add(Subscriber& subscriber, Topic topic, std::string_view name);
@@ -73,6 +75,7 @@ class Subscriptions {
   std::vector<std::string> names(Topic topic, std::string_view pattern) const;
   std::size_t name_count(Topic topic) const { return of(topic).size(); }
   std::size_t subscribers(Topic topic, std::string_view name) const;
+  std::size_t name_bytes() const { return name_bytes_; }
 
  private:
   // By the subscribers' ids: in the order in which they came.
@@ -87,6 +90,7 @@ class Subscriptions {
   const Table& of(Topic topic) const { return tables_[static_cast<std::size_t>(topic)]; }
 
   std::array<Table, kTopics> tables_;
+  std::size_t name_bytes_ = 0;
   std::uint64_t last_id_ = 0;
 };
 

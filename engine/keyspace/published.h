@@ -1,11 +1,18 @@
-// What PUBLISH and SPUBLISH send.
+// What PUBLISH and SPUBLISH send, and what can be subscribed to.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace synchrodb {
+
+// Its numbers are in logs.
+enum class Topic : std::uint8_t { kChannel, kPattern, kShardChannel };
+inline constexpr std::size_t kTopics = 3;
+inline constexpr Topic kAllTopics[] = {Topic::kChannel, Topic::kPattern, Topic::kShardChannel};
 
 struct PublishedMessage {
   std::string channel;

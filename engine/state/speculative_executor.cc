@@ -53,6 +53,7 @@ SpeculativeExecutor::SpeculativeExecutor(const StateMachine& base)
   copies_.state_->stamp = base_.stamp;
   copies_.state_->feature_level = base_.feature_level;
   copies_.state_->shards.version_offset = base_.shards.version_offset;
+  copies_.state_->subscribers = base_.subscribers;
   copies_.state_->budget = this;
   copies_.state_->guard = this;
   if (!base_.executing) return;

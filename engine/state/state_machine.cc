@@ -169,6 +169,14 @@ const ScriptCache& StateMachine::scripts() const {
   return state_->scripts;
 }
 
+const FunctionLibraries& StateMachine::functions() const {
+  return state_->functions;
+}
+
+const SubscriberTable& StateMachine::subscribers() const {
+  return *state_->subscribers;
+}
+
 const acl::UserTable& StateMachine::users() const {
   return state_->users;
 }

@@ -48,7 +48,9 @@ struct MergedGroups;
 struct Placement;
 struct ShardState;
 class Databases;
+class FunctionLibraries;
 class ScriptCache;
+class SubscriberTable;
 namespace acl {
 class UserTable;
 }
@@ -117,7 +119,9 @@ class StateMachine {
   // All keys, also of slots that are not served.
   const Databases& keys() const;
   const ScriptCache& scripts() const;
+  const FunctionLibraries& functions() const;
   const acl::UserTable& users() const;
+  const SubscriberTable& subscribers() const;
   // What the last entry has given to the keys that it wrote: its index, until slots arrive.
   std::uint64_t version() const;
 

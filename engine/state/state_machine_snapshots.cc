@@ -17,7 +17,8 @@ namespace {
 void put_head_of(const MachineState& state, std::string& out) {
   put_state_head(state.applied, state.stamp, state.feature_level, state.parts.kept().size(), out,
                  state.shards.in_use() ? state.shards.encode() : "",
-                 state.feature_level >= kUsersLevel ? state.users.encode() : "");
+                 state.feature_level >= kUsersLevel ? state.users.encode() : "",
+                 state.feature_level >= kSubscribersLevel ? state.subscribers->encode() : "");
 }
 
 }  // namespace
@@ -92,7 +93,7 @@ void StateMachine::end_snapshot() {
 void StateMachine::begin_restore() {
   clear();
   state_->reader.emplace(state_->databases, state_->sessions, state_->parts, state_->scripts,
-                         state_->functions, state_->shards, state_->users);
+                         state_->functions, state_->shards, state_->users, *state_->subscribers);
 }
 
 Result<> StateMachine::restore_piece(std::string_view bytes) {

@@ -1,11 +1,12 @@
 // PUBLISH SPUBLISH
 //
 // A message is an entry of the log, like a write: every node hears all messages, in one order, and
-// after what was written before them. Who listens is each node's own business, and no part of the
-// state: the count of receivers that clients are answered is put in by their node.
+// after what was written before them. The reply is the count of receivers in the group's table of
+// subscribers. Below kSubscribersLevel nothing can be written to that table, so the reply is 0.
 #include <memory>
 
 #include "engine/commands/keys/rows.h"
+#include "engine/keyspace/subscriber_table.h"
 
 namespace synchrodb::commands {
 namespace {
@@ -15,7 +16,8 @@ Reply publish_as(WriteContext& context, Args args, bool sharded) {
       PublishedMessage{std::string(args[1]), std::string(args[2]), sharded}));
   if (KeyEvents* events = context.keys.events()) events->add_message();
   context.announce();
-  return Reply::integer(0);
+  return Reply::integer(
+      static_cast<std::int64_t>(context.subscribers->receivers(args[1], sharded, context.budget)));
 }
 
 Reply publish(WriteContext& context, Args args) {

@@ -110,6 +110,7 @@ std::uint64_t MachineState::digest() const {
   if (scripts.digest() != 0) h = hash_mix(h, scripts.digest());
   if (functions.digest() != 0) h = hash_mix(h, functions.digest());
   if (users.version() != 0) h = hash_mix(h, users.digest());
+  if (subscribers->digest() != 0) h = hash_mix(h, subscribers->digest());
   if (shards.in_use()) h = hash_mix(h, shards.digest());
   return feature_level == 0 ? h : hash_mix(h, feature_level);  // 0: as the first release has it
 }
@@ -167,6 +168,7 @@ WriteContext MachineState::writing(const RequestHead& head) {
   context.may_grow = head.may_grow;
   context.permissions = head.permissions;
   context.users = &users;
+  context.subscribers = subscribers;
   context.databases = &databases;
   context.published = &published;
   context.announced = &announced;
@@ -248,6 +250,7 @@ Reply MachineState::read(Args argv) {
   context.functions = &functions;
   context.find_command = &find_command;
   context.users = &users;
+  context.subscribers = subscribers;
   return run_read(context, argv);
 }
 
@@ -259,6 +262,7 @@ ReadContext MachineState::reading(const RequestHead& head, const Keyspace& keys,
   context.budget = read_budget;
   context.permissions = head.permissions;
   context.users = &users;
+  context.subscribers = subscribers;
   context.guard = guard;
   context.scripts = &scripts;
   context.functions = &functions;

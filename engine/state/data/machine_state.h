@@ -16,6 +16,7 @@
 #include "engine/commands/context.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/databases.h"
+#include "engine/keyspace/subscriber_table.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/feature_level.h"
 #include "engine/requests/request_parts.h"
@@ -39,6 +40,8 @@ struct MachineState {
         sessions(chosen.max_sessions),
         shards(chosen.group),
         feature_level(shards.in_use() ? kShardsLevel : 0) {}
+  MachineState(const MachineState&) = delete;
+  MachineState& operator=(const MachineState&) = delete;
 
   const Keyspace& first() const { return databases.at(0); }
   std::int64_t now_ms() const { return stamp.ns / kNanosPerMilli; }
@@ -88,6 +91,9 @@ struct MachineState {
   ScriptCache scripts;
   FunctionLibraries functions;
   acl::UserTable users;  // of the meta group
+  SubscriberTable own_subscribers;
+  // A state that runs commands on copies of keys points to the real state's, and only reads it.
+  SubscriberTable* subscribers = &own_subscribers;
   ShardState shards;
   WallTime stamp;
   Index applied;

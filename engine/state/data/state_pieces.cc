@@ -207,11 +207,15 @@ StateReader::Step StateReader::step_head(ByteReader& in) {
   const std::string_view shards = sharded ? in.string() : "";
   std::optional<acl::UserTable> users =
       feature_level_ >= kUsersLevel ? acl::UserTable::decode(in.string()) : acl::UserTable();
+  std::optional<SubscriberTable> subscribers = feature_level_ >= kSubscribersLevel
+                                                   ? SubscriberTable::decode(in.string())
+                                                   : SubscriberTable();
   left_ = feature_level_ > 0 ? in.varint() : 0;
   if (!in.ok()) return Step::kShort;
   stage_ = Stage::kParts;
-  if (!users) return Step::kBad;
+  if (!users || !subscribers) return Step::kBad;
   users_ = *std::move(users);
+  subscribers_ = *std::move(subscribers);
   return !sharded || shards_.restore(shards) ? Step::kDone : Step::kBad;
 }
 

@@ -12,6 +12,7 @@
 #include "engine/acl/user_table.h"
 #include "engine/base/result.h"
 #include "engine/keyspace/databases.h"
+#include "engine/keyspace/subscriber_table.h"
 #include "engine/placement/shard_state.h"
 #include "engine/requests/request_parts.h"
 #include "engine/scripting/catalog/function_libraries.h"
@@ -74,7 +75,7 @@ class StateReader {
  public:
   StateReader(Databases& databases, ClientSessions& sessions, RequestParts& parts,
               ScriptCache& scripts, FunctionLibraries& libraries, ShardState& shards,
-              acl::UserTable& users)
+              acl::UserTable& users, SubscriberTable& subscribers)
       : databases_(databases),
         keys_(&databases.at(0)),
         sessions_(sessions),
@@ -82,7 +83,8 @@ class StateReader {
         scripts_(scripts),
         libraries_(libraries),
         shards_(shards),
-        users_(users) {}
+        users_(users),
+        subscribers_(subscribers) {}
 
   // The next bytes. An item that is not whole yet waits for the rest.
   Result<> add(std::string_view bytes);
@@ -144,6 +146,7 @@ class StateReader {
   FunctionLibraries& libraries_;
   ShardState& shards_;
   acl::UserTable& users_;
+  SubscriberTable& subscribers_;
   Stage stage_ = Stage::kHead;
   std::string waiting_;     // bytes that are not a whole item yet
   std::uint64_t left_ = 0;  // sessions or keys

@@ -26,6 +26,7 @@ class Scratch {
     state_.stamp = real.stamp;
     state_.feature_level = real.feature_level;
     state_.budget = real.budget;
+    state_.subscribers = real.subscribers;
     state_.shards.version_offset = version - real.applied.value;
   }
 

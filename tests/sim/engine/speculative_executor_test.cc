@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "engine/commands/subscriber_commands.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/request_parts.h"
 #include "sim/random/streams.h"
@@ -100,6 +101,22 @@ TEST_F(SpeculationTest, WhatDependsOnTheLongCommandWaits) {
     EXPECT_TRUE(read({"SORT_RO", "other"}));
     EXPECT_TRUE(take({"PUBLISH", "channel", "message"}));
     EXPECT_TRUE(take({"SET", "other", "v"}));
+  });
+}
+
+TEST_F(SpeculationTest, OnlyMessagesWaitBehindAChangeOfSubscribers) {
+  const auto subscribers = [](std::uint32_t count) {
+    return SubscriberUpdate{NodeId{1}, count - 1, count, false, {{Topic::kChannel, "c", count}}}
+        .command();
+  };
+  machine.run(subscribers(1));
+  during_long_push([&] {
+    EXPECT_FALSE(take(SubscriberUpdate{NodeId{2}, 0, 1}.command()));  // it changes no count
+    EXPECT_EQ(take({"PUBLISH", "c", "message"}), Reply::integer(1));
+    EXPECT_FALSE(take(subscribers(2)));
+    EXPECT_TRUE(take({"SET", "other", "v"}));
+    EXPECT_FALSE(take({"PUBLISH", "c", "message"}));
+    EXPECT_FALSE(read({kReadSubscribers, "numsub", "c"}));
   });
 }
 
