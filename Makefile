@@ -154,6 +154,10 @@ bench-copies: $(server_build) ## A node's share of keys and memory with three co
 bench-eviction: setup build ## The hit rate of each eviction policy on a Zipf trace, beside Redis
 	@tests/bench/eviction.py $(ARGS)
 
+.PHONY: bench-subscribers
+bench-subscribers: setup build ## What the counts of subscribers cost SUBSCRIBE and scripts that publish, beside Redis
+	@tests/bench/subscribers.py $(ARGS)
+
 .PHONY: redis-suite
 redis-suite: build ## Redis' own test suite against a node: make redis-suite [ARGS="--basic --names"; ARGS=--help]
 	@.ci/setup build peers

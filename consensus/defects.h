@@ -206,6 +206,10 @@ enum class Defect : std::uint8_t {
   kRoutesNeverReread,
   kFeedSkipsToNewLeader,
   kPlannerActsOnOne,
+  // Counts of subscribers.
+  kSubscribeAnsweredEarly,
+  kSubscriberLeaseNotRenewed,
+  kScriptCountsOldSubscribers,
   kCount,
 };
 

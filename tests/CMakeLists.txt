@@ -186,6 +186,7 @@ if(SYNCHRODB_PYTHON)
     label("cluster;real-time" cluster.${subject})
   endforeach()
   set_tests_properties(cluster.shard_clients PROPERTIES FIXTURES_REQUIRED "npm;valkey")
+  set_tests_properties(cluster.subscribers PROPERTIES FIXTURES_REQUIRED npm)
 
   # An earlier release beside this build. Its server is built once, from git's history, which a shallow
   # clone does not have.

@@ -205,6 +205,13 @@ void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> respon
   }
   if (request.kind == ClientRequest::Kind::kNode)
     return on_node_request(std::move(request), std::move(responder));
+  if (request.group != kMetaGroup && request.kind == ClientRequest::Kind::kWrite &&
+      options_.hold_write && options_.hold_write(request, responder))
+    return;
+  serve_in_group(std::move(request), std::move(responder));
+}
+
+void Node::serve_in_group(ClientRequest&& request, std::unique_ptr<Responder> responder) {
   Replica* replica = this->replica(request.group);
   if (replica != nullptr && can_answer(*replica, request))
     return replica->request(std::move(request), std::move(responder));
@@ -232,6 +239,8 @@ void Node::on_node_request(ClientRequest&& request, std::unique_ptr<Responder> r
     return shard_services_->cuts().serve(std::move(request), std::move(responder));
   if (is_for(NodeRequest::kFeed, request) && options_.serve_feed)
     return options_.serve_feed(std::move(request), std::move(responder));
+  if (is_for(NodeRequest::kClients, request) && options_.answer_about_clients)
+    return responder->reply(options_.answer_about_clients(request));
   responder->reply(node_refusal("this node does not serve such a request"));
 }
 

@@ -36,6 +36,11 @@ struct NodeOptions {
   ViewOptions view = {};
   // Answers the requests for NodeRequest::kFeed; must not park. Empty: they are refused.
   std::function<void(ClientRequest&&, std::unique_ptr<Responder>)> serve_feed = {};
+  // The same for NodeRequest::kClients.
+  std::function<ClientReply(const ClientRequest&)> answer_about_clients = {};
+  // Sees each write to another group than the first; must not park. True: it has taken the write,
+  // and passes it to Node::serve_in_group() later.
+  std::function<bool(ClientRequest&, std::unique_ptr<Responder>&)> hold_write = {};
 };
 
 struct GroupOptions {
@@ -76,6 +81,9 @@ class Node final : public PeerHandler, public ShardHost {
   const Routes& routes() const { return routes_; }
   // A backup of several groups (engine/sharding/cut.h). From any fiber of the node; parks.
   Result<std::unique_ptr<SnapshotReader>> take_cut();
+
+  // Hands a request to its group's replica, or answers with the leader's name. Never parks.
+  void serve_in_group(ClientRequest&& request, std::unique_ptr<Responder> responder);
 
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;

@@ -18,6 +18,7 @@ enum class NodeRequest : std::uint8_t {
   kDescribe = 2,  // answered with the receiver's
   kCut = 3,       // a step of a backup (engine/sharding/cut_service.h)
   kFeed = 4,      // what a group's entries have changed (engine/server/feeds/feed_messages.h)
+  kClients = 5,   // a command about the receiver's clients (engine/server/parts/peer_clients.h)
 };
 
 inline ClientRequest make_node_request(NodeRequest service, std::string_view body = {},

@@ -11,6 +11,8 @@
 #include "engine/server/feeds/feeds.h"
 #include "engine/server/options/host_port.h"
 #include "engine/server/parts/copy_count.h"
+#include "engine/server/parts/peer_clients.h"
+#include "engine/server/parts/subscriber_sync.h"
 
 namespace synchrodb {
 namespace {
@@ -314,6 +316,37 @@ void CommandContext::sleep(ClientState& client, Duration duration) {
 
 void CommandContext::note_published(Index index) {
   published_ = std::max(published_, index);
+}
+
+// Cluster clients ask every node and add up.
+bool CommandContext::sees_all_nodes(const ClientState& client) {
+  const RequestSettings& requests = parts_.options().requests;
+  return requests.client_scope == ClientScope::kCluster && !client.is_member &&
+         (client.forwarded || requests.follower_mode == FollowerMode::kForward);
+}
+
+bool CommandContext::log_counts_subscribers() {
+  const Replica* meta = parts_.meta_replica();
+  return meta != nullptr && meta->state_machine().feature_level() >= kSubscribersLevel;
+}
+
+// A new subscription waits for as long as an old one would last: the other way out is to close the
+// connection, with all its subscriptions.
+bool CommandContext::await_counted(Uncounted change) {
+  const Duration timeout = milliseconds(parts_.options().requests.command_timeout_ms);
+  return parts_.subscribers->await_counted(change == Uncounted::kAdded ? SubscriberSync::kLease
+                                                                       : timeout);
+}
+
+// It does not count a subscriber that this node has seen leave.
+std::optional<Reply> CommandContext::read_subscribers(std::vector<std::string> arguments) {
+  if (!await_counted(Uncounted::kRemoved)) return errors::no_leader();
+  return parts_.subscribers->read(std::move(arguments));
+}
+
+std::vector<Reply> CommandContext::ask_other_members(const std::vector<std::string>& argv) {
+  if (!log_counts_subscribers()) return {};  // an older release does not know the request
+  return synchrodb::ask_other_members(parts_, argv);
 }
 
 void CommandContext::await_feeds() {

@@ -29,6 +29,8 @@ class CommandContext final : public ServerContext {
   std::vector<ClientState*> clients() override { return parts_.resp->clients(); }
   void close(ClientState& client) override { parts_.resp->close(client); }
   bool unblock(ClientState& client, bool with_error) override;
+  bool sees_all_nodes(const ClientState& client) override;
+  bool log_counts_subscribers() override;
   Subscriptions& subscriptions() override { return parts_.subscriptions; }
   Tracking& tracking() override { return parts_.tracking; }
   KeyNotifications& notifications() override { return parts_.notifications; }
@@ -64,6 +66,9 @@ class CommandContext final : public ServerContext {
   void sleep(ClientState& client, Duration duration) override;
   void note_published(Index index) override;
   void await_messages() override;
+  bool await_counted(Uncounted change) override;
+  std::optional<Reply> read_subscribers(std::vector<std::string> arguments) override;
+  std::vector<Reply> ask_other_members(const std::vector<std::string>& argv) override;
   void await_feeds() override;
   Result<> save_snapshot() override;
   Result<> give_slot(std::uint16_t slot, NodeId node) override;

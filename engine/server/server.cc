@@ -11,6 +11,7 @@
 #include "engine/server/bootstrap/founding.h"
 #include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/folder/data_directory.h"
+#include "engine/server/parts/peer_clients.h"
 #include "engine/server/redirect.h"
 #include "engine/server/typed/typed_service.h"
 
@@ -18,6 +19,7 @@ namespace synchrodb {
 namespace {
 
 constexpr Duration kDrainTimeout = seconds(3);
+constexpr Duration kUncountTimeout = milliseconds(500);
 
 }  // namespace
 
@@ -127,6 +129,12 @@ void Server::make_node() {
   node.serve_feed = [this](ClientRequest&& request, std::unique_ptr<Responder> responder) {
     feeds_->server().serve(std::move(request), std::move(responder));
   };
+  node.answer_about_clients = [this](const ClientRequest& request) {
+    return answer_other_member(*parts_, request);
+  };
+  node.hold_write = [this](ClientRequest& request, std::unique_ptr<Responder>& responder) {
+    return subscriber_copies_->hold(request, responder);
+  };
   const GroupOptions first{kMetaGroup, membership_.founders, node.changes_of_others(kMetaGroup)};
   node_ = std::make_unique<Node>(*node_env_, std::move(node), std::vector{first});
   feeds_ = std::make_unique<Feeds>(
@@ -161,11 +169,20 @@ void Server::make_parts(acl::UserTable saved_users) {
   parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
   users_ = std::make_unique<UserSync>(*parts_, env_.folder.identity, std::move(saved_users));
   parts_->users = users_.get();
-  observer_.on_meta_state = [this] { users_->follow_log(); };
+  subscribers_ = std::make_unique<SubscriberSync>(*parts_);
+  parts_->subscribers = subscribers_.get();
+  subscriber_copies_ = std::make_unique<SubscriberCopies>(*parts_);
+  subscriptions_.on_count_changed = [this](Topic topic, std::string_view name) {
+    subscribers_->on_count_changed(topic, name);
+  };
+  observer_.on_meta_state = [this] {
+    users_->follow_log();
+    subscribers_->follow_log();
+  };
   context_ = std::make_unique<CommandContext>(*parts_);
   commands_ = std::make_unique<ServerCommands>(*context_);
   resp_ = std::make_unique<RespServer>(env_.host, *gateway_, *commands_, options(),
-                                       make_redirect(*parts_));
+                                       make_redirect(*parts_), membership_.identity.node);
   health_ = std::make_unique<Health>(*parts_);
   parts_->health = health_.get();
   parts_->commands = commands_.get();
@@ -222,7 +239,7 @@ void Server::start_duties(bool is_founder) {
   Fibers& fibers = env_.host.fibers();
   fibers.spawn("node", [this] { node_->run(); });
   fibers.spawn("addresses", [this] { keep_addresses(); });
-  fibers.spawn("house", [this] { keep_house(); });
+  fibers.spawn("house", [this] { run_periodic_tasks(); });
   fibers.spawn("health", [this] { health_->watch(); });
   fibers.spawn("groups", [this, is_founder] { follow_groups_option(*parts_, is_founder); });
   fibers.spawn("rebalance", [this] { keep_slots_even(*parts_); });
@@ -269,12 +286,13 @@ void Server::keep_addresses() {
   }
 }
 
-void Server::keep_house() {
+void Server::run_periodic_tasks() {
   while (true) {
     env_.host.sleep(seconds(1));
     context_->sample_rates();
     share_out_memory(*parts_);  // of a node that has recovered since the option was set
     note_silence();
+    subscribers_->check_leases();
     if (has_placement(*parts_) && !std::exchange(placing_, true))
       env_.host.fibers().spawn("placement", [this] { keep_placement(*parts_); });
   }
@@ -295,6 +313,18 @@ void Server::note_silence() {
   if (unfed || std::ranges::any_of(looks_without_leader_, is_due)) tracking_.on_silence();
 }
 
+// Otherwise the cluster would count them until their lease has ended.
+void Server::close_subscribers() {
+  if (!parts_->meta_leader()) return;
+  for (ClientState* client : resp_->clients()) {
+    if (!is_subscribed(*client)) continue;
+    subscriptions_.leave(*client->subscriber);
+    client->close_at_once = true;
+    resp_->close(*client);
+  }
+  subscribers_->await_counted(kUncountTimeout);
+}
+
 void Server::shut_down(bool hand_over) {
   if (std::exchange(shutting_down_, true)) return;
   Host& host = env_.host;
@@ -312,6 +342,7 @@ void Server::shut_down(bool hand_over) {
         resp_->end_waits();
         host.sleep(milliseconds(5));
       }
+      close_subscribers();
       if (hand_over) hand_groups_over(*parts_);
     } while (resp_->busy() && host.now() < deadline);
     host.stop();

@@ -13,6 +13,8 @@
 #include "engine/server/command_context.h"
 #include "engine/server/feeds/feeds.h"
 #include "engine/server/parts/server_parts.h"
+#include "engine/server/parts/subscriber_copies.h"
+#include "engine/server/parts/subscriber_sync.h"
 #include "engine/server/peers/link_failures.h"
 #include "engine/server/typed/typed_limits.h"
 
@@ -75,8 +77,9 @@ class Server {
   void start_duties(bool is_founder);
   void on_leader(GroupId group);
   void keep_addresses();
-  void keep_house();
+  void run_periodic_tasks();
   void note_silence();
+  void close_subscribers();
 
   ServerEnv env_;
   RuntimeConfig& config_;
@@ -104,6 +107,8 @@ class Server {
   std::unique_ptr<ServerParts> parts_;
   std::unique_ptr<Health> health_;
   std::unique_ptr<UserSync> users_;
+  std::unique_ptr<SubscriberSync> subscribers_;
+  std::unique_ptr<SubscriberCopies> subscriber_copies_;
   std::unique_ptr<CommandContext> context_;
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<RespServer> resp_;

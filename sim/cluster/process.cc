@@ -444,6 +444,8 @@ void Process::on_mark(const char* mark) {
   SOMETIMES(false, "a torn log tail was cut");
   SOMETIMES(false, "a write was answered during a long command");
   SOMETIMES(false, "a reply travelled in pieces");
+  SOMETIMES(false, "the subscribers of a silent node were dropped");
+  SOMETIMES(false, "a group got a copy of the counts of subscribers");
   SOMETIMES(false, "a read was answered during a long command");
   SOMETIMES(false, "a sealed move was taken over");
   SOMETIMES(false, "a move ended with a few edits of a collection");

@@ -453,6 +453,14 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kPlannerActsOnOne, "planner-acts-on-one",
                "the planner moves a replica between nodes whose loads differ by one",
                "cockroach#8112"},
+    DefectName{Defect::kSubscribeAnsweredEarly, "subscribe-answered-early",
+               "SUBSCRIBE is answered before the log counts the subscriber", "none known"},
+    DefectName{Defect::kSubscriberLeaseNotRenewed, "subscriber-lease-not-renewed",
+               "a node keeps its subscribers without renewing the lease of their counts",
+               "none known"},
+    DefectName{Defect::kScriptCountsOldSubscribers, "script-counts-old-subscribers",
+               "a script publishes before its group has the latest counts of subscribers",
+               "none known"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

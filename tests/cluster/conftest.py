@@ -17,7 +17,7 @@ from shards_support import settle  # noqa: E402
 # Elections as quick as a busy machine permits: most tests want many of them.
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
 # The options that a test may change in the `shared` cluster.
-RESTORED = ("follower-mode", "notify-keyspace-events", "pipeline-order")
+RESTORED = ("client-scope", "follower-mode", "notify-keyspace-events", "pipeline-order")
 
 
 def pytest_addoption(parser):

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxUnderWay = 4;
 constexpr std::size_t kMaxWaitingBytes = 256 * 1024 * 1024;
 // Less than clients wait for an answer by default, so that they learn that nothing was executed.
-constexpr Duration kPatience = seconds(3);
+constexpr Duration kLargeWritePatience = seconds(3);
 
 }  // namespace
 
@@ -25,7 +25,8 @@ void LargeWrites::add(const Now& now, std::string payload, std::unique_ptr<Respo
     return;
   }
   waiting_bytes_ += payload.size();
-  waiting_.push_back({std::move(payload), std::move(responder), name, now.mono + kPatience});
+  waiting_.push_back(
+      {std::move(payload), std::move(responder), name, now.mono + kLargeWritePatience});
 }
 
 std::unique_ptr<Responder> LargeWrites::replace(const RequestName& name,
@@ -43,7 +44,7 @@ void LargeWrites::propose(const Now& now) {
 }
 
 void LargeWrites::postpone(const Now& now) {
-  for (Write& write : waiting_) write.until = now.mono + kPatience;
+  for (Write& write : waiting_) write.until = now.mono + kLargeWritePatience;
 }
 
 bool LargeWrites::advance(const Now& now) {
@@ -74,7 +75,7 @@ bool LargeWrites::advance(const Now& now) {
       break;
     }
     write.proposed += bytes.size();
-    write.until = now.mono + kPatience;
+    write.until = now.mono + kLargeWritePatience;
   }
   remove(waiting_.begin());
   return true;

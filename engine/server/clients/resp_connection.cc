@@ -63,7 +63,8 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
       parser_(limits_of(server.options_)),
       connection_(server.gateway_, client_.session, host_.clock(),
                   [this](const std::vector<std::string>& argv, Duration took, Reply& reply) {
-                    server_.commands_.count_receivers(argv, connection_.last_write(), reply);
+                    server_.commands_.count_receivers(client_, argv, connection_.last_write(),
+                                                      reply);
                     server_.commands_.completed(client_, argv, took, reply);
                   }) {
   client_.fd = origin.fd;
@@ -209,7 +210,12 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
   wait_while_paused(argv);
   const CommandSpec* const command = find_command(argv[0]);
   const bool waits = command != nullptr && client_.session.may_wait(*command, argv);
-  if (waits || (command == nullptr && ServerCommands::may_park(argv))) {
+  // The subscriptions of a pipeline share an entry of the log.
+  const bool joins =
+      client_.uncounted != Uncounted::kNothing && ServerCommands::changes_subscriptions(argv);
+  if (!joins) await_counted();
+  if (client_.close_at_once) return;
+  if (!joins && (waits || (command == nullptr && ServerCommands::may_park(argv)))) {
     connection_.finish();
     if (connection_.lost()) return;
     client_.last_write = std::max(client_.last_write, connection_.last_write());
@@ -248,6 +254,14 @@ void RespConnection::execute(std::vector<std::string>&& argv, bool waits) {
     return;
   }
   execute_data(std::move(argv), waits);
+}
+
+// Messages are held meanwhile, so none comes before the confirmation of its subscription.
+void RespConnection::await_counted() {
+  if (client_.uncounted == Uncounted::kNothing || server_.commands_.await_counted(client_)) return;
+  client_.close_at_once = true;
+  host_.log(LogLevel::kWarning, "resp", "closed: no leader has counted a new subscription",
+            {{"client", client_.address}});
 }
 
 void RespConnection::close_subscriber(const char* why) {
@@ -362,6 +376,7 @@ void RespConnection::note_manner() {
 
 // What is printed leaves piece by piece, so that a client that takes it is never far behind.
 void RespConnection::print_replies() {
+  await_counted();
   std::vector<Reply> replies = connection_.take_replies();
   YieldingBudget budget(host_.clock(), host_.fibers());
   const Outlet outlet{kSentAtOnce, [this] {

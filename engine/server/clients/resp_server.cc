@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "consensus/hash.h"
 #include "engine/server/clients/resp_connection.h"
 
 namespace synchrodb {
@@ -17,15 +18,26 @@ constexpr std::string_view kProtected =
     "(requirepass), or disable protected mode (protected-mode no) if you are sure that nobody "
     "else can reach this port.\r\n";
 
+// Client ids are unique over the nodes, and fit the 53 bits of JavaScript's numbers. The third
+// client of node 2 has 2000000000003. A node whose own id is too large for that starts at a hash of
+// it, which is all but certain to be far from the others.
+std::uint64_t base_of_client_ids(NodeId node) {
+  constexpr std::uint64_t kIdsOfANode = 1'000'000'000'000;
+  constexpr std::uint64_t kNodes = 9'000;
+  return node.value < kNodes ? node.value * kIdsOfANode
+                             : hash_mix(node.value, 0) % (kNodes * kIdsOfANode);
+}
+
 }  // namespace
 
 RespServer::RespServer(Host& host, Gateway& gateway, ServerCommands& commands,
-                       const ServerOptions& options, Redirect redirect)
+                       const ServerOptions& options, Redirect redirect, NodeId node)
     : host_(host),
       gateway_(gateway),
       commands_(commands),
       options_(options),
-      redirect_(std::move(redirect)) {}
+      redirect_(std::move(redirect)),
+      last_id_(base_of_client_ids(node)) {}
 
 RespServer::~RespServer() = default;
 

@@ -43,7 +43,7 @@ class RespServer {
 
   // All outlive the server. `options` changes under CONFIG SET.
   RespServer(Host& host, Gateway& gateway, ServerCommands& commands, const ServerOptions& options,
-             Redirect redirect);
+             Redirect redirect, NodeId node);
   ~RespServer();
 
   // The reply that a new client is turned away with; empty: it may come in. `pending`: connections
@@ -82,7 +82,7 @@ class RespServer {
   const ServerOptions& options_;
   Redirect redirect_;
   std::map<std::uint64_t, class RespConnection*> connections_;
-  std::uint64_t last_id_ = 0;
+  std::uint64_t last_id_;
   bool accepting_ = true;
   bool serving_ = true;
   RespCounters counters_;

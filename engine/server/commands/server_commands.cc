@@ -1,6 +1,7 @@
 #include "engine/server/commands/server_commands.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "consensus/assert.h"
 #include "engine/base/hash_slot.h"
@@ -222,14 +223,40 @@ void ServerCommands::tell_misses(const ClientState& client, const CommandSpec& c
   }
 }
 
-void ServerCommands::count_receivers(const std::vector<std::string>& argv, Index index,
+void ServerCommands::count_receivers(const ClientState& client,
+                                     const std::vector<std::string>& argv, Index index,
                                      Reply& reply) {
   const bool sharded = equals_ignoring_case(argv[0], "spublish");
   if (!sharded && !equals_ignoring_case(argv[0], "publish")) return;
   if (reply.kind() != Reply::Kind::kInteger) return;
   context_.note_published(index);
+  // The leader may have applied the feature level before this node.
+  if (context_.sees_all_nodes(client) && (reply.number() > 0 || context_.log_counts_subscribers()))
+    return;
   const std::size_t receivers = context_.subscriptions().receivers(argv[1], sharded);
   reply = Reply::integer(static_cast<std::int64_t>(receivers));
+}
+
+bool ServerCommands::await_counted(ClientState& client) {
+  const Uncounted change = std::exchange(client.uncounted, Uncounted::kNothing);
+  return context_.await_counted(change) || change != Uncounted::kAdded;
+}
+
+bool ServerCommands::changes_subscriptions(const std::vector<std::string>& argv) {
+  const ServerCommand* command = find_server_command(argv[0]);
+  return command != nullptr && command->spec.name.ends_with("subscribe");
+}
+
+std::optional<Reply> ServerCommands::execute_for_member(const std::vector<std::string>& argv) {
+  const ServerCommand* command = look_up(argv).command;
+  constexpr std::string_view kAllowed[] = {"client|list", "client|kill", "client|unblock"};
+  if (command == nullptr || std::ranges::count(kAllowed, command->spec.name) == 0 ||
+      !command->spec.accepts(argv.size()))
+    return std::nullopt;
+  ClientState member;
+  member.is_member = true;
+  ServerCall call{*this, context_, member, argv, false, server_commands()};
+  return command->handler(call);
 }
 
 void ServerCommands::account(ClientState& client, const CommandSpec& command,

@@ -48,9 +48,19 @@ class ServerCommands : public CommandState {
   // slow log and the latency monitor if it took long.
   void completed(ClientState& client, const std::vector<std::string>& argv, Duration elapsed,
                  const Reply& reply);
-  // Puts in what the log cannot know: to how many subscribers of this node PUBLISH spoke.
-  // `index`: of the command's entry.
-  void count_receivers(const std::vector<std::string>& argv, Index index, Reply& reply);
+  // Makes the reply of PUBLISH count this node's subscribers alone, where the client is to see no
+  // others or the log has no counts. `index`: of the command's entry.
+  void count_receivers(const ClientState& client, const std::vector<std::string>& argv, Index index,
+                       Reply& reply);
+  // Before the replies of a client with something `uncounted` are sent. Parks. False: they must not
+  // be, since a subscription is not counted.
+  bool await_counted(ClientState& client);
+  // Whether it is SUBSCRIBE, UNSUBSCRIBE or a relative.
+  static bool changes_subscriptions(const std::vector<std::string>& argv);
+
+  // Another member's CLIENT LIST, KILL or UNBLOCK, which it has authorized; nothing for any other
+  // command. Never parks.
+  std::optional<Reply> execute_for_member(const std::vector<std::string>& argv);
 
   // Whether executing it may take its time: WAIT, DEBUG SLEEP, OBJECT, SAVE ...
   static bool may_park(const std::vector<std::string>& argv);

@@ -41,6 +41,15 @@ constexpr std::array kRows{
                .example = "standalone",
                .help = "what INFO, HELLO and ROLE tell clients whose commands are forwarded. "
                        "standalone: that this node is a single master, without CLUSTER commands"},
+    OptionSpec{.name = "client-scope",
+               .group = kRequests,
+               .domain = choice("cluster, node"),
+               .field = at<&S::requests, &RequestSettings::client_scope>,
+               .runtime = true,
+               .example = "node",
+               .help = "whose connections PUBSUB, the reply of PUBLISH, and CLIENT LIST, KILL and "
+                       "UNBLOCK cover. cluster: those of all nodes, except on a port that answers "
+                       "-MOVED. node: this node's, for cluster clients that add up"},
     OptionSpec{
         .name = "sentinel-masters",
         .group = kRequests,

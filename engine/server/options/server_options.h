@@ -29,6 +29,7 @@ enum class Persistence : std::uint8_t { kLog, kNone };
 enum class ReadPolicy : std::uint8_t { kLinearizable, kLease };
 enum class FollowerMode : std::uint8_t { kForward, kMoved };
 enum class RedisMode : std::uint8_t { kCluster, kStandalone };
+enum class ClientScope : std::uint8_t { kCluster, kNode };
 
 // One entry of initial-cluster.
 struct FoundingMember {
@@ -106,6 +107,7 @@ struct RequestSettings {
   ReadPolicy reads = ReadPolicy::kLinearizable;
   FollowerMode follower_mode = FollowerMode::kForward;
   RedisMode redis_mode = RedisMode::kCluster;
+  ClientScope client_scope = ClientScope::kCluster;
   std::vector<std::string> sentinel_masters = {"mymaster"};
   PipelineOrder pipeline_order = PipelineOrder::kStrict;
   std::int64_t command_timeout_ms = 5'000;

@@ -27,6 +27,7 @@
 namespace synchrodb {
 
 class Feeds;
+class SubscriberSync;
 class TypedService;
 
 struct ServerParts {
@@ -56,6 +57,7 @@ struct ServerParts {
   TypedService* typed = nullptr;
   UserSync* users = nullptr;
   Feeds* feeds = nullptr;
+  SubscriberSync* subscribers = nullptr;
 
   const ServerOptions& options() const { return config.options(); }
   // Of the meta group, which has the cluster's members. Null while the node recovers.

@@ -55,6 +55,24 @@ TEST_F(ClientCommands, FlagsTellWhatAConnectionIsUpTo) {
   EXPECT_EQ(client_flags(a), "bAU");
 }
 
+TEST_F(ClientCommands, OtherMembersAreAskedOnlyForClientsThatSeeAllNodes) {
+  context.other_members = {Reply::verbatim("id=7 name=far\nnonsense\n"), Reply::integer(2),
+                           Reply::error("ERR No such user")};
+  EXPECT_EQ(listed({"client", "list"}), 2u);
+  context.all_nodes = true;
+  EXPECT_EQ(listed({"client", "list"}), 3u);
+  EXPECT_TRUE(ask({"client", "list", "id", "7", "1"}).starts_with(R"("id=7 name=far\x0aid=1 )"));
+  EXPECT_EQ(ask({"client", "kill", "type", "normal"}), ":3");
+}
+
+TEST_F(ClientCommands, AnotherMemberMayAskOnlyAboutClients) {
+  context.all_nodes = true;
+  context.other_members = {Reply::integer(100)};
+  EXPECT_EQ(commands.execute_for_member({"client", "kill", "type", "normal"}), Reply::integer(2));
+  EXPECT_FALSE(commands.execute_for_member({"client", "unblock"}));
+  EXPECT_FALSE(commands.execute_for_member({"config", "get", "*"}));
+}
+
 TEST_F(ClientCommands, ListsByIdAndKind) {
   EXPECT_EQ(listed({"client", "list"}), 2u);
   EXPECT_EQ(listed({"client", "list", "id", "2"}), 1u);

@@ -66,7 +66,7 @@ TEST_F(PubSubCommands, TellWhoListens) {
   EXPECT_EQ(ask({"PUBSUB", "SHARDNUMSUB", "shard"}), R"(["shard", :1])");
   EXPECT_EQ(client_flags(a), "P");
   Reply count = Reply::integer(0);
-  commands.count_receivers({"publish", "news", "text"}, Index{1}, count);
+  commands.count_receivers(a, {"publish", "news", "text"}, Index{1}, count);
   EXPECT_EQ(count, Reply::integer(2));
 }
 

@@ -53,6 +53,8 @@ class FakeContext : public ServerContext {
   std::string stale;             // what connections were told to forget: "2: a b; "
   std::vector<std::string> log;  // what was asked for: "close 2", "sleep 1500 ms" ...
   std::size_t members_holding = 0;
+  bool all_nodes = false;            // sees_all_nodes()
+  std::vector<Reply> other_members;  // what they answer to any command about clients
   bool fail = false;  // requests are answered with the error "no"
 
   ClientState& connect();
@@ -69,6 +71,14 @@ class FakeContext : public ServerContext {
   std::vector<ClientState*> clients() override;
   void close(ClientState& client) override { note("close " + std::to_string(client.id)); }
   bool unblock(ClientState& client, bool with_error) override;
+  bool sees_all_nodes(const ClientState& client) override { return all_nodes && !client.is_member; }
+  bool log_counts_subscribers() override { return true; }
+  bool await_counted(Uncounted) override { return !fail; }
+  std::optional<Reply> read_subscribers(Argv arguments) override {
+    arguments.insert(arguments.begin(), "synchrodb.subscribers");
+    return read(arguments, 0);
+  }
+  std::vector<Reply> ask_other_members(const Argv&) override { return other_members; }
   Subscriptions& subscriptions() override { return all_subscriptions; }
   Tracking& tracking() override { return all_tracking; }
   KeyNotifications& notifications() override { return key_notifications; }

@@ -153,6 +153,10 @@ class ServerContext {
   // ServerCommands::pause() has changed: look again at what is postponed.
   virtual void pause_changed() = 0;
 
+  // Whether this client is told of the subscribers and connections of all nodes: client-scope.
+  virtual bool sees_all_nodes(const ClientState& client) = 0;
+  // Whether this node has applied kSubscribersLevel.
+  virtual bool log_counts_subscribers() = 0;
   virtual Subscriptions& subscriptions() = 0;
   virtual Tracking& tracking() = 0;
   virtual KeyNotifications& notifications() = 0;
@@ -207,6 +211,12 @@ class ServerContext {
   virtual void sleep(ClientState& client, Duration duration) = 0;
   // Returns once the messages that this node has acknowledged are with their subscribers.
   virtual void await_messages() = 0;
+  // Until the log has the counts of this node's subscribers. False: it has taken too long.
+  virtual bool await_counted(Uncounted change) = 0;
+  // As SubscriberSync::read (engine/server/parts/subscriber_sync.h).
+  virtual std::optional<Reply> read_subscribers(std::vector<std::string> arguments) = 0;
+  // What the other members answer to CLIENT LIST, KILL or UNBLOCK, if they do.
+  virtual std::vector<Reply> ask_other_members(const std::vector<std::string>& argv) = 0;
   // Before a listener is added: until the node hears of the groups that it lacks.
   virtual void await_feeds() {}
   virtual Result<> save_snapshot() = 0;  // returns when it is on disk

@@ -56,15 +56,19 @@ inline constexpr std::string_view kNoCommand = "NULL";
 // What CLIENT UNBLOCK has said to a command that waits, or the end of the server.
 enum class Unblocked { kNo, kAsTimedOut, kWithError, kByShutdown };
 
+// What a connection's last commands have done to its subscriptions, without being answered yet.
+enum class Uncounted { kNothing, kRemoved, kAdded };
+
 struct ClientState {
   // ---- Server: who is at the other end.
-  std::uint64_t id = 0;       // unique while the process lives; grows
+  std::uint64_t id = 0;       // grows, and no other node gives it out
   std::string address;        // "127.0.0.1:40312"
   std::string local_address;  // "127.0.0.1:7379"
   int fd = -1;
   bool unix_socket = false;
   bool tls = false;
   bool forwarded = false;  // it came by forward-port
+  bool is_member = false;  // it stands for another node, which asks about this node's clients
   Instant created;
   Instant last_interaction;  // when bytes came from it, or were taken by it, last
 
@@ -116,6 +120,7 @@ struct ClientState {
   std::vector<Reply> more_replies;
 
   // ---- Requests of the commands to the server.
+  Uncounted uncounted = Uncounted::kNothing;  // the replies wait until the log has the counts
   bool close_after_reply = false;  // QUIT, CLIENT KILL of oneself
   bool close_at_once = false;      // CLIENT KILL of somebody else
 };

@@ -1,9 +1,8 @@
 // CLIENT: the connections, seen and governed from one of them.
-#include <algorithm>
-
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/client_filter.h"
+#include "engine/server/commands/connection/client_list.h"
 #include "engine/server/commands/connection/client_tracking.h"
 #include "engine/server/commands/connection/families.h"
 
@@ -45,74 +44,6 @@ Reply client_setinfo(ServerCall& call) {
 
 Reply client_info(ServerCall& call) {
   return text_reply(client_line(call.client, call.context.now()) + "\n");
-}
-
-// CLIENT LIST ID shows them in the order in which they are named, and as often.
-std::vector<ClientState*> named_clients(ServerCall& call, const std::vector<std::uint64_t>& ids) {
-  std::vector<ClientState*> all = call.context.clients();
-  if (ids.empty()) return all;
-  std::vector<ClientState*> named;
-  for (const std::uint64_t id : ids) {
-    const auto at = std::lower_bound(
-        all.begin(), all.end(), id,
-        [](const ClientState* client, std::uint64_t wanted) { return client->id < wanted; });
-    if (at != all.end() && (*at)->id == id) named.push_back(*at);
-  }
-  return named;
-}
-
-Reply client_list(ServerCall& call) {
-  ClientFilter filter;
-  filter.skip_me = false;
-  if (auto error = filter.parse_list(call)) return *error;
-  const Instant now = call.context.now();
-  std::string lines;
-  for (const ClientState* client : named_clients(call, filter.ids)) {
-    if (filter.matches(*client, call.client)) lines.append(client_line(*client, now)).append("\n");
-  }
-  return text_reply(lines);
-}
-
-std::int64_t kill_all(ServerCall& call, const ClientFilter& filter) {
-  std::int64_t killed = 0;
-  for (ClientState* client : call.context.clients()) {
-    if (!filter.matches(*client, call.client)) continue;
-    ++killed;
-    // One's own connection still gets the reply.
-    (client == &call.client ? client->close_after_reply : client->close_at_once) = true;
-    call.context.close(*client);
-  }
-  return killed;
-}
-
-Reply client_kill(ServerCall& call) {
-  ClientFilter filter;
-  if (call.size() == 3) {
-    filter.address = call[2];
-    filter.skip_me = false;
-    return kill_all(call, filter) > 0 ? Reply::ok() : Reply::error("ERR No such client");
-  }
-  if (auto error = filter.parse_kill(call)) return *error;
-  return Reply::integer(kill_all(call, filter));
-}
-
-Reply client_unblock(ServerCall& call) {
-  bool with_error = false;
-  if (call.size() == 4) {
-    if (!is(call[3], "TIMEOUT") && !is(call[3], "ERROR")) {
-      return Reply::error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-    }
-    with_error = is(call[3], "ERROR");
-  } else if (call.size() > 4) {
-    return errors::unknown_subcommand_or_arity(call);
-  }
-  const Number id = parse_number(call[2]);
-  if (id.error) return *id.error;
-  for (ClientState* client : call.context.clients()) {
-    if (client->id != static_cast<std::uint64_t>(id.value) || !client->blocked) continue;
-    return Reply::integer(call.context.unblock(*client, with_error) ? 1 : 0);
-  }
-  return Reply::integer(0);
 }
 
 Reply client_pause(ServerCall& call) {
@@ -181,12 +112,12 @@ constexpr ServerCommand kClient[] = {
     server_command(kGroup, "client|info", 2, kPlain, &client_info, "",
                    "Returns information about the current client connection.", "6.2.0", "O(1)",
                    "nondeterministic_output"),
-    server_command(kGroup, "client|kill", -3, kGoverns, &client_kill,
+    server_command(kGroup, "client|kill", -3, kGoverns | kMayPark, &client_kill,
                    "ip:port | [ID client-id] [TYPE NORMAL | MASTER | REPLICA | PUBSUB] [USER "
                    "username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no]",
                    "Kill the connection of a client.", "2.4.0",
                    "O(N) where N is the number of client connections"),
-    server_command(kGroup, "client|list", -2, kGoverns, &client_list,
+    server_command(kGroup, "client|list", -2, kGoverns | kMayPark, &client_list,
                    "[TYPE NORMAL | MASTER | REPLICA | PUBSUB] [ID client-id [client-id ...]]",
                    "Get the list of client connections.", "2.4.0",
                    "O(N) where N is the number of client connections", "nondeterministic_output"),
@@ -214,7 +145,7 @@ constexpr ServerCommand kClient[] = {
         kGroup, "client|trackinginfo", 2, kPlain, &client_trackinginfo, "",
         "Return information about server assisted client side caching for the current connection.",
         "6.2.0", "O(1)"),
-    server_command(kGroup, "client|unblock", -3, kGoverns, &client_unblock,
+    server_command(kGroup, "client|unblock", -3, kGoverns | kMayPark, &client_unblock,
                    "client-id [TIMEOUT | ERROR]",
                    "Unblock a client blocked in a blocking command from a different connection.",
                    "5.0.0", "O(log N) where N is the number of client connections"),

@@ -123,6 +123,7 @@ Reply quit(ServerCall& call) {
 
 Reply reset(ServerCall& call) {
   ClientState& client = call.client;
+  if (is_subscribed(call.client)) call.client.uncounted = Uncounted::kRemoved;
   call.commands.take_leave(client);
   client.session.reset();
   client.queued.clear();

@@ -1,6 +1,10 @@
 // SUBSCRIBE PSUBSCRIBE SSUBSCRIBE, the ends of each, and PUBSUB. (PUBLISH is the engine's.)
+#include <algorithm>
+
+#include "engine/base/ascii.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
+#include "engine/server/commands/cluster/sentinel.h"
 #include "engine/server/commands/connection/families.h"
 
 namespace synchrodb {
@@ -38,6 +42,36 @@ class Confirmations {
   std::optional<Reply> first_;
 };
 
+// The first of the commands that are answered together has waited for the messages of them all.
+void await_earlier_messages(ServerCall& call) {
+  if (call.client.uncounted == Uncounted::kNothing) call.context.await_messages();
+}
+
+// Sentinel clients listen for a new leader, so they must not wait for one.
+bool listens_to_sentinel(ServerCall& call) {
+  const auto is_called = [&](const ServerCommand* row) { return is(call[0], row->spec.name); };
+  return is_sentinel_discovery((*std::ranges::find_if(call.table, is_called))->spec, call.argv);
+}
+
+std::optional<Reply> refuse_beyond_limits(ServerCall& call, Topic topic) {
+  if (call.client.subscriber->names(topic).size() + call.size() - 1 > Subscriptions::kMostNames) {
+    return errors::failed("a connection has at most " + std::to_string(Subscriptions::kMostNames) +
+                          " subscriptions of a kind");
+  }
+  const Subscriptions& subscriptions = call.context.subscriptions();
+  std::size_t bytes = subscriptions.name_bytes();
+  for (std::size_t i = 1; i < call.size(); ++i) {
+    if (call[i].size() > Subscriptions::kLongestName) {
+      return errors::failed("the name of a channel has at most " +
+                            std::to_string(Subscriptions::kLongestName) + " bytes");
+    }
+    if (subscriptions.subscribers(topic, call[i]) == 0) bytes += call[i].size();
+  }
+  if (bytes <= Subscriptions::kMaxNameBytes) return std::nullopt;
+  return errors::failed("the names of a node's channels and patterns take at most " +
+                        std::to_string(Subscriptions::kMaxNameBytes >> 20) + " MiB together");
+}
+
 template <Topic topic>
 Reply subscribe(ServerCall& call) {
   constexpr std::string_view kVerbs[] = {"subscribe", "psubscribe", "ssubscribe"};
@@ -46,19 +80,11 @@ Reply subscribe(ServerCall& call) {
     return Reply::error(
         "CLUSTERDOWN this node is not a member of the cluster, and gets no messages");
   }
-  call.context.await_messages();
+  await_earlier_messages(call);
   call.context.await_feeds();
+  if (std::optional<Reply> refusal = refuse_beyond_limits(call, topic)) return *std::move(refusal);
+  if (!listens_to_sentinel(call)) call.client.uncounted = Uncounted::kAdded;
   Subscriber& subscriber = *call.client.subscriber;
-  if (subscriber.names(topic).size() + call.size() - 1 > Subscriptions::kMostNames) {
-    return errors::failed("a connection has at most " + std::to_string(Subscriptions::kMostNames) +
-                          " subscriptions of a kind");
-  }
-  for (std::size_t i = 1; i < call.size(); ++i) {
-    if (call[i].size() > Subscriptions::kLongestName) {
-      return errors::failed("the name of a channel has at most " +
-                            std::to_string(Subscriptions::kLongestName) + " bytes");
-    }
-  }
   Confirmations confirmations(call, kVerbs[static_cast<std::size_t>(topic)], topic);
   for (std::size_t i = 1; i < call.size(); ++i) {
     call.context.subscriptions().add(subscriber, topic, call[i]);
@@ -70,8 +96,10 @@ Reply subscribe(ServerCall& call) {
 template <Topic topic>
 Reply unsubscribe(ServerCall& call) {
   constexpr std::string_view kVerbs[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
-  call.context.await_messages();
+  await_earlier_messages(call);
   Subscriber& subscriber = *call.client.subscriber;
+  if (subscriber.subscribed())
+    call.client.uncounted = std::max(call.client.uncounted, Uncounted::kRemoved);
   Confirmations confirmations(call, kVerbs[static_cast<std::size_t>(topic)], topic);
   const auto leave = [&](const std::string& name) {
     call.context.subscriptions().remove(subscriber, topic, name);
@@ -84,9 +112,18 @@ Reply unsubscribe(ServerCall& call) {
   return confirmations.take();
 }
 
+// Nothing: the answer is about this node's subscribers alone.
+std::optional<Reply> count_over_all_nodes(ServerCall& call) {
+  if (!call.context.sees_all_nodes(call.client)) return std::nullopt;
+  std::vector<std::string> arguments(call.argv.begin() + 1, call.argv.end());
+  for (char& letter : arguments.front()) letter = to_lower(letter);
+  return call.context.read_subscribers(std::move(arguments));
+}
+
 template <Topic topic>
 Reply active(ServerCall& call) {
   if (call.size() > 3) return errors::unknown_subcommand_or_arity(call);
+  if (std::optional<Reply> all = count_over_all_nodes(call)) return *std::move(all);
   std::vector<Reply> names;
   for (const std::string& name :
        call.context.subscriptions().names(topic, call.size() == 3 ? call[2] : "*")) {
@@ -98,6 +135,7 @@ Reply active(ServerCall& call) {
 // Redis answers with an array in RESP3 as well.
 template <Topic topic>
 Reply counts(ServerCall& call) {
+  if (std::optional<Reply> all = count_over_all_nodes(call)) return *std::move(all);
   std::vector<Reply> found;
   for (std::size_t i = 2; i < call.size(); ++i) {
     found.push_back(bulk(call[i]));
@@ -108,6 +146,7 @@ Reply counts(ServerCall& call) {
 }
 
 Reply patterns(ServerCall& call) {
+  if (std::optional<Reply> all = count_over_all_nodes(call)) return *std::move(all);
   return Reply::integer(
       static_cast<std::int64_t>(call.context.subscriptions().name_count(Topic::kPattern)));
 }
@@ -117,7 +156,7 @@ namespace pubsub_table {
 constexpr CommandGroup kGroup = CommandGroup::kPubSub;
 constexpr CommandFlags kListens =
     kPubSub | kNoScript | kLoading | kStale | kNoMulti | kMayPark | kWhileSubscribed;
-constexpr CommandFlags kAsks = kPubSub | kLoading | kStale;
+constexpr CommandFlags kAsks = kPubSub | kLoading | kStale | kMayPark | kAsksLeader;
 
 constexpr ServerCommand kPubSubRows[] = {
     server_command(kGroup, "pubsub|channels", -2, kAsks, &active<Topic::kChannel>, "[pattern]",

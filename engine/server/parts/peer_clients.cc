@@ -1,0 +1,57 @@
+#include "engine/server/parts/peer_clients.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "engine/placement/node_request.h"
+#include "engine/server/parts/server_parts.h"
+
+namespace synchrodb {
+namespace {
+
+// A member that takes longer serves its clients no better.
+constexpr Duration kMemberTimeout = seconds(1);
+
+}  // namespace
+
+std::vector<Reply> ask_other_members(const ServerParts& parts,
+                                     const std::vector<std::string>& argv) {
+  struct Answers {
+    explicit Answers(Fibers& fibers) : all_in(fibers) {}
+    Event all_in;
+    std::size_t open = 0;
+    std::map<NodeId, Reply> told;
+  };
+  if (parts.meta_replica() == nullptr || parts.fence.closed()) return {};
+  // Shared with the callbacks, which outlive this fiber if its client leaves.
+  const auto answers = std::make_shared<Answers>(parts.host.fibers());
+  const ClientRequest request = make_node_request(NodeRequest::kClients, encode_command(argv));
+  for (const NodeId node : parts.meta_replica()->protocol().configuration().members()) {
+    if (node == parts.identity.node) continue;
+    ++answers->open;
+    parts.transport.call(node, request, parts.host.now() + kMemberTimeout,
+                         [answers, node](Result<ClientReply> answer) {
+                           if (answer && answer.value().status == ClientReply::Status::kOk)
+                             answers->told.emplace(node, std::move(answer.value().reply));
+                           if (--answers->open == 0) answers->all_in.set();
+                         });
+  }
+  while (answers->open > 0) answers->all_in.wait();
+  std::vector<Reply> replies;
+  for (auto& [node, reply] : answers->told) replies.push_back(std::move(reply));
+  return replies;
+}
+
+ClientReply answer_other_member(const ServerParts& parts, const ClientRequest& request) {
+  const Result<Request> asked = decode(body_of(request));
+  std::optional<Reply> reply;
+  if (asked && asked.value().commands.size() == 1)
+    reply = parts.commands->execute_for_member(asked.value().commands.front());
+  if (!reply) return node_refusal("this is no command about clients");
+  ClientReply answer = node_reply({});
+  answer.reply = *std::move(reply);
+  return answer;
+}
+
+}  // namespace synchrodb

@@ -1,0 +1,93 @@
+#include "engine/server/parts/subscriber_copies.h"
+
+#include <utility>
+
+#include "consensus/defects.h"
+#include "engine/commands/subscriber_commands.h"
+#include "engine/server/parts/server_parts.h"
+
+namespace synchrodb {
+namespace {
+
+// It outlasts an election of the meta group. After that, the other groups serve without it.
+constexpr Duration kCopyTimeout = seconds(2);
+// Of one group. More than this are refused as overload.
+constexpr std::size_t kMaxHeldWrites = 16'384;
+
+}  // namespace
+
+bool SubscriberCopies::hold(ClientRequest& request, std::unique_ptr<Responder>& responder) {
+  const GroupId id = request.group;
+  const Replica* replica = parts_.node.replica(id);
+  if (replica == nullptr || !finder_.may_publish(request.payload, replica->state_machine()))
+    return false;
+  if (replica->state_machine().feature_level() < kSubscribersLevel ||
+      parts_.leader(id) != parts_.identity.node || defect(Defect::kScriptCountsOldSubscribers))
+    return false;
+  Group& group = groups_[id];
+  if (group.held.size() >= kMaxHeldWrites) {
+    ClientReply refusal;
+    refusal.status = ClientReply::Status::kOverloaded;
+    refusal.why = "too many writes wait for the counts of subscribers";
+    responder->reply(std::move(refusal));
+    return true;
+  }
+  group.held.push_back({std::move(request), std::move(responder)});
+  if (!std::exchange(group.served, true))
+    parts_.host.fibers().spawn("subscriber copy", [this, id, &group] { serve(id, group); });
+  return true;
+}
+
+// A write that comes during an update waits for the next, whose read begins after it has come.
+void SubscriberCopies::serve(GroupId id, Group& group) {
+  if (group.client == nullptr) {
+    group.client = std::make_unique<Client>(
+        parts_.make_client({.retry = {.call_timeout = kCopyTimeout, .timeout_growth = 2}}));
+    group.client->ask_first([this](GroupId of) { return parts_.leader(of); });
+  }
+  while (!group.held.empty()) {
+    std::vector<Held> writes = std::exchange(group.held, {});
+    if (!is_copy_current(id, *group.client)) update_copy(id, *group.client);
+    for (Held& write : writes)
+      parts_.node.serve_in_group(std::move(write.request), std::move(write.responder));
+  }
+  group.served = false;
+}
+
+// If it is not, this node's own table is current afterwards, unless the meta group is out of reach.
+bool SubscriberCopies::is_copy_current(GroupId id, Client& client) {
+  if (meta_is_silent_ && !parts_.meta_leader()) return false;
+  const Instant deadline = parts_.host.now() + kCopyTimeout;
+  const Outcome told = client.group(kMetaGroup).read(one_command({kReadSubscribers, "digest"}));
+  meta_is_silent_ = !outcomes::answered(told);
+  if (meta_is_silent_) return false;
+  const auto has_digest = [&](GroupId of) {
+    const SubscriberTable& table = parts_.node.replica(of)->state_machine().subscribers();
+    return told.reply == Reply::integer(static_cast<std::int64_t>(table.digest_of_sums()));
+  };
+  if (has_digest(id)) return true;
+  while (!has_digest(kMetaGroup) && parts_.meta_replica()->completed() < told.index &&
+         parts_.host.now() < deadline)
+    parts_.host.sleep(milliseconds(1));
+  return false;
+}
+
+void SubscriberCopies::update_copy(GroupId id, Client& client) {
+  const StateMachine& meta = parts_.meta_replica()->state_machine();
+  if (meta.feature_level() < kSubscribersLevel) return;  // this node is still catching up
+  const SubscriberTable& copy = parts_.node.replica(id)->state_machine().subscribers();
+  std::vector<SubscriberCount> difference = meta.subscribers().difference_from(copy);
+  std::uint64_t revision = copy.record_of(NodeId{}).revision;
+  for (auto next = difference.begin(); next != difference.end(); ++revision) {
+    SubscriberUpdate update{NodeId{}, revision, revision + 1};
+    while (next != difference.end() && !update.full()) update.add(std::move(*next++));
+    Request request = one_command(update.command());
+    // After a failure, the writes most likely find that this node does not lead any more.
+    if (client.group(id).execute_idempotent(request).reply !=
+        Reply::integer(static_cast<std::int64_t>(update.revision)))
+      return;
+    parts_.observer.on_mark("a group got a copy of the counts of subscribers");
+  }
+}
+
+}  // namespace synchrodb
