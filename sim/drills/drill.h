@@ -55,6 +55,7 @@ void add_service_drill(DrillSite& site, DrillList& drills);
 void add_blocking_drill(DrillSite& site, DrillList& drills);
 void add_caching_drill(DrillSite& site, DrillList& drills);
 void add_pubsub_drills(DrillSite& site, DrillList& drills);
+void add_subscribers_drill(DrillSite& site, DrillList& drills);
 void add_pipeline_drill(DrillSite& site, DrillList& drills);
 void add_server_drill(DrillSite& site, DrillList& drills);
 void add_large_drill(DrillSite& site, DrillList& drills);

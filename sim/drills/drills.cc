@@ -30,6 +30,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-failover-ms", &add_failover_drill},
     DrillRow{"drill-users-ms", &add_users_drill},
     DrillRow{"drill-scan-ms", &add_scan_drill},
+    DrillRow{"drill-subscribers-ms", &add_subscribers_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
 };
 

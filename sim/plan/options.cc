@@ -220,6 +220,8 @@ constexpr std::array kOptions{
     OptionSpec{
         "drill-pubsub-ms", "ms", 0, 0, 600'000,
         "about so often a client publishes and writes for subscribers at several nodes; 0: never"},
+    OptionSpec{"drill-subscribers-ms", "ms", 0, 0, 600'000,
+               "about so often a client subscribes, and another counts it at any node; 0: never"},
     OptionSpec{"drill-pipeline-ms", "ms", 0, 0, 600'000,
                "about so often a client sends a mixed pipeline; 0: never"},
     OptionSpec{"drill-server-ms", "ms", 0, 0, 600'000,

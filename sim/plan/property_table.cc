@@ -128,6 +128,9 @@ constexpr std::array kProperties{
     PropertySpec{"message-delivery",
                  "a subscriber gets each message and notification once and in order, or is "
                  "disconnected; a node that is removed or far behind disconnects it"},
+    PropertySpec{"subscriber-count",
+                 "every node counts a subscriber once, from its confirmation until it unsubscribes "
+                 "or is disconnected"},
     PropertySpec{"upgrade",
                  "old commands are never refused as too new, new ones only until the feature level "
                  "rises, and it rises once every member is upgraded"},

@@ -1,0 +1,141 @@
+// A client subscribes to a name of its own, and another asks any node how many subscribers it has.
+// From the confirmation on that is one, until the client unsubscribes or is disconnected.
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "engine/server/parts/subscriber_sync.h"
+#include "sim/base/marks.h"
+#include "sim/drills/conversation.h"
+
+namespace synchrodb::sim {
+namespace {
+
+// The commands for one kind of subscription.
+struct TopicWords {
+  const char* subscribe;
+  const char* unsubscribe;
+  const char* publish;
+  const char* count;  // a subcommand of PUBSUB; null: none counts the subscribers of one name
+};
+
+constexpr std::array kTopicWords{
+    TopicWords{"SUBSCRIBE", "UNSUBSCRIBE", "PUBLISH", "NUMSUB"},
+    TopicWords{"PSUBSCRIBE", "PUNSUBSCRIBE", "PUBLISH", nullptr},
+    TopicWords{"SSUBSCRIBE", "SUNSUBSCRIBE", "SPUBLISH", "SHARDNUMSUB"}};
+
+class SubscribersDrill final : public Drill {
+ public:
+  explicit SubscribersDrill(DrillSite& site) : site_(site) {}
+
+  void round() override {
+    std::unique_ptr<Conversation> subscriber;
+    if (!site_.upgraded() || !keep_connected(site_, subscriber)) return;
+    subscriber->on_push = [](const Reply&) {};
+    words_ = kTopicWords.at(site_.random().below(kTopicWords.size()));
+    name_ = "counted" + std::to_string(++rounds_);
+    if (!served(subscriber->ask({words_.subscribe, name_}))) return;
+    expect_one_while_open(*subscriber);
+    if (subscriber->open() && site_.random().chance(1, 2)) return unsubscribe(*subscriber);
+    subscriber.reset();
+    expect_none_in_time();
+  }
+
+ private:
+  void violate(const std::string& what) const {
+    site_.violate("subscriber-count", observer_->name() + " " + what + ", asked by " + asked_by_);
+  }
+
+  bool is_settled_since(TrueTime time, const Conversation& at) {
+    site_.calm.look();
+    return !site_.stopped && site_.calm.settled_since(time, at.node());
+  }
+
+  std::optional<Reply> ask_with_key(const std::string& key) {
+    if (site_.random().chance(1, 2)) {
+      asked_by_ = "a script";
+      const std::string script =
+          "return redis.call('" + std::string(words_.publish) + "', ARGV[1], 1)";
+      return observer_->ask({"EVAL", script, "1", key, name_});
+    }
+    asked_by_ = "a transaction";
+    return observer_->transact({{"DEL", key}, {"DEL", key + "b"}, {words_.publish, name_, "1"}});
+  }
+
+  // Nothing: there is no answer that must be exact.
+  std::optional<std::int64_t> count() {
+    if (!keep_connected(site_, observer_, 2)) return std::nullopt;
+    const TrueTime sent = site_.now();
+    const std::uint64_t way = site_.random().below(words_.count != nullptr ? 4 : 3);
+    asked_by_ = way == 3 ? "PUBSUB" : words_.publish;
+    const std::optional<Reply> reply =
+        way == 3   ? observer_->ask({"PUBSUB", words_.count, name_})
+        : way == 2 ? observer_->ask({words_.publish, name_, "1"})
+                   : ask_with_key("counter" + std::to_string(site_.random().below(8)));
+    if (!served(reply)) return std::nullopt;
+    // While the meta group is out of reach, the others go by the counts that they had last.
+    if (way < 2 && !site_.one_group() && !is_settled_since(sent, *observer_)) return std::nullopt;
+    SOMETIMES(way < 2 && !site_.one_group(), "subscribers were counted in one of several groups");
+    const Reply& last = reply->has_elements() ? reply->elements().back() : *reply;
+    return last.is_error() ? std::nullopt : std::optional(last.number());
+  }
+
+  void expect_one_while_open(Conversation& subscriber) {
+    const TrueTime subscribed = site_.now();
+    const std::uint64_t life = subscriber.node().life();
+    const bool stays = site_.random().chance(1, 8);
+    const TrueTime end = subscribed + (stays ? SubscriberSync::kDropAfter * 2 : Duration{});
+    do {
+      const std::optional<std::int64_t> counted = count();
+      if (counted > 1) return violate("counted the one subscriber of " + name_ + " twice");
+      // A node that has been paused closes its subscribers at its next look.
+      if (counted == 0 && subscriber.waits_in_vain([] { return false; }, milliseconds(1'500)))
+        return violate("did not count the subscriber of " + name_ + " at " + subscriber.name());
+      SOMETIMES(counted == 1 && site_.now() - subscribed > SubscriberSync::kDropAfter,
+                "a subscriber was counted for longer than a lease");
+      subscriber.listen(stays ? seconds(1) : milliseconds(1));
+    } while (subscriber.open() && !site_.stopped && site_.now() < end);
+    if (!subscriber.open() && subscriber.node().running() && subscriber.node().life() == life &&
+        is_settled_since(subscribed, subscriber)) {
+      site_.violate("subscriber-count",
+                    subscriber.name() + " closed a subscriber in a calm cluster");
+    }
+  }
+
+  void unsubscribe(Conversation& subscriber) {
+    const TrueTime sent = site_.now();
+    if (!served(subscriber.ask({words_.unsubscribe, name_}))) return;
+    // It is answered after the command timeout, counted or not.
+    const bool counted_in_time = site_.now() - sent < site_.calm.bounds().timeout / 2;
+    if (counted_in_time && count() > 0)
+      violate("counted the subscriber of " + name_ + " after it had unsubscribed");
+  }
+
+  // Its node may have died, or be cut off.
+  void expect_none_in_time() {
+    constexpr Duration kLongest = SubscriberSync::kDropAfter + seconds(5);
+    TrueTime calm_since = site_.now();
+    while (!site_.stopped && count() > 0) {
+      if (!is_settled_since(calm_since, *observer_)) calm_since = site_.now();
+      if (site_.now() - calm_since > kLongest)
+        return violate("still counted the disconnected subscriber of " + name_);
+      site_.machine.sleep(milliseconds(500));
+    }
+  }
+
+  DrillSite& site_;
+  std::unique_ptr<Conversation> observer_;
+  std::uint64_t rounds_ = 0;
+  TopicWords words_ = kTopicWords.front();
+  std::string name_;
+  std::string asked_by_;
+};
+
+}  // namespace
+
+void add_subscribers_drill(DrillSite& site, DrillList& drills) {
+  drills.push_back(std::make_unique<SubscribersDrill>(site));
+}
+
+}  // namespace synchrodb::sim
