@@ -48,11 +48,12 @@ bool element_matches(std::string_view pattern, std::size_t& at, char c) {
 
 }  // namespace
 
-bool glob_match(std::string_view pattern, std::string_view text) {
+bool glob_match(std::string_view pattern, std::string_view text, WorkBudget* budget) {
   if (text.empty()) return pattern.empty();
   // Each element but '*' takes exactly one character, so on a mismatch it is enough to let the last
   // '*' take one character more.
   constexpr std::size_t kNone = std::string_view::npos;
+  constexpr std::size_t kStepsPerUnit = 64;
   std::size_t p = 0, t = 0, after_star = kNone, star_text = 0;
   while (t < text.size()) {
     if (p < pattern.size() && pattern[p] == '*') {
@@ -65,6 +66,7 @@ bool glob_match(std::string_view pattern, std::string_view text) {
       continue;
     }
     if (after_star == kNone) return false;
+    if (budget != nullptr) budget->worked((p - after_star) / kStepsPerUnit);
     p = after_star;
     t = ++star_text;
   }

@@ -38,13 +38,12 @@ std::optional<SubscriberUpdate> parse_subscriber_update(Args args) {
   return update;
 }
 
-// It never yields, so whoever reads the table outside the log sees all of an entry or nothing.
 Reply set_subscribers(WriteContext& context, Args args) {
   const std::optional<SubscriberUpdate> update = parse_subscriber_update(args);
   if (!update) return errors::syntax();
   SubscriberTable& table = *context.subscribers;
   if (table.record_of(update->node).revision == update->expected_revision) {
-    if (update->clears) table.clear(update->node);
+    if (update->clears) table.clear(update->node, context.budget);
     for (const SubscriberCount& count : update->counts)
       table.set(update->node, count.topic, count.name, count.subscribers);
     table.set_revision(update->node, update->revision);

@@ -19,7 +19,7 @@ bool Subscriptions::add(Subscriber& subscriber, Topic topic, std::string_view na
   auto at = of(topic).find(name);
   if (at == of(topic).end()) {
     at = of(topic).emplace(name, Listened{std::make_shared<const std::string>(name), {}}).first;
-    name_bytes_ += name.size();
+    name_bytes_ += bytes_of_name(name);
   }
   at->second.members.emplace(subscriber.id_, &subscriber);
   on_count_changed(topic, name);
@@ -33,7 +33,7 @@ bool Subscriptions::remove(Subscriber& subscriber, Topic topic, std::string_view
   const auto at = of(topic).find(name);
   at->second.members.erase(subscriber.id_);
   if (at->second.members.empty()) {
-    name_bytes_ -= name.size();
+    name_bytes_ -= bytes_of_name(name);
     of(topic).erase(at);
   }
   on_count_changed(topic, name);
@@ -96,6 +96,12 @@ std::vector<std::string> Subscriptions::names(Topic topic, std::string_view patt
     if (glob_match(pattern, name)) found.push_back(name);
   }
   return found;
+}
+
+void Subscriptions::for_each_name(const std::function<void(Topic, std::string_view)>& visit) const {
+  for (const Topic topic : kAllTopics) {
+    for (const auto& [name, listened] : of(topic)) visit(topic, name);
+  }
 }
 
 std::size_t Subscriptions::subscribers(Topic topic, std::string_view name) const {

@@ -51,8 +51,9 @@ class Subscriptions {
   // Above what real use brings, and below what would hurt the node.
   static constexpr std::size_t kMostNames = 100'000;  // of one subscriber and kind
   static constexpr std::size_t kLongestName = std::size_t{1} << 20;
-  // Of all names at this node, each counted once: every member keeps them.
-  static constexpr std::size_t kMaxNameBytes = std::size_t{128} << 20;
+  // Of all names at this node, by bytes_of_name(): every member keeps them.
+  static constexpr std::size_t kMaxNameBytes = std::size_t{256} << 20;
+  static constexpr std::size_t bytes_of_name(std::string_view name) { return 128 + name.size(); }
 
   // Told after subscribers() has changed for a name. Must not park.
   std::function<void(Topic, std::string_view)> on_count_changed = [](Topic, std::string_view) {};
@@ -73,6 +74,7 @@ class Subscriptions {
   std::size_t receivers(std::string_view channel, bool sharded) const;
   // Those with subscribers, in alphabetical order, that match the glob pattern.
   std::vector<std::string> names(Topic topic, std::string_view pattern) const;
+  void for_each_name(const std::function<void(Topic, std::string_view)>& visit) const;
   std::size_t name_count(Topic topic) const { return of(topic).size(); }
   std::size_t subscribers(Topic topic, std::string_view name) const;
   std::size_t name_bytes() const { return name_bytes_; }

@@ -60,9 +60,10 @@ void SubscriberTable::set(NodeId node, Topic topic, std::string_view name,
   }
 }
 
-void SubscriberTable::clear(NodeId node) {
+void SubscriberTable::clear(NodeId node, WorkBudget* budget) {
   for (const Topic topic : kAllTopics) {
     for (auto next = of(topic).begin(); next != of(topic).end() && record_of(node).names > 0;) {
+      if (budget != nullptr) budget->worked();
       const auto& [name, counts] = *next++;
       if (std::ranges::binary_search(counts, node, {}, &AtNode::node)) set(node, topic, name, 0);
     }
@@ -92,7 +93,7 @@ std::uint64_t SubscriberTable::receivers(std::string_view channel, bool sharded,
   std::uint64_t count = subscribers(Topic::kChannel, channel);
   for (const auto& [pattern, counts] : of(Topic::kPattern)) {
     if (budget != nullptr) budget->worked();
-    if (glob_match(pattern, channel)) count += sum_of(counts);
+    if (glob_match(pattern, channel, budget)) count += sum_of(counts);
   }
   return count;
 }
@@ -102,7 +103,7 @@ std::vector<std::string> SubscriberTable::names(Topic topic, std::string_view pa
   std::vector<std::string> found;
   for (const auto& [name, counts] : of(topic)) {
     if (budget != nullptr) budget->worked();
-    if (glob_match(pattern, name)) found.push_back(name);
+    if (glob_match(pattern, name, budget)) found.push_back(name);
   }
   return found;
 }

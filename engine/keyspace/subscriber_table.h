@@ -45,8 +45,9 @@ class SubscriberTable {
   std::string encode() const;
 
   void set(NodeId node, Topic topic, std::string_view name, std::uint32_t subscribers);
-  // Takes time in proportion to the whole table, unless the node has no subscribers.
-  void clear(NodeId node);
+  // Takes time in proportion to the whole table, unless the node has no subscribers. While `budget`
+  // yields, the table is sound and may be read.
+  void clear(NodeId node, WorkBudget* budget = nullptr);
   void set_revision(NodeId node, std::uint64_t revision);
 
   NodeRecord record_of(NodeId node) const;

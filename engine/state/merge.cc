@@ -108,7 +108,7 @@ void detach_group(StateMachine& group) {
   MachineState& state = *group.state_;
   state.sessions = ClientSessions(state.options.max_sessions);
   state.parts = {};
-  *state.subscribers = {};
+  group.forget_subscribers();
   state.shards.transactions = {};
   state.shards.phase = ShardState::Phase::kIdle;
   state.shards.changed();

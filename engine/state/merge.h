@@ -25,7 +25,7 @@ struct MergedGroups {
 MergedGroups merge_groups(std::vector<StateMachine> groups);
 
 // Makes a group of a cut the first state of the same group in a new cluster. It loses its locks,
-// its sessions, its part in a move, and the keys that it does not serve.
+// its sessions, its subscribers, its part in a move, and the keys that it does not serve.
 void detach_group(StateMachine& group);
 // The same cluster's meta group learns where the slots are, and who founds the other groups.
 void refound_directory(StateMachine& meta, const SlotMap& map, Placement placement);

@@ -160,6 +160,8 @@ class StateMachine {
   // Replaces all state by a serialized one; on error nothing has changed. Hostile input is answered
   // with kCorrupt or kUnsupported.
   Result<> restore(std::string_view bytes);
+  // For a state with which a new cluster is founded: nobody is connected to that one.
+  void forget_subscribers();
   // Back to the state before the first entry.
   void clear();
 

@@ -61,6 +61,10 @@ Result<> StateMachine::restore(std::string_view bytes) {
   return {};
 }
 
+void StateMachine::forget_subscribers() {
+  *state_->subscribers = {};
+}
+
 // ---- piece by piece ----------------------------------------------------------------------------
 
 void StateMachine::begin_snapshot() {

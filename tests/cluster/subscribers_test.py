@@ -112,6 +112,22 @@ def test_a_pipeline_of_subscriptions_shares_entries_and_precedes_its_messages(sh
             subscribe(node, "busy").close()
 
 
+@pytest.mark.parametrize("end", [("UNSUBSCRIBE",), ("RESET",)])
+def test_no_message_follows_the_end_of_its_subscription(shared, end):
+    publisher = at(shared.nodes[1])
+    pipeline = [("SUBSCRIBE", "busy"), ("PING",), end, ("ECHO", "next")]
+    with ThreadPoolExecutor(1) as pool, \
+            socket.create_connection(("127.0.0.1", shared.nodes[2].port), 30) as listener:
+        stream = listener.makefile("rb")
+        flood = pool.submit(lambda: [publisher.publish("busy", "x") for _ in range(300)])
+        while not flood.done():
+            listener.sendall(b"".join(resp_request(*words) for words in pipeline))
+            assert read_resp_reply(stream)[0] == b"subscribe"
+            while read_resp_reply(stream)[0] in (b"message", b"pong"):
+                pass
+            assert read_resp_reply(stream) == b"next"
+
+
 def test_client_list_kill_and_unblock_reach_all_nodes(shared):
     workers = [at(node, client_name="worker", single_connection_client=True)
                for node in shared.running()]
@@ -187,3 +203,12 @@ def test_a_node_that_is_cut_off_closes_its_subscribers_before_they_are_dropped(c
             time.sleep(0.2)
         assert is_closed(lost) and not is_closed(kept)
         assert cluster.nodes[other].call("PUBLISH", "news", "text") == 1
+
+
+def test_a_restored_cluster_has_no_subscribers(cluster_of, tmp_path):
+    with cluster_of(2) as old, subscribe(old.nodes[2], "news"):
+        old.nodes[1].cli("cluster", "backup", tmp_path / "backup")
+    new = cluster_of(1)
+    assert new.nodes[1].offline("restore", "--from", tmp_path / "backup").returncode == 0
+    with new:
+        assert count(new.nodes[1], "news") == 0

@@ -76,6 +76,13 @@ void Deliveries::release() {
   if (!waiting_.empty()) news_.set();
 }
 
+std::vector<Reply> Deliveries::take_waiting() {
+  std::vector<Reply> messages;
+  for (Message& message : std::exchange(waiting_, {})) messages.push_back(told(std::move(message)));
+  waiting_bytes_ = 0;
+  return messages;
+}
+
 void Deliveries::let_write() {
   while (writing_) written_.wait();
 }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "engine/connection/subscriptions.h"
 #include "engine/env/sync.h"
@@ -46,6 +47,9 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   // A command of the client waits for something to take, without hold(): what comes just before its
   // reply, such as news of what the command itself has done, is written behind it.
   void expect_reply(bool expected) { expects_reply_ = expected; }
+  // What waits, for the connection to send among its replies.
+  std::vector<Reply> take_waiting();
+  RespVersion version() const { return version_; }
   bool writing() const { return writing_; }
   // Parks until a delivery that is being written is out.
   void let_write();

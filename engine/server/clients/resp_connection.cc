@@ -245,6 +245,7 @@ void RespConnection::close_http() {
 
 void RespConnection::execute(std::vector<std::string>&& argv, bool waits) {
   if (std::optional<Reply> reply = server_.commands_.execute(client_, argv)) {
+    if (client_.uncounted != Uncounted::kNothing) add_waiting_messages();
     connection_.add_reply(std::move(*reply));
     for (Reply& more : client_.more_replies) connection_.add_reply(std::move(more));
     return;
@@ -254,6 +255,14 @@ void RespConnection::execute(std::vector<std::string>&& argv, bool waits) {
     return;
   }
   execute_data(std::move(argv), waits);
+}
+
+// They must precede the end of their subscription: a client of RESP2 would take them for replies.
+void RespConnection::add_waiting_messages() {
+  for (Reply& message : deliveries_->take_waiting()) {
+    connection_.add_reply(std::move(message));
+    manners_.push_back({true, deliveries_->version()});
+  }
 }
 
 // Messages are held meanwhile, so none comes before the confirmation of its subscription.

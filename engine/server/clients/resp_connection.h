@@ -61,6 +61,7 @@ class RespConnection {
   bool client_waits();
   void wait_while_paused(const std::vector<std::string>& argv);
   void note_manner();
+  void add_waiting_messages();
   void await_counted();
   void close_subscriber(const char* why);
   // The client is to forget keys: it is told, or who listens for it.

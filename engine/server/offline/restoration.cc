@@ -29,27 +29,22 @@ Error unloadable(const BackupSource& backup, const Error& why) {
   return {why.code, backup.name + ": the snapshot in it cannot be loaded: " + why.message};
 }
 
-// Writes the payload as the group's first state, and decodes it on the way: a snapshot that no node
-// could load is refused here, where somebody is looking. Returns the state's feature level.
+// Decodes the payload, and writes it as the group's first state: a snapshot that no node could load
+// is refused here, where somebody is looking. Returns the state's feature level.
 Result<std::uint32_t> lay_snapshot(Storage& storage, const BackupSource& backup,
                                    const Restored& restored) {
-  const SnapshotMeta meta = founding_snapshot(restored.index, restored.members);
-  FirstState first(storage, kMetaGroup, meta, restored.backup.bytes);
-  SnapshotIntake intake(meta, restored.backup.bytes);
-  Result<> written;
-  const Result<> read = read_again(backup, restored.backup, [&](std::string_view piece) {
-    intake.add(piece);
-    if (written) written = first.add(piece);
-  });
+  SnapshotIntake intake(founding_snapshot(restored.index, restored.members), restored.backup.bytes);
+  const Result<> read =
+      read_again(backup, restored.backup, [&](std::string_view piece) { intake.add(piece); });
   if (!read) return read.error();
-  if (!written) return written.error();
   if (Result<> whole = intake.finish(); !whole) return unloadable(backup, whole.error());
-  const StateMachine state = intake.take_state();
-  if (state.applied() != meta.index) {
+  StateMachine state = intake.take_state();
+  if (state.applied() != restored.index) {
     return Error{ErrorCode::kCorrupt,
                  backup.name + ": its header names another index than the snapshot"};
   }
-  if (Result<> finished = first.finish(); !finished) return finished.error();
+  state.forget_subscribers();
+  if (Result<> laid = lay_state(storage, state, restored.members); !laid) return laid.error();
   return state.feature_level();
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "consensus/hash.h"
 #include "engine/commands/subscriber_commands.h"
 #include "engine/server/parts/server_parts.h"
 
@@ -47,47 +48,54 @@ void SubscriberCopies::serve(GroupId id, Group& group) {
   }
   while (!group.held.empty()) {
     std::vector<Held> writes = std::exchange(group.held, {});
-    if (!is_copy_current(id, *group.client)) update_copy(id, *group.client);
+    // The first update has no effect if an earlier one was still in the log.
+    if (needs_update(id, *group.client) && !update_copy(id, *group.client))
+      update_copy(id, *group.client);
     for (Held& write : writes)
       parts_.node.serve_in_group(std::move(write.request), std::move(write.responder));
   }
   group.served = false;
 }
 
-// If it is not, this node's own table is current afterwards, unless the meta group is out of reach.
-bool SubscriberCopies::is_copy_current(GroupId id, Client& client) {
+// True: the copy is out of date, and this node's own table is not. While the meta group is out of
+// reach, that table may be the older one.
+bool SubscriberCopies::needs_update(GroupId id, Client& client) {
   if (meta_is_silent_ && !parts_.meta_leader()) return false;
   const Instant deadline = parts_.host.now() + kCopyTimeout;
   const Outcome told = client.group(kMetaGroup).read(one_command({kReadSubscribers, "digest"}));
   meta_is_silent_ = !outcomes::answered(told);
-  if (meta_is_silent_) return false;
   const auto has_digest = [&](GroupId of) {
     const SubscriberTable& table = parts_.node.replica(of)->state_machine().subscribers();
     return told.reply == Reply::integer(static_cast<std::int64_t>(table.digest_of_sums()));
   };
-  if (has_digest(id)) return true;
-  while (!has_digest(kMetaGroup) && parts_.meta_replica()->completed() < told.index &&
-         parts_.host.now() < deadline)
+  if (meta_is_silent_ || has_digest(id)) return false;
+  while (!has_digest(kMetaGroup) && parts_.meta_replica()->completed() < told.index) {
+    if (parts_.host.now() >= deadline) return false;
     parts_.host.sleep(milliseconds(1));
-  return false;
+  }
+  return true;
 }
 
-void SubscriberCopies::update_copy(GroupId id, Client& client) {
-  const StateMachine& meta = parts_.meta_replica()->state_machine();
-  if (meta.feature_level() < kSubscribersLevel) return;  // this node is still catching up
+// False: the group has answered with another revision, so a second attempt may help.
+bool SubscriberCopies::update_copy(GroupId id, Client& client) {
+  const SubscriberTable& current = parts_.meta_replica()->state_machine().subscribers();
   const SubscriberTable& copy = parts_.node.replica(id)->state_machine().subscribers();
-  std::vector<SubscriberCount> difference = meta.subscribers().difference_from(copy);
+  std::vector<SubscriberCount> difference = current.difference_from(copy);
+  const std::uint64_t goal = current.digest_of_sums();
   std::uint64_t revision = copy.record_of(NodeId{}).revision;
-  for (auto next = difference.begin(); next != difference.end(); ++revision) {
-    SubscriberUpdate update{NodeId{}, revision, revision + 1};
+  for (auto next = difference.begin(); next != difference.end();) {
+    // Two updates have the same revision only if they lead from the same copy to the same goal.
+    SubscriberUpdate update{NodeId{}, revision,
+                            hash_mix(revision, goal) % SubscriberUpdate::kRevisions};
     while (next != difference.end() && !update.full()) update.add(std::move(*next++));
     Request request = one_command(update.command());
-    // After a failure, the writes most likely find that this node does not lead any more.
-    if (client.group(id).execute_idempotent(request).reply !=
-        Reply::integer(static_cast<std::int64_t>(update.revision)))
-      return;
+    const Outcome outcome = client.group(id).execute_idempotent(request);
+    if (!outcomes::answered(outcome)) return true;
+    revision = static_cast<std::uint64_t>(outcome.reply.number());
+    if (revision != update.revision) return false;
     parts_.observer.on_mark("a group got a copy of the counts of subscribers");
   }
+  return true;
 }
 
 }  // namespace synchrodb

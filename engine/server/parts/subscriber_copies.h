@@ -40,8 +40,8 @@ class SubscriberCopies {
   };
 
   void serve(GroupId id, Group& group);
-  void update_copy(GroupId id, Client& client);
-  bool is_copy_current(GroupId id, Client& client);
+  bool needs_update(GroupId id, Client& client);
+  bool update_copy(GroupId id, Client& client);
 
   const ServerParts& parts_;
   PublishFinder finder_;

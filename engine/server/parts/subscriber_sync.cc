@@ -82,10 +82,8 @@ void SubscriberSync::ask_for_level() {
 
 void SubscriberSync::resend_all() {
   must_clear_ = true;
-  for (const Topic topic : kAllTopics) {
-    for (const std::string& name : parts_.subscriptions.names(topic, "*"))
-      on_count_changed(topic, name);
-  }
+  parts_.subscriptions.for_each_name(
+      [this](Topic topic, std::string_view name) { on_count_changed(topic, name); });
   resent_until_ = queued_;
 }
 
@@ -121,6 +119,7 @@ void SubscriberSync::send_update() {
   }
   const bool none_left = parts_.subscriptions.empty() && changed_.empty();
   lease_from_ = none_left ? std::nullopt : std::optional(sent);
+  must_renew_ = lease_from_ && parts_.host.now() - sent >= kRenewal;
   if (position >= resent_until_) confirm(position);
 }
 
@@ -139,6 +138,11 @@ bool SubscriberSync::await_counted(Duration patience) {
 }
 
 std::optional<Reply> SubscriberSync::read(std::vector<std::string> arguments) {
+  // The gateway would wait as for a new cluster, whose level rises from 0 within moments.
+  const Replica* meta = parts_.meta_replica();
+  const std::uint32_t level = meta != nullptr ? meta->state_machine().feature_level() : 0;
+  if (level > 0 && level < kSubscribersLevel && parts_.health->why_not_ready().empty())
+    return std::nullopt;
   arguments.insert(arguments.begin(), kReadSubscribers);
   Outcome outcome = parts_.gateway.read(encode_command(arguments), ReadConsistency::kLinearizable);
   if (outcome.error == InternalError::kFeatureGated) return std::nullopt;

@@ -42,11 +42,6 @@ class Confirmations {
   std::optional<Reply> first_;
 };
 
-// The first of the commands that are answered together has waited for the messages of them all.
-void await_earlier_messages(ServerCall& call) {
-  if (call.client.uncounted == Uncounted::kNothing) call.context.await_messages();
-}
-
 // Sentinel clients listen for a new leader, so they must not wait for one.
 bool listens_to_sentinel(ServerCall& call) {
   const auto is_called = [&](const ServerCommand* row) { return is(call[0], row->spec.name); };
@@ -65,10 +60,11 @@ std::optional<Reply> refuse_beyond_limits(ServerCall& call, Topic topic) {
       return errors::failed("the name of a channel has at most " +
                             std::to_string(Subscriptions::kLongestName) + " bytes");
     }
-    if (subscriptions.subscribers(topic, call[i]) == 0) bytes += call[i].size();
+    if (subscriptions.subscribers(topic, call[i]) == 0)
+      bytes += Subscriptions::bytes_of_name(call[i]);
   }
   if (bytes <= Subscriptions::kMaxNameBytes) return std::nullopt;
-  return errors::failed("the names of a node's channels and patterns take at most " +
+  return errors::failed("the channels and patterns of a node take at most " +
                         std::to_string(Subscriptions::kMaxNameBytes >> 20) + " MiB together");
 }
 
@@ -80,7 +76,7 @@ Reply subscribe(ServerCall& call) {
     return Reply::error(
         "CLUSTERDOWN this node is not a member of the cluster, and gets no messages");
   }
-  await_earlier_messages(call);
+  call.context.await_messages();
   call.context.await_feeds();
   if (std::optional<Reply> refusal = refuse_beyond_limits(call, topic)) return *std::move(refusal);
   if (!listens_to_sentinel(call)) call.client.uncounted = Uncounted::kAdded;
@@ -96,7 +92,7 @@ Reply subscribe(ServerCall& call) {
 template <Topic topic>
 Reply unsubscribe(ServerCall& call) {
   constexpr std::string_view kVerbs[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
-  await_earlier_messages(call);
+  call.context.await_messages();
   Subscriber& subscriber = *call.client.subscriber;
   if (subscriber.subscribed())
     call.client.uncounted = std::max(call.client.uncounted, Uncounted::kRemoved);
