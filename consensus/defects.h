@@ -208,6 +208,10 @@ enum class Defect : std::uint8_t {
   kRoutesNeverReread,
   kFeedSkipsToNewLeader,
   kPlannerActsOnOne,
+  // Counts of subscribers.
+  kSubscribeAnsweredEarly,
+  kSubscriberLeaseNotRenewed,
+  kScriptCountsOldSubscribers,
   kCount,
 };
 

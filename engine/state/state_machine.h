@@ -48,7 +48,9 @@ struct MergedGroups;
 struct Placement;
 struct ShardState;
 class Databases;
+class FunctionLibraries;
 class ScriptCache;
+class SubscriberTable;
 namespace acl {
 class UserTable;
 }
@@ -117,7 +119,9 @@ class StateMachine {
   // All keys, also of slots that are not served.
   const Databases& keys() const;
   const ScriptCache& scripts() const;
+  const FunctionLibraries& functions() const;
   const acl::UserTable& users() const;
+  const SubscriberTable& subscribers() const;
   // What the last entry has given to the keys that it wrote: its index, until slots arrive.
   std::uint64_t version() const;
 
@@ -156,6 +160,8 @@ class StateMachine {
   // Replaces all state by a serialized one; on error nothing has changed. Hostile input is answered
   // with kCorrupt or kUnsupported.
   Result<> restore(std::string_view bytes);
+  // For a state with which a new cluster is founded: nobody is connected to that one.
+  void forget_subscribers();
   // Back to the state before the first entry.
   void clear();
 

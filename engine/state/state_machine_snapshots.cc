@@ -17,7 +17,8 @@ namespace {
 void put_head_of(const MachineState& state, std::string& out) {
   put_state_head(state.applied, state.stamp, state.feature_level, state.parts.kept().size(), out,
                  state.shards.in_use() ? state.shards.encode() : "",
-                 state.feature_level >= kUsersLevel ? state.users.encode() : "");
+                 state.feature_level >= kUsersLevel ? state.users.encode() : "",
+                 state.feature_level >= kSubscribersLevel ? state.subscribers->encode() : "");
 }
 
 }  // namespace
@@ -60,6 +61,10 @@ Result<> StateMachine::restore(std::string_view bytes) {
   return {};
 }
 
+void StateMachine::forget_subscribers() {
+  *state_->subscribers = {};
+}
+
 // ---- piece by piece ----------------------------------------------------------------------------
 
 void StateMachine::begin_snapshot() {
@@ -92,7 +97,7 @@ void StateMachine::end_snapshot() {
 void StateMachine::begin_restore() {
   clear();
   state_->reader.emplace(state_->databases, state_->sessions, state_->parts, state_->scripts,
-                         state_->functions, state_->shards, state_->users);
+                         state_->functions, state_->shards, state_->users, *state_->subscribers);
 }
 
 Result<> StateMachine::restore_piece(std::string_view bytes) {

@@ -31,6 +31,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-users-ms", &add_users_drill},
     DrillRow{"drill-deleted-user-ms", &add_deleted_user_drill},
     DrillRow{"drill-scan-ms", &add_scan_drill},
+    DrillRow{"drill-subscribers-ms", &add_subscribers_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
 };
 
