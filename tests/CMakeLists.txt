@@ -100,6 +100,8 @@ add_subdirectory(bench/peers)
 if(SYNCHRODB_PYTHON)
   python_test(cmd.cli_transfer cmd/cli_transfer_test.py $<TARGET_FILE:synchrodb-cli>
               $<TARGET_FILE:synchrodb-server>)
+  python_test(cmd.cli_field_expiry cmd/cli_field_expiry_test.py $<TARGET_FILE:synchrodb-cli>
+              $<TARGET_FILE:synchrodb-server>)
   add_subdirectory(python)
   add_subdirectory(notebooks)
 endif()

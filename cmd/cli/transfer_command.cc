@@ -67,6 +67,8 @@ int export_command(const Context& context, std::span<const std::string> words) {
       "synchrodb-cli export"};
   app.add_option("FILE", options.file, "the file to write")->required();
   app.add_flag("--replace", options.replace, "overwrite the file if it exists");
+  app.add_flag("--valkey", options.valkey,
+               "for Valkey 9, which reads no expiring hash fields in Redis' format");
   if (const std::optional<int> code = parse_transfer(app, words)) return *code;
   return transfer::run_export(context, options);
 }

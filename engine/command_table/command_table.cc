@@ -34,7 +34,8 @@ constexpr CommandRows (*kRowsOfSources[])() = {
     &commands::bit_rows,          &commands::bitfield_rows,
     &commands::compare_rows,      &commands::counter_rows,
     &commands::hyperloglog_rows,  &commands::lcs_rows,
-    &commands::string_set_rows,   &commands::string_rows};
+    &commands::string_set_rows,   &commands::string_rows,
+    &commands::field_expiry_rows};
 
 constexpr CommandRows (*kInternalRows[])() = {&commands::evict_rows, &acl::user_rows};
 

@@ -2,13 +2,14 @@
 
 namespace synchrodb {
 
-RoutingScope routing_scope_of(const RequestViews& request, bool transaction) {
+RoutingScope routing_scope_of(const RequestViews& request, bool transaction,
+                              std::uint32_t feature_level) {
   RoutingScope scope;
   for (const auto& [key, version] : request.watched) scope.keys.push_back(key);
   Args rest(request.arguments);
   for (const std::size_t count : request.counts) {
     const CommandSpec* command = count > 0 ? find_command(rest[0]) : nullptr;
-    if (command != nullptr && command->accepts(count)) {
+    if (command != nullptr && command->feature_level <= feature_level && command->accepts(count)) {
       add_to_scope(*command, rest.first(count), scope);
     }
     rest = rest.subspan(count);

@@ -1,6 +1,7 @@
 // Finds the routing scope of a request.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +13,9 @@
 
 namespace synchrodb {
 
-RoutingScope routing_scope_of(const RequestViews& request, bool transaction);
+// A command above `feature_level` has no keys, as on a node that does not know it.
+RoutingScope routing_scope_of(const RequestViews& request, bool transaction,
+                              std::uint32_t feature_level = kFeatureLevel);
 RoutingScope routing_scope_of(const Request& request);
 RoutingScope routing_scope_of(const std::vector<std::string>& argv);
 

@@ -43,7 +43,8 @@ bool add_keys(const KeySpec& keys, Args argv, std::vector<KeyUse>& found) {
   if (keys.find == KeySpec::Find::kCounted) {
     const std::int64_t count = parse_integer(argv[static_cast<std::size_t>(first)]).value_or(-1);
     if (count < 1 || count >= size - first) return false;
-    last = first++ + count;
+    last = ++first + (count - 1) * keys.step;
+    if (last >= size) return false;
   } else if (keys.last < 0) {
     last += (size - first) / (keys.limit == 0 ? 1 : keys.limit);
   }
@@ -80,9 +81,9 @@ std::vector<std::size_t> key_positions(const CommandSpec& spec, Args argv) {
   }
   if (spec.key_count_at > 0) {
     const auto at = static_cast<std::size_t>(spec.key_count_at);
-    const std::int64_t keys = parse_integer(argv[at]).value_or(0);
-    for (std::size_t i = at + 1; i < argv.size() && static_cast<std::int64_t>(i - at) <= keys;
-         ++i) {
+    const auto step = static_cast<std::size_t>(spec.counted_key_step);
+    std::int64_t left = parse_integer(argv[at]).value_or(0);
+    for (std::size_t i = at + 1; i < argv.size() && left > 0; i += step, --left) {
       positions.push_back(i);
     }
   }

@@ -137,13 +137,14 @@ struct CommandSpec {
   CommandGroup group = CommandGroup::kGeneric;
   RoutingScope::Kind scope = RoutingScope::Kind::kKeys;
 
-  // with_keys() derives these four from the key specifications. The first three are Redis' range
+  // with_keys() derives these five from the key specifications. The first three are Redis' range
   // of argv indexes: last is counted from the end if negative, and 0 means no keys.
   int first_key = 0;
   int last_key = 0;
   int key_step = 0;
   // Where argv says how many keys follow, as in SINTERCARD; 0: it does not. Or kKeysAfterStreams.
   int key_count_at = 0;
+  int counted_key_step = 1;  // from one of those keys to the next
   // Of a kMayStore command: "store" before this index is a key or a member, and no option.
   std::size_t first_option = 0;
 
@@ -210,6 +211,7 @@ constexpr CommandSpec CommandSpec::with_keys(std::initializer_list<KeySpec> spec
     copy.key_spec_slots.at(copy.key_spec_count++) = keys;
     if (keys.find == KeySpec::Find::kCounted) {
       copy.key_count_at = keys.index;
+      copy.counted_key_step = keys.step;
     } else if (keys.is_fixed()) {
       if (copy.first_key == 0) copy.first_key = keys.index;
       copy.last_key = keys.last < 0 ? keys.last : keys.index + keys.last;

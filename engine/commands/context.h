@@ -30,9 +30,6 @@ class UserTable;
 // The command's name first, as in Redis' argv. The bytes live for the duration of the call.
 using Args = std::span<const std::string_view>;
 
-// Redis' proto-max-bulk-len.
-inline constexpr std::size_t kMaxStringBytes = 512u * 1024 * 1024;
-
 // Whether a command of this type may use the key: it is absent (null) or holds such a value.
 inline bool suits(const Record* record, Type type) {
   return record == nullptr || record->value.type() == type;
@@ -79,16 +76,18 @@ struct ReadContext {
   std::int64_t left_ms(const Record& record) const {
     return std::max<std::int64_t>(record.expiry_ms - std::max(now_ms, clock_ms), 0);
   }
+  // A hash also expires with its last field.
   bool expired(const Record& record) const {
-    return record.expiry_ms != kNoExpiry && record.expiry_ms < now_ms;
+    return is_past(record.expiry_ms, now_ms) || is_past(record.value.last_expiry_ms(), now_ms);
   }
-  // Null if the key is absent or has expired.
+  // Null if the key is absent or has expired. A hash may still hold expired fields.
   const Record* peek(std::string_view key) const { return peek(KeyRef(key)); }
   const Record* peek(const KeyRef& key) const {
     step();
     const Record* record = keys.find(key);
     if (record == nullptr || expired(*record)) return nullptr;
-    if (due != nullptr && record->expiry_ms != kNoExpiry && record->expiry_ms < clock_ms)
+    if (due != nullptr &&
+        (is_past(record->expiry_ms, clock_ms) || record->has_expired_fields(clock_ms)))
       *due = true;
     return record;
   }
@@ -163,16 +162,21 @@ struct WriteContext {
     return copy;
   }
 
-  // Null if the key is absent; removes it if it has expired.
+  // Null if the key is absent; removes it if it has expired, and the expired fields of a hash.
   Record* find(const KeyRef& key) {
     if (budget != nullptr) budget->worked();
     Record* record = keys.find(key);
-    if (record == nullptr || record->expiry_ms == kNoExpiry || record->expiry_ms >= now_ms) {
-      return record;
-    }
+    if (record == nullptr) return nullptr;
+    if (!is_past(record->expiry_ms, now_ms)) return without_expired_fields(*record);
     keys.expire(key);
     ++statistics.expired;
     return nullptr;
+  }
+  // Null if none of its fields is left.
+  Record* without_expired_fields(Record& record) {
+    if (!record.has_expired_fields(now_ms)) return &record;
+    FieldRemoval removal{now_ms, version, budget};
+    return keys.expire_fields(record, removal);
   }
   // Makes the key hold exactly this.
   void put(const KeyRef& key, std::string_view value, std::int64_t expiry_ms = kNoExpiry) {

@@ -36,8 +36,8 @@ constexpr KeySpec key_at(int index, std::string_view access) {
 constexpr KeySpec keys_from(int index, std::string_view access, int last = -1, int step = 1) {
   return {.access = access, .index = index, .last = last, .step = step};
 }
-constexpr KeySpec keys_counted_at(int index, std::string_view access) {
-  return {.access = access, .index = index, .find = KeySpec::Find::kCounted};
+constexpr KeySpec keys_counted_at(int index, std::string_view access, int step = 1) {
+  return {.access = access, .index = index, .find = KeySpec::Find::kCounted, .step = step};
 }
 constexpr KeySpec key_after(std::string_view keyword, int from, std::string_view access) {
   return {.access = access, .index = from, .keyword = keyword};

@@ -106,6 +106,9 @@ class Databases {
   std::size_t expiring() const {
     return sum([](const Keyspace& keys) { return keys.expiring(); });
   }
+  bool has_expiring_fields() const {
+    return sum([](const Keyspace& keys) { return std::size_t{keys.has_expiring_fields()}; }) > 0;
+  }
   std::size_t memory_bytes() const {
     return sum([](const Keyspace& keys) { return keys.memory_bytes(); });
   }

@@ -144,11 +144,13 @@ void Keyspace::move_expiry(Record& record, std::uint64_t hash, std::int64_t expi
 void Keyspace::count_out(const Record& record, std::uint64_t hash) {
   digest_ -= hash_of_record(record, hash);
   record_bytes_ -= memory_of(record);
+  if (record.value.first_expiry_ms() != kNoExpiry) expiring_hashes_.remove(record, hash);
 }
 
 void Keyspace::count_in(const Record& record, std::uint64_t hash) {
   digest_ += hash_of_record(record, hash);
   record_bytes_ += memory_of(record);
+  if (record.value.first_expiry_ms() != kNoExpiry) expiring_hashes_.add(record, hash);
   usage_.note(record);
 }
 
@@ -319,8 +321,9 @@ std::size_t Keyspace::remove_expired(std::int64_t now_ms, std::size_t limit) {
 }
 
 std::optional<std::int64_t> Keyspace::earliest_expiry_ms() const {
-  if (by_expiry_.empty()) return std::nullopt;
-  return by_expiry_.begin()->expiry_ms;
+  const std::optional<std::int64_t> of_fields = expiring_hashes_.earliest_ms();
+  if (by_expiry_.empty()) return of_fields;
+  return std::min(by_expiry_.begin()->expiry_ms, of_fields.value_or(INT64_MAX));
 }
 
 std::int64_t Keyspace::average_expiry_ms() const {
@@ -331,7 +334,8 @@ std::int64_t Keyspace::average_expiry_ms() const {
 void Keyspace::clear() {
   if (touched_ != nullptr) touched_->clear_all();
   if (table_bytes_ == 0) return;  // no key has ever been here
-  Removed removed{std::exchange(pages_, {}), std::exchange(by_expiry_, {})};
+  Removed removed{std::exchange(pages_, {}), std::exchange(by_expiry_, {}),
+                  std::exchange(expiring_hashes_, {})};
   expiry_sum_ = 0;
   size_ = 0;
   digest_ = 0;
@@ -342,7 +346,8 @@ void Keyspace::clear() {
 }
 
 bool Keyspace::tidy(std::size_t limit) {
-  while (!removed_.empty() && free_some(removed_.back().pages, removed_.back().by_expiry, limit)) {
+  while (!removed_.empty() && removed_.back().expiring_hashes.free_some(limit) &&
+         free_some(removed_.back().pages, removed_.back().by_expiry, limit)) {
     removed_.pop_back();
   }
   return !leftovers_.free_some(limit) || !removed_.empty();
@@ -350,7 +355,8 @@ bool Keyspace::tidy(std::size_t limit) {
 
 bool Keyspace::dismantle(std::size_t limit) {
   end_snapshot();
-  return !tidy(limit) && free_some(pages_, by_expiry_, limit) && leftovers_.free_some(limit);
+  return !tidy(limit) && expiring_hashes_.free_some(limit) &&
+         free_some(pages_, by_expiry_, limit) && leftovers_.free_some(limit);
 }
 
 bool Keyspace::free_some(Pages& pages, Expiries& by_expiry, std::size_t& limit) {
@@ -382,7 +388,7 @@ bool Keyspace::next_piece(std::size_t max_bytes, std::string& out) {
 
 void Keyspace::end_snapshot() {
   if (snapshot_ == nullptr) return;
-  if (auto pages = snapshot_->abandon()) removed_.push_back({std::move(*pages), {}});
+  if (auto pages = snapshot_->abandon()) removed_.push_back({std::move(*pages), {}, {}});
   leftovers_.take_all(snapshot_->leftovers());
   snapshot_.reset();
 }
@@ -391,6 +397,7 @@ std::size_t Keyspace::memory_of(const Record& record) {
   std::size_t bytes = heap_block(record.bytes()) + record.value.heap_bytes();
   // A node of the index by expiry: three pointers and a colour beside the value.
   if (record.expiry_ms != kNoExpiry) bytes += heap_block(4 * sizeof(void*) + sizeof(ByExpiry));
+  if (record.value.first_expiry_ms() != kNoExpiry) bytes += ExpiringHashes::bytes_per_key();
   return bytes;
 }
 

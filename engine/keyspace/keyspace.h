@@ -18,6 +18,7 @@
 
 #include "engine/base/hash_slot.h"
 #include "engine/keyspace/changes.h"
+#include "engine/keyspace/expiring_hashes.h"
 #include "engine/keyspace/key_usage.h"
 #include "engine/keyspace/leftovers.h"
 #include "engine/keyspace/slot_table.h"
@@ -38,6 +39,14 @@ struct KeyRef {
 // hash, so that it stays a positive 64-bit integer for every client. Zero is the start.
 struct ScanCursor {
   std::uint64_t value = 0;
+};
+
+// One entry's removal of the fields of hashes that have expired.
+struct FieldRemoval {
+  std::int64_t now_ms;
+  std::uint64_t version;         // of the entry
+  WorkBudget* budget = nullptr;  // for pauses alone: a script is not charged
+  std::size_t limit = SIZE_MAX;  // what is left of it; a hash that goes as a whole counts as one
 };
 
 class KeyspaceSnapshot;
@@ -87,7 +96,15 @@ class Keyspace {
   // Removes keys whose expiry is before `now_ms`, in the order of their expiry, at most `limit`.
   // Returns how many.
   std::size_t remove_expired(std::int64_t now_ms, std::size_t limit);
-  // The least expiry_ms of all keys, if any has one.
+  // Removes the expired fields of a record that has some, and the key with its last field; then it
+  // returns null. Both are writes to the key.
+  Record* expire_fields(Record& record, FieldRemoval& removal);
+  // The same for the keys of all slots that `may_change`, in the order of their first expiries.
+  void remove_expired_fields(FieldRemoval& removal, const SlotFilter& may_change);
+  // Whoever lets a slot change again resumes its keys there.
+  ExpiringHashes& expiring_hashes() { return expiring_hashes_; }
+  bool has_expiring_fields() const { return !expiring_hashes_.empty(); }
+  // The least expiry of all keys and of the fields that are not deferred, if there is any.
   std::optional<std::int64_t> earliest_expiry_ms() const;
 
   // Removes all keys. Their memory is freed by tidy(), for there may be millions.
@@ -212,6 +229,7 @@ class Keyspace {
   struct Removed {
     Pages pages;
     Expiries by_expiry;
+    ExpiringHashes expiring_hashes;
   };
 
   // Frees at most `limit` keys, and takes off it what has been freed; true when nothing is left.
@@ -231,7 +249,8 @@ class Keyspace {
   // Instead, if no more than the expiry and these bytes of a string change.
   void note_range(Record& record, std::size_t offset, std::size_t length);
   void keep_old(std::string_view key, Record* record, bool whole);
-  // Before and after every change of a record: what it adds to the digest and to the memory.
+  // Before and after every change of a record: what it adds to the digest, to the memory and to
+  // the expiring hashes.
   void count_out(const Record& record, std::uint64_t hash);
   void count_in(const Record& record, std::uint64_t hash);
   void move_expiry(Record& record, std::uint64_t hash, std::int64_t expiry_ms);
@@ -240,6 +259,7 @@ class Keyspace {
 
   Pages pages_;
   Expiries by_expiry_;
+  ExpiringHashes expiring_hashes_;
   __extension__ __int128 expiry_sum_ = 0;  // of their expiry_ms
   std::size_t size_ = 0;
   std::uint64_t digest_ = 0;

@@ -11,8 +11,6 @@
 
 namespace synchrodb {
 
-inline constexpr std::int64_t kNoExpiry = -1;
-
 // Its address is stable while the key exists.
 class Record {
  public:
@@ -33,6 +31,11 @@ class Record {
   std::string_view key() const { return {key_place(), key_size_}; }
   // Of the whole block.
   std::size_t bytes() const { return block_bytes(key_size_); }
+
+  // Whether it holds a hash with fields that have expired, and are not removed yet.
+  bool has_expired_fields(std::int64_t now_ms) const {
+    return is_past(value.first_expiry_ms(), now_ms);
+  }
 
   Value value;
   std::int64_t expiry_ms = kNoExpiry;  // absolute; gone once the stamp is past it

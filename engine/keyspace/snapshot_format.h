@@ -18,7 +18,9 @@
 //            | (kLarge + type) count element*     a large one; elements by type, strings each:
 //                                                 a hash has field and value, a set its member, a
 //                                                 list its element, a sorted set member and
-//                                                 score:8, a stream what types/stream.cc says
+//                                                 score:8, a stream what types/stream.cc says.
+//                                                 From feature level 3 on, the number 2^32 + expiry
+//                                                 precedes a field that expires
 //
 // No string is as long as kPacked says, so that the releases which know nothing but strings read
 // and write the same bytes for them.

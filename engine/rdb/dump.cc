@@ -3,14 +3,9 @@
 #include <algorithm>
 #include <bit>
 #include <boost/crc.hpp>
-#include <cmath>
-#include <limits>
-#include <utility>
 
 #include "engine/base/codec.h"
-#include "engine/base/numbers.h"
 #include "engine/rdb/input.h"
-#include "engine/rdb/packs.h"
 #include "engine/types/hash.h"
 #include "engine/types/list.h"
 #include "engine/types/set.h"
@@ -24,191 +19,33 @@ enum class Form : std::uint8_t {
   kString = 0,
   kList = 1,
   kSet = 2,
-  kScoresAsText = 3,
   kHash = 4,
   kScores = 5,
-  kZipmap = 9,
-  kZippedList = 10,
-  kIntegers = 11,
-  kZippedScores = 12,
-  kZippedHash = 13,
-  kZippedLists = 14,
-  kStream1 = 15,
-  kPackedHash = 16,
-  kPackedScores = 17,
-  kPackedLists = 18,
   kStream2 = 19,
-  kPackedSet = 20,
-  kStream3 = 21,
+  kExpiringHash = 24,
 };
 
-constexpr std::size_t kTailBytes = 10;   // version and checksum
-constexpr std::uint64_t kReadable = 11;  // the version of Redis 7.2
-constexpr char kOldest = 8;              // of Redis 4.0: all that is written here is known there
-constexpr char kWithStreams = 10;        // of Redis 7.0
+constexpr std::size_t kTailBytes = 10;  // version and checksum
+constexpr char kOldest = 8;             // of Redis 4.0
+constexpr char kWithStreams = 10;       // of Redis 7.0
 
-// ---- reading -----------------------------------------------------------------------------------
-
-using Found = std::optional<Value>;
-
-class Reader {
- public:
-  Reader(std::string_view bytes, const Step& step) : allowance_(step), in_(bytes, &allowance_) {}
-
-  // Why value() found nothing.
-  Fault fault() const { return fault_; }
-
-  Found value() {
-    const auto form = static_cast<Form>(in_.byte());
-    Found found = value(form);
-    const bool empty = found && form != Form::kString && found->is_empty();
-    if (!in_.ok() || !in_.at_end() || empty) return std::nullopt;
-    return found;
-  }
-
- private:
-  Found value(Form form) {
-    switch (form) {
-      case Form::kString:
-        return Value(in_.string());
-      case Form::kList:
-        return plain(Type::kList);
-      case Form::kSet:
-        return plain(Type::kSet);
-      case Form::kHash:
-        return plain(Type::kHash);
-      case Form::kScoresAsText:
-      case Form::kScores:
-        return scores(form == Form::kScores);
-      case Form::kZipmap:
-        return hash(read_zipmap(in_.string(), allowance_));
-      case Form::kZippedList:
-        return list(read_ziplist(in_.string(), allowance_));
-      case Form::kIntegers:
-        return set(read_intset(in_.string(), allowance_));
-      case Form::kPackedSet:
-        return set(read_listpack(in_.string(), allowance_));
-      case Form::kZippedHash:
-        return hash(read_ziplist(in_.string(), allowance_));
-      case Form::kPackedHash:
-        return hash(read_listpack(in_.string(), allowance_));
-      case Form::kZippedScores:
-        return packed_scores(read_ziplist(in_.string(), allowance_));
-      case Form::kPackedScores:
-        return packed_scores(read_listpack(in_.string(), allowance_));
-      case Form::kZippedLists:
-      case Form::kPackedLists:
-        return lists(form == Form::kPackedLists);
-      case Form::kStream1:
-        return read_stream(in_, 1, allowance_, fault_);
-      case Form::kStream2:
-        return read_stream(in_, 2, allowance_, fault_);
-      case Form::kStream3:
-        return read_stream(in_, 3, allowance_, fault_);
-    }
-    return std::nullopt;
-  }
-
-  Found plain(Type type) {
-    Value value = Value::empty(type);
-    for (std::size_t left = in_.count(); left > 0 && in_.ok(); --left) {
-      const std::string text = in_.string();
-      allowance_.step();
-      if (type == Type::kList) synchrodb::list::insert(value, value.size(), text);
-      if (type == Type::kSet && !synchrodb::set::add(value, text)) return std::nullopt;
-      if (type == Type::kHash && !synchrodb::hash::set(value, text, in_.string()))
-        return std::nullopt;
-    }
-    return value;
-  }
-
-  Found list(std::optional<Strings> strings) {
-    if (!strings) return std::nullopt;
-    Value value = Value::empty(Type::kList);
-    add(*strings, value);
-    return value;
-  }
-  void add(const Strings& strings, Value& to) {
-    for (const std::string& text : strings) {
-      allowance_.step();
-      synchrodb::list::insert(to, to.size(), text);
-    }
-  }
-
-  Found set(const std::optional<Strings>& strings) {
-    if (!strings) return std::nullopt;
-    Value value = Value::empty(Type::kSet);
-    for (const std::string& text : *strings) {
-      allowance_.step();
-      if (!synchrodb::set::add(value, text)) return std::nullopt;
-    }
-    return value;
-  }
-
-  Found hash(const std::optional<Strings>& strings) {
-    if (!strings || strings->size() % 2 != 0) return std::nullopt;
-    Value value = Value::empty(Type::kHash);
-    for (std::size_t i = 0; i < strings->size(); i += 2) {
-      allowance_.step();
-      if (!synchrodb::hash::set(value, (*strings)[i], (*strings)[i + 1])) return std::nullopt;
-    }
-    return value;
-  }
-
-  bool score(Value& value, const std::string& member, double score) {
-    allowance_.step();
-    if (std::isnan(score) || sorted_set::score(value, member)) return false;
-    sorted_set::set(value, member, score);
-    return true;
-  }
-  double score_as_text() {
-    const std::uint8_t length = in_.byte();
-    if (length == 254) return std::numeric_limits<double>::infinity();
-    if (length == 255) return -std::numeric_limits<double>::infinity();
-    const auto number = parse_double(length == 253 ? "" : in_.take(length));
-    return number.value_or(std::numeric_limits<double>::quiet_NaN());
-  }
-  Found scores(bool binary) {
-    Value value = Value::empty(Type::kSortedSet);
-    for (std::size_t left = in_.count(); left > 0 && in_.ok(); --left) {
-      const std::string member = in_.string();
-      const double number = binary ? std::bit_cast<double>(in_.little_endian(8)) : score_as_text();
-      if (!score(value, member, number)) return std::nullopt;
-    }
-    return value;
-  }
-  Found packed_scores(const std::optional<Strings>& strings) {
-    if (!strings || strings->size() % 2 != 0) return std::nullopt;
-    Value value = Value::empty(Type::kSortedSet);
-    for (std::size_t i = 0; i < strings->size(); i += 2) {
-      const auto number = parse_double((*strings)[i + 1]);
-      if (!number || !score(value, (*strings)[i], *number)) return std::nullopt;
-    }
-    return value;
-  }
-
-  // A list of packed ones; a long element stands for itself.
-  Found lists(bool listpacks) {
-    constexpr std::uint64_t kPlain = 1;
-    Value value = Value::empty(Type::kList);
-    for (std::size_t left = in_.count(); left > 0 && in_.ok(); --left) {
-      const bool plain = listpacks && in_.length() == kPlain;
-      const std::string block = in_.string();
-      const auto strings = plain       ? std::optional(Strings{block})
-                           : listpacks ? read_listpack(block, allowance_)
-                                       : read_ziplist(block, allowance_);
-      if (!strings) return std::nullopt;
-      add(*strings, value);
-    }
-    return value;
-  }
-
-  Allowance allowance_;
-  Input in_;
-  Fault fault_ = Fault::kBadData;
-};
-
-// ---- writing -----------------------------------------------------------------------------------
+// Each field begins with its expiry, counted from 1 for the earliest; 0 stands for none.
+void put_expiring_hash(const Value& value, std::int64_t now_ms, const Step& step,
+                       std::string& out) {
+  const std::int64_t earliest_ms = value.first_expiry_ms();
+  out.push_back(static_cast<char>(Form::kExpiringHash));
+  put_fixed64(static_cast<std::uint64_t>(earliest_ms), out);
+  put_length(value.size() - hash::ExpiredFields(value, now_ms).count(), out);
+  hash::for_each(value, [&](std::string_view field, std::string_view text) {
+    step_over(field.size() + text.size(), step);
+    const std::int64_t expiry_ms = hash::expiry_of(value, field);
+    if (is_past(expiry_ms, now_ms)) return;
+    put_length(expiry_ms == kNoExpiry ? 0 : static_cast<std::uint64_t>(expiry_ms - earliest_ms + 1),
+               out);
+    put_text(field, out);
+    put_text(text, out);
+  });
+}
 
 void put_scores(const Value& value, const Step& step, std::string& out) {
   const auto put = [&](std::string_view member, double score) {
@@ -297,34 +134,23 @@ std::optional<std::string_view> without_end(std::string_view dump, const Step& s
   if (dump.size() < kTailBytes) return std::nullopt;
   const std::size_t end = dump.size() - kTailBytes;
   Input last(dump.substr(end));
-  if (last.little_endian(2) > kReadable && versions != Versions::kAll) return std::nullopt;
+  if (last.little_endian(2) > kVersionOfRedis72 && versions != Versions::kAll) return std::nullopt;
   if (last.little_endian(8) != checksum(dump.substr(0, dump.size() - 8), step)) return std::nullopt;
   return dump.substr(0, end);
 }
 
-std::string dump(const Value& value, const Step& step) {
+std::string dump(const Value& value, const Step& step, std::int64_t now_ms) {
   std::string out;
   // A string that grows is copied in one turn. Pages that stay untouched cost nothing.
   if (value.large() != nullptr) out.reserve(2 * value.heap_bytes());
+  if (value.first_expiry_ms() != kNoExpiry) {
+    put_expiring_hash(value, now_ms, step, out);
+    put_end(kVersionOfRedis74, step, out);
+    return out;
+  }
   put_value(value, step, out);
   put_end(value.type() == Type::kStream ? kWithStreams : kOldest, step, out);
   return out;
-}
-
-std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault,
-                             Versions versions) {
-  fault = Fault::kNotADump;
-  const std::optional<std::string_view> whole = without_end(dump, step, versions);
-  if (!whole || whole->empty()) return std::nullopt;
-  const bool is_newer = Input(dump.substr(whole->size())).little_endian(2) > kReadable;
-  if (is_newer && static_cast<Form>(whole->front()) > Form::kStream3) {
-    fault = Fault::kUnknownForm;
-    return std::nullopt;
-  }
-  Reader reader(*whole, step);
-  Found value = reader.value();
-  fault = value ? Fault::kNone : reader.fault();
-  return value;
 }
 
 }  // namespace synchrodb::rdb

@@ -1,10 +1,9 @@
 // A value as the bytes that Redis' DUMP gives and RESTORE takes, so that data moves between the
-// two.
+// two. engine/rdb_file/restore.h reads them.
 //
 //   dump = type:1 value version:2 crc64:8
 //
-// All encodings of Redis up to 7.2 are read, which later versions and Valkey still use for most
-// values. What is written, every Redis since 4.0 reads, and streams since 7.0.
+// Every Redis since 4.0 reads what is written; streams since 7.0, and expiring fields since 7.4.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +16,17 @@
 
 namespace synchrodb::rdb {
 
-std::string dump(const Value& value, const Step& step);
+// Leaves out the fields of a hash that have expired by `now_ms`.
+std::string dump(const Value& value, const Step& step, std::int64_t now_ms = 0);
 
-enum class Fault : std::uint8_t { kNone, kNotADump, kBadData, kTooManyGroups, kUnknownForm };
 // The versions of the format that are accepted.
 enum class Versions : std::uint8_t { kUpToRedis72, kAll };
-// Nothing, and why, if the bytes are no dump.
-std::optional<Value> restore(std::string_view dump, const Step& step, Fault& fault,
-                             Versions versions = Versions::kAll);
+inline constexpr char kVersionOfRedis72 = 11;
+inline constexpr char kVersionOfRedis74 = 12;
+inline constexpr char kVersionOfValkey9 = 80;
 
-// ---- Of streams, without type and end.
+// A stream, without type and end.
 void put_stream(const Value& value, const Step& step, std::string& out);
-class Input;
-// `version`: 1, 2 or 3. Sets `fault` only if the stream exceeds a limit.
-std::optional<Value> read_stream(Input& in, int version, Allowance& allowance, Fault& fault);
 
 // ---- For all.
 void put_length(std::uint64_t length, std::string& out);

@@ -24,6 +24,12 @@ class Input {
     rest_ = {};
   }
 
+  // Null: reading is neither bounded in total nor counted.
+  Allowance* allowance() const { return allowance_; }
+  void step() const {
+    if (allowance_ != nullptr) allowance_->step();
+  }
+
   std::string_view take(std::size_t size);
   std::uint8_t byte();
   std::uint64_t little_endian(std::size_t bytes);

@@ -27,8 +27,9 @@ std::string dump_libraries(const std::vector<std::string_view>& codes, const Ste
   return out;
 }
 
-Result<std::vector<std::string>> read_libraries(std::string_view dump, const Step& step) {
-  const std::optional<std::string_view> whole = without_end(dump, step, Versions::kUpToRedis72);
+Result<std::vector<std::string>> read_libraries(std::string_view dump, const Step& step,
+                                                Versions versions) {
+  const std::optional<std::string_view> whole = without_end(dump, step, versions);
   if (!whole) return unreadable("DUMP payload version or checksum are wrong");
   std::vector<std::string> codes;
   Allowance allowance(step);

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/base/numbers.h"
-#include "engine/commands/context.h"
+#include "engine/rdb/dump.h"
 #include "engine/rdb/packs.h"
 #include "engine/rdb_file/stored_string.h"
 #include "engine/types/stream.h"
@@ -19,7 +19,6 @@ namespace {
 
 constexpr std::size_t kSliceBytes = std::size_t{4} << 20;
 constexpr std::size_t kMaxEntryWords = kMaxRequestArguments - 16;
-constexpr std::string_view kExpiringFields = "fields of the hash have an expiry";
 constexpr std::string_view kLargeElement = "an element is larger than a command can carry (32 MiB)";
 
 using Unpack = std::optional<rdb::Strings> (*)(std::string_view, rdb::Allowance&);
@@ -65,7 +64,6 @@ class Walker {
   bool walk() {
     const Form form = value_.form;
     if (form > Form::kValkeyExpiringHash && value_.dialect == Dialect::kValkey) return false;
-    if (form == Form::kValkeyExpiringHash && value_.dialect == Dialect::kRedis) return false;
     // clang-format off
     switch (form) {
       case Form::kString:             string(); return true;
@@ -84,6 +82,7 @@ class Walker {
       case Form::kPackedHash:         pack(Type::kHash, rdb::read_listpack); return true;
       case Form::kPackedScores:       pack(Type::kSortedSet, rdb::read_listpack); return true;
       case Form::kPackedSet:          pack(Type::kSet, rdb::read_listpack); return true;
+      case Form::kEarlyExpiringPackedHash:
       case Form::kExpiringPackedHash: expiring_pack(); return true;
       case Form::kZippedLists:
       case Form::kPackedLists:        list_of_packs(); return true;
@@ -109,8 +108,11 @@ class Walker {
     if (value_.obstacle.empty()) value_.obstacle = why;
   }
 
+  // The value goes into the keyspace at once, and not element by element in commands.
+  bool restoring() const { return in_.allowance() != nullptr; }
+
   void measure(std::uint64_t element_bytes) {
-    if (element_bytes > kMaxElementBytes) refuse(kLargeElement);
+    if (element_bytes > kMaxElementBytes && !restoring()) refuse(kLargeElement);
   }
 
   StoredString next() {
@@ -132,7 +134,7 @@ class Walker {
     if (visitor_ == nullptr) return;
     std::string_view rest = open(stored);
     do {
-      const std::string_view slice = rest.substr(0, kSliceBytes);
+      const std::string_view slice = restoring() ? rest : rest.substr(0, kSliceBytes);
       visitor_->slice(slice);
       pace_(slice.size());
       rest.remove_prefix(slice.size());
@@ -150,18 +152,44 @@ class Walker {
     repeat([this] { element(); });
   }
 
+  // `stored_ms`: nothing if the field has no expiry.
+  std::int64_t note_expiry(std::optional<std::uint64_t> stored_ms) {
+    if (!stored_ms) {
+      has_lasting_field_ = true;
+      value_.last_expiry_ms = kNoExpiry;
+      return kNoExpiry;
+    }
+    if (*stored_ms > std::uint64_t{INT64_MAX}) in_.fail();
+    const auto ms =
+        static_cast<std::int64_t>(std::clamp<std::uint64_t>(*stored_ms, 1, kMaxFieldExpiryMs));
+    if (value_.first_expiry_ms == kNoExpiry || ms < value_.first_expiry_ms)
+      value_.first_expiry_ms = ms;
+    if (!has_lasting_field_) value_.last_expiry_ms = std::max(value_.last_expiry_ms, ms);
+    return ms;
+  }
+
+  void field(std::string_view name, std::string_view text, std::int64_t expiry_ms) {
+    if (expiry_ms == kNoExpiry) return visitor_->field(name, text);
+    visitor_->expiring_field(name, text, expiry_ms);
+  }
+
+  // Redis puts an expiry before its field, with 0 for none; Valkey behind it, with -1.
   void fields() {
     value_.type = Type::kHash;
-    const bool expiry_before = value_.form == Form::kExpiringHash;
-    const bool expiry_behind = value_.form == Form::kValkeyExpiringHash;
-    if (expiry_before) in_.take(8);  // the earliest
+    const bool expiring = value_.form != Form::kHash;
+    const bool of_valkey = value_.dialect == Dialect::kValkey;
+    const std::uint64_t base_ms = value_.form == Form::kExpiringHash ? in_.little_endian(8) - 1 : 0;
     repeat([&] {
-      if (expiry_before && in_.length() != 0) refuse(kExpiringFields);
+      std::optional<std::uint64_t> stored_ms;
+      if (const std::uint64_t ms = expiring && !of_valkey ? in_.length() : 0)
+        stored_ms = base_ms + ms;
       StoredString name = next();
       StoredString text = next();
-      if (expiry_behind && in_.little_endian(8) != ~std::uint64_t{0}) refuse(kExpiringFields);
+      if (expiring && of_valkey) stored_ms = in_.little_endian(8);
+      if (of_valkey && stored_ms == ~std::uint64_t{0}) stored_ms.reset();
+      const std::int64_t expiry_ms = note_expiry(stored_ms);
       measure(name.size() + text.size());
-      if (visitor_ != nullptr) visitor_->field(open(name), open(text));
+      if (visitor_ != nullptr) field(open(name), open(text), expiry_ms);
     });
   }
 
@@ -192,15 +220,16 @@ class Walker {
   // The strings of the next block; nothing if they are not needed, or are malformed.
   std::optional<rdb::Strings> unpacked(Unpack unpack, bool needed = false) {
     StoredString stored = next();
-    if (stored.size() > rdb::Allowance::kMostBytes / 2) {
+    if (stored.size() > rdb::Allowance::kMostBytes / 2 && !restoring()) {
       refuse(kLargeElement);
       return std::nullopt;
     }
     // An element of a smaller block fits a command, and so do the words of a stream's entry.
     if (visitor_ == nullptr && !needed && stored.size() < kMaxEntryWords) return std::nullopt;
     const rdb::Step step = [] {};
-    rdb::Allowance allowance(step);
-    std::optional<rdb::Strings> strings = unpack(open(stored), allowance);
+    rdb::Allowance own(step);
+    std::optional<rdb::Strings> strings =
+        unpack(open(stored), restoring() ? *in_.allowance() : own);
     if (!strings) in_.fail();
     return strings;
   }
@@ -223,27 +252,27 @@ class Walker {
   // A hash keeps this form after its last expiry was removed.
   void expiring_pack() {
     value_.type = Type::kHash;
-    in_.take(8);  // the earliest expiry
+    if (value_.form == Form::kExpiringPackedHash) in_.take(8);  // the earliest expiry
     const std::optional<rdb::Strings> strings = unpacked(rdb::read_listpack, true);
     if (!strings) return;
     if (strings->size() % 3 != 0) return in_.fail();
     for (auto at = strings->begin(); at != strings->end(); at += 3) {
       measure(at[0].size() + at[1].size());
-      if (at[2] != "0") refuse(kExpiringFields);
-      if (visitor_ != nullptr) visitor_->field(at[0], at[1]);
+      const std::optional<std::int64_t> ms = parse_integer(at[2]);
+      if (!ms) return in_.fail();
+      const std::int64_t expiry_ms =
+          note_expiry(*ms != 0 ? std::optional(static_cast<std::uint64_t>(*ms)) : std::nullopt);
+      if (visitor_ != nullptr) field(at[0], at[1], expiry_ms);
     }
   }
 
   void list_of_packs() {
     constexpr std::uint64_t kPlain = 1;
-    constexpr std::uint64_t kPacked = 2;
     value_.type = Type::kList;
     repeat([this] {
       if (value_.form == Form::kZippedLists) return pack(Type::kList, rdb::read_ziplist);
-      const std::uint64_t container = in_.length();
-      if (container == kPlain) return element();
-      if (container == kPacked) return pack(Type::kList, rdb::read_listpack);
-      in_.fail();
+      if (in_.length() == kPlain) return element();
+      pack(Type::kList, rdb::read_listpack);
     });
   }
 
@@ -254,14 +283,16 @@ class Walker {
     std::uint64_t bytes = 0;
     for (const std::string_view word : words) bytes += word.size() + 4;  // with its length
     measure(bytes);
-    if (words.size() > kMaxEntryWords) refuse("an entry has more fields than a command can carry");
+    if (words.size() > kMaxEntryWords && !restoring())
+      refuse("an entry has more fields than a command can carry");
     if (visitor_ != nullptr) visitor_->entry(id, words);
   }
 
   void stream_block(const StreamId& first, StreamBlock block) {
     constexpr std::uint64_t kDeleted = 1;
     constexpr std::uint64_t kSharedNames = 2;
-    block.take(2);  // how many entries there are, and how many were deleted
+    block.number();  // how many entries there are, and how many were deleted
+    block.number();
     const std::span<const std::string> names = block.take(block.number());
     block.take(1);
     std::vector<std::string_view> words;
@@ -275,7 +306,7 @@ class Walker {
         if (shared) words.emplace_back(names[i]);
         for (const std::string& word : block.take(shared ? 1 : 2)) words.emplace_back(word);
       }
-      block.take(1);  // the entry's size, for reading backwards
+      block.number();  // the entry's size, for reading backwards
       if (in_.ok() && (flags & kDeleted) == 0) stream_entry(id, words);
     }
   }
@@ -283,19 +314,25 @@ class Walker {
   void stream() {
     value_.type = Type::kStream;
     repeat([this] {
-      StoredString stored = next();
-      rdb::Input key(open(stored));
+      rdb::Input key(in_.take(in_.length()));
       const StreamId first = read_binary_id(key);
-      if (!key.ok() || !key.at_end()) in_.fail();
+      if (!key.ok()) in_.fail();
       if (const auto strings = unpacked(rdb::read_listpack)) stream_block(first, {*strings, in_});
     });
-    const StreamState state = read_stream_state(in_, stream_version(value_.form));
-    if (state.groups.size() > Stream::kMaxGroups) refuse("the stream has over 10,000 groups");
+    const int version = stream_version(value_.form);
+    StreamState state = read_stream_counters(in_, version);
+    const bool fit = state.length == entries_ && state.last_id >= last_id_ &&
+                     state.entries_added >= state.length &&
+                     state.entries_added <= std::uint64_t{INT64_MAX};
+    if (visitor_ != nullptr && !fit) in_.fail();
+    if (rdb::Input(in_).count() > Stream::kMaxGroups) {
+      refuse(kOverGroupLimit);
+      if (restoring()) return in_.fail();
+    }
+    read_stream_groups(in_, version, state);
     if (state.has_released_entries) refuse("the stream has entries that XNACK released");
     if (state.has_producers) refuse("the stream remembers ids of idempotent producers (IDMP)");
-    if (visitor_ == nullptr) return;
-    if (state.length != entries_ || state.last_id < last_id_) in_.fail();
-    if (in_.ok()) visitor_->stream_state(state);
+    if (visitor_ != nullptr && in_.ok()) visitor_->stream_state(state);
   }
 
   void module() {
@@ -324,6 +361,7 @@ class Walker {
   EncodedValue& value_;
   ValueVisitor* visitor_;
   const Pace& pace_;
+  bool has_lasting_field_ = false;
   StreamId last_id_;
   std::uint64_t entries_ = 0;
 };
@@ -347,14 +385,12 @@ Result<EncodedValue> skip_value(rdb::Input& in, Dialect dialect, Form form, cons
 
 Result<EncodedValue> value_of_dump(std::string_view dump, const Pace& pace) {
   constexpr std::size_t kEndBytes = 10;  // version and checksum
-  constexpr std::uint64_t kFirstOfValkey = 80;
   const Error damaged{ErrorCode::kCorrupt, "has a malformed dump"};
   if (dump.size() <= kEndBytes) return damaged;
   const std::uint64_t version = rdb::Input(dump.substr(dump.size() - kEndBytes)).little_endian(2);
   rdb::Input in(dump.substr(0, dump.size() - kEndBytes));
   const auto form = static_cast<Form>(in.byte());
-  Result<EncodedValue> value =
-      skip_value(in, version >= kFirstOfValkey ? Dialect::kValkey : Dialect::kRedis, form, pace);
+  Result<EncodedValue> value = skip_value(in, dialect_of_dump(version), form, pace);
   if (value && !in.at_end()) return damaged;
   return value;
 }
@@ -365,11 +401,21 @@ bool decode(const EncodedValue& value, ValueVisitor& visitor, const Pace& pace) 
   return Walker(in, again, &visitor, pace).walk() && in.ok() && again.obstacle.empty();
 }
 
+bool read_value(rdb::Input& in, EncodedValue& value, ValueVisitor& visitor) {
+  const Pace by_allowance = [](std::size_t) {};
+  return Walker(in, value, &visitor, by_allowance).walk();
+}
+
+Dialect dialect_of_dump(std::uint64_t version) {
+  return version >= rdb::kVersionOfValkey9 ? Dialect::kValkey : Dialect::kRedis;
+}
+
 std::string_view split_stream(const EncodedValue& value, StreamState& state, const Pace& pace) {
   rdb::Input in(value.bytes);
   for (std::size_t left = 2 * in.count(); left > 0; --left) pace(StoredString(in).size());
   const std::string_view entries = consumed(rdb::Input(value.bytes), in);
-  state = read_stream_state(in, stream_version(value.form));
+  state = read_stream_counters(in, stream_version(value.form));
+  read_stream_groups(in, stream_version(value.form), state);
   return entries;
 }
 

@@ -1,4 +1,7 @@
-// Writes an RDB file that Redis loads from 7.0 on, and the dumps that RESTORE takes.
+// Writes an RDB file, and the dumps that RESTORE takes.
+//
+// A file in Redis' dialect has the version of Redis 7.0, which Valkey loads too. If it has a hash
+// whose fields expire, only Redis from 7.4 on does. Valkey loads its own dialect from 9.0 on.
 #pragma once
 
 #include <cstdint>
@@ -18,25 +21,30 @@ namespace synchrodb::rdb_file {
 class FileWriter {
  public:
   // `sink` gets the file in pieces of at most a few MiB.
-  explicit FileWriter(std::function<void(std::string_view)> sink);
+  explicit FileWriter(std::function<void(std::string_view)> sink,
+                      Dialect dialect = Dialect::kRedis);
+
+  static bool can_write(const EncodedValue& value);
 
   void add(const Library& library);
-  // The value must be in a form of Redis 7.0. No key may come twice.
+  // Needs can_write() of its value. No key may come twice.
   void add(const Key& key);
   void finish();
 
  private:
   void put(Opcode opcode) { pending_.push_back(static_cast<char>(opcode)); }
+  void append(std::string_view bytes);
   void flush();
 
   std::function<void(std::string_view)> sink_;
+  Dialect dialect_;
   std::string pending_;
   Checksum checksum_;
   std::optional<std::uint64_t> database_;
 };
 
-// A dump that every SynchroDB server reads, of a value without an obstacle. A malformed value gives
-// a dump that RESTORE refuses.
+// A dump of a value without an obstacle. Every SynchroDB server reads it, unless it has fields that
+// expire. A malformed value gives a dump that RESTORE refuses.
 std::string restorable_dump(const EncodedValue& value, const Pace& pace);
 
 // The dump of a stream without entries that has these groups.

@@ -3,8 +3,7 @@
 //   file    = magic version { record } 255 crc64:8       "REDIS0014" or "VALKEY080"
 //   record  = opcode operands | [expiry] [hints] form key value
 //
-// Forms up to 21 are those of engine/rdb/dump.h. Redis and Valkey give the higher ones different
-// meanings.
+// Redis and Valkey give the forms above 21 different meanings.
 #pragma once
 
 #include <cstdint>
@@ -48,9 +47,10 @@ enum class Form : std::uint8_t {
   kPackedLists = 18,
   kStream2 = 19,
   kPackedSet = 20,
-  kStream3 = 21,  // the last that RESTORE takes
-  kValkeyExpiringHash = 22,
-  kExpiringHash = 24,  // this and the following are Redis' alone
+  kStream3 = 21,                  // the last of Redis 7.2
+  kValkeyExpiringHash = 22,       // in Redis: kExpiringHash of the candidates for release 7.4
+  kEarlyExpiringPackedHash = 23,  // this and the following are Redis' alone
+  kExpiringHash = 24,
   kExpiringPackedHash = 25,
   kStream4 = 26,
   kStream5 = 27,

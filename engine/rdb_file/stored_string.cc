@@ -4,7 +4,7 @@
 
 namespace synchrodb::rdb_file {
 
-StoredString::StoredString(rdb::Input& in) {
+StoredString::StoredString(rdb::Input& in) : allowance_(in.allowance()) {
   constexpr std::uint8_t kInt8 = 0xc0;  // then the numbers of 16 and 32 bits
   constexpr std::uint8_t kCompressed = 0xc3;
   rdb::Input before = in;
@@ -33,10 +33,11 @@ StoredString::StoredString(rdb::Input& in) {
 }
 
 std::optional<std::string_view> StoredString::open() {
+  if (plain_ && allowance_ != nullptr && !allowance_->take(bytes_.size())) return std::nullopt;
   if (plain_) return bytes_;
   const rdb::Step step = [] {};
-  rdb::Allowance allowance(step);
-  rdb::Input in(bytes_, &allowance);
+  rdb::Allowance own(step);
+  rdb::Input in(bytes_, allowance_ != nullptr ? allowance_ : &own);
   decoded_ = in.string();
   if (!in.ok()) return std::nullopt;
   return decoded_;

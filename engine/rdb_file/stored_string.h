@@ -17,10 +17,12 @@ class StoredString {
 
   // After decompression; for a number, an upper bound.
   std::uint64_t size() const { return size_; }
-  // A view into the file, or into this object. Nothing if the compression is malformed.
+  // A view into the file, or into this object. Nothing if the compression is malformed, or the
+  // input's allowance is used up.
   std::optional<std::string_view> open();
 
  private:
+  rdb::Allowance* allowance_;  // the input's; may be null
   std::string_view bytes_;
   std::uint64_t size_ = 0;
   bool plain_ = true;

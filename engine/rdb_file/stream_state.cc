@@ -28,11 +28,13 @@ void put_binary_id(const StreamId& id, std::string& out) {
 }
 
 void read_consumer(rdb::Input& in, int version, Group& group) {
+  in.step();
   StreamState::Consumer& consumer = group.consumers.emplace_back();
   consumer.name = read_string(in);
   consumer.seen_ms = in.little_endian(8);
   if (version >= 3) in.take(8);  // when it last got an entry
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+    in.step();
     const StreamId id = read_binary_id(in);
     const auto at = std::partition_point(group.pending.begin(), group.pending.end(),
                                          [&id](const Pending& entry) { return entry.id < id; });
@@ -43,16 +45,23 @@ void read_consumer(rdb::Input& in, int version, Group& group) {
   }
 }
 
+void read_pending(rdb::Input& in, std::vector<Pending>& pending) {
+  for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+    in.step();
+    pending.push_back({read_binary_id(in), in.little_endian(8), in.length()});
+  }
+  if (!std::ranges::is_sorted(pending, {}, &Pending::id))
+    std::ranges::sort(pending, {}, &Pending::id);
+  if (std::ranges::adjacent_find(pending, {}, &Pending::id) != pending.end()) in.fail();
+}
+
 void read_group(rdb::Input& in, int version, StreamState& state) {
+  in.step();
   Group& group = state.groups.emplace_back();
   group.name = read_string(in);
   group.last_delivered = read_id(in);
   if (version >= 2) group.entries_read = in.length();
-  for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
-    const Pending entry{read_binary_id(in), in.little_endian(8), in.length()};
-    if (!group.pending.empty() && entry.id <= group.pending.back().id) in.fail();
-    group.pending.push_back(entry);
-  }
+  read_pending(in, group.pending);
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
     read_consumer(in, version, group);
   }
@@ -71,8 +80,10 @@ bool skip_producers(rdb::Input& in) {
   in.length();
   const std::size_t producers = in.count();
   for (std::size_t left = producers; left > 0 && in.ok(); --left) {
+    in.step();
     read_string(in);
     for (std::size_t ids = in.count(); ids > 0 && in.ok(); --ids) {
+      in.step();
       read_string(in);
       read_id(in);
     }
@@ -110,7 +121,7 @@ StreamId read_binary_id(rdb::Input& in) {
   return {ms, in.big_endian(8)};
 }
 
-StreamState read_stream_state(rdb::Input& in, int version) {
+StreamState read_stream_counters(rdb::Input& in, int version) {
   StreamState state;
   state.length = in.length();
   state.last_id = read_id(in);
@@ -120,9 +131,12 @@ StreamState read_stream_state(rdb::Input& in, int version) {
     state.greatest_deleted = read_id(in);
     state.entries_added = in.length();
   }
+  return state;
+}
+
+void read_stream_groups(rdb::Input& in, int version, StreamState& state) {
   for (std::size_t left = in.count(); left > 0 && in.ok(); --left) read_group(in, version, state);
   if (version >= 4) state.has_producers = skip_producers(in);
-  return state;
 }
 
 void put_stream_state(const StreamState& state, std::string& out) {

@@ -43,8 +43,9 @@ struct StreamState {
   bool has_producers = false;         // of XADD IDMP
 };
 
-// `version`: 1 to 5. Fails `in` if the state is malformed.
-StreamState read_stream_state(rdb::Input& in, int version);
+// `version`: 1 to 5. The groups follow the counters. Both fail `in` if they are malformed.
+StreamState read_stream_counters(rdb::Input& in, int version);
+void read_stream_groups(rdb::Input& in, int version, StreamState& state);
 // In version 2. Every pending entry must have a consumer.
 void put_stream_state(const StreamState& state, std::string& out);
 

@@ -20,7 +20,7 @@ std::uint64_t chain(std::uint64_t seed, std::initializer_list<std::uint64_t> num
 // What has an order is chained; what has none is added up.
 class Digester : public ValueVisitor {
  public:
-  explicit Digester(Type type) : type_(type) {}
+  Digester(Type type, std::int64_t until_ms) : type_(type), until_ms_(until_ms) {}
 
   std::uint64_t digest() const {
     return chain(ordered_, {static_cast<std::uint64_t>(type_), sum_});
@@ -36,6 +36,11 @@ class Digester : public ValueVisitor {
   }
   void field(std::string_view name, std::string_view value) override {
     sum_ += chain(chain(0, name), value);
+  }
+  void expiring_field(std::string_view name, std::string_view value,
+                      std::int64_t expiry_ms) override {
+    if (expiry_ms <= until_ms_) return;
+    sum_ += chain(chain(chain(0, name), value), {static_cast<std::uint64_t>(expiry_ms)});
   }
   void scored(std::string_view member, double score) override {
     sum_ += chain(chain(0, member), {std::bit_cast<std::uint64_t>(score)});
@@ -64,14 +69,16 @@ class Digester : public ValueVisitor {
   }
 
   Type type_;
+  std::int64_t until_ms_;
   std::uint64_t ordered_ = 0;
   std::uint64_t sum_ = 0;
 };
 
 }  // namespace
 
-std::optional<std::uint64_t> digest_of(const EncodedValue& value, const Pace& pace) {
-  Digester digester(value.type);
+std::optional<std::uint64_t> digest_of(const EncodedValue& value, const Pace& pace,
+                                       std::int64_t until_ms) {
+  Digester digester(value.type, until_ms);
   if (!decode(value, digester, pace)) return std::nullopt;
   return digester.digest();
 }

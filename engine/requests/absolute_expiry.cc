@@ -20,10 +20,23 @@ bool move(std::string& number, Duration by, bool in_seconds) {
   return true;
 }
 
-// The options of SET from `at` on, of which GETEX has some. The value after IFEQ is any text.
-bool move_options(std::vector<std::string>& argv, std::size_t at, Duration by) {
+// The position behind a count at `at` and so many items of `width` words; at most the end.
+std::size_t behind_counted(const std::vector<std::string>& argv, std::size_t at,
+                           std::size_t width) {
+  const auto count = static_cast<std::size_t>(parse_integer(argv[at]).value_or(0));
+  return std::min(argv.size(), at + 1 + std::min(count, argv.size()) * width);
+}
+
+// The options of SET from `at` on, of which other commands have some. The value after IFEQ is any
+// text, and so are the fields after FIELDS, which have `field_words` words each.
+bool move_options(std::vector<std::string>& argv, std::size_t at, Duration by,
+                  std::size_t field_words = 0) {
   bool moved = false;
   while (at + 1 < argv.size()) {
+    if (field_words > 0 && equals_ignoring_case(argv[at], "fields")) {
+      at = behind_counted(argv, at + 1, field_words);
+      continue;
+    }
     const bool exat = equals_ignoring_case(argv[at], "exat");
     const bool pxat = equals_ignoring_case(argv[at], "pxat");
     if (exat || pxat) moved = move(argv[at + 1], by, exat) || moved;
@@ -45,8 +58,15 @@ bool move(std::vector<std::string>& argv, Duration by) {
   const std::string& name = argv[0];
   if (equals_ignoring_case(name, "set")) return move_options(argv, 3, by);
   if (equals_ignoring_case(name, "getex")) return move_options(argv, 2, by);
-  const bool expireat = equals_ignoring_case(name, "expireat");
-  return (expireat || equals_ignoring_case(name, "pexpireat")) && move(argv[2], by, expireat);
+  if (equals_ignoring_case(name, "hgetex")) return move_options(argv, 2, by, 1);
+  if (equals_ignoring_case(name, "hsetex")) return move_options(argv, 2, by, 2);
+  if (equals_ignoring_case(name, "msetex"))
+    return move_options(argv, behind_counted(argv, 1, 2), by);
+  const bool in_seconds =
+      equals_ignoring_case(name, "expireat") || equals_ignoring_case(name, "hexpireat");
+  const bool in_ms =
+      equals_ignoring_case(name, "pexpireat") || equals_ignoring_case(name, "hpexpireat");
+  return (in_seconds || in_ms) && move(argv[2], by, in_seconds);
 }
 
 }  // namespace

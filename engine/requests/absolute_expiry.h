@@ -7,9 +7,9 @@
 
 namespace synchrodb {
 
-// Moves each absolute expiry of an encoded request (EXPIREAT, PEXPIREAT; EXAT and PXAT of SET and
-// GETEX) by so much. All else stays as it is; so does what is not a request, not a number, or would
-// not fit.
+// Moves each absolute expiry of an encoded request (EXPIREAT and its relatives; the options EXAT
+// and PXAT) by so much. All else stays as it is; so does what is not a request, not a number, or
+// would not fit.
 void move_absolute_expiry(std::string& payload, Duration by);
 
 }  // namespace synchrodb

@@ -52,12 +52,18 @@ int prepare(lua_State* lua) {
   if ((wanted & scripts::kMsgpack) != 0) scripts::open_msgpack(lua);
   if ((wanted & scripts::kStruct) != 0) scripts::open_struct(lua);
   scripts::open_redis(lua);
+  if ((wanted & scripts::kServer) != 0) scripts::open_server(lua);
   lua_gc(lua, LUA_GCCOLLECT, 0);
   return 0;
 }
 
-std::string_view text_to_load(lua_State* lua) {
-  return *static_cast<const std::string_view*>(lua_touserdata(lua, 1));
+struct Source {
+  std::string_view text;
+  scripts::LibrarySet libraries;
+};
+
+const Source& source_to_load(lua_State* lua) {
+  return *static_cast<const Source*>(lua_touserdata(lua, 1));
 }
 
 // Raises `what` and the error at the top of the stack.
@@ -68,7 +74,7 @@ int raise_about(lua_State* lua, const char* what, std::string_view why) {
 }
 
 int load_script(lua_State* lua) {
-  const std::string_view text = text_to_load(lua);
+  const std::string_view text = source_to_load(lua).text;
   if (luaL_loadbuffer(lua, text.data(), text.size(), "@user_script") != 0) {
     return raise_about(lua, "Error compiling script (new function): ", lua_tostring(lua, -1));
   }
@@ -84,8 +90,8 @@ int load_script(lua_State* lua) {
 }
 
 int load_library(lua_State* lua) {
-  const std::string_view text = text_to_load(lua);
-  scripts::enter_library(lua);
+  const auto [text, libraries] = source_to_load(lua);
+  scripts::enter_library(lua, (libraries & scripts::kServer) != 0);
   if (luaL_loadbuffer(lua, text.data(), text.size(), "@user_function") != 0) {
     return raise_about(lua, "Error compiling function: ", lua_tostring(lua, -1));
   }
@@ -213,11 +219,14 @@ std::size_t Interpreter::Loaded::bytes() const {
   return bytes;
 }
 
-Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool library) {
+Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool library,
+                                                   scripts::LibrarySet available) {
   const auto refused = [](std::string why) { return Error{ErrorCode::kInvalid, std::move(why)}; };
   const std::string what = library ? "ERR the library" : "ERR the script";
-  Loaded loaded{std::string(text), library, {}, {}, 0};
-  start_with(library ? scripts::kAllLibraries : scripts::libraries_named_in(text));
+  Loaded loaded{std::string(text), library, available, {}, {}, 0};
+  Source source{text, available};
+  if (!library) source.libraries &= scripts::libraries_named_in(text);
+  start_with(source.libraries);
   int failed = 0;
   ScriptRun run(nullptr, nullptr, 0,
                 library ? ScriptRun::kMaxStepsOfLoading : ScriptRun::kMostSteps);
@@ -225,7 +234,7 @@ Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool l
     run.register_in(loaded.functions);
     arena_.allow(kMaxLoadedBytes);
   }
-  on_own_stack([&] { failed = lua_cpcall(lua_, library ? &load_library : &load_script, &text); });
+  on_own_stack([&] { failed = lua_cpcall(lua_, library ? &load_library : &load_script, &source); });
   if (library && run.ended() == ScriptRun::End::kSteps) {
     return refused("ERR Error registering functions: ERR FUNCTION LOAD timeout");
   }
@@ -242,16 +251,17 @@ Result<Interpreter::Loaded> Interpreter::load_anew(std::string_view text, bool l
 
 // What it costs does not depend on what the thread has loaded before.
 Result<const Interpreter::Loaded*> Interpreter::load(std::string_view text, bool library,
+                                                     scripts::LibrarySet available,
                                                      WorkBudget* budget) {
   if (budget != nullptr) budget->worked(text.size() / kCompiledBytesPerUnit);
   const auto known = std::find_if(loaded_.begin(), loaded_.end(), [&](const Loaded& script) {
-    return script.library == library && script.text == text;
+    return script.library == library && script.available == available && script.text == text;
   });
   if (known != loaded_.end()) {
     loaded_.splice(loaded_.begin(), loaded_, known);
     arena_.load(known->image);
   } else {
-    Result<Loaded> fresh = load_anew(text, library);
+    Result<Loaded> fresh = load_anew(text, library, available);
     if (!fresh) return fresh.error();
     loaded_.push_front(std::move(fresh).value());
     loaded_bytes_ += loaded_.front().bytes();
@@ -266,20 +276,24 @@ Result<const Interpreter::Loaded*> Interpreter::load(std::string_view text, bool
 }
 
 Reply Interpreter::check(std::string_view text, WorkBudget* budget) {
-  const Result<const Loaded*> loaded = load(text, false, budget);
+  // Whether a script compiles does not depend on its globals.
+  const Result<const Loaded*> loaded = load(text, false, scripts::kAllLibraries, budget);
   return loaded ? Reply::ok() : Reply::error(loaded.error().message);
 }
 
 Result<std::vector<LibraryFunction>> Interpreter::functions_of(std::string_view library,
+                                                               std::uint32_t feature_level,
                                                                WorkBudget* budget) {
-  const Result<const Loaded*> loaded = load(library, true, budget);
+  const Result<const Loaded*> loaded =
+      load(library, true, scripts::libraries_at(feature_level), budget);
   if (!loaded) return loaded.error();
   return loaded.value()->functions;
 }
 
 ScriptResult Interpreter::run(const ScriptCall& call, ScriptCommands& commands,
                               WorkBudget* budget) {
-  if (const auto loaded = load(call.text, call.of_library, budget); !loaded) {
+  const scripts::LibrarySet available = scripts::libraries_at(call.feature_level);
+  if (const auto loaded = load(call.text, call.of_library, available, budget); !loaded) {
     return {Reply::error(loaded.error().message)};
   }
   Execution execution{call, {}};

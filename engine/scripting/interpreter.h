@@ -36,6 +36,7 @@ struct ScriptCall {
   std::uint64_t seed = 0;  // of math.random()
   std::uint64_t most_steps = ScriptRun::kMostSteps;
   bool of_library = false;  // `text` is a library, and `name` one of its functions
+  std::uint32_t feature_level = kFeatureLevel;
 };
 
 struct ScriptResult {
@@ -61,12 +62,15 @@ class Interpreter {
   Reply check(std::string_view text, WorkBudget* budget);
   // What a library registers when it is loaded, in that order. The error is what a client is
   // answered.
-  Result<std::vector<LibraryFunction>> functions_of(std::string_view library, WorkBudget* budget);
+  Result<std::vector<LibraryFunction>> functions_of(std::string_view library,
+                                                    std::uint32_t feature_level,
+                                                    WorkBudget* budget);
 
  private:
   struct Loaded {
     std::string text;
     bool library;
+    scripts::LibrarySet available;  // at the feature level of its loading
     Arena::Image image;  // with the script's function in it, or with the library's
     std::vector<LibraryFunction> functions;
     std::uint64_t steps;  // that it took
@@ -77,8 +81,9 @@ class Interpreter {
   static constexpr std::size_t kCompiledBytesPerUnit = 16;  // of WorkBudget
 
   // Leaves the interpreter with the script or library; the pointer lives until the next call.
-  Result<const Loaded*> load(std::string_view text, bool library, WorkBudget* budget);
-  Result<Loaded> load_anew(std::string_view text, bool library);
+  Result<const Loaded*> load(std::string_view text, bool library, scripts::LibrarySet available,
+                             WorkBudget* budget);
+  Result<Loaded> load_anew(std::string_view text, bool library, scripts::LibrarySet available);
   void start_with(scripts::LibrarySet libraries);
   // On a stack that is large enough for Lua's recursions. `work` must not throw.
   template <class Work>

@@ -40,6 +40,15 @@ bool is_too_large_to_copy(const Databases& databases, const KeyRef& key) {
   return too_large;
 }
 
+bool has_expired_fields(const Databases& databases, const KeyRef& key, std::int64_t now_ms) {
+  bool found = false;
+  databases.for_each([&](std::size_t, const Keyspace& keys) {
+    const Record* record = keys.find(key);
+    found |= record != nullptr && record->has_expired_fields(now_ms);
+  });
+  return found;
+}
+
 }  // namespace
 
 bool SpeculativeExecutor::possible(const StateMachine& base) {
@@ -234,16 +243,26 @@ std::optional<Reply> SpeculativeExecutor::read(std::string_view request, WallTim
 // ---- keys ------------------------------------------------------------------------------------
 
 const StateMachine* SpeculativeExecutor::holder_of(std::string_view key) const {
-  if (ended() || uncertain_.find(stable_hash(key)) != nullptr) return nullptr;
+  if (ended() || is_uncertain(key)) return nullptr;
   return copied_.find(std::string(key)) != nullptr ? &copies_ : &machine_;
 }
 
+// When expired fields are removed, and so which version their hash has, depends on all other keys.
+bool SpeculativeExecutor::is_uncertain(std::string_view name) const {
+  if (uncertain_.find(stable_hash(name)) != nullptr) return true;
+  const StateMachine::State& copies = *copies_.state_;
+  if (!base_.databases.has_expiring_fields() && !copies.databases.has_expiring_fields()) {
+    return false;
+  }
+  const bool copied = copied_.find(std::string(name)) != nullptr;
+  return has_expired_fields(copied ? copies.databases : base_.databases, KeyRef(name),
+                            copies.now_ms());
+}
+
 bool SpeculativeExecutor::is_certain(const Footprint& footprint) const {
-  const auto is_uncertain = [this](std::string_view name) {
-    return uncertain_.find(stable_hash(name)) != nullptr;
-  };
-  return !footprint.needs_more && std::ranges::none_of(footprint.read, is_uncertain) &&
-         std::ranges::none_of(footprint.written, is_uncertain);
+  const auto uncertain = [this](std::string_view name) { return is_uncertain(name); };
+  return !footprint.needs_more && std::ranges::none_of(footprint.read, uncertain) &&
+         std::ranges::none_of(footprint.written, uncertain);
 }
 
 void SpeculativeExecutor::make_uncertain(const Footprint& footprint) {

@@ -75,6 +75,7 @@ class SpeculativeExecutor final : private WorkBudget, private ScriptGuard {
   bool runs_in_session(const RequestHead& head) const;
   void note_sequence(const RequestHead& head);
   bool is_certain(const Footprint& footprint) const;
+  bool is_uncertain(std::string_view name) const;
   void make_uncertain(const Footprint& footprint);
   // False if a value is too large.
   bool copy(const Footprint& footprint);

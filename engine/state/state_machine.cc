@@ -71,6 +71,7 @@ Reply StateMachine::apply(const Entry& entry, WorkBudget* budget) {
   } else if (entry.kind() == EntryKind::kNoop) {
     state.parts.clear();  // another leader has begun
   }
+  state.resume_field_expiry();
   state.mid_entry = false;
   if (listener_ != nullptr) report_changes();
   state.switched.reset();
@@ -115,7 +116,6 @@ WallTime StateMachine::stamp() const {
 }
 
 std::optional<WallTime> StateMachine::earliest_expiry() const {
-  if (state_->databases.expiring() == 0) return std::nullopt;  // asked in every turn
   const auto expiry_ms = state_->databases.earliest_expiry_ms();
   if (!expiry_ms) return std::nullopt;
   return instant_after_ms(*expiry_ms);

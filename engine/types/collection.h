@@ -13,6 +13,7 @@
 
 #include "engine/base/codec.h"
 #include "engine/base/work_budget.h"
+#include "engine/types/expiry.h"
 #include "engine/types/old_elements.h"
 #include "engine/types/type.h"
 
@@ -49,6 +50,10 @@ class Collection {
   std::size_t bytes_per_element() const { return heap_bytes() / std::max<std::size_t>(size(), 1); }
   // Of the contents; kept by every change.
   virtual std::uint64_t hash() const = 0;
+
+  // When the first element expires, and when none is left; kNoExpiry: never.
+  virtual std::int64_t first_expiry_ms() const { return kNoExpiry; }
+  virtual std::int64_t last_expiry_ms() const { return kNoExpiry; }
 
   // Appends elements to `out`, from the one with `first` others before it on, until `out` has
   // `limit` bytes or all are out. Returns how many: one at least, if there is any.

@@ -16,8 +16,10 @@ namespace {
 void bring_back_one(Value& collection, const OldElement& old) {
   switch (collection.type()) {
     case Type::kHash:
-      if (old.present) {
-        hash::set(collection, old.name, old.value);
+      if (old.expiry_ms) {
+        hash::set_expiry(collection, old.name, *old.expiry_ms);
+      } else if (old.present) {
+        hash::update(collection, old.name, old.value);
       } else {
         hash::erase(collection, old.name);
       }

@@ -4,8 +4,10 @@
 // shared, would make each first change of a piece copy that piece.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +23,8 @@ struct OldElement {
   std::string value = {};  // of a hash's field; of a stream: the entry's fields
   double score = 0;        // of a sorted set's member
   bool at_head = false;    // of a list; otherwise at its tail
+  // Of a hash's field of which only the expiry has changed.
+  std::optional<std::int64_t> expiry_ms = {};
   // Instead of all that: the collection as it was. No further change is noted.
   std::shared_ptr<Collection> whole = {};
 };

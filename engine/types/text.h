@@ -15,6 +15,9 @@
 
 namespace synchrodb {
 
+// Redis' proto-max-bulk-len.
+inline constexpr std::size_t kMaxStringBytes = std::size_t{512} << 20;
+
 class Text {
  public:
   // Above what any command may write.

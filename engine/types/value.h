@@ -70,6 +70,13 @@ class Value {
   // What Redis calls the form of a collection ("listpack"); empty for a string, whose form Redis
   // chooses by its contents.
   std::string_view encoding() const;
+  // As Collection's. Only the fields of a large hash expire.
+  std::int64_t first_expiry_ms() const {
+    return is_large() ? large_.held->first_expiry_ms() : kNoExpiry;
+  }
+  std::int64_t last_expiry_ms() const {
+    return is_large() ? large_.held->last_expiry_ms() : kNoExpiry;
+  }
   // Beyond the object itself.
   std::size_t heap_bytes() const;
 

@@ -60,6 +60,7 @@ void add_server_drill(DrillSite& site, DrillList& drills);
 void add_large_drill(DrillSite& site, DrillList& drills);
 void add_script_drill(DrillSite& site, DrillList& drills);
 void add_expiry_drill(DrillSite& site, DrillList& drills);
+void add_field_expiry_drill(DrillSite& site, DrillList& drills);
 void add_atomicity_drill(DrillSite& site, DrillList& drills);
 void add_shutdown_drills(DrillSite& site, DrillList& drills);
 void add_failover_drill(DrillSite& site, DrillList& drills);

@@ -31,6 +31,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-users-ms", &add_users_drill},
     DrillRow{"drill-scan-ms", &add_scan_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
+    DrillRow{"field-expiry-ms", &add_field_expiry_drill},
 };
 
 // The workload pubsub has no subscribers of its own.

@@ -133,18 +133,19 @@ class Files(Transfer):
         port = self.redis()
         rdb_samples.fill(port)
         wanted = contents(port)
-        expiring = {"field expiry", "wide field expiry"}
         versions = {
-            "redis-6.2": set(), "redis-7.0": set(), "redis-7.4": expiring, "valkey-9.1": expiring,
-            "redis-8.8": expiring | {"vectors", "array", "released", "producers"}}
+            "redis-6.2": set(), "redis-7.0": set(), "redis-7.4": set(), "valkey-9.1": set(),
+            "redis-8.8": {"vectors", "array", "released", "producers"}}
         for version, unsupported in versions.items():
             with self.subTest(version):
                 self.clear()
                 code = FAILED if unsupported else OK
                 summary = self.imported(FILES / f"{version}.rdb", code=code)
+                # cli_field_expiry_test.py looks at these two.
+                expiring = client(self.port, 2).delete("field expiry", "wide field expiry")
                 self.assert_same(contents(self.port), wanted)
                 self.assertEqual((summary["verified"], summary["unsupported"]),
-                                 (len(wanted), len(unsupported)))
+                                 (len(wanted) + expiring, len(unsupported)))
                 for name in unsupported:
                     self.assertIn(f'cannot import key "{name}" of database 2: ', self.said)
                 if version != "redis-6.2":

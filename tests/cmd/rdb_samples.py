@@ -81,15 +81,21 @@ def fill_streams(do):
     do("XGROUP", "CREATE", "no entries", "group", "$", "MKSTREAM")
 
 
+def fill_expiring_fields(port):
+    """If the server has them."""
+    server = client(port, 2)
+    for name, value in (("field expiry", 1), ("wide field expiry", "x" * 100)):
+        server.execute_command("HSET", name, "f", value)
+        if not attempt(server, "HPEXPIREAT", name, FAR_MS, "FIELDS", 1, "f"):
+            server.execute_command("DEL", name)
+
+
 def fill_unsupported(port):
     """What SynchroDB cannot hold, as far as the server has it. Returns the keys' names."""
     server = client(port, 2)
-    expiring = ("HPEXPIREAT", FAR_MS, "FIELDS", 1, "f")
     stream = [("XADD", "1-1", "a", 1), ("XGROUP CREATE", "g", 0),
               ("XCLAIM", "g", "c", 0, "1-1", "FORCE")]
     recipes = {
-        "field expiry": [("HSET", "f", 1), expiring],
-        "wide field expiry": [("HSET", "f", "x" * 100), expiring],
         "vectors": [("VADD", "VALUES", 2, 1, 1, "e")],
         "array": [("ARSET", 0, "text", 1, 3.5, "x" * 30), ("ARINSERT", "y")],
         "released": [*stream, ("XNACK", "g", "FAIL", "IDS", 1, "1-1")],
@@ -158,6 +164,7 @@ def save(program, file):
         try:
             time.sleep(1)
             fill(port)
+            fill_expiring_fields(port)
             print("unsupported:", fill_unsupported(port))
             client(port).execute_command("SAVE")
             Path(file).write_bytes(Path(folder, "dump.rdb").read_bytes())

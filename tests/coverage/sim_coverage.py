@@ -17,7 +17,7 @@ HANDLERS = re.compile(
     r"|engine/server/commands/(acl|admin|cluster|connection|info|introspection|keys)/"
 )
 # Only synchrodb-cli reads and writes RDB files.
-NOT_IN_SERVER = "engine/rdb_file/"
+NOT_IN_SERVER = ("engine/rdb_file/file_", "engine/rdb_file/value_digest")
 
 
 def run_seeds(build, seeds, pool):

@@ -6,6 +6,7 @@
 #include "engine/rdb/dump.h"
 #include "engine/rdb_file/file_reader.h"
 #include "engine/rdb_file/file_writer.h"
+#include "engine/rdb_file/restore.h"
 #include "engine/rdb_file/value_digest.h"
 #include "tests/fuzz/support/target.h"
 
@@ -39,10 +40,9 @@ void check_round_trip(const Key& key, std::uint64_t digest) {
 void check_key(Key key) {
   if (!key.value.obstacle.empty()) return;
   const std::optional<std::uint64_t> digest = rdb_file::digest_of(key.value, kNoPace);
-  rdb::Fault fault = rdb::Fault::kNone;
   const std::optional<Value> value =
-      rdb::restore(rdb_file::restorable_dump(key.value, kNoPace), kNoStep, fault);
-  // Each of the two refuses some malformed values that the other lets pass.
+      rdb_file::restore(rdb_file::restorable_dump(key.value, kNoPace)).value;
+  // Only RESTORE notices an element that comes twice, for example.
   if (!digest || !value) return;
   const std::string dump = rdb::dump(*value, kNoStep);
   key.value = rdb_file::value_of_dump(dump, kNoPace).value();

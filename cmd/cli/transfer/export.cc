@@ -20,7 +20,8 @@ class Export {
       : progress_(progress),
         file_(options.file, options.replace),
         cluster_(context, progress),
-        writer_([this](std::string_view bytes) { append(bytes); }) {}
+        writer_([this](std::string_view bytes) { append(bytes); },
+                options.valkey ? rdb_file::Dialect::kValkey : rdb_file::Dialect::kRedis) {}
 
   Json run() {
     const std::vector<std::string> libraries = cluster_.libraries();
@@ -64,7 +65,7 @@ class Export {
            std::int64_t expiry_ms) {
     pace_ = progress_.pace(dump.large.get());
     rdb_file::Key key = key_of_dump(database, name, dump, pace_);
-    if (key.value.bytes.empty() || key.value.form > rdb_file::Form::kStream2) {
+    if (key.value.bytes.empty() || !rdb_file::FileWriter::can_write(key.value)) {
       throw Failure(rdb_file::describe_key(database, name) +
                     " has an encoding of a newer server; use that server's synchrodb-cli");
     }

@@ -10,6 +10,7 @@ namespace synchrodb::cli::transfer {
 struct ExportOptions {
   std::string file;
   bool replace = false;
+  bool valkey = false;  // in the dialect of Valkey 9
 };
 
 // Each value is read atomically, but the keys one after the other. The file appears only when it is

@@ -23,6 +23,10 @@ bool same_expiry(std::optional<std::int64_t> wanted_ms, std::int64_t held_ms) {
   return std::abs(*wanted_ms - held_ms) <= kExpiryToleranceMs;
 }
 
+bool has_expiring_fields(const rdb_file::Key& key) {
+  return key.value.first_expiry_ms != kNoExpiry;
+}
+
 }  // namespace
 
 void KeyCopier::send_write(Link& link, const rdb_file::Key& key, bool replace) {
@@ -62,15 +66,19 @@ void KeyCopier::write(const Batch& batch, bool replace) {
 }
 
 Match KeyCopier::receive_match(Link& link, const rdb_file::Key& key) {
+  // The fields that expire until then may be gone on either side.
+  const std::int64_t until_ms =
+      has_expiring_fields(key) ? link.receive_time() + kExpiryToleranceMs : 0;
   const std::int64_t expiry_ms = link.receive_integer();
   const std::optional<Dump> dump = link.receive_dump();
-  if (!dump) return Match::kMissing;
+  if (!dump)
+    return is_past(key.value.last_expiry_ms, until_ms) ? Match::kExpiring : Match::kMissing;
   const rdb_file::Pace pace = progress_.pace(dump->large.get());
   const rdb_file::EncodedValue held = key_of_dump(key.database, key.name, *dump, pace).value;
   const rdb_file::EncodedValue& wanted = key.value;
   if (is_large(key) || held.form != wanted.form || held.bytes != wanted.bytes) {
-    const std::optional<std::uint64_t> digest = rdb_file::digest_of(wanted, pace_);
-    if (!digest || digest != rdb_file::digest_of(held, pace)) return Match::kOtherValue;
+    const std::optional<std::uint64_t> digest = rdb_file::digest_of(wanted, pace_, until_ms);
+    if (!digest || digest != rdb_file::digest_of(held, pace, until_ms)) return Match::kOtherValue;
   }
   return same_expiry(key.expiry_ms, expiry_ms) ? Match::kEqual : Match::kOtherExpiry;
 }
@@ -82,6 +90,7 @@ std::vector<Match> KeyCopier::compare(const Batch& batch) {
   cluster_.retrying([&](Link& link) {
     for (const rdb_file::Key& key : batch) {
       link.select(key.database);
+      if (has_expiring_fields(key)) link.send({"TIME"});
       link.send({"PEXPIRETIME", key.name});
       link.send({"DUMP", key.name});
     }

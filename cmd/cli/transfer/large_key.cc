@@ -55,6 +55,10 @@ class Builder : public rdb_file::ValueVisitor {
   void field(std::string_view name, std::string_view value) override {
     gather("HSET", {name, value});
   }
+  void expiring_field(std::string_view name, std::string_view value,
+                      std::int64_t expiry_ms) override {
+    send({"HSETEX", name_, "PXAT", std::to_string(expiry_ms), "FIELDS", "1", name, value});
+  }
   void scored(std::string_view member, double score) override {
     gather("ZADD", {format_double(score), member});
   }

@@ -12,8 +12,8 @@
 #include "cmd/cli/transfer/failure.h"
 #include "cmd/cli/transfer/large_key.h"
 #include "engine/base/numbers.h"
-#include "engine/rdb/dump.h"
 #include "engine/rdb_file/file_writer.h"
+#include "engine/rdb_file/restore.h"
 
 namespace synchrodb::cli::transfer {
 namespace {
@@ -80,9 +80,7 @@ void Snapshot::check_value(const rdb_file::Key& key) const {
     rdb_file::ValueVisitor ignored;
     sound = rdb_file::decode(key.value, ignored, pace_);
   } else {
-    rdb::Fault fault = rdb::Fault::kNone;
-    const rdb::Step step = [] {};
-    sound = rdb::restore(rdb_file::restorable_dump(key.value, pace_), step, fault).has_value();
+    sound = rdb_file::restore(rdb_file::restorable_dump(key.value, pace_)).value.has_value();
   }
   if (!sound) refuse(rdb_file::describe_key(key.database, key.name) + " is damaged");
 }

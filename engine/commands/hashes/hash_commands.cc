@@ -22,8 +22,9 @@
 namespace synchrodb::commands {
 namespace {
 
-std::optional<std::string_view> value_of(const Record* hash, std::string_view field) {
-  return hash != nullptr ? hash::find(hash->value, field) : std::nullopt;
+std::optional<std::string_view> value_of(const ReadContext& context, const Record* hash,
+                                         std::string_view field) {
+  return hash != nullptr ? hash::find_live(hash->value, field, context.now_ms) : std::nullopt;
 }
 
 // How many fields are new; nothing if the key holds another type.
@@ -47,8 +48,10 @@ Reply all_of(const ReadContext& context, Args args, bool fields, bool values,
   std::vector<Reply> found;
   if (record != nullptr) {
     found.reserve(hash::size(record->value) * (fields + values));
+    const hash::ExpiredFields expired(record->value, context.now_ms);
     hash::for_each(record->value, [&](std::string_view field, std::string_view value) {
       context.step();
+      if (expired.contains(field)) return;
       if (fields) add_element(context.budget, found, bulk(field));
       if (values) add_element(context.budget, found, bulk(value));
     });
@@ -79,7 +82,7 @@ Reply hsetnx(WriteContext& context, Args args) {
 Reply hget(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
-  return bulk_or_nil(value_of(record, args[2]));
+  return bulk_or_nil(value_of(context, record, args[2]));
 }
 
 Reply hmget(const ReadContext& context, Args args) {
@@ -90,7 +93,7 @@ Reply hmget(const ReadContext& context, Args args) {
     values.reserve(args.size() - 2);
     for (std::size_t i = 2; i < args.size() && !trial.exceeded(); ++i) {
       pass.step();
-      const std::optional<std::string_view> value = value_of(record, args[i]);
+      const std::optional<std::string_view> value = value_of(pass, record, args[i]);
       if (trial.keeps(value ? value->size() : 0))
         add_element(pass.budget, values, bulk_or_nil(value));
     }
@@ -113,20 +116,22 @@ Reply hvals(const ReadContext& context, Args args) {
 Reply hlen(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
-  return size_of(record != nullptr ? &record->value : nullptr);
+  if (record == nullptr) return Reply::integer(0);
+  const std::size_t expired = hash::ExpiredFields(record->value, context.now_ms).count();
+  return Reply::integer(static_cast<std::int64_t>(hash::size(record->value) - expired));
 }
 
 Reply hstrlen(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
-  const auto value = value_of(record, args[2]);
+  const auto value = value_of(context, record, args[2]);
   return Reply::integer(value ? static_cast<std::int64_t>(value->size()) : 0);
 }
 
 Reply hexists(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (!suits(record, Type::kHash)) return errors::wrong_type();
-  return Reply::integer(value_of(record, args[2]).has_value());
+  return Reply::integer(value_of(context, record, args[2]).has_value());
 }
 
 Reply hdel(WriteContext& context, Args args) {
@@ -155,7 +160,7 @@ Reply hincrby(WriteContext& context, Args args) {
   if (!old) return Reply::error("ERR hash value is not an integer");
   const auto sum = checked_add(*old, *increment);
   if (!sum) return errors::increment_overflow();
-  hash::set(edit.write(), args[2], std::to_string(*sum));
+  hash::update(edit.write(), args[2], std::to_string(*sum));
   edit.tell(EventClass::kHash, "hincrby");
   return Reply::integer(*sum);
 }
@@ -174,9 +179,30 @@ Reply hincrbyfloat(WriteContext& context, Args args) {
     return Reply::error("ERR increment would produce NaN or Infinity");
   }
   std::string written = format_long_double(sum);
-  hash::set(edit.write(), args[2], written);
+  hash::update(edit.write(), args[2], written);
   edit.tell(EventClass::kHash, "hincrbyfloat");
   return Reply::bulk(std::move(written));
+}
+
+// As Draws::ranks(), of the fields that have not expired.
+std::vector<std::size_t> draw_live_ranks(const ReadContext& context, const Value& fields,
+                                         std::int64_t count) {
+  const hash::ExpiredFields expired(fields, context.now_ms);
+  std::vector<std::size_t> ranks =
+      Draws(context.entropy).ranks(count, hash::size(fields) - expired.count(), [&] {
+        context.step();
+      });
+  if (!expired.any()) return ranks;
+  std::vector<std::size_t> live;
+  live.reserve(hash::size(fields));
+  std::size_t next = 0;
+  hash::for_each(fields, [&](std::string_view field, std::string_view /*value*/) {
+    context.step();
+    if (!expired.contains(field)) live.push_back(next);
+    ++next;
+  });
+  for (std::size_t& rank : ranks) rank = live[rank];
+  return ranks;
 }
 
 Reply hrandfield(const ReadContext& context, Args args) {
@@ -193,9 +219,7 @@ Reply hrandfield(const ReadContext& context, Args args) {
   if (record == nullptr) return args.size() == 2 ? Reply::nil() : Reply::array({});
   if (*count < -Draws::kMaxRepeated) return errors::out_of_range();
 
-  Draws draws(context.entropy);
-  const std::vector<std::size_t> ranks =
-      draws.ranks(*count, hash::size(record->value), [&] { context.step(); });
+  const std::vector<std::size_t> ranks = draw_live_ranks(context, record->value, *count);
   Reply drawn = reply_within_limit(context, [&](const ReadContext& pass, ReplyTrial& trial) {
     std::vector<Reply> found;
     const auto add = [&](std::string_view text) {
@@ -224,9 +248,10 @@ Reply hscan(const ReadContext& context, Args args) {
   if (options.type) return errors::syntax();
 
   std::vector<Reply> found;
+  const hash::ExpiredFields expired(record->value, context.now_ms);
   const auto visit = [&](std::string_view field, std::string_view value) {
     context.step();
-    if (!options.matches(field)) return;
+    if (!options.matches(field) || expired.contains(field)) return;
     add_bulk(context.budget, found, field);
     if (options.values) add_bulk(context.budget, found, value);
   };
@@ -244,7 +269,7 @@ std::size_t bytes_of_fields(const ReadContext& context, Args args) {
   const Value* fields = live_value(context, args[1], Type::kHash);
   if (fields == nullptr) return 0;
   return sum_in_turns(context.budget, args.subspan(2), [&](std::string_view field) {
-    return hash::find(*fields, field).value_or("").size();
+    return hash::find_live(*fields, field, context.now_ms).value_or("").size();
   });
 }
 

@@ -6,5 +6,6 @@
 namespace synchrodb::commands {
 
 CommandRows hash_rows();
+CommandRows field_expiry_rows();
 
 }  // namespace synchrodb::commands

@@ -8,6 +8,7 @@
 #include "engine/commands/keys/rows.h"
 #include "engine/commands/streams/stream_errors.h"
 #include "engine/rdb/dump.h"
+#include "engine/rdb_file/restore.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
@@ -50,19 +51,26 @@ std::optional<Reply> parse(Args args, Restoration& restoration) {
 Reply dump(const ReadContext& context, Args args) {
   const Record* record = context.find(args[1]);
   if (record == nullptr) return Reply::nil();
-  return Reply::bulk(rdb::dump(record->value, [&] { context.step(); }));
+  return Reply::bulk(rdb::dump(
+      record->value, [&] { context.step(); }, context.now_ms));
 }
 
-Reply unreadable_dump(rdb::Fault fault, std::string_view dump) {
-  switch (fault) {
-    case rdb::Fault::kTooManyGroups:
+Reply unreadable_dump(const rdb_file::Restored& restored, std::string_view dump,
+                      std::uint32_t feature_level) {
+  using Fault = rdb_file::Restored::Fault;
+  switch (restored.fault) {
+    case Fault::kTooManyGroups:
       return errors::too_many_groups();
-    case rdb::Fault::kNotADump:
+    case Fault::kNotADump:
       return Reply::error("ERR DUMP payload version or checksum are wrong");
-    case rdb::Fault::kUnknownForm:
+    case Fault::kUnknownForm:
       return Reply::error("ERR the dump has RDB type " +
                           std::to_string(static_cast<unsigned char>(dump.front())) +
-                          ", which is newer than Redis 7.2: use 'synchrodb-cli import'");
+                          (feature_level >= kCurrentServersLevel
+                               ? ", which is unknown"
+                               : ", which is newer than Redis 7.2: use 'synchrodb-cli import'"));
+    case Fault::kObstacle:
+      return Reply::error("ERR the value cannot be restored: " + restored.obstacle);
     default:
       return Reply::error("ERR Bad data format");
   }
@@ -78,16 +86,15 @@ Reply restore(WriteContext& context, Args args) {
   const auto ttl = parse_integer(args[2]);
   if (!ttl) return errors::not_integer();
   if (*ttl < 0) return Reply::error("ERR Invalid TTL value, must be >= 0");
-  rdb::Fault fault = rdb::Fault::kNone;
-  std::optional<Value> value = rdb::restore(
-      args[3], [&] { count_bulk_write(context); }, fault,
-      context.feature_level >= kNewerOptionsLevel ? rdb::Versions::kAll
-                                                  : rdb::Versions::kUpToRedis72);
-  if (!value) return unreadable_dump(fault, args[3]);
+  rdb_file::Restored restored = rdb_file::restore(
+      args[3],
+      {context.feature_level, context.now_ms, [&] { count_bulk_write(context); }, context.budget});
+  std::optional<Value>& value = restored.value;
+  if (!value) return unreadable_dump(restored, args[3], context.feature_level);
   const auto expiry = *ttl == 0         ? kNoExpiry
                       : wanted.absolute ? *ttl
                                         : checked_add(*ttl, context.now_ms).value_or(kNoExpiry);
-  if (expiry != kNoExpiry && expiry < context.now_ms) {
+  if (is_past(expiry, context.now_ms) || (!value->is_text() && value->is_empty())) {
     if (context.find(key) != nullptr) {
       context.keys.erase(key);
       context.tell(EventClass::kGeneric, "del", args[1]);

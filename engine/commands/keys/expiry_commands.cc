@@ -2,62 +2,30 @@
 #include <algorithm>
 #include <limits>
 
-#include "engine/base/ascii.h"
 #include "engine/base/numbers.h"
+#include "engine/commands/expiry_conditions.h"
 #include "engine/commands/keys/rows.h"
 #include "engine/requests/errors.h"
 
 namespace synchrodb::commands {
 namespace {
 
-struct Conditions {
-  bool nx = false;
-  bool xx = false;
-  bool gt = false;
-  bool lt = false;
-};
-
 // Null on success, else the error to answer with.
-std::optional<Reply> parse_conditions(Args options, Conditions& conditions) {
+std::optional<Reply> parse_conditions(Args options, ExpiryConditions& conditions) {
   for (const std::string_view option : options) {
-    if (equals_ignoring_case(option, "nx")) {
-      conditions.nx = true;
-    } else if (equals_ignoring_case(option, "xx")) {
-      conditions.xx = true;
-    } else if (equals_ignoring_case(option, "gt")) {
-      conditions.gt = true;
-    } else if (equals_ignoring_case(option, "lt")) {
-      conditions.lt = true;
-    } else {
-      // Redis prints it as C does.
-      return Reply::error("ERR Unsupported option " +
-                          std::string(option.substr(0, option.find('\0'))));
-    }
+    if (conditions.take(option)) continue;
+    // Redis prints it as C does.
+    return Reply::error("ERR Unsupported option " +
+                        std::string(option.substr(0, option.find('\0'))));
   }
-  if (conditions.nx && (conditions.xx || conditions.gt || conditions.lt)) {
-    return Reply::error("ERR NX and XX, GT or LT options at the same time are not compatible");
-  }
-  if (conditions.gt && conditions.lt) {
-    return Reply::error("ERR GT and LT options at the same time are not compatible");
-  }
-  return std::nullopt;
-}
-
-// A key without an expiry counts as one that expires never, later than any other.
-bool permitted(const Conditions& conditions, std::int64_t current_ms, std::int64_t when_ms) {
-  const bool has = current_ms != kNoExpiry;
-  if (conditions.nx && has) return false;
-  if (conditions.xx && !has) return false;
-  if (conditions.gt && (!has || when_ms <= current_ms)) return false;
-  if (conditions.lt && has && when_ms >= current_ms) return false;
-  return true;
+  return conditions.conflict();
 }
 
 Reply expire_generic(WriteContext& context, Args args, std::int64_t base_ms, bool in_seconds,
                      std::string_view command) {
   constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
   constexpr std::int64_t kMin = std::numeric_limits<std::int64_t>::min();
-  Conditions conditions;
+  ExpiryConditions conditions;
   if (auto error = parse_conditions(args.subspan(3), conditions)) return std::move(*error);
   const auto number = parse_integer(args[2]);
   if (!number) return errors::not_integer();
@@ -68,7 +36,7 @@ Reply expire_generic(WriteContext& context, Args args, std::int64_t base_ms, boo
   if (!when) return errors::invalid_expire(command);
   const KeyRef key(args[1]);
   Record* record = context.find(key);
-  if (record == nullptr || !permitted(conditions, record->expiry_ms, *when)) {
+  if (record == nullptr || !conditions.permit(record->expiry_ms, *when)) {
     return Reply::integer(0);
   }
   if (*when <= context.now_ms) {

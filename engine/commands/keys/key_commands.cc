@@ -113,6 +113,8 @@ Reply require(const ReadContext& context, Args args) {
   if (args.size() != 4 || !equals_ignoring_case(what, "version")) return errors::syntax();
   const auto version = parse_integer(args[3]);
   if (!version) return errors::not_integer();
+  // The hash has changed, and gets its next version when those fields are removed.
+  if (record != nullptr && record->has_expired_fields(context.now_ms)) return Reply::integer(0);
   const std::uint64_t found = record != nullptr ? record->version : 0;
   return Reply::integer(*version >= 0 && found == static_cast<std::uint64_t>(*version));
 }

@@ -86,7 +86,7 @@ std::optional<std::string_view> look_up(const ReadContext& context, std::string_
     return record->value.text();
   }
   if (!suits(record, Type::kHash)) return std::nullopt;
-  return hash::find(record->value, pattern.substr(arrow + 2));
+  return hash::find_live(record->value, pattern.substr(arrow + 2), context.now_ms);
 }
 
 struct Element {

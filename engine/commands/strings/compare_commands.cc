@@ -1,4 +1,4 @@
-// DELEX DIGEST
+// DELEX DELIFEQ DIGEST
 #include "consensus/hash.h"
 #include "engine/base/ascii.h"
 #include "engine/commands/keys/rows.h"
@@ -35,6 +35,16 @@ std::optional<Comparison> parse_comparison(std::string_view option, std::string_
   return std::nullopt;
 }
 
+Reply delete_if(WriteContext& context, std::string_view name, const Comparison& comparison) {
+  const KeyRef key(name);
+  const Record* record = context.find(key);
+  if (!suits(record, Type::kString)) return errors::wrong_type();
+  if (record == nullptr || !comparison.holds(record->value.text())) return Reply::integer(0);
+  context.keys.erase(key);
+  context.tell(EventClass::kGeneric, "del", name);
+  return Reply::integer(1);
+}
+
 Reply delex(WriteContext& context, Args args) {
   if (args.size() == 2) return del(context, args);
   if (args.size() != 4) return errors::wrong_arity("delex");
@@ -45,13 +55,11 @@ Reply delex(WriteContext& context, Args args) {
   if (comparison->by_digest && comparison->operand.size() != kDigestDigits) {
     return Reply::error("ERR must be exactly 16 hexadecimal characters");
   }
-  const KeyRef key(args[1]);
-  const Record* record = context.find(key);
-  if (!suits(record, Type::kString)) return errors::wrong_type();
-  if (record == nullptr || !comparison->holds(record->value.text())) return Reply::integer(0);
-  context.keys.erase(key);
-  context.tell(EventClass::kGeneric, "del", args[1]);
-  return Reply::integer(1);
+  return delete_if(context, args[1], *comparison);
+}
+
+Reply delifeq(WriteContext& context, Args args) {
+  return delete_if(context, args[1], Comparison{false, true, args[2]});
 }
 
 Reply digest(const ReadContext& context, Args args) {
@@ -70,6 +78,9 @@ constexpr CommandSpec kCompareRows[] = {
                 "Deletes a key if its value, or the digest of it, is the given one, or another.",
                 "8.4.0", "O(1), O(N) in the size of the value for a digest")
         .with_hooks({.refine_keys = &refine_delex_access}),
+    command_row(CommandGroup::kString, "delifeq", 3, kWrite | kFast, {key_at(1, "RM delete")},
+                &delifeq, kCurrentServersLevel, "key value",
+                "Deletes a key if its value is the given one.", "9.0.0", "O(1)"),
     command_row(CommandGroup::kString, "digest", 2, kRead | kFast, {key_at(1, "RO access")},
                 &digest, 1, "key", "Returns a hash of the value of a key, for DELEX.", "8.4.0",
                 "O(N) in the size of the value"),

@@ -1,4 +1,4 @@
-// SET and GETEX with their options, SETEX and PSETEX.
+// SET and GETEX with their options, SETEX, PSETEX and MSETEX.
 #include <algorithm>
 #include <limits>
 #include <optional>
@@ -183,6 +183,43 @@ Reply getex(WriteContext& context, Args args) {
   return value;
 }
 
+// `pairs`: keys with their values.
+bool may_set_all(WriteContext& context, Args pairs, const SetOptions& options) {
+  for (std::size_t i = 0; i < pairs.size() && (options.nx || options.xx); i += 2) {
+    if ((context.find(KeyRef(pairs[i])) != nullptr) != options.xx) return false;
+  }
+  return true;
+}
+
+Reply msetex(WriteContext& context, Args args) {
+  const std::int64_t count = parse_integer(args[1]).value_or(0);
+  if (count < 1 || count > std::numeric_limits<std::int32_t>::max()) {
+    return Reply::error("ERR invalid numkeys value");
+  }
+  const std::size_t words = 2 * static_cast<std::size_t>(count);
+  if (words > args.size() - 2) return Reply::error("ERR wrong number of key-value pairs");
+  const Args pairs = args.subspan(2, words);
+  const auto options = parse_options(args.subspan(2 + words), true);
+  if (!options || options->get || options->if_equal) return errors::syntax();
+  std::int64_t expiry_ms = kNoExpiry;
+  if (options->unit != Unit::kNone) {
+    Reply failure;
+    const auto when =
+        absolute_expiry(options->unit, options->expiry, context.now_ms, "msetex", failure);
+    if (!when) return failure;
+    expiry_ms = when.value();
+  }
+  if (!may_set_all(context, pairs, *options)) return Reply::integer(0);
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    const KeyRef key(pairs[i]);
+    const Record* old = context.find(key);
+    context.put(key, pairs[i + 1],
+                options->keep_ttl && old != nullptr ? old->expiry_ms : expiry_ms);
+    tell_set(context, pairs[i], options->unit != Unit::kNone);
+  }
+  return Reply::integer(1);
+}
+
 // SET reads only if it is asked to.
 void refine_set_access(Args args, std::vector<KeyUse>& found) {
   const bool reads = std::any_of(args.begin() + 3, args.end(), [](std::string_view word) {
@@ -198,6 +235,13 @@ constexpr CommandSpec kStringSetRows[] = {
                 "unix-time-milliseconds | PERSIST]",
                 "Returns the string value of a key after setting its expiration time.", "6.2.0",
                 "O(1)"),
+    command_row(CommandGroup::kString, "msetex", -4, kWrite | kDenyOom,
+                {keys_counted_at(1, "OW update", 2)}, &msetex, kCurrentServersLevel,
+                "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | EXAT "
+                "unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
+                "Atomically sets the string values of one or more keys, with one expiration time.",
+                "8.4.0", "O(N) in the number of keys",
+                "request_policy:multi_shard response_policy:all_succeeded"),
     command_row(CommandGroup::kString, "psetex", 4, kWrite | kDenyOom, {key_at(1, "OW update")},
                 &psetex, 0, "key milliseconds value",
                 "Sets both string value and expiration time in milliseconds of a key.", "2.6.0",

@@ -18,14 +18,15 @@ namespace {
 // `existing`: what must not have its name.
 Result<FunctionLibraries::Library> load_library(std::string_view code,
                                                 const FunctionLibraries* existing,
-                                                WorkBudget* budget) {
+                                                const WriteContext& context) {
   Result<LibraryHeader> header = read_library_header(code);
   if (!header) return header.error();
   std::string& name = header.value().name;
   if (existing != nullptr && existing->find(name) != nullptr) {
     return Error{ErrorCode::kInvalid, "ERR Library '" + name + "' already exists"};
   }
-  auto functions = Interpreter::Lease(budget)->functions_of(header.value().body, budget);
+  auto functions = Interpreter::Lease(context.budget)
+                       ->functions_of(header.value().body, context.feature_level, context.budget);
   if (!functions) return functions.error();
   if (functions.value().empty()) {
     return Error{ErrorCode::kInvalid, "ERR No functions registered"};
@@ -45,8 +46,7 @@ Reply load(WriteContext& context, Args argv) {
     }
     replace = true;
   }
-  const auto library =
-      load_library(argv.back(), replace ? nullptr : context.functions, context.budget);
+  const auto library = load_library(argv.back(), replace ? nullptr : context.functions, context);
   if (!library) return Reply::error(library.error().message);
   const Result<> added = context.functions->add({library.value()});
   return added ? Reply::bulk(library.value()->name) : Reply::error(added.error().message);
@@ -76,11 +76,15 @@ Reply restore(WriteContext& context, Args argv) {
     return Reply::error(
         "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
   }
-  const auto codes = rdb::read_libraries(argv[2], [&] { context.step(); });
+  const rdb::Versions versions = context.feature_level >= kCurrentServersLevel
+                                     ? rdb::Versions::kAll
+                                     : rdb::Versions::kUpToRedis72;
+  const auto codes = rdb::read_libraries(
+      argv[2], [&] { context.step(); }, versions);
   if (!codes) return Reply::error(codes.error().message);
   FunctionLibraries restored;
   for (const std::string& code : codes.value()) {
-    const auto library = load_library(code, &restored, context.budget);
+    const auto library = load_library(code, &restored, context);
     if (!library) return Reply::error(library.error().message);
     if (Result<> added = restored.add({library.value()}); !added) {
       return Reply::error(added.error().message);

@@ -55,12 +55,16 @@ Reply read_only() {
 // The commands that the script's user may call.
 class PermittedCommands : public ScriptCommands {
  public:
-  PermittedCommands(CommandLookup find_command, std::string_view permissions)
-      : find_command_(find_command) {
+  PermittedCommands(CommandLookup find_command, std::uint32_t feature_level,
+                    std::string_view permissions)
+      : find_command_(find_command), feature_level_(feature_level) {
     if (!permissions.empty()) permissions_ = acl::Permissions::from_text(permissions);
   }
 
-  bool knows(std::string_view name) const final { return find_command_(name) != nullptr; }
+  bool knows(std::string_view name) const final {
+    const CommandSpec* command = find_command_(name);
+    return command != nullptr && command->feature_level <= feature_level_;
+  }
   bool is_restricted() const final { return permissions_.has_value(); }
   bool allows(Args argv) const final {
     const CommandSpec* command = find_command_(argv[0]);
@@ -75,13 +79,14 @@ class PermittedCommands : public ScriptCommands {
 
  private:
   CommandLookup find_command_;
+  std::uint32_t feature_level_;
   std::optional<acl::Permissions> permissions_;
 };
 
 class WritingCommands final : public PermittedCommands {
  public:
   WritingCommands(WriteContext& context, std::uint8_t flags)
-      : PermittedCommands(context.find_command, context.permissions),
+      : PermittedCommands(context.find_command, context.feature_level, context.permissions),
         context_(context),
         may_write_((flags & kNoWrites) == 0),
         may_grow_(context.may_grow || (flags & kAllowOom) != 0) {}
@@ -113,7 +118,8 @@ class WritingCommands final : public PermittedCommands {
 class ReadingCommands final : public PermittedCommands {
  public:
   explicit ReadingCommands(const ReadContext& context)
-      : PermittedCommands(context.find_command, context.permissions), context_(context) {}
+      : PermittedCommands(context.find_command, context.feature_level, context.permissions),
+        context_(context) {}
 
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) {
@@ -148,7 +154,8 @@ std::optional<Reply> take_arguments(Args argv, Reply no_number, ScriptCall& call
   return std::nullopt;
 }
 
-Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t flags) {
+Reply run_script(WriteContext& context, ScriptCall call, std::uint8_t flags) {
+  call.feature_level = context.feature_level;
   WritingCommands commands(context, flags);
   Undo undo(context.keys);
   const std::size_t published = context.published->size();
@@ -161,7 +168,8 @@ Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t fla
   return std::move(result.reply);
 }
 
-Reply run_script(const ReadContext& context, const ScriptCall& call) {
+Reply run_script(const ReadContext& context, ScriptCall call) {
+  call.feature_level = context.feature_level;
   ReadingCommands commands(context);
   return Interpreter::Lease(context.budget)->run(call, commands, context.budget).reply;
 }

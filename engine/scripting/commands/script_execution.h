@@ -16,8 +16,8 @@ std::optional<Reply> take_arguments(Args argv, Reply no_number, ScriptCall& call
 
 // `flags`, of ScriptFlag, bound what it may do. One that exceeds its steps or its memory has done
 // nothing.
-Reply run_script(WriteContext& context, const ScriptCall& call, std::uint8_t flags);
+Reply run_script(WriteContext& context, ScriptCall call, std::uint8_t flags);
 // One that only reads.
-Reply run_script(const ReadContext& context, const ScriptCall& call);
+Reply run_script(const ReadContext& context, ScriptCall call);
 
 }  // namespace synchrodb

@@ -18,6 +18,7 @@ void open_base(lua_State* lua);  // Lua's own, without what leads outside
 void open_table(lua_State* lua);
 void open_math(lua_State* lua);
 void open_redis(lua_State* lua);     // redis.call() and the like
+void open_server(lua_State* lua);    // the same table under Valkey's name; after open_redis()
 void open_patterns(lua_State* lua);  // string.find() and its relatives
 void open_counted(lua_State* lua);   // table.sort() and others that take long, with their steps
 void open_bit(lua_State* lua);
@@ -38,7 +39,7 @@ inline constexpr int kLoaded = 1;
 
 // Between the two a library is loaded: its globals are what registers functions. From then on they
 // are the ordinary ones, for the functions. An interpreter enters one library at most.
-void enter_library(lua_State* lua);
+void enter_library(lua_State* lua, bool with_server);
 void leave_library(lua_State* lua);
 
 // ---- Values and errors.

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/requests/feature_level.h"
+
 namespace synchrodb::scripts {
 
 using LibrarySet = std::uint8_t;
@@ -15,15 +17,21 @@ enum OptionalLibrary : LibrarySet {
   kBit = 4,
   kJson = 8,
   kMsgpack = 16,
-  kStruct = 32
+  kStruct = 32,
+  kServer = 64  // Valkey's name for the table `redis`
 };
-inline constexpr LibrarySet kAllLibraries = 63;
+inline constexpr LibrarySet kAllLibraries = 127;
+
+constexpr LibrarySet libraries_at(std::uint32_t feature_level) {
+  return feature_level >= kCurrentServersLevel ? kAllLibraries : kAllLibraries & ~kServer;
+}
 
 // A global is reached by its name, through _G, or by code from load() or loadstring().
 constexpr LibrarySet libraries_named_in(std::string_view script) {
   constexpr std::pair<std::string_view, LibrarySet> kWords[] = {
-      {"table", kTable},      {"math", kMath},     {"bit", kBit},         {"cjson", kJson},
-      {"cmsgpack", kMsgpack}, {"struct", kStruct}, {"_G", kAllLibraries}, {"load", kAllLibraries}};
+      {"table", kTable},   {"math", kMath},        {"bit", kBit},
+      {"cjson", kJson},    {"cmsgpack", kMsgpack}, {"struct", kStruct},
+      {"server", kServer}, {"_G", kAllLibraries},  {"load", kAllLibraries}};
   LibrarySet named = 0;
   for (const auto& [word, libraries] : kWords) {
     if (script.find(word) != script.npos) named |= libraries;

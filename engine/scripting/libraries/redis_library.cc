@@ -377,6 +377,12 @@ void open_redis(lua_State* lua) {
   protect_globals(lua);
 }
 
+void open_server(lua_State* lua) {
+  lua_pushliteral(lua, "server");
+  lua_getglobal(lua, "redis");
+  lua_rawset(lua, LUA_GLOBALSINDEX);
+}
+
 // ---- from Lua to replies -----------------------------------------------------------------------
 
 namespace {

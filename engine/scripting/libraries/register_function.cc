@@ -143,7 +143,7 @@ int register_function(lua_State* lua) {
 
 }  // namespace
 
-void enter_library(lua_State* lua) {
+void enter_library(lua_State* lua, bool with_server) {
   lua_pushvalue(lua, LUA_GLOBALSINDEX);
   lua_setfield(lua, LUA_REGISTRYINDEX, kGlobals);
   lua_newtable(lua);
@@ -166,6 +166,10 @@ void enter_library(lua_State* lua) {
   lua_pushcfunction(lua, &register_function);
   lua_setfield(lua, -2, "register_function");
   protect(lua, true);
+  if (with_server) {
+    lua_pushvalue(lua, -1);
+    lua_setfield(lua, -3, "server");
+  }
   lua_setfield(lua, -2, "redis");
   protect(lua, true);
 

@@ -18,8 +18,8 @@
 namespace synchrodb {
 namespace {
 
-// Removals of expired keys by one entry, so that a mass expiry does not hold up the node; whoever
-// looks a key up sees that it has expired all the same.
+// Removals of expired keys, and again of expired fields, by one entry, so that a mass expiry does
+// not hold up the node; whoever looks one up sees that it has expired all the same.
 constexpr std::size_t kMaxRemovalsPerEntry = 1000;
 
 // The key that a command begins with, if it does.
@@ -127,6 +127,31 @@ void MachineState::remove_expired() {
   const std::size_t removed = databases.remove_expired(now_ms(), kMaxRemovalsPerEntry);
   statistics.expired += removed;
   if (budget != nullptr) budget->worked(removed);
+  if (!databases.has_expiring_fields()) return;
+  // A hash that moves, or that a transaction has read, must stay as its other group knows it.
+  const SlotFilter may_change = [this](std::uint16_t slot) { return shards.may_write(slot); };
+  FieldRemoval removal{now_ms(), version(), budget, kMaxRemovalsPerEntry};
+  databases.for_each(
+      [&](std::size_t, Keyspace& keys) { keys.remove_expired_fields(removal, may_change); });
+}
+
+void MachineState::resume_field_expiry() {
+  databases.for_each([this](std::size_t, Keyspace& keys) {
+    if (!keys.expiring_hashes().has_deferred()) return;
+    const SlotFilter may_change = [this](std::uint16_t slot) { return shards.may_write(slot); };
+    for (const SlotRange slots : shards.map.ranges_of(shards.self)) {
+      keys.expiring_hashes().resume(slots.first, slots.last, may_change, budget);
+    }
+  });
+}
+
+void MachineState::remove_expired_fields_of(std::string_view name) {
+  databases.for_each([&](std::size_t, Keyspace& keys) {
+    Record* record = keys.has_expiring_fields() ? keys.find(KeyRef(name)) : nullptr;
+    if (record == nullptr || !record->has_expired_fields(now_ms())) return;
+    FieldRemoval removal{now_ms(), version(), budget};
+    keys.expire_fields(*record, removal);
+  });
 }
 
 void MachineState::raise_feature_level(std::string_view payload) {
@@ -178,7 +203,7 @@ WriteContext MachineState::writing(const RequestHead& head) {
 std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
                                                 bool transaction) const {
   if (!shards.in_use()) return std::nullopt;
-  return shards.refusal_of(routing_scope_of(request, transaction));
+  return shards.refusal_of(routing_scope_of(request, transaction, feature_level));
 }
 
 Reply MachineState::run(const RequestHead& head) {

@@ -59,6 +59,10 @@ struct MachineState {
   std::uint64_t digest() const;
   void advance_stamp(const WallInterval& written);
   void remove_expired();
+  // After each entry, which may have unlocked or activated slots (keyspace/expiring_hashes.h).
+  void resume_field_expiry();
+  // In every database, however many they are.
+  void remove_expired_fields_of(std::string_view name);
   // Into `views`. Nothing if it is malformed, or above the feature level.
   std::optional<RequestHead> parse(std::string_view payload);
   WriteContext writing(const RequestHead& head);

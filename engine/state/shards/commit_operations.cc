@@ -35,11 +35,13 @@ std::optional<std::string> pack_read_set(const MachineState& state, Args names,
 }
 
 // A copy that has begun knows nothing of such a command, so it begins again.
-Reply run_for_all(MachineState& state, const RequestHead& asked, Args args) {
+Reply run_for_all(MachineState& state, const RequestHead& asked, Args args,
+                  std::uint32_t feature_level) {
   RequestHead head;
   head.database = asked.database;
   head.may_grow = asked.may_grow;  // a decision never forbids it: participants must not refuse
   WriteContext context = state.writing(head);
+  context.feature_level = feature_level;
   Reply reply = state.execute(context, args);
   ++state.changes_of_all;
   if (!reply.is_error()) state.shards.phase = ShardState::Phase::kIdle;
@@ -52,7 +54,7 @@ bool commit_for_all(MachineState& state, std::string_view payload) {
   RequestViews request;
   if (!read_request(payload, head, request)) return false;
   if (routing_scope_of(request, false).kind != RoutingScope::Kind::kEverywhere) return false;
-  run_for_all(state, head, request.arguments);
+  run_for_all(state, head, request.arguments, level_for_accepted(state));
   return true;
 }
 
@@ -89,6 +91,8 @@ Reply execute(const Call& call, const Prepare& op) {
   if (shards.phase == ShardState::Phase::kClosing && std::ranges::any_of(slots, closes)) {
     return Refusal{}.reply();
   }
+  // The coordinator's clock may be behind, and must not bring them back.
+  for (const std::string_view key : scope.keys) call.state.remove_expired_fields_of(key);
   std::optional<std::string> key_batch = pack_read_set(call.state, call.arguments, op.databases);
   if (!key_batch) return error_reply(InternalError::kReadSetTooLarge);
   shards.transactions.lock(op.transaction, {call.state.applied, std::move(slots)});
@@ -115,7 +119,7 @@ Reply execute(const Call& call, const DecideAll& op) {
   if (lock == nullptr || !lock->whole()) return Refusal{}.reply();
   const RequestViews next = commands_behind(state.views);
   if (routing_scope_of(next, false).kind != RoutingScope::Kind::kEverywhere) return malformed();
-  Reply reply = run_for_all(state, call.head, next.arguments);
+  Reply reply = run_for_all(state, call.head, next.arguments, state.feature_level);
   table.unlock(op.transaction);
   std::string write_set;
   if (!reply.is_error()) {

@@ -57,10 +57,11 @@ class Scratch {
   }
 
   // Calls visit(database, record) wherever the key has changed; null: it is gone. So is one that
-  // has expired here: its own group's clock may be behind.
+  // has expired here: its own group's clock may be behind. The same holds for a hash's fields.
   template <class Visit>
   void changes_of(std::string_view name, Visit&& visit) {
     const KeyRef key(name);
+    state_.remove_expired_fields_of(name);
     state_.databases.for_each([&](std::size_t database, Keyspace& keys) {
       if (real_.budget != nullptr) real_.budget->worked();
       const Record* record = ReadContext{keys, state_.now_ms(), 0}.peek(key);
@@ -151,7 +152,7 @@ Reply execute(const Call& call, const Decide& op) {
     if (!defect(Defect::kCommitVersionTooLow)) version = std::max(version, keys->version + 1);
   }
   RequestViews commands = commands_behind(state.views);
-  RoutingScope own = routing_scope_of(commands, call.head.transaction);
+  RoutingScope own = routing_scope_of(commands, call.head.transaction, state.feature_level);
   if (own.runs_script) return malformed();
   keep_own_keys(read_sets, own.keys);
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();

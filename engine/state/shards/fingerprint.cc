@@ -12,9 +12,16 @@
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
 #include "engine/state/shards/operations.h"
+#include "engine/types/hash.h"
 
 namespace synchrodb::shard_ops {
 namespace {
+
+// Fields that expire change a hash before their removal gives it a new version. The mark is 0, or
+// above every count of insertions.
+std::uint64_t mark_of_expired_fields(const Record& record, std::int64_t now_ms) {
+  return std::uint64_t{hash::ExpiredFields(record.value, now_ms).count()} << 33;
+}
 
 // Not a hash: equal fingerprints prove that nothing has changed.
 std::string fingerprint_of(const MachineState& state, const ReadContext& context, Args names) {
@@ -29,7 +36,9 @@ std::string fingerprint_of(const MachineState& state, const ReadContext& context
     const Record* record = context.keys.find(key);
     put_varint(record != nullptr ? record->version : 0, out);
     const bool there = context.peek(key) != nullptr;
-    put_varint(there ? 0 : 1 + std::uint64_t{context.keys.insertions(key.slot)}, out);
+    put_varint(there ? mark_of_expired_fields(*record, context.now_ms)
+                     : 1 + std::uint64_t{context.keys.insertions(key.slot)},
+               out);
   }
   return out;
 }

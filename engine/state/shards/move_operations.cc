@@ -78,6 +78,7 @@ void adopt_functions(const Call& call) {
   if (shards.self == kMetaGroup || shards.map.count_of(shards.self) > 0) return;
   const std::string_view restore[] = {"function", "restore", call.arguments[0], "flush"};
   WriteContext context = call.state.writing(call.head);
+  context.feature_level = level_for_accepted(call.state);
   call.state.execute(context, restore);
 }
 

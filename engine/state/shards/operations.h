@@ -17,6 +17,11 @@ inline bool begins_with_operation(const RequestViews& request) {
 }
 // The commands that follow the operation.
 RequestViews commands_behind(const RequestViews& request);
+// The feature level at which a group loads functions that another group has accepted. Its own may
+// be behind, and a library that loads without `server` loads alike with it.
+inline std::uint32_t level_for_accepted(const MachineState& state) {
+  return std::max(state.feature_level, kCurrentServersLevel);
+}
 inline Reply malformed() {
   return Reply::error("ERR malformed shard step");
 }

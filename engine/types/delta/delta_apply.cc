@@ -19,6 +19,13 @@ namespace {
 bool apply_to_hash(LargeHash& hash, DeltaEdit kind, ByteReader& in) {
   const std::string_view field = in.string();
   if (kind == DeltaEdit::kErase) return in.ok() && hash.size() > 1 && hash.erase(field);
+  if (kind == DeltaEdit::kFieldExpiry) {
+    const std::int64_t expiry_ms = in.signed_varint();
+    const bool sound = in.ok() && expiry_ms >= kNoExpiry && expiry_ms <= kMaxFieldExpiryMs &&
+                       hash.fields().find(NameRef(field)) != nullptr;
+    if (sound) hash.set_expiry(field, expiry_ms);
+    return sound;
+  }
   const std::string_view value = in.string();
   if (!in.ok() || kind != DeltaEdit::kPut) return false;
   hash.set(field, value);

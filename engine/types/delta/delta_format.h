@@ -23,6 +23,8 @@ enum class DeltaEdit : std::uint8_t {
   kPutConsumer = 10,   // group, name, number, time seen (signed)
   kPutPending = 11,    // group, id, consumer's number, time delivered (signed), deliveries
   kErasePending = 12,  // group, id
+  // Hashes.
+  kFieldExpiry = 13,  // name, expiry (signed; kNoExpiry removes it)
 };
 
 }  // namespace synchrodb

@@ -81,6 +81,7 @@ class DeltaWriter {
 
   template <class Tree>
   void write_named(const Pieces<Tree>& before, const Pieces<Tree>& after);
+  void write_hash(const LargeHash& before, const LargeHash& after);
   std::vector<Hunk> hunks_of(const LargeList& before, const LargeList& after);
   std::size_t count_equal(const LargeList& before, const LargeList& after, const Hunk& hunk,
                           bool forwards);
@@ -108,6 +109,22 @@ void DeltaWriter::write_named(const Pieces<Tree>& before, const Pieces<Tree>& af
     put_named(now);
     if (is_new) ++size;
     if (waiting) edit(DeltaEdit::kErase, *std::exchange(waiting, std::nullopt));
+  });
+}
+
+// A field keeps its expiry when it gets another value, and loses it when it is erased.
+void DeltaWriter::write_hash(const LargeHash& before, const LargeHash& after) {
+  write_named(before.fields(), after.fields());
+  const FieldExpiries none;
+  const auto expiries = [&none](const LargeHash& hash) -> const FieldExpiries::ByField& {
+    return (hash.expiries() != nullptr ? *hash.expiries() : none).by_field();
+  };
+  const auto gone = [&](const auto& old) {
+    if (after.fields().find(old.first) == nullptr) return;
+    edit(DeltaEdit::kFieldExpiry, old.first.name, kNoExpiry);
+  };
+  compare(expiries(before), expiries(after), gone, [this](const auto& now, bool /*is_new*/) {
+    edit(DeltaEdit::kFieldExpiry, now.first.name, now.second);
   });
 }
 
@@ -264,7 +281,7 @@ void DeltaWriter::write(const Collection& before, const Collection& after) {
   SYNCHRODB_ASSERT(before.type() == after.type(), "a delta is between collections of one type");
   switch (after.type()) {
     case Type::kHash:
-      write_named(before.as<LargeHash>().fields(), after.as<LargeHash>().fields());
+      write_hash(before.as<LargeHash>(), after.as<LargeHash>());
       break;
     case Type::kSet:
       write_named(before.as<LargeSet>().members(), after.as<LargeSet>().members());

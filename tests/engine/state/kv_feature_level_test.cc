@@ -122,12 +122,12 @@ TEST(FeatureLevel, NewerOptionsAreErrorsUntilTheirLevel) {
   raise(machine);
   for (const auto& one : cases) EXPECT_EQ(line_of(machine.run(one.call)), one.after);
 
-  std::string unknown_form = "\x19xyz";
+  std::string unknown_form = "\x40xyz";
   rdb::put_end(
       12, [] {}, unknown_form);
   EXPECT_TRUE(machine.run({"RESTORE", "u", "0", unknown_form})
                   .text()
-                  .starts_with("ERR the dump has RDB type 25"));
+                  .starts_with("ERR the dump has RDB type 64"));
 }
 
 TEST(Delex, DeletesWhatIsAsExpected) {

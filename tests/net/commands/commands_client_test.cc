@@ -73,6 +73,14 @@ TEST_F(ClientCommands, KillsOthersAtOnceAndItselfAfterTheReply) {
   EXPECT_FALSE(a.close_at_once);
 }
 
+TEST_F(ClientCommands, KillsByAge) {
+  b.created = context.now() - seconds(10);
+  EXPECT_EQ(ask({"client", "kill", "maxage", "9223372036854775807"}), ":0");
+  EXPECT_EQ(ask({"client", "kill", "maxage", "11"}), ":0");
+  EXPECT_EQ(ask({"client", "kill", "maxage", "10"}), ":1");
+  EXPECT_TRUE(b.close_at_once);
+}
+
 TEST_F(ClientCommands, UnblocksOnlyWhoWaits) {
   EXPECT_EQ(ask({"client", "unblock", "2"}), ":0");
   b.blocked = true;

@@ -214,6 +214,25 @@ TEST_F(ClusterCommands, FindsTheKeysOfASlot) {
   EXPECT_EQ(reply_to({"cluster", "getkeysinslot", slot, "9999"}).elements().size(), 2'500u);
 }
 
+TEST_F(ClusterCommands, CountsTheKeysOfManySlots) {
+  for (int i = 0; i < 1'500; ++i) reply_to({"set", "{a}" + std::to_string(i), "v"});
+  reply_to({"set", "b", "v"});
+  const auto stats = [&](Argv words) {
+    words.insert(words.begin(), {"cluster", "slot-stats"});
+    std::string all;
+    const Reply reply = reply_to(words);
+    for (const Reply& slot : reply.elements()) {
+      all += std::to_string(slot.elements().at(0).number()) + "=" +
+             std::to_string(slot.elements().at(1).elements().at(1).number()) + " ";
+    }
+    return all;
+  };
+  EXPECT_EQ(stats({"slotsrange", "15494", "15496"}), "15494=0 15495=1500 15496=0 ");
+  EXPECT_EQ(stats({"orderby", "key-count", "limit", "3"}), "15495=1500 3300=1 0=0 ");
+  EXPECT_EQ(stats({"orderby", "key-count", "asc", "limit", "1"}), "0=0 ");
+  EXPECT_TRUE(reply_to({"cluster", "slot-stats", "slotsrange", "0", "16384"}).is_error());
+}
+
 TEST_F(ClusterCommands, InfoHasTheSectionsThatAreAskedFor) {
   const auto titles = [&](const Argv& argv) {
     std::string all;

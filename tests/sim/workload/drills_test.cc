@@ -44,6 +44,18 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair("scan", "a scan went on from a slot that had been emptied"),
                       std::pair("scripts", "a function was called")));
 
+TEST(FieldExpiryDrill, FindsNothingWhileLeadersDie) {
+  for (const std::int64_t groups : {1, 3}) {
+    Plan plan = with_troubled_leaders(plan_of("register"), 1);
+    plan.workload.milli_rate = 10'000;
+    plan.options["groups"] = groups;
+    plan.options["field-expiry-ms"] = 20;
+    const RunResult result = run(plan);
+    EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
+    EXPECT_THAT(result.marks, ::testing::Contains("a field of a hash expired"));
+  }
+}
+
 TEST(Bounds, AreBelowAHeartbeatUnlessWindowsAreSmall) {
   Plan plan = plan_of("register");
   EXPECT_LT(Bounds(plan).command, Bounds(plan).heartbeat);

@@ -7,20 +7,17 @@
 #include <map>
 
 #include "engine/base/hash_slot.h"
-#include "engine/commands/keys/scan_cursor.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/cluster/cluster_names.h"
 #include "engine/server/commands/cluster/families.h"
+#include "engine/server/commands/cluster/masters.h"
+#include "engine/server/commands/cluster/slot_keys.h"
 
 namespace synchrodb {
 namespace {
 
 constexpr std::int64_t kLastSlot = kHashSlots - 1;
-
-std::vector<MasterRange> ranges_of(const ClusterFacts& cluster) {
-  return cluster.ranges.empty() ? std::vector<MasterRange>{{{}, cluster.master()}} : cluster.ranges;
-}
 
 // A node that forwards answers SCAN, KEYS and DBSIZE for all slots. Cluster clients ask each master
 // and add up, so they are shown only one.
@@ -28,21 +25,6 @@ ClusterFacts map_shown(ServerCall& call) {
   ClusterFacts cluster = call.context.cluster();
   if (!cluster.redirects && !cluster.ranges.empty()) cluster.ranges = {{{}, cluster.master()}};
   return cluster;
-}
-
-// In the order of their first slots; node 0 while none is known.
-std::vector<NodeId> masters_of(const ClusterFacts& cluster) {
-  std::vector<NodeId> masters;
-  for (const MasterRange& range : ranges_of(cluster)) {
-    if (std::ranges::count(masters, range.master) == 0) masters.push_back(range.master);
-  }
-  return masters;
-}
-
-// The node itself, if it is one.
-NodeId master_of(const ClusterFacts& cluster, NodeId node) {
-  const std::vector<NodeId> masters = masters_of(cluster);
-  return std::ranges::count(masters, node) > 0 ? node : masters.front();
 }
 
 // The masters, then the voters, then the learners.
@@ -260,69 +242,6 @@ Reply cluster_keyslot(ServerCall& call) {
   return Reply::integer(hash_slot(call[2]));
 }
 
-// ---- Keys of a slot in the selected database: SCAN goes by slots, so it can start there.
-
-// redis-cli takes every master that lists keys of a slot for its owner.
-bool is_of_another_shard(ServerCall& call, std::int64_t slot) {
-  const ClusterFacts cluster = call.context.cluster();
-  if (!cluster.redirects || call.client.forwarded) return false;
-  const NodeId own = master_of(cluster, cluster.self);
-  return std::ranges::any_of(cluster.ranges, [&](const MasterRange& range) {
-    return range.slots.first <= slot && slot <= range.slots.last && range.master &&
-           range.master != own;
-  });
-}
-
-// Calls `visit` with each key of the slot, as long as it returns true. An error if the read fails.
-template <class Visit>
-std::optional<Reply> scan_slot(ServerCall& call, std::int64_t slot, Visit&& visit) {
-  if (is_of_another_shard(call, slot)) return std::nullopt;
-  // A cursor is a slot above 49 bits of hash (engine/keyspace/keyspace.h); zero is the start.
-  std::string cursor = std::to_string(slot << 49);
-  do {
-    Reply page =
-        call.context.read({"SCAN", cursor, "COUNT", "1000"}, call.client.session.database());
-    if (page.is_error()) return page;
-    const std::vector<Reply> parts = std::move(page).elements();
-    cursor = parts.at(0).text();
-    for (const Reply& key : parts.at(1).elements()) {
-      const std::int64_t at = hash_slot(key.text());
-      if (at > slot || (at == slot && !visit(key.text()))) return std::nullopt;
-    }
-  } while (cursor != "0" && slot_of_cursor(cursor) == slot);
-  return std::nullopt;
-}
-
-Reply cluster_countkeysinslot(ServerCall& call) {
-  const Number slot = parse_number(call[2]);
-  if (slot.error) return *slot.error;
-  if (slot.value < 0 || slot.value > kLastSlot) return Reply::error("ERR Invalid slot");
-  std::int64_t count = 0;
-  const auto error = scan_slot(call, slot.value, [&](const std::string&) {
-    ++count;
-    return true;
-  });
-  return error ? *error : Reply::integer(count);
-}
-
-Reply cluster_getkeysinslot(ServerCall& call) {
-  const Number slot = parse_number(call[2]);
-  if (slot.error) return *slot.error;
-  const Number most = parse_number(call[3]);
-  if (most.error) return *most.error;
-  if (slot.value < 0 || slot.value > kLastSlot || most.value < 0) {
-    return Reply::error("ERR Invalid slot or number of keys");
-  }
-  std::vector<Reply> keys;
-  if (slot.value == call.client.migrating_slot) return Reply::array({});
-  const auto error = scan_slot(call, slot.value, [&](const std::string& key) {
-    if (static_cast<std::int64_t>(keys.size()) == most.value) return false;
-    keys.push_back(bulk(key));
-    return true;
-  });
-  return error ? *error : Reply::array(std::move(keys));
-}
-
 // For `redis-cli --cluster reshard` and `rebalance`. They mark a slot, copy the keys that its
 // source lists, and name its new master. Here the source lists none, and the last step moves the
 // slot.
@@ -421,6 +340,12 @@ constexpr ServerCommand kCluster[] = {
     server_command(kGroup, "cluster|slaves", 3, kAdmin | kStale, &cluster_replicas, "node-id",
                    "List replica nodes of the specified master node.", "3.0.0", "O(1)",
                    "nondeterministic_output"),
+    server_command(
+        kGroup, "cluster|slot-stats", -4, kLoading | kStale | kMayPark, &cluster_slot_stats,
+        "<SLOTSRANGE start-slot end-slot | ORDERBY KEY-COUNT [LIMIT limit] [ASC | DESC]>",
+        "Return the number of keys in each slot of this node.", "8.2.0",
+        "O(N) where N is the number of keys in the slots",
+        "nondeterministic_output request_policy:all_shards"),
     server_command(kGroup, "cluster|slots", 2, kStale, &cluster_slots, "",
                    "Get array of Cluster slot to node mappings.", "3.0.0",
                    "O(N) where N is the total number of Cluster nodes", "nondeterministic_output"),
@@ -448,6 +373,8 @@ constexpr std::string_view kHelp =
     "    Return <node-id> replicas.\n"
     "SETSLOT <slot> (IMPORTING <node-id>|MIGRATING <node-id>|STABLE|NODE <node-id>)\n"
     "    Set slot state. NODE moves the slot, with its keys.\n"
+    "SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY KEY-COUNT [LIMIT <limit>] [ASC|DESC])\n"
+    "    Return the number of keys in each slot of this node.\n"
     "SLOTS\n"
     "    Return information about slots range mappings. Each range is made of:\n"
     "    start, end, master and replicas IP addresses, ports and ids\n"

@@ -183,7 +183,7 @@ constexpr ServerCommand kClient[] = {
                    "nondeterministic_output"),
     server_command(kGroup, "client|kill", -3, kGoverns, &client_kill,
                    "ip:port | [ID client-id] [TYPE NORMAL | MASTER | REPLICA | PUBSUB] [USER "
-                   "username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no]",
+                   "username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no] [MAXAGE maxage]",
                    "Kill the connection of a client.", "2.4.0",
                    "O(N) where N is the number of client connections"),
     server_command(kGroup, "client|list", -2, kGoverns, &client_list,
@@ -248,6 +248,8 @@ constexpr std::string_view kHelp =
     "      Kill connections authenticated by <username>.\n"
     "    * SKIPME (YES|NO)\n"
     "      Skip killing current connection (default: yes).\n"
+    "    * MAXAGE <maxage>\n"
+    "      Kill connections that are at least so many seconds old.\n"
     "LIST [options ...]\n"
     "    Return information about client connections. Options:\n"
     "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)\n"

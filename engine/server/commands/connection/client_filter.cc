@@ -29,6 +29,15 @@ std::optional<Reply> ClientFilter::take_type(const std::string& name) {
   return std::nullopt;
 }
 
+std::optional<Reply> ClientFilter::take_max_age(const std::string& text, Instant now) {
+  constexpr std::int64_t kOlderThanAny = 1'000'000'000;  // seconds that fit a Duration
+  const auto age = parse_integer(text);
+  if (!age) return Reply::error("ERR maxage is not an integer or out of range");
+  if (*age < 1) return Reply::error("ERR maxage should be greater than 0");
+  created_until = now - seconds(std::min(*age, kOlderThanAny));
+  return std::nullopt;
+}
+
 bool ClientFilter::matches_type(const ClientState& client) const {
   if (type == Type::kAny) return true;
   return type != Type::kReplica && is_subscribed(client) == (type == Type::kPubSub);
@@ -65,6 +74,8 @@ std::optional<Reply> ClientFilter::parse_kill(const ServerCall& call) {
       if (call.context.users().find(value) == nullptr)
         return errors::failed("No such user '" + value + "'");
       user = value;
+    } else if (is(option, "MAXAGE")) {
+      if (auto error = take_max_age(value, call.context.now())) return error;
     } else if (is(option, "SKIPME") && (is(value, "yes") || is(value, "no"))) {
       skip_me = is(value, "yes");
     } else {
@@ -79,6 +90,7 @@ bool ClientFilter::matches(const ClientState& client, const ClientState& caller)
   if (!ids.empty() && std::find(ids.begin(), ids.end(), client.id) == ids.end()) return false;
   if (address && client.address != *address) return false;
   if (local_address && client.local_address != *local_address) return false;
+  if (created_until && client.created > *created_until) return false;
   return !user || client.login.name == *user;
 }
 

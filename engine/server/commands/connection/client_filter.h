@@ -18,6 +18,7 @@ struct ClientFilter {
   std::optional<std::string> address;
   std::optional<std::string> local_address;
   std::optional<std::string> user;
+  std::optional<Instant> created_until;  // by MAXAGE
   // What TYPE names; nobody here is a Redis replica, or a master.
   enum class Type : std::uint8_t { kAny, kNormal, kPubSub, kReplica } type = Type::kAny;
   bool skip_me = true;  // not the caller
@@ -30,6 +31,7 @@ struct ClientFilter {
 
  private:
   std::optional<Reply> take_type(const std::string& name);
+  std::optional<Reply> take_max_age(const std::string& text, Instant now);
   bool matches_type(const ClientState& client) const;
 };
 
