@@ -33,6 +33,7 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-scan-ms", &add_scan_drill},
     DrillRow{"drill-subscribers-ms", &add_subscribers_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
+    DrillRow{"field-expiry-ms", &add_field_expiry_drill},
 };
 
 // The workload pubsub has no subscribers of its own.
