@@ -94,6 +94,7 @@ Result<Record> FileReader::read_record() {
         skip_numbers(in_, 2);
         break;
       case Opcode::kIdleTime:
+      case Opcode::kRamIdleTime:
         skip_numbers(in_, 1);
         break;
       case Opcode::kFrequency:
@@ -116,24 +117,42 @@ Result<Record> FileReader::read_record() {
 Result<Record> FileReader::read_key(Form form, Key key) {
   key.database = database_;
   key.name = read_string(in_);
-  if (!in_.ok()) return damaged("the record is truncated or damaged");
+  const bool has_name = in_.ok();
   pace_(key.name.size());
   Result<EncodedValue> value = skip_value(in_, dialect_, form, pace_);
   if (!value) {
-    Error error = damaged(describe_key(key.database, key.name) + " " + value.error().message);
-    error.code = value.error().code;
-    return error;
+    std::string what = has_name ? describe_key(key.database, key.name) + " " + value.error().message
+                                : "the record is truncated or damaged";
+    // Opcodes and forms share a byte, so an unknown one may be either.
+    if (value.error().code == ErrorCode::kUnsupported) {
+      what = (has_name ? what + ", or the file has" : "the file has") + " the unknown opcode " +
+             std::to_string(static_cast<int>(form));
+    }
+    return Error{value.error().code, damaged(what).message};
   }
   if (!key.value.obstacle.empty()) value.value().obstacle = key.value.obstacle;
   key.value = std::move(value).value();
+  read_member_expiries(key);
   check_name_and_database(key);
   return Record(std::move(key));
+}
+
+// KeyDB saves each expiry that EXPIREMEMBER has set as two properties behind the key.
+void FileReader::read_member_expiries(Key& key) {
+  while (true) {
+    rdb::Input ahead = in_;
+    if (static_cast<Opcode>(ahead.byte()) != Opcode::kProperty) return;
+    if (!read_string(ahead).starts_with("keydb-subexpire-")) return;
+    pace_(StoredString(ahead).size());
+    in_ = ahead;
+    key.value.obstacle = "members of it have an expiry (EXPIREMEMBER of KeyDB)";
+  }
 }
 
 Result<Record> FileReader::read_end() {
   if (has_checksum_) in_.take(kChecksumBytes);
   if (!in_.ok()) return damaged("the file is truncated");
-  if (in_.at_end()) return Record(End{});
+  if (in_.at_end() || allows_commands_) return Record(End{});
   const bool commands = rdb::Input(in_).byte() == '*';
   return damaged(commands ? "commands follow the snapshot, as in an append-only file; import from "
                             "a server that has loaded it"
@@ -143,7 +162,7 @@ Result<Record> FileReader::read_end() {
 Result<> FileReader::check_checksum() const {
   constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
   if (!has_checksum_) return {};
-  std::string_view rest = file_.substr(0, file_.size() - kChecksumBytes);
+  std::string_view rest = file_.substr(0, position_ - kChecksumBytes);
   const std::uint64_t stored = rdb::Input(file_.substr(rest.size())).little_endian(kChecksumBytes);
   if (stored == 0) return {};
   Checksum checksum;

@@ -1,5 +1,6 @@
-// The records of an RDB file of Redis (up to 8.8) or Valkey (up to 9.1). A later version is read as
-// long as its encodings are known. Hostile bytes are answered with an error.
+// The records of an RDB file of Redis (up to 8.8), Valkey (up to 9.1), Redis Enterprise or KeyDB. A
+// later version is read as long as its encodings are known. Hostile bytes are answered with an
+// error.
 #pragma once
 
 #include <cstddef>
@@ -41,6 +42,9 @@ class FileReader {
   // `file` and `pace` must outlive the reader, and `file` the keys.
   FileReader(std::string_view file, const Pace& pace) : file_(file), in_(file), pace_(pace) {}
 
+  // Lets commands follow the end, as in an append-only file. After End, they start at position().
+  void allow_commands() { allows_commands_ = true; }
+
   // Values are passed over, not decoded. End and errors are final. An error says what is wrong and
   // where: kCorrupt, or kUnsupported for an unknown encoding.
   Result<Record> next();
@@ -55,6 +59,7 @@ class FileReader {
   Result<> read_header();
   Result<Record> read_record();
   Result<Record> read_key(Form form, Key key);
+  void read_member_expiries(Key& key);
   Result<Record> read_end();
   Error damaged(const std::string& what) const;
 
@@ -63,6 +68,7 @@ class FileReader {
   const Pace& pace_;
   Dialect dialect_ = Dialect::kRedis;
   bool has_checksum_ = false;
+  bool allows_commands_ = false;
   std::uint64_t database_ = 0;
   std::size_t position_ = 0;
 };

@@ -14,6 +14,7 @@ namespace synchrodb::rdb_file {
 enum class Dialect : std::uint8_t { kRedis, kValkey };
 
 enum class Opcode : std::uint8_t {
+  kRamIdleTime = 107,  // in Redis Enterprise with flash storage
   kKeyMetadata = 243,  // in Redis; in Valkey a slot import that is under way
   kSlotSizes = 244,
   kLibrary = 245,
