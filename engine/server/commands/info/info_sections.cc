@@ -12,13 +12,15 @@ namespace {
 void info_server(ServerCall& call, InfoWriter& out) {
   const ServerFacts& server = call.context.server();
   const std::int64_t uptime = (call.context.now() - server.started).ns / seconds(1).ns;
+  const ClusterFacts cluster = call.context.cluster();
   out.section("Server");
   out.put("redis_version", kRedisVersion);  // what clients look for
   out.put("redis_git_sha1", "00000000");
   out.put("redis_git_dirty", 0);
-  out.put("redis_mode",
-          call.context.cluster().looks_standalone(call.client) ? "standalone" : "cluster");
+  out.put("redis_mode", cluster.looks_standalone(call.client) ? "standalone" : "cluster");
   out.put("synchrodb_version", server.version);
+  out.put("synchrodb_follower_mode",
+          cluster.redirects && !call.client.forwarded ? "moved" : "forward");
   out.put("os", server.os);
   out.put("arch_bits", 64);
   out.put("monotonic_clock", "POSIX clock_gettime");
