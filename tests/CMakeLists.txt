@@ -98,8 +98,10 @@ python_test(cmd.cli_watch cmd/cli_watch_test.py $<TARGET_FILE:synchrodb-cli>
             $<TARGET_FILE:synchrodb-server>)
 add_subdirectory(bench/peers)
 if(SYNCHRODB_PYTHON)
-  python_test(cmd.cli_transfer cmd/cli_transfer_test.py $<TARGET_FILE:synchrodb-cli>
-              $<TARGET_FILE:synchrodb-server>)
+  foreach(name transfer transfer_sources transfer_users transfer_verification)
+    python_test(cmd.cli_${name} cmd/cli_${name}_test.py $<TARGET_FILE:synchrodb-cli>
+                $<TARGET_FILE:synchrodb-server>)
+  endforeach()
   add_subdirectory(python)
   add_subdirectory(notebooks)
 endif()

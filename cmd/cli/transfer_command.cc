@@ -6,7 +6,7 @@
 
 #include "cmd/cli/common/exit_codes.h"
 #include "cmd/cli/transfer/export.h"
-#include "cmd/cli/transfer/import.h"
+#include "cmd/cli/transfer/import/import.h"
 #include "net/log/terminal.h"
 
 namespace synchrodb::cli {
@@ -34,14 +34,22 @@ int import_command(const Context& context, std::span<const std::string> words) {
       "verifies them. An interrupted import resumes when it is repeated.",
       "synchrodb-cli import"};
   app.add_option("SOURCE", options.source,
-                 "an RDB file, - for standard input, or a server:\n"
+                 "an RDB file, - for standard input, an append-only folder,\n"
+                 "or a server or any node of a Redis Cluster:\n"
                  "redis://[[USER]:PASSWORD@]HOST[:PORT], rediss:// for TLS")
       ->required();
   CLI::Option* follow =
       app.add_flag("--follow", options.follow,
                    "apply the server's writes until the cut-over: Enter, or SIGUSR2");
   app.add_flag("--replace", options.replace, "overwrite keys and libraries that differ");
-  app.add_flag("--mirror", options.mirror, "the same, and delete those that the server lacks");
+  CLI::Option* mirror =
+      app.add_flag("--mirror", options.mirror, "the same, and delete what the server lacks");
+  app.add_flag("--users", options.users, "in the end, give the cluster the server's users");
+  app.add_flag("--scan", options.scan, "read with SCAN, as for a server that refuses PSYNC")
+      ->excludes(follow);
+  app.add_flag("--shard", options.one_shard, "of a Redis Cluster, import only this node's keys")
+      ->excludes(follow)
+      ->excludes(mirror);
   app.add_flag("--dry-run", options.dry_run, "only check the source; needs no cluster")
       ->excludes(follow);
   net::DialOptions& dial = options.source_dial;

@@ -44,6 +44,13 @@ def strings(count, value=b"v"):
     return [b"\0" + text(b"key:%d" % i) + text(value) for i in range(count)]
 
 
+def calls(server, command):
+    for line in server("INFO", "commandstats").decode().splitlines():
+        if line.startswith(f"cmdstat_{command}:"):
+            return int(line.split("=")[1].split(",")[0])
+    return 0
+
+
 class Transfer(Case):
     nodes, options = 1, {}
 
@@ -88,10 +95,10 @@ class Transfer(Case):
         self.assertEqual(done.returncode, code, self.said)
         return json.loads(done.stdout)
 
-    def start(self, *words):
+    def start(self, *words, before=()):
         with open(self.folder / "said", "wb") as said:
             return self.spawn(
-                Programs.cli, "--json", "-p", self.port, "import", *words, stderr=said,
+                Programs.cli, *before, "--json", "-p", self.port, "import", *words, stderr=said,
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, env=self.environment)
 
     def finished(self, process, code=OK):
@@ -106,8 +113,8 @@ class Transfer(Case):
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.002)
 
-    def follow(self, *words):
-        process = self.start(self.url, "--follow", *words)
+    def follow(self, *words, before=()):
+        process = self.start(self.url, "--follow", *words, before=before)
         self.until(lambda: process.poll() is not None
                    or f"kill -USR2 {process.pid}" in (self.folder / "said").read_text())
         self.assertIsNone(process.poll(), (self.folder / "said").read_text())
@@ -126,6 +133,20 @@ class Transfer(Case):
         """Names the keys that differ, without values of many megabytes."""
         different = [key for key in {*found, *wanted} if found.get(key) != wanted.get(key)]
         self.assertEqual(different, [])
+
+
+class Isolated(Transfer):
+    """Each test has a cluster of its own, for changes that cannot be undone."""
+
+    @classmethod
+    def setUpClass(cls):
+        pass
+
+    def setUp(self):
+        self.cluster = LocalCluster(self.nodes, binary=Programs.stub, options=self.options)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start()
+        super().setUp()
 
 
 class Files(Transfer):
@@ -162,6 +183,17 @@ class Files(Transfer):
         self.assertIn('key "marked" of database 0: a module has attached metadata', self.said)
         self.assertEqual(self.do("KEYS", "*"), [b"key:0"])
 
+    def test_reads_the_files_of_redis_enterprise_and_keydb(self):
+        self.imported(self.file(rdb(*(b"\x6b\x40\x46" + record for record in strings(2)))))
+        self.assertEqual(self.do("MGET", "key:0", "key:1"), [b"v", b"v"])
+        self.imported(self.file(rdb(
+            b"\x02" + text(b"allowed") + length(2) + text(b"owner") + text(b"guest"),
+            b"\xfa" + text(b"keydb-subexpire-key") + text(b"guest"),
+            b"\xfa" + text(b"keydb-subexpire-when") + text(b"%d" % FAR_MS),
+            *strings(3))), code=FAILED)
+        self.assertIn('key "allowed" of database 0: members of it have an expiry', self.said)
+        self.assertEqual((self.do("EXISTS", "allowed"), self.do("DBSIZE")), (0, 3))
+
     def test_refuses_a_damaged_file_before_it_writes(self):
         whole = (FILES / "redis-7.0.rdb").read_bytes()
         rng = random.Random(1)
@@ -178,6 +210,7 @@ class Files(Transfer):
              'key "twice" of database 0 is damaged'),
             (rdb(*strings(1), b"\x63" + text(b"\x1b[new")),
              r'key "\x1b[new" of database 0 has the unknown encoding 99'),
+            (rdb(b"\x6c" + length(1000), *strings(1)), "the unknown opcode 108"),
         ]
         for data, reason in cases:
             self.imported(self.file(data), code=USAGE)
@@ -336,17 +369,6 @@ class Servers(Transfer):
         self.imported(f"redis://mover:word@127.0.0.1:{port}", code=FAILED)
         self.assertIn("import an RDB file", self.said)
 
-    def test_copies_a_shard_of_a_redis_cluster_but_does_not_mirror_it(self):
-        source = client(self.source("--cluster-enabled", "yes", "--cluster-port", free_port()))
-        source.execute_command("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        self.until(lambda: b"cluster_state:ok" in source.execute_command("CLUSTER", "INFO"))
-        source.execute_command("SET", "key", 1)
-        self.do("SET", "of another shard", 1)
-        self.imported(self.url, "--mirror", code=USAGE)
-        self.imported(self.url)
-        self.assertIn("import each of its masters", self.said)
-        self.assertEqual(self.do("DBSIZE"), 2)
-
     def test_copies_keys_that_take_many_commands(self):
         port = self.source()
         source = client(port).execute_command
@@ -468,7 +490,7 @@ class Servers(Transfer):
         terminal.type("\n")
         terminal.expect("Verified 1 key")
         self.assertEqual(terminal.expect_end(), OK)
-        process = self.follow()
+        process = self.follow(before=["--timeout", 2])
         self.server.kill()
         self.assertIn("replication stream", self.finished(process, code=NO_CONNECTION)["error"])
         self.assertEqual(self.do("GET", "key"), b"1")

@@ -26,4 +26,11 @@ class Outage : public Failure {
   explicit Outage(const std::string& message) : Failure(message, kExitNoConnection) {}
 };
 
+// The copy no longer continues from the source's snapshot: slots have moved, or a part of the
+// replication stream is lost. Only a new snapshot helps.
+class Discontinuity : public Failure {
+ public:
+  explicit Discontinuity(const std::string& message) : Failure(message) {}
+};
+
 }  // namespace synchrodb::cli::transfer

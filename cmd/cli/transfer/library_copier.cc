@@ -6,7 +6,6 @@
 #include "engine/base/quoted_words.h"
 
 namespace synchrodb::cli::transfer {
-namespace {
 
 // Code begins with a line such as "#!lua name=counters". Without a name, that line stands for it.
 std::string library_name(const std::string& code) {
@@ -22,14 +21,17 @@ std::string library_name(const std::string& code) {
   return line;
 }
 
-}  // namespace
-
 LibraryCopier::LibraryCopier(Cluster& cluster, Progress& progress,
                              const std::vector<std::string>& codes)
     : cluster_(cluster),
       progress_(progress),
       wanted_(by_name(codes)),
-      held_(by_name(cluster.libraries())) {}
+      held_(by_name(cluster.libraries())) {
+  for (const std::string& code : codes) {
+    const std::string name = library_name(code);
+    if (wanted_.at(name) != code) ambiguous_.insert(name);
+  }
+}
 
 LibraryCopier::Libraries LibraryCopier::by_name(const std::vector<std::string>& codes) {
   Libraries libraries;
@@ -45,9 +47,17 @@ std::vector<std::string> LibraryCopier::conflicts() const {
   return names;
 }
 
-void LibraryCopier::remove_others() {
+std::set<std::string> LibraryCopier::others() const {
+  std::set<std::string> names;
+  for (const auto& [name, code] : held_) {
+    if (!wanted_.contains(name)) names.insert(name);
+  }
+  return names;
+}
+
+void LibraryCopier::remove_others(const std::set<std::string>& kept) {
   for (const auto& library : held_) {
-    if (wanted_.contains(library.first)) continue;
+    if (wanted_.contains(library.first) || kept.contains(library.first)) continue;
     cluster_.retrying([&library](Link& link) {
       link.send({"FUNCTION", "DELETE", library.first});
       // An earlier try may have deleted it.
@@ -61,6 +71,12 @@ std::uint64_t LibraryCopier::load() {
   std::uint64_t refused = 0;
   for (const auto& library : wanted_) {
     const std::string& name = library.first;
+    if (ambiguous_.contains(name)) {
+      progress_.say("cannot import the function library " + name +
+                    ": the masters of the source have different code for it");
+      ++refused;
+      continue;
+    }
     if (held_.contains(name) && held_.at(name) == library.second) continue;
     cluster_.retrying([&](Link& link) {
       link.send({"FUNCTION", "LOAD", "REPLACE", library.second});

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,14 +11,20 @@
 
 namespace synchrodb::cli::transfer {
 
+// The name in the first line of a library's code.
+std::string library_name(const std::string& code);
+
 class LibraryCopier {
  public:
   LibraryCopier(Cluster& cluster, Progress& progress, const std::vector<std::string>& codes);
 
   // The names that the cluster has with other code.
   std::vector<std::string> conflicts() const;
-  // Deletes the cluster's libraries that the snapshot lacks.
-  void remove_others();
+  std::size_t size() const { return wanted_.size(); }
+  // The names of the cluster's libraries that the snapshot lacks.
+  std::set<std::string> others() const;
+  // Deletes those libraries, except for `kept`.
+  void remove_others(const std::set<std::string>& kept);
   // Loads those that are missing or differ. Names each that the cluster refuses; returns how many.
   std::uint64_t load();
 
@@ -30,6 +37,7 @@ class LibraryCopier {
   Progress& progress_;
   Libraries wanted_;
   Libraries held_;
+  std::set<std::string> ambiguous_;
 };
 
 }  // namespace synchrodb::cli::transfer

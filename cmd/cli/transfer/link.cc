@@ -178,14 +178,22 @@ kj::Own<kj::AsyncIoStream> Link::detach(std::string& unread) {
 
 void Link::refused(const Reply& reply) const {
   constexpr std::size_t kMaxShown = 300;
+  if (reply.has_error_code("MOVED") || reply.has_error_code("ASK")) {
+    throw Discontinuity(peer_ + " redirects to another node: " + reply.text());
+  }
   if (reply.is_error()) throw Failure(peer_ + " refuses: " + reply.text());
   throw Failure(peer_ + " gives an unexpected reply: " + to_string(reply).substr(0, kMaxShown));
 }
 
 rdb_file::Key key_of_dump(std::uint64_t database, std::string name, const Dump& dump,
                           const rdb_file::Pace& pace) {
+  return key_of_dump(database, std::move(name), dump.bytes(), pace);
+}
+
+rdb_file::Key key_of_dump(std::uint64_t database, std::string name, std::string_view dump,
+                          const rdb_file::Pace& pace) {
   rdb_file::Key key{database, std::move(name), std::nullopt, {}};
-  Result<rdb_file::EncodedValue> value = rdb_file::value_of_dump(dump.bytes(), pace);
+  Result<rdb_file::EncodedValue> value = rdb_file::value_of_dump(dump, pace);
   if (value) {
     key.value = std::move(value).value();
   } else if (value.error().code == ErrorCode::kUnsupported) {
@@ -194,6 +202,36 @@ rdb_file::Key key_of_dump(std::uint64_t database, std::string name, const Dump& 
     throw Failure(rdb_file::describe_key(database, key.name) + " " + value.error().message);
   }
   return key;
+}
+
+std::vector<std::string> texts_of(const Link& link, const Reply& reply) {
+  if (!reply.has_elements()) link.refused(reply);
+  std::vector<std::string> texts;
+  for (const Reply& element : reply.elements()) {
+    if (!element.has_text()) link.refused(reply);
+    texts.push_back(element.text());
+  }
+  return texts;
+}
+
+std::string scan_page(Link& link, const std::string& cursor, std::size_t count,
+                      std::vector<std::string>& names) {
+  link.send({"SCAN", cursor, "COUNT", std::to_string(count)});
+  const Reply reply = link.receive(Reply::Kind::kArray);
+  const std::vector<Reply>& parts = reply.elements();
+  if (parts.size() != 2 || !parts[0].has_text()) link.refused(reply);
+  for (std::string& name : texts_of(link, parts[1])) names.push_back(std::move(name));
+  return parts[0].text();
+}
+
+std::vector<std::string_view> split_at(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find(separator));
+    if (!part.empty()) parts.push_back(part);
+    text.remove_prefix(std::min(part.size() + 1, text.size()));
+  }
+  return parts;
 }
 
 std::string info_field(std::string_view info, std::string_view name) {

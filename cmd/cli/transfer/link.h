@@ -1,4 +1,4 @@
-// A pipelined RESP2 connection that can put a long reply into a file instead of memory. Calls block
+// A pipelined RESP connection that can put a long reply into a file instead of memory. Calls block
 // and tick the progress. After an exception the link is of no use.
 #pragma once
 
@@ -12,6 +12,8 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "cmd/cli/transfer/files.h"
 #include "cmd/cli/transfer/progress.h"
@@ -23,6 +25,8 @@
 namespace synchrodb::cli::transfer {
 
 using Words = std::span<const std::string_view>;
+
+using KeyName = std::pair<std::uint64_t, std::string>;  // the database and the name
 
 struct Endpoint {
   net::Destination address;
@@ -103,6 +107,18 @@ class Link {
 // the value's obstacle.
 rdb_file::Key key_of_dump(std::uint64_t database, std::string name, const Dump& dump,
                           const rdb_file::Pace& pace);
+rdb_file::Key key_of_dump(std::uint64_t database, std::string name, std::string_view dump,
+                          const rdb_file::Pace& pace);
+
+// The texts of an array. Any other reply is a Failure.
+std::vector<std::string> texts_of(const Link& link, const Reply& reply);
+
+// Appends one page of SCAN to `names`, and returns the next cursor.
+std::string scan_page(Link& link, const std::string& cursor, std::size_t count,
+                      std::vector<std::string>& names);
+
+// The parts of `text` between separators, without the empty ones.
+std::vector<std::string_view> split_at(std::string_view text, char separator);
 
 // The value of a field in a reply to INFO; empty if it is not there.
 std::string info_field(std::string_view info, std::string_view name);

@@ -21,6 +21,7 @@ void Peer::retrying(const Work& work) {
       return work(*link_);
     } catch (const Outage& outage) {
       link_.reset();
+      on_outage_();
       if (progress_.timed_out(begin)) throw;
       if (first) progress_.say(std::string(outage.what()) + "; trying again");
     } catch (const Failure&) {
@@ -29,6 +30,15 @@ void Peer::retrying(const Work& work) {
     }
     progress_.sleep(kPause);
   }
+}
+
+std::string Peer::info(std::string_view section) {
+  std::string text;
+  retrying([&](Link& link) {
+    link.send({"INFO", section});
+    text = link.receive(Reply::Kind::kBulk).text();
+  });
+  return text;
 }
 
 }  // namespace synchrodb::cli::transfer

@@ -102,6 +102,10 @@ void Progress::sleep(kj::Duration duration) {
   context_.dialer.timer().afterDelay(duration).wait(context_.io.waitScope);
 }
 
+void Progress::sleep_until(Clock::time_point end) {
+  while (Clock::now() < end) sleep(10 * kj::MILLISECONDS);
+}
+
 std::string counted(std::uint64_t count, const std::string& noun) {
   std::string digits = std::to_string(count);
   for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, ",");

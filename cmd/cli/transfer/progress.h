@@ -14,6 +14,9 @@
 
 namespace synchrodb::cli::transfer {
 
+// Between two looks at a connection on which nothing has arrived.
+inline constexpr kj::Duration kIdlePause = 5 * kj::MILLISECONDS;
+
 class Progress {
  public:
   using Clock = std::chrono::steady_clock;
@@ -38,6 +41,7 @@ class Progress {
   // Ticks meanwhile. Throws Outage if `work` fails, or takes longer than --timeout.
   void await(kj::Promise<void> work, const std::string& peer);
   void sleep(kj::Duration duration);
+  void sleep_until(Clock::time_point end);
   bool timed_out(Clock::time_point since) const;
 
  private:

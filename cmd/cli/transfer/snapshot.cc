@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 #include <variant>
@@ -11,7 +12,7 @@
 #include "cmd/cli/common/output.h"
 #include "cmd/cli/transfer/failure.h"
 #include "cmd/cli/transfer/large_key.h"
-#include "engine/base/numbers.h"
+#include "cmd/cli/transfer/spool.h"
 #include "engine/rdb/dump.h"
 #include "engine/rdb_file/file_writer.h"
 
@@ -29,18 +30,75 @@ Failure unreadable(const std::string& path) {
                  kExitUsage);
 }
 
+Failure damaged_file(const std::string& name, const std::string& why) {
+  return Failure(name + ": " + why, kExitUsage);
+}
+
 }  // namespace
 
-Snapshot::Snapshot(Progress& progress, std::string name, std::unique_ptr<MappedFile> file)
-    : progress_(progress),
-      name_(std::move(name)),
-      file_(std::move(file)),
-      pace_(progress.pace(file_.get())) {
-  check_structure();
+RecordReader::RecordReader(const SnapshotFile& file, const rdb_file::Pace& pace)
+    : file_(file), pace_(pace), rdb_(file.mapped->bytes(), pace), spooled_(file.mapped->bytes()) {
+  if (file.format == SnapshotFile::Format::kRdbAndCommands) rdb_.allow_commands();
+}
+
+std::optional<rdb_file::Record> RecordReader::next() {
+  const bool spool = file_.format == SnapshotFile::Format::kSpool;
+  while (true) {
+    Result<rdb_file::Record> record =
+        spool ? Result<rdb_file::Record>(take_spooled(spooled_, pace_)) : rdb_.next();
+    if (!record) throw damaged_file(file_.name, record.error().message);
+    if (std::holds_alternative<rdb_file::End>(record.value())) return std::nullopt;
+    if (file_.keep(record.value())) return std::move(record).value();
+  }
+}
+
+void RecordReader::check_checksum() const {
+  if (file_.format == SnapshotFile::Format::kSpool) return;
+  const Result<> sound = rdb_.check_checksum();
+  if (!sound) throw damaged_file(file_.name, sound.error().message);
+}
+
+std::size_t RecordReader::position() const {
+  if (file_.format != SnapshotFile::Format::kSpool) return rdb_.position();
+  return file_.mapped->bytes().size() - spooled_.size();
+}
+
+std::string leading_property(const MappedFile& file, std::string_view name) {
+  // Properties are short, and the first key may be long.
+  constexpr std::size_t kLeadingBytes = std::size_t{64} << 10;
+  const rdb_file::Pace pace = [](std::size_t) {};
+  rdb_file::FileReader reader(file.bytes().substr(0, kLeadingBytes), pace);
+  while (true) {
+    const Result<rdb_file::Record> record = reader.next();
+    const auto* property = record ? std::get_if<rdb_file::Property>(&record.value()) : nullptr;
+    if (property == nullptr) return "";
+    if (property->name == name) return property->value;
+  }
+}
+
+// A collection that goes in one RESTORE is checked by the code that the server will run.
+void check_value(const std::string& file, const rdb_file::Key& key, const rdb_file::Pace& pace) {
+  bool sound = false;
+  if (key.value.type == Type::kString || is_large(key)) {
+    rdb_file::ValueVisitor ignored;
+    sound = rdb_file::decode(key.value, ignored, pace);
+  } else {
+    rdb::Fault fault = rdb::Fault::kNone;
+    const rdb::Step step = [] {};
+    sound = rdb::restore(rdb_file::restorable_dump(key.value, pace), step, fault).has_value();
+  }
+  if (sound) return;
+  throw damaged_file(file, rdb_file::describe_key(key.database, key.name) + " is damaged");
+}
+
+Snapshot::Snapshot(Progress& progress, std::vector<SnapshotFile> files)
+    : progress_(progress), files_(std::move(files)), pace_(progress.pace()) {
+  for (const SnapshotFile& file : files_) bytes_ += file.mapped->bytes().size();
+  for (const SnapshotFile& file : files_) check_structure(file);
   for_batches("checking the values", [this](const Batch& batch) {
     for (const rdb_file::Key& key : batch) {
       if (key.value.obstacle.empty()) {
-        check_value(key);
+        check_value(current_->name, key, pace_);
         continue;
       }
       ++keys_with_obstacles_;
@@ -53,77 +111,63 @@ Snapshot::Snapshot(Progress& progress, std::string name, std::unique_ptr<MappedF
   }
 }
 
-void Snapshot::check_structure() {
-  rdb_file::FileReader reader(file_->bytes(), pace_);
-  while (true) {
-    rdb_file::Record record = next_record(reader);
-    if (std::holds_alternative<rdb_file::End>(record)) break;
-    if (std::holds_alternative<rdb_file::Key>(record)) {
+void Snapshot::begin_file(const SnapshotFile& file) {
+  if (current_ != nullptr) current_->mapped->release();
+  const bool first = &file == files_.data();
+  bytes_before_current_ = first ? 0 : bytes_before_current_ + current_->mapped->bytes().size();
+  current_ = &file;
+  pace_ = progress_.pace(file.mapped.get());
+}
+
+void Snapshot::check_structure(const SnapshotFile& file) {
+  begin_file(file);
+  RecordReader reader(file, pace_);
+  while (std::optional<rdb_file::Record> record = reader.next()) {
+    if (std::holds_alternative<rdb_file::Key>(*record)) {
       if (keys_++ % kBatchKeys == 0) show("reading the snapshot", keys_, reader.position());
-    } else if (auto* library = std::get_if<rdb_file::Library>(&record)) {
+    } else if (auto* library = std::get_if<rdb_file::Library>(&*record)) {
+      // Each master of a Redis Cluster has the libraries.
+      if (std::ranges::count(libraries_, library->code) > 0) continue;
       libraries_.push_back(std::move(library->code));
-    } else if (auto* data = std::get_if<rdb_file::ModuleData>(&record)) {
-      modules_.push_back(std::move(data->module));
-    } else if (const auto& [name, value] = std::get<rdb_file::Property>(record);
-               name == "repl-stream-db") {
-      stream_database_ = static_cast<std::uint64_t>(parse_integer(value).value_or(0));
+    } else if (auto* data = std::get_if<rdb_file::ModuleData>(&*record)) {
+      modules_.insert(std::move(data->module));
     }
   }
   progress_.show("checking the checksum");
-  if (const Result<> sound = reader.check_checksum(); !sound) refuse(sound.error().message);
-}
-
-// A collection that goes in one RESTORE is checked by the code that the server will run.
-void Snapshot::check_value(const rdb_file::Key& key) const {
-  bool sound = false;
-  if (key.value.type == Type::kString || is_large(key)) {
-    rdb_file::ValueVisitor ignored;
-    sound = rdb_file::decode(key.value, ignored, pace_);
-  } else {
-    rdb::Fault fault = rdb::Fault::kNone;
-    const rdb::Step step = [] {};
-    sound = rdb::restore(rdb_file::restorable_dump(key.value, pace_), step, fault).has_value();
-  }
-  if (!sound) refuse(rdb_file::describe_key(key.database, key.name) + " is damaged");
+  reader.check_checksum();
 }
 
 void Snapshot::for_batches(const std::string& activity, const std::function<void(Batch&)>& visit) {
-  rdb_file::FileReader reader(file_->bytes(), pace_);
   std::uint64_t done = 0;
-  for (bool more = true; more;) {
-    show(activity, done, reader.position());
-    Batch batch;
-    for (std::uint64_t bytes = 0; more && batch.size() < kBatchKeys && bytes < kBatchBytes;) {
-      rdb_file::Record record = next_record(reader);
-      more = !std::holds_alternative<rdb_file::End>(record);
-      if (auto* key = std::get_if<rdb_file::Key>(&record)) {
-        bytes += key->name.size() + key->value.size;
-        batch.push_back(std::move(*key));
+  for (const SnapshotFile& file : files_) {
+    begin_file(file);
+    RecordReader reader(file, pace_);
+    for (bool more = true; more;) {
+      show(activity, done, reader.position());
+      Batch batch;
+      for (std::uint64_t bytes = 0; more && batch.size() < kBatchKeys && bytes < kBatchBytes;) {
+        std::optional<rdb_file::Record> record = reader.next();
+        more = record.has_value();
+        if (auto* key = more ? std::get_if<rdb_file::Key>(&*record) : nullptr) {
+          bytes += key->name.size() + key->value.size;
+          batch.push_back(std::move(*key));
+        }
       }
+      done += batch.size();
+      visit(batch);
     }
-    done += batch.size();
-    visit(batch);
   }
   progress_.show("");
 }
 
-rdb_file::Record Snapshot::next_record(rdb_file::FileReader& reader) const {
-  Result<rdb_file::Record> record = reader.next();
-  if (!record) refuse(record.error().message);
-  return std::move(record).value();
-}
-
 void Snapshot::show(const std::string& activity, std::uint64_t keys, std::size_t position) {
-  const std::size_t size = file_->bytes().size();
-  progress_.show(activity + ": " + counted(keys, "key") + ", " +
-                 std::to_string(100 * position / size) + "% of " + format_bytes(size));
+  const std::uint64_t percent =
+      100 * (bytes_before_current_ + position) / std::max<std::uint64_t>(bytes_, 1);
+  progress_.show(activity + ": " + counted(keys, "key") + ", " + std::to_string(percent) + "% of " +
+                 format_bytes(bytes_));
 }
 
-void Snapshot::refuse(const std::string& why) const {
-  throw Failure(name_ + ": " + why, kExitUsage);
-}
-
-std::unique_ptr<MappedFile> open_rdb_file(const std::string& path, Progress& progress) {
+std::unique_ptr<MappedFile> open_file(const std::string& path, Progress& progress) {
   const net::Descriptor file(path == "-" ? ::dup(STDIN_FILENO)
                                          : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat status {};

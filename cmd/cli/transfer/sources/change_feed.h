@@ -30,8 +30,16 @@ class ChangeFeed {
   // For the commands before the first SELECT. A replica's snapshot names it.
   void start_in(std::uint64_t database) { database_ = database; }
 
-  // The next command that changes data, if one has arrived. MULTI and EXEC are dropped. Throws once
-  // the connection has ended and all is taken.
+  // Why the connection has ended; empty while it lasts.
+  const std::string& broken() const { return broken_; }
+  // The offset of the last byte that has arrived.
+  std::int64_t received() const { return received_; }
+  // Closes the connection, so that received() stands still.
+  void disconnect(std::string why);
+  // After disconnect(), takes over a link on which the stream goes on behind received().
+  void resume(Link& link);
+
+  // The next command that changes data, if one has arrived. MULTI and EXEC are dropped.
   std::optional<Change> next();
 
   // Of what next() has passed.
@@ -55,8 +63,10 @@ class ChangeFeed {
   RequestParser parser_;
   std::uint64_t database_ = 0;
   std::int64_t offset_;
+  std::int64_t received_;
   std::int64_t acknowledged_ = 0;
-  std::optional<Failure> ended_;
+  std::string broken_;
+  std::optional<Failure> spool_failure_;
   kj::Promise<void> running_ = nullptr;
 };
 

@@ -1,4 +1,4 @@
-// `synchrodb-cli import`: from an RDB file or a running server into the cluster.
+// `synchrodb-cli import`: from files or running servers into the cluster.
 #pragma once
 
 #include <string>
@@ -13,6 +13,9 @@ struct ImportOptions {
   bool follow = false;
   bool replace = false;
   bool mirror = false;
+  bool users = false;
+  bool scan = false;
+  bool one_shard = false;
   bool dry_run = false;
   net::DialOptions source_dial;
 };

@@ -1,4 +1,4 @@
-#include "cmd/cli/transfer/cut_over_signal.h"
+#include "cmd/cli/transfer/import/cut_over_signal.h"
 
 #include <poll.h>
 #include <termios.h>

@@ -1,13 +1,13 @@
-#include "cmd/cli/transfer/change_feed.h"
+#include "cmd/cli/transfer/sources/change_feed.h"
 
 #include <kj/debug.h>
 
 #include <algorithm>
-#include <array>
 #include <string_view>
+#include <utility>
 
+#include "cmd/cli/transfer/sources/replicated_command.h"
 #include "engine/base/ascii.h"
-#include "engine/base/numbers.h"
 #include "net/client/resp_client.h"
 
 namespace synchrodb::cli::transfer {
@@ -23,25 +23,34 @@ RequestLimits limits_of_source() {
   return limits;
 }
 
-bool changes_data(std::string_view command) {
-  constexpr std::array<std::string_view, 8> kOthers = {"ping",    "replconf", "multi",  "exec",
-                                                       "publish", "spublish", "script", "select"};
-  return std::find(kOthers.begin(), kOthers.end(), command) == kOthers.end();
-}
-
 }  // namespace
 
 ChangeFeed::ChangeFeed(Link& link, kj::Timer& timer, std::int64_t offset)
-    : timer_(timer), peer_(link.peer()), parser_(limits_of_source()), offset_(offset) {
+    : timer_(timer),
+      peer_(link.peer()),
+      parser_(limits_of_source()),
+      offset_(offset),
+      received_(offset) {
+  resume(link);
+}
+
+void ChangeFeed::disconnect(std::string why) {
+  running_ = nullptr;
+  stream_ = nullptr;
+  broken_ = std::move(why);
+}
+
+void ChangeFeed::resume(Link& link) {
   stream_ = link.detach(input_);
+  broken_.clear();
   spool_.append(input_);
+  received_ += std::ssize(input_);
   input_.resize(kFeedBytes);
   running_ = kj::evalNow([this] {
                return receive().exclusiveJoin(report());
              }).eagerlyEvaluate([this](kj::Exception&& exception) {
-    ended_ = Failure(
-        "the replication stream of " + peer_ + " has ended: " + net::error_of(exception).message,
-        kExitNoConnection);
+    broken_ =
+        "the replication stream of " + peer_ + " has ended: " + net::error_of(exception).message;
   });
 }
 
@@ -52,9 +61,10 @@ kj::Promise<void> ChangeFeed::receive() {
         try {
           spool_.append({input_.data(), got});
         } catch (const Failure& failure) {
-          ended_ = failure;
+          spool_failure_ = failure;
           return kj::READY_NOW;
         }
+        received_ += static_cast<std::int64_t>(got);
         return receive();
       });
 }
@@ -70,7 +80,7 @@ kj::Promise<void> ChangeFeed::report() {
 
 bool ChangeFeed::refill() {
   if (waiting_bytes() == 0) {
-    if (ended_) throw Failure(*ended_);
+    if (spool_failure_) throw Failure(*spool_failure_);
     return false;
   }
   const std::string bytes =
@@ -94,9 +104,7 @@ std::optional<Change> ChangeFeed::next() {
     offset_ += static_cast<std::int64_t>(parser_.taken_bytes());
     const Words words = parser_.argv();
     std::string command = in_lower_case(words[0]);
-    if (command == "select" && words.size() == 2) {
-      database_ = static_cast<std::uint64_t>(parse_integer(words[1]).value_or(0));
-    }
+    if (command == "select" && words.size() == 2) database_ = database_in(words[1]);
     if (!changes_data(command)) continue;
     Change change{database_, {words.begin(), words.end()}, offset_};
     change.words[0] = std::move(command);

@@ -15,23 +15,31 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/cli/transfer/change_feed.h"
 #include "cmd/cli/transfer/cluster.h"
-#include "cmd/cli/transfer/source.h"
+#include "cmd/cli/transfer/import/changed_keys.h"
+#include "cmd/cli/transfer/sources/source.h"
 
 namespace synchrodb::cli::transfer {
 
 class Follower {
  public:
-  Follower(Source& source, ChangeFeed& feed, Cluster& cluster, Progress& progress)
-      : source_(source), feed_(feed), cluster_(cluster), progress_(progress) {}
+  // `source` has a feed. `changed` is told of the keys that are written.
+  Follower(Source& source, Cluster& cluster, ChangedKeys& changed, Progress& progress)
+      : source_(source),
+        feed_(source.feed()),
+        cluster_(cluster),
+        changed_(changed),
+        progress_(progress) {}
 
   // Applies a batch of the changes that have arrived. False if there was none.
   bool step();
+  // Copies these keys as the source has them now.
+  void copy_again(const std::vector<KeyName>& keys);
+
   std::uint64_t applied() const { return applied_; }
+  bool has_seen_functions() const { return has_seen_functions_; }
 
  private:
-  using KeyName = std::pair<std::uint64_t, std::string>;  // with its database
   struct Write {
     Change change;
     std::vector<KeyName> keys;
@@ -45,6 +53,8 @@ class Follower {
   bool touches_stale(const Write& write) const;
   bool is_ahead(const KeyName& key, const Change& change) const;
   void mark_stale(const Write& write);
+  void note_keys(const Write& write);
+  void copy_stale();
   void copy(const std::vector<KeyName>& names);
 
   static void find_keys(Write& write);
@@ -53,10 +63,12 @@ class Follower {
   Source& source_;
   ChangeFeed& feed_;
   Cluster& cluster_;
+  ChangedKeys& changed_;
   Progress& progress_;
   std::set<KeyName> stale_;
   std::map<KeyName, std::int64_t> copied_at_;  // offsets that the feed has not passed
   std::uint64_t applied_ = 0;
+  bool has_seen_functions_ = false;
 };
 
 }  // namespace synchrodb::cli::transfer

@@ -1,12 +1,12 @@
-#include "cmd/cli/transfer/follower.h"
+#include "cmd/cli/transfer/import/follower.h"
 
 #include <algorithm>
 #include <optional>
 
 #include "cmd/cli/transfer/key_copier.h"
+#include "cmd/cli/transfer/sources/replicated_command.h"
 #include "engine/base/ascii.h"
 #include "engine/base/hash_slot.h"
-#include "engine/base/numbers.h"
 #include "engine/command_table/command_table.h"
 #include "engine/keyspace/databases.h"
 
@@ -19,10 +19,6 @@ constexpr std::size_t kKeysPerCopy = 64;
 
 std::vector<std::string_view> views_of(const std::vector<std::string>& words) {
   return {words.begin(), words.end()};
-}
-
-std::uint64_t database_in(std::string_view word) {
-  return static_cast<std::uint64_t>(parse_integer(word).value_or(0));
 }
 
 bool is_keyless(const Change& change) {
@@ -38,20 +34,18 @@ bool has_failed(const Change& change, const Reply& reply) {
   return reply.is_error() || (sets_expiry && reply == Reply::integer(0));
 }
 
-// The database into which MOVE or COPY puts its key.
-std::optional<std::uint64_t> other_database(const std::vector<std::string>& words) {
-  if (words[0] == "move") return database_in(words[2]);
-  for (std::size_t i = 3; words[0] == "copy" && i + 1 < words.size(); ++i) {
-    if (equals_ignoring_case(words[i], "db")) return database_in(words[i + 1]);
-  }
-  return std::nullopt;
+bool is_script(const Change& change) {
+  const CommandSpec* spec = find_command(change.words[0]);
+  return spec != nullptr && spec->group == CommandGroup::kScripting;
 }
 
 }  // namespace
 
 bool Follower::step() {
+  source_.keep_feed_alive();
   std::vector<Write> writes = take_writes();
   ask_for_keys(writes);
+  for (const Write& write : writes) note_keys(write);
   for (auto begin = writes.begin(); begin != writes.end();) {
     const auto end = std::find_if(begin, writes.end(),
                                   [](const Write& write) { return is_keyless(write.change); });
@@ -60,13 +54,7 @@ bool Follower::step() {
     apply_keyless(end->change);
     begin = end + 1;
   }
-  while (!stale_.empty()) {
-    std::vector<KeyName> names;
-    while (!stale_.empty() && names.size() < kKeysPerCopy) {
-      names.push_back(std::move(stale_.extract(stale_.begin()).value()));
-    }
-    copy(names);
-  }
+  copy_stale();
   std::erase_if(copied_at_, [this](const auto& key) { return key.second <= feed_.offset(); });
   feed_.acknowledge();
   applied_ += writes.size();
@@ -89,13 +77,8 @@ void Follower::find_keys(Write& write) {
   const std::vector<std::string>& words = write.change.words;
   const CommandSpec* spec = find_command(words[0]);
   if (spec == nullptr || !spec->accepts(words.size())) return;
-  for (const std::size_t at : key_positions(*spec, words)) {
-    write.keys.emplace_back(write.change.database, words[at]);
-  }
+  write.keys = keys_of_command(*spec, write.change.database, views_of(words));
   if (write.keys.empty()) return;
-  if (const std::optional<std::uint64_t> database = other_database(words)) {
-    write.keys.emplace_back(*database, std::string(write.keys.back().second));
-  }
   // Scripts and SORT read keys that they do not name, which may be stale.
   write.replayable = spec->group != CommandGroup::kScripting && words[0] != "sort" &&
                      std::all_of(write.keys.begin(), write.keys.end(),
@@ -109,7 +92,7 @@ void Follower::ask_for_keys(std::vector<Write>& writes) {
     if (write.keys.empty() && !is_keyless(write.change)) unknown.push_back(&write);
   }
   if (unknown.empty()) return;
-  source_.retrying([&unknown](Link& link) {
+  source_.peer().retrying([&unknown](Link& link) {
     for (const Write* write : unknown) {
       std::vector<std::string_view> words{"COMMAND", "GETKEYS"};
       words.insert(words.end(), write->change.words.begin(), write->change.words.end());
@@ -164,6 +147,11 @@ void Follower::replay(std::span<Write> writes) {
 }
 
 void Follower::apply_keyless(const Change& change) {
+  // In the cluster it would hit the keys of the other masters too.
+  if (source_.is_shard() && change.words[0] != "function") {
+    throw Discontinuity(source_.peer().address() + " has executed " +
+                        in_upper_case(change.words[0]));
+  }
   const bool swaps = change.words[0] == "swapdb" && change.words.size() == 3;
   if (change.words[0] == "flushdb" && change.database >= kDatabases) return;
   bool tried = false;
@@ -201,49 +189,47 @@ void Follower::mark_stale(const Write& write) {
   }
 }
 
-// One transaction at the source reads the keys and the offset that they belong to.
+void Follower::note_keys(const Write& write) {
+  const std::string& name = write.change.words[0];
+  if (name == "function") {
+    has_seen_functions_ = true;
+  } else if (write.keys.empty() || is_script(write.change)) {
+    changed_.lose_track("the source has executed " + in_upper_case(name));
+  }
+  for (const KeyName& key : write.keys) changed_.add(key, true);
+}
+
+void Follower::copy_again(const std::vector<KeyName>& keys) {
+  stale_.insert(keys.begin(), keys.end());
+  copy_stale();
+}
+
+// A shard refuses a transaction with keys of several slots.
+void Follower::copy_stale() {
+  std::map<std::uint16_t, std::vector<KeyName>> batches;
+  for (const KeyName& key : std::exchange(stale_, {})) {
+    std::vector<KeyName>& batch = batches[source_.is_shard() ? hash_slot(key.second) : 0];
+    batch.push_back(key);
+    if (batch.size() == kKeysPerCopy) copy(std::exchange(batch, {}));
+  }
+  for (const auto& [slot, batch] : batches) {
+    if (!batch.empty()) copy(batch);
+  }
+}
+
 void Follower::copy(const std::vector<KeyName>& names) {
-  std::vector<std::pair<std::int64_t, std::optional<Dump>>> found;  // expiry and DUMP
-  std::int64_t from_ms = 0;                                         // from which expiry counts
   std::int64_t offset = 0;
-  source_.retrying([&](Link& link) {
-    // Redis 6 has only PTTL, which is read a moment after TIME.
-    link.send({"PEXPIRETIME", ""});
-    const bool absolute = !link.receive().is_error();
-    link.send({"MULTI"});
-    link.send({"TIME"});
-    for (const auto& [database, name] : names) {
-      link.send({"SELECT", std::to_string(database)});
-      link.send({absolute ? "PEXPIRETIME" : "PTTL", name});
-      link.send({"DUMP", name});
-    }
-    link.send({"INFO", "replication"});
-    for (std::size_t left = link.unanswered(); left > 0; --left) link.receive(Reply::Kind::kStatus);
-    link.send({"EXEC"});
-    link.receive_transaction(3 * names.size() + 2);
-    const std::int64_t now_ms = link.receive_time();
-    from_ms = absolute ? 0 : now_ms;
-    found.clear();
-    while (found.size() < names.size()) {
-      link.receive(Reply::Kind::kStatus);
-      const std::int64_t expiry_ms = link.receive_integer();
-      found.emplace_back(expiry_ms, link.receive_dump());
-    }
-    offset = receive_offset(link);
-  });
+  const std::vector<SourceKey> found = source_.read_at_offset(names, offset);
   const rdb_file::Pace pace = progress_.pace();
   Batch batch;
   std::map<std::uint64_t, std::vector<std::string>> gone;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const auto& [database, name] = names[i];
-    const auto& [expiry_ms, dump] = found[i];
-    copied_at_[names[i]] = offset;
-    rdb_file::Key key = dump ? key_of_dump(database, name, *dump, pace) : rdb_file::Key{};
-    if (expiry_ms >= 0) key.expiry_ms = from_ms + expiry_ms;
-    if (dump && key.value.obstacle.empty()) {
+  for (const SourceKey& held : found) {
+    copied_at_[held.name] = offset;
+    rdb_file::Key key = held.dump ? held.decoded(pace) : rdb_file::Key{};
+    if (held.dump && key.value.obstacle.empty()) {
       batch.push_back(std::move(key));
     } else {
-      gone[database].push_back(name);  // the cut-over names those with an obstacle
+      gone[held.name.first].push_back(held.name.second);  // the comparison names an obstacle
     }
   }
   KeyCopier(cluster_, progress_, pace).write(batch, true);
