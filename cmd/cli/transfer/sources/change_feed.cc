@@ -72,7 +72,9 @@ kj::Promise<void> ChangeFeed::receive() {
 // A source drops a silent replica. After a diskless snapshot it also waits for the first report.
 kj::Promise<void> ChangeFeed::report() {
   constexpr kj::Duration kInterval = 100 * kj::MILLISECONDS;
-  output_ = net::encode_command({"REPLCONF", "ACK", std::to_string(acknowledged_)});
+  std::vector<std::string> words = report_;
+  words.push_back(std::to_string(acknowledged_));
+  output_ = net::encode_command(words);
   return stream_->write(output_.data(), output_.size())
       .then([this, kInterval] { return timer_.afterDelay(kInterval); })
       .then([this] { return report(); });
@@ -106,6 +108,9 @@ std::optional<Change> ChangeFeed::next() {
     std::string command = in_lower_case(words[0]);
     if (command == "select" && words.size() == 2) database_ = database_in(words[1]);
     if (!changes_data(command)) continue;
+    if (command == "cluster" && words.size() > 1 && equals_ignoring_case(words[1], "setslot")) {
+      continue;
+    }
     Change change{database_, {words.begin(), words.end()}, offset_};
     change.words[0] = std::move(command);
     return change;

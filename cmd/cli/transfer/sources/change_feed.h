@@ -30,6 +30,10 @@ class ChangeFeed {
   // For the commands before the first SELECT. A replica's snapshot names it.
   void start_in(std::uint64_t database) { database_ = database; }
 
+  // Valkey holds up CLUSTER SETSLOT until each replica of version 8 or later has acknowledged it.
+  // From here on the feed passes for an older one, so that it cannot make a resharding fail.
+  void pass_for_valkey_7() { report_ = {"REPLCONF", "version", "7.2.4", "ACK"}; }
+
   // Why the connection has ended; empty while it lasts.
   const std::string& broken() const { return broken_; }
   // The offset of the last byte that has arrived.
@@ -57,6 +61,7 @@ class ChangeFeed {
   std::string peer_;
   kj::Own<kj::AsyncIoStream> stream_;
   std::string input_;
+  std::vector<std::string> report_{"REPLCONF", "ACK"};  // without the offset
   std::string output_;
   TemporaryFile spool_;
   std::uint64_t read_ = 0;

@@ -158,6 +158,7 @@ SnapshotFile Source::receive_snapshot() {
   const std::int64_t database =
       parse_integer(leading_property(*file, "repl-stream-db")).value_or(0);
   feed_->start_in(static_cast<std::uint64_t>(database));
+  if (is_shard_ && !valkey_version_.empty()) feed_->pass_for_valkey_7();
   feed_checked_ = Progress::Clock::now();
   was_behind_ = false;
   return {"the snapshot of " + link.peer(), std::move(file)};
