@@ -6,10 +6,10 @@ from redis.crc import key_slot
 
 
 class RedisCluster:
-    """Masters with the given ranges of slots. `case` is a Transfer, and gets the first one's URL."""
+    """Masters with the given ranges of slots. `case`, a Transfer, gets the first one's URL."""
 
-    def __init__(self, case, ranges=((0, 8191), (8192, 16383)), options=()):
-        self.case, self.options = case, options
+    def __init__(self, case, ranges=((0, 8191), (8192, 16383))):
+        self.case = case
         self.ports, self.nodes, self.processes, self.owners = [], [], [], {}
         for first, last in ranges:
             self.owners.update(dict.fromkeys(range(first, last + 1), len(self.nodes)))
@@ -21,7 +21,7 @@ class RedisCluster:
         port = self.case.source(
             "--cluster-enabled", "yes", "--cluster-port", bus, "--cluster-config-file",
             f"{bus}.conf", "--dbfilename", f"{bus}.rdb", "--cluster-require-full-coverage", "no",
-            "--cluster-node-timeout", 2000, *self.options)
+            "--cluster-node-timeout", 2000)
         node = client(port).execute_command
         if slots:
             node("CLUSTER", "SET-CONFIG-EPOCH", len(self.nodes) + 1)

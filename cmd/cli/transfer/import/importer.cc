@@ -35,7 +35,7 @@ void require_no_extra_keys(std::uint64_t count) {
 }
 
 std::string Importer::describe_failure(std::uint64_t keys) {
-  const std::string message = counted(keys, "key") + " failed the verification";
+  std::string message = counted(keys, "key") + " failed the verification";
   if (!cluster_.may_evict()) return message;
   return message + "; the cluster evicts keys above its maxmemory, so raise that";
 }

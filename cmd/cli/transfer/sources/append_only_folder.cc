@@ -215,7 +215,7 @@ std::unique_ptr<Snapshot> AppendOnlyFolder::load() {
     for_commands(progress_, files[i], starts[i], [&](Words words) { replay->execute(words); });
   }
   for (const auto& [command, why] : replay->refused()) {
-    progress_.say("cannot replay the command " + command + ": " + why);
+    progress_.say(("cannot replay the command " + command).append(": ").append(why));
   }
   refused_commands_ = replay->refused().size();
   Spool spool;
