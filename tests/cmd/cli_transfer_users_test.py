@@ -51,6 +51,20 @@ class Users(Isolated):
                  "--mirror")
         self.assertEqual(set(ours("ACL", "USERS")), set(theirs("ACL", "USERS")))
 
+    def test_a_denied_command_gets_no_substitute(self):
+        source = client(self.source()).execute_command
+        for name, rules in [("reader", "~* +@read"), ("sessions", "~* +@all -keys -scan -del"),
+                            ("selected", "(~* +@read -scan)")]:
+            source("ACL", "SETUSER", name, "on", f">{name}-word", *rules.split())
+        source("SET", "session:secret", 1)
+        self.imported(self.url, "--users")
+        scan = ("SYNCHRODB.SCAN", 0, "", "", 10)
+        self.assertIn("session:secret", str(self.login(self.port, "reader")(*scan)))
+        for name, words in [("sessions", scan), ("selected", scan),
+                            ("sessions", ("DELEX", "session:secret"))]:
+            with self.assertRaises(redis.exceptions.NoPermissionError):
+                self.login(self.port, name)(*words)
+
     def test_names_a_user_that_is_refused_and_does_not_leave_default_open(self):
         port = self.source()
         source = client(port).execute_command

@@ -1,6 +1,7 @@
 #include "cmd/cli/transfer/import/user_rights.h"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +12,19 @@
 
 namespace synchrodb::cli::transfer {
 namespace {
+
+// A command that a source may lack, and one of every Redis whose work it also does.
+constexpr std::array<std::pair<const char*, const char*>, 9> kSubstitutes{{
+    {"synchrodb.scan", "scan"},
+    {"synchrodb.scan", "get"},
+    {"synchrodb.require", "get"},
+    {"digest", "get"},
+    {"delex", "del"},
+    {"delifeq", "del"},
+    {"hgetdel", "hget"},
+    {"hgetdel", "hdel"},
+    {"msetex", "mset"},
+}};
 
 bool is_command_rule(std::string_view rule) {
   return rule.starts_with('+') || rule.starts_with('-');
@@ -117,13 +131,11 @@ std::vector<std::string> login_rules(const UserRights& user) {
 
 // Redis 6 lists "config" where later versions list "config|get" and its siblings.
 RightsTranslator::RightsTranslator(Categories from, Categories to)
-    : from_(without_containers(std::move(from))),
-      to_(without_containers(std::move(to))),
-      shared_(all_commands(to_)) {
+    : from_(without_containers(std::move(from))), to_(without_containers(std::move(to))) {
   const std::set<std::string> known = all_commands(from_);
-  std::erase_if(shared_, [&known](const std::string& name) {
-    return !known.contains(name) && !known.contains(container_of(name));
-  });
+  for (const std::string& name : all_commands(to_)) {
+    (known.contains(name) || known.contains(container_of(name)) ? shared_ : added_).insert(name);
+  }
 }
 
 // A rule may also name the first argument of a command.
@@ -139,6 +151,17 @@ std::set<std::string> RightsTranslator::calls_to_judge(const Rules& one, const R
   return calls;
 }
 
+// Otherwise "+@read -scan" would list all keys with SYNCHRODB.SCAN.
+std::set<std::string> RightsTranslator::substitutes_to_deny(const Rules& original,
+                                                            const Rules& copy) const {
+  std::set<std::string> names;
+  for (const auto& [substitute, command] : kSubstitutes) {
+    if (!added_.contains(substitute) || allows_call(original, command, from_)) continue;
+    if (allows_call(copy, substitute, to_)) names.insert(substitute);
+  }
+  return names;
+}
+
 std::vector<std::string> RightsTranslator::rules_for(const UserRights& user) const {
   std::vector<std::string> result = login_rules(user);
   result.insert(result.begin(), "reset");
@@ -148,6 +171,8 @@ std::vector<std::string> RightsTranslator::rules_for(const UserRights& user) con
       const bool allowed = allows_call(original, call, from_);
       if (allowed != allows_call(rules, call, to_)) rules.push_back((allowed ? "+" : "-") + call);
     }
+    for (const std::string& name : substitutes_to_deny(original, rules))
+      rules.push_back("-" + name);
     if (&original == &user.selectors.front()) {
       result.insert(result.end(), rules.begin(), rules.end());
       continue;
@@ -174,6 +199,8 @@ std::string RightsTranslator::difference(const UserRights& original, const UserR
         return "its right to " + call;
       }
     }
+    const std::set<std::string> substitutes = substitutes_to_deny(wanted, held);
+    if (!substitutes.empty()) return "its right to " + *substitutes.begin();
   }
   return "";
 }

@@ -28,7 +28,8 @@ Users parse_users(const std::vector<std::string>& lines);
 // The arguments of ACL SETUSER that set whether and how the user logs in.
 std::vector<std::string> login_rules(const UserRights& user);
 
-// Relates the rights at two servers, over the commands that both have.
+// Relates the rights at two servers, over the commands that both have. A command that only the
+// second has is denied if it does the work of one that is denied at the first.
 class RightsTranslator {
  public:
   RightsTranslator(Categories from, Categories to);
@@ -42,10 +43,12 @@ class RightsTranslator {
   using Rules = std::vector<std::string>;
 
   std::set<std::string> calls_to_judge(const Rules& one, const Rules& other) const;
+  std::set<std::string> substitutes_to_deny(const Rules& original, const Rules& copy) const;
 
   Categories from_;
   Categories to_;
   std::set<std::string> shared_;  // by their names in `to_`
+  std::set<std::string> added_;   // only `to_` has them
 };
 
 }  // namespace synchrodb::cli::transfer
