@@ -80,10 +80,17 @@ class Users(Isolated):
         self.assertEqual(self.login(self.port, "default")("ACL", "USERS"), [b"default"])
 
     def test_the_comparison_notices_a_password_that_the_source_lacks(self):
-        self.source()
+        source = client(self.source()).execute_command
         self.do("CONFIG", "SET", "requirepass", "word")
         self.imported(self.url, "--users", code=FAILED, SYNCHRODB_PASSWORD="word")
         self.assertIn("the node has a requirepass", self.said)
+
+        source("ACL", "SETUSER", "admin", "on", ">admin-word", "~*", "+@all")
+        source("ACL", "SETUSER", "default", "off")
+        self.imported(self.url.replace("//", "//admin:admin-word@"), "--users",
+                      SYNCHRODB_PASSWORD="word")
+        with self.assertRaisesRegex(redis.RedisError, "invalid username-password"):
+            client(self.port, password="word").execute_command("PING")
 
     def test_changes_no_user_unless_the_data_is_complete(self):
         source = client(self.source()).execute_command

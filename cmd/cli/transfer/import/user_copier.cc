@@ -57,6 +57,10 @@ std::optional<Categories> read_categories(Peer& server) {
   return categories;
 }
 
+bool is_open(const UserRights& user) {
+  return user.enabled && user.nopass;
+}
+
 std::string describe_user(const std::string& name) {
   std::string text = "the user ";
   append_quoted(name, text);
@@ -106,7 +110,7 @@ class UserCopy {
                                                    : "that it is missing";
       if (what.empty()) {
         ++tally.verified;
-      } else if (name == kDefaultUser && rights.nopass && !held.at(name).nopass) {
+      } else if (name == kDefaultUser && is_open(rights) && !held.at(name).nopass) {
         problems_[name] = "it has no password in the source, but the node has a requirepass";
       } else {
         problems_[name] = "its copy differs in " + what;
@@ -143,8 +147,7 @@ class UserCopy {
     const Users held = read_users(cluster_);
     if (!held.contains(name)) return;
     // The source's data must not lie open because its default user has a rule that is refused.
-    const bool closes = name == kDefaultUser && held.at(name).enabled && held.at(name).nopass &&
-                        !(rights.enabled && rights.nopass);
+    const bool closes = name == kDefaultUser && is_open(held.at(name)) && !is_open(rights);
     if (closes) require_done(set_user(cluster_, name, login_rules(rights)));
     problems_[name] += closes ? "; it logs in as in the source, but keeps its earlier rights"
                               : "; it keeps its earlier rights";

@@ -186,7 +186,9 @@ std::vector<std::string> RightsTranslator::rules_for(const UserRights& user) con
 
 std::string RightsTranslator::difference(const UserRights& original, const UserRights& copy) const {
   if (original.enabled != copy.enabled) return "whether it is enabled";
-  if (original.nopass != copy.nopass || original.password_hashes != copy.password_hashes) {
+  // A node with a requirepass hides the default user's nopass. Nobody logs in as a disabled user.
+  const bool same_nopass = original.nopass == copy.nopass || (original.nopass && !copy.enabled);
+  if (!same_nopass || original.password_hashes != copy.password_hashes) {
     return "its passwords";
   }
   if (original.selectors.size() != copy.selectors.size()) return "its selectors";
