@@ -92,6 +92,12 @@ class Users(Isolated):
         with self.assertRaisesRegex(redis.RedisError, "invalid username-password"):
             client(self.port, password="word").execute_command("PING")
 
+    def test_warns_if_the_source_opens_the_cluster(self):
+        self.source()
+        self.do("ACL", "SETUSER", "default", ">word")
+        self.imported(self.url, "--users", SYNCHRODB_PASSWORD="word")
+        self.assertIn("anybody can log in", self.said)
+
     def test_changes_no_user_unless_the_data_is_complete(self):
         source = client(self.source()).execute_command
         source("SET", "key", "theirs")

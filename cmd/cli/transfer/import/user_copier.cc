@@ -85,7 +85,13 @@ class UserCopy {
     for (const auto& [name, rights] : wanted_) {
       if (name != kDefaultUser) write_user(name, rights);
     }
-    if (wanted_.contains(kDefaultUser)) write_user(kDefaultUser, wanted_.at(kDefaultUser));
+    if (!wanted_.contains(kDefaultUser)) return;
+    write_user(kDefaultUser, wanted_.at(kDefaultUser));
+    const Users held = read_users(cluster_);
+    if (held.contains(kDefaultUser) && is_open(held.at(kDefaultUser))) {
+      progress_.say(
+          "warning: as in the source, the default user has no password: anybody can log in");
+    }
   }
 
   void handle_others(bool deletes) {
