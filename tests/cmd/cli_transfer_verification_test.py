@@ -107,6 +107,17 @@ class CutOvers(Transfer):
         self.assertEqual(self.cut_over(process)["verified"], 1)
         self.assertEqual(list(contents(self.port)), [(0, b"key")])
 
+    def test_notices_a_clients_key_in_a_database_that_the_source_uses_later(self):
+        port = self.source()
+        source = client(port).execute_command
+        source("SET", "key", 1)
+        process = self.follow("--mirror")
+        client(self.port, 9).execute_command("SET", "of a client", 1)
+        self.until(lambda: calls(source, "dump") == 1)  # compared in database 0 only
+        client(port, 9).execute_command("SET", "of the source", 1)
+        self.cut_over(process)
+        self.assert_same(contents(self.port), contents(port))
+
     def test_fails_if_a_key_is_deleted_before_the_second_snapshot(self):
         source = client(self.source()).execute_command
         source("SET", "token", "valid")

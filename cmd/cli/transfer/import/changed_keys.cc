@@ -33,8 +33,12 @@ void ChangedKeys::lose_track(const std::string& why) {
 }
 
 void ChangedKeys::add(const KeyName& key, bool by_source) {
+  if (is_complete() && by_source && key.first < kDatabases && !databases_.contains(key.first)) {
+    // From here on, a client's earlier keys in that database would pass for the source's.
+    check_databases();
+    databases_.insert(key.first);
+  }
   if (!is_complete()) return;
-  if (by_source && key.first < kDatabases) databases_.insert(key.first);
   for (Keys* keys : {&aging_, &quiet_, &deferred_}) {
     if (const auto earlier = keys->extract(key)) by_source = by_source || earlier.mapped();
   }

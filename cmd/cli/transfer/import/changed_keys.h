@@ -26,6 +26,7 @@ class ChangedKeys {
   bool is_complete() const { return link_.has_value(); }
   void lose_track(const std::string& why);
 
+  // A write of the source is to be added before it is replayed.
   void add(const KeyName& key, bool by_source);
   // Adds the keys that the cluster has reported. To be called several times a second.
   void poll();
