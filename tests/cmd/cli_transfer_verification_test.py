@@ -145,6 +145,18 @@ class CutOvers(Transfer):
         self.do("CLIENT", "UNPAUSE")
         self.assertIn("such as del", self.finished(process, code=FAILED)["error"])
 
+    def test_needs_no_transaction_at_the_source_to_undo_a_clients_change(self):
+        source = client(self.source()).execute_command
+        source("SET", "key", "theirs")
+        source("ACL", "SETUSER", "mover", "on", ">word", "~*",
+               *"+info +psync +replconf +select +@read".split())
+        self.url = self.url.replace("//", "//mover:word@")
+        process = self.follow()
+        self.do("SET", "key", "ours")
+        self.cut_over(process)
+        self.assertIn("compare all keys", self.said)
+        self.assertEqual(self.do("GET", "key"), b"theirs")
+
     def test_goes_on_after_a_broken_link(self):
         port = self.source("--repl-backlog-size", 16384)
         source = client(port).execute_command

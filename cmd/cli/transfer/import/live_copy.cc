@@ -178,7 +178,9 @@ void LiveCopy::rewrite(const Differences& differences) {
     ++(difference.only_in_cluster ? importer_.tally().deleted : importer_.tally().written);
     changed_.add(difference.key, false);
   }
-  for (std::size_t i = 0; i < followers_.size(); ++i) followers_[i].copy_again(by_master[i]);
+  read_source([&] {
+    for (std::size_t i = 0; i < followers_.size(); ++i) followers_[i].copy_again(by_master[i]);
+  });
   last_write_ = Progress::Clock::now();
 }
 
