@@ -90,6 +90,12 @@ class AppendOnlyFolders(Held):
         base, = (self.folder / "appendonlydir").glob("*.base.rdb")
         shutil.copy(base, self.folder / "base.rdb")
         self.assertIn("import the folder", self.imported("base.rdb", code=USAGE)["error"])
+        (self.folder / "alone.manifest").write_text("file base.rdb seq 1 type b\n")
+        self.assertEqual(self.imported("alone.manifest")["keys"], 0)
+
+    def test_ignores_another_programs_manifest_beside_a_file(self):
+        (self.folder / "in.rdb.manifest").write_text('{"sha256": "00"}\n')
+        self.assertEqual(self.imported(self.file(rdb(*strings(2))))["verified"], 2)
 
     def test_replays_commands_behind_the_base_and_those_that_read_other_keys(self):
         self.imported(self.written_folder(

@@ -54,6 +54,16 @@ std::vector<fs::path> read_manifest(const fs::path& manifest) {
   return paths;
 }
 
+// Other programs write manifests too, such as "dump.rdb.manifest" beside a backup.
+bool names_file(const fs::path& manifest, const std::string& name) {
+  try {
+    return std::ranges::any_of(read_manifest(manifest),
+                               [&name](const fs::path& file) { return file.filename() == name; });
+  } catch (const Failure&) {
+    return false;
+  }
+}
+
 std::vector<fs::path> manifests_in(const fs::path& folder) {
   std::vector<fs::path> found;
   std::error_code error;
@@ -181,9 +191,8 @@ std::optional<fs::path> find_manifest(const std::string& path) {
   // Redis names the files of "appendonly.aof.manifest" like "appendonly.aof.2.base.rdb".
   const std::string name = fs::path(path).filename();
   for (const fs::path& manifest : manifests_in(fs::path(path).parent_path() / ".")) {
-    if (!name.starts_with(manifest.stem().string())) continue;
-    for (const fs::path& file : read_manifest(manifest)) {
-      if (file.filename() == name) return manifest.lexically_normal();
+    if (name.starts_with(manifest.stem().string()) && names_file(manifest, name)) {
+      return manifest.lexically_normal();
     }
   }
   return std::nullopt;
