@@ -114,6 +114,11 @@ class AppendOnlyFolders(Held):
         self.assertIn("cannot replay the command json.set", self.said)
         self.assertIn('key "key:1" of database 0: its command lpush fails: WRONGTYPE', self.said)
 
+    def test_names_a_key_whose_expiry_is_a_duration(self):
+        summary = self.imported(self.written_folder(commands(
+            "SET a 1 EX 1000", "SET b 1", "PEXPIRE b 1000000", "SET ex px"), b""), code=FAILED)
+        self.assertEqual((summary["unsupported"], self.do("KEYS", "*")), (2, [b"ex"]))
+
     def test_refuses_a_damaged_folder_before_it_writes(self):
         whole = commands("SET a 1", "SET b 2")
         for increments, reason in [

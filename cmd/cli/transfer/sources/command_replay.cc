@@ -46,6 +46,20 @@ void drop_limit(const std::string& name, std::vector<std::string_view>& words) {
   }
 }
 
+// Redis 7 writes only points in time, but its base may be the append-only file of an older version.
+// The replay's own time would make such a key expire at once.
+bool expires_after_duration(std::string_view name, Words words) {
+  const auto has_option = [words](std::size_t from, std::string_view option) {
+    return std::ranges::any_of(words.subspan(from), [option](std::string_view word) {
+      return equals_ignoring_case(word, option);
+    });
+  };
+  if (name == "restore") return words[2] != "0" && !has_option(4, "absttl");
+  if (name == "set") return has_option(3, "ex") || has_option(3, "px");
+  if (name == "getex") return has_option(2, "ex") || has_option(2, "px");
+  return name == "setex" || name == "psetex" || name == "expire" || name == "pexpire";
+}
+
 std::vector<std::string_view> as_from_client(Words command) {
   std::vector<std::string_view> words(command.begin(), command.end());
   const std::string name = in_lower_case(words[0]);
@@ -132,6 +146,10 @@ void CommandReplay::execute_with_keys(const std::string& name, Words command) {
   }
   const bool deletes = name == "del" || name == "unlink";
   std::string obstacle;
+  if (expires_after_duration(spec->name, command)) {
+    obstacle =
+        name + " gives it an expiry from an unknown time on; rewrite the files with BGREWRITEAOF";
+  }
   for (const KeyName& key : keys) {
     if (deletes) obstacles_.erase(key);
     if (obstacles_.contains(key)) obstacle = name + " combines it with a key that is left out";
