@@ -8,7 +8,7 @@ import time
 
 import cli_support
 import rdb_samples
-from cli_support import DEADLINE, FAILED, USAGE
+from cli_support import DEADLINE, FAILED, NO_CONNECTION, USAGE
 from cli_transfer_test import Transfer, calls, rdb, strings
 from rdb_samples import FAR_MS, LIBRARY, client, contents
 from redis_cluster import RedisCluster
@@ -225,6 +225,20 @@ class RedisClusters(Held):
         source.nodes[1]("CLUSTER", "DELSLOTSRANGE", 16380, 16383)
         self.assertIn("no master for 4 slots, such as 16380 to 16383",
                       self.imported(self.url, code=FAILED)["error"])
+
+    def test_imports_each_master_in_turn_as_a_user_that_may_only_replicate(self):
+        source = self.filled()
+        for node in source.nodes:
+            node("ACL", "SETUSER", "mover", "on", ">word", "+info", "+psync", "+replconf")
+        for port in source.ports:
+            url = f"redis://mover:word@127.0.0.1:{port}"
+            self.assertTrue(self.imported(url)["one_shard"])
+            self.assertIn("import each of its masters", self.said)
+        self.assertIn("CLUSTER NODES", self.imported(url, "--mirror", code=FAILED)["error"])
+        self.assert_same(contents(self.port), source.contents())
+        self.assertNotIn("one_shard", self.imported(self.url))
+        self.end(source.processes[1])
+        self.assertIn("--shard", self.imported(self.url, code=NO_CONNECTION)["error"])
 
     def test_follows_through_a_resharding_a_flush_and_a_fail_over(self):
         source = self.filled()

@@ -23,7 +23,11 @@ namespace {
 class Import {
  public:
   Import(const Context& context, const ImportOptions& options)
-      : context_(context), options_(options), progress_(context), scans_(options.scan) {}
+      : context_(context),
+        options_(options),
+        progress_(context),
+        scans_(options.scan),
+        one_shard_(options.one_shard) {}
 
   int run() {
     try {
@@ -79,10 +83,25 @@ class Import {
     Result<std::unique_ptr<net::Dialer>> dialer = net::Dialer::make(context_.io, std::move(dial));
     if (!dialer) throw Failure(dialer.error().message, kExitUsage);
     source_dialer_ = std::move(dialer).value();
-    source_.emplace(progress_, *source_dialer_, url.value(), options_.one_shard);
+    connect_to_masters(url.value());
     if (source_->masters().size() > 1) {
       progress_.say("note: this is a Redis Cluster; importing its " +
                     counted(source_->masters().size(), "master"));
+    }
+  }
+
+  // Version 0.3.0 imported each master in turn, with a user that needed no CLUSTER NODES. Those
+  // command lines still work.
+  void connect_to_masters(const SourceUrl& url) {
+    try {
+      source_.emplace(progress_, *source_dialer_, url, one_shard_);
+    } catch (const SlotsRefused& refusal) {
+      if (options_.follow || options_.mirror || options_.users || options_.scan) throw;
+      progress_.say(
+          std::string("warning: ") + refusal.what() +
+          ", so only this shard is imported; allow that command, or import each of its masters");
+      one_shard_ = true;
+      source_.emplace(progress_, *source_dialer_, url, one_shard_);
     }
   }
 
@@ -265,7 +284,7 @@ class Import {
   std::string aftermath() const {
     if (!has_written_) return "Nothing was written.";
     std::string flag;
-    if (source_ && owns_cluster_ && !options_.mirror && !options_.one_shard) {
+    if (source_ && owns_cluster_ && !options_.mirror && !one_shard_) {
       flag = " with --mirror, unless clients have written to the cluster";
     } else if ((source_ || folder_) && !replaces()) {
       flag = ", with --replace if the source has changed";
@@ -277,6 +296,8 @@ class Import {
 
   void print_summary(const Tally& tally) const {
     const double seconds = std::chrono::duration<double>(Progress::Clock::now() - begin_).count();
+    const bool is_part = one_shard_ && source_->is_sharded();
+    const std::string scope = is_part ? " of one shard" : "";
     if (context_.options.format == Format::kJson) {
       Json summary{{"keys", keys_},
                    {"verified", tally.verified},
@@ -290,12 +311,13 @@ class Import {
                    {"users", users_.verified},
                    {"refused_users", users_.refused},
                    {"seconds", seconds}};
+      if (is_part) summary["one_shard"] = true;
       if (options_.follow) summary["cut_over_seconds"] = cut_over_seconds_;
       print_json(summary);
     } else if (options_.dry_run) {
-      print("Checked " + counted(keys_, "key") + ". Nothing was written.\n");
+      print("Checked " + counted(keys_, "key") + scope + ". Nothing was written.\n");
     } else {
-      print("Verified " + counted(tally.verified, "key") +
+      print("Verified " + counted(tally.verified, "key") + scope +
             (options_.users ? " and " + counted(users_.verified, "user") : "") + " in " +
             format_span(seconds) + " (written: " + std::to_string(tally.written) + ", deleted: " +
             std::to_string(tally.deleted) + ", expired: " + std::to_string(tally.expired) +
@@ -331,6 +353,7 @@ class Import {
   std::unique_ptr<Snapshot> snapshot_;  // null while the source is followed
   std::optional<LiveCopy> live_;
   bool scans_;
+  bool one_shard_;
   bool has_written_ = false;
   bool owns_cluster_ = false;            // all its keys came from the source
   std::set<std::string> own_libraries_;  // the cluster had them before, and keeps them

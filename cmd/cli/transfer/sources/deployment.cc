@@ -38,8 +38,14 @@ Deployment::Deployment(Progress& progress, net::Dialer& dialer, SourceUrl url, b
     : progress_(progress), dialer_(dialer), url_(std::move(url)) {
   masters_.push_back(std::make_unique<Source>(progress_, dialer_, url_.endpoint));
   if (!is_sharded() || one_shard) return;
-  slots_ = read_owners();
-  connect_to_masters();
+  try {
+    slots_ = read_owners();
+    connect_to_masters();
+  } catch (const Outage& outage) {
+    throw Outage(outage.what() +
+                 std::string("; if the masters of this Redis Cluster are reached at other "
+                             "addresses than they announce, import each with --shard"));
+  }
 }
 
 // The node that was named may be gone, so the masters are asked as well.

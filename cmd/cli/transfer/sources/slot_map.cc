@@ -26,8 +26,7 @@ std::vector<NodeLine> read_nodes(Link& link) {
   link.send({"CLUSTER", "NODES"});
   const Reply reply = link.receive();
   if (reply.has_error_code("NOPERM")) {
-    throw Failure(link.peer() + " belongs to a Redis Cluster, and refuses: " + reply.text() +
-                  "; allow CLUSTER NODES, or import this node alone with --shard");
+    throw SlotsRefused(link.peer() + " belongs to a Redis Cluster, and refuses CLUSTER NODES");
   }
   if (reply.kind() != Reply::Kind::kBulk) link.refused(reply);
   std::vector<NodeLine> nodes;

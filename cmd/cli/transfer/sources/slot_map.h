@@ -5,9 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "cmd/cli/transfer/failure.h"
 #include "cmd/cli/transfer/link.h"
 
 namespace synchrodb::cli::transfer {
+
+// The user may not ask a node of a Redis Cluster for its slots.
+class SlotsRefused : public Failure {
+ public:
+  explicit SlotsRefused(const std::string& message) : Failure(message) {}
+};
 
 struct SlotOwners {
   struct Master {
