@@ -30,8 +30,20 @@ class ChangeFeed {
   // For the commands before the first SELECT. A replica's snapshot names it.
   void start_in(std::uint64_t database) { database_ = database; }
 
-  // The next command that changes data, if one has arrived. MULTI and EXEC are dropped. Throws once
-  // the connection has ended and all is taken.
+  // Valkey holds up CLUSTER SETSLOT until each replica of version 8 or later has acknowledged it.
+  // From here on the feed passes for an older one, so that it cannot make a resharding fail.
+  void pass_for_valkey_7() { report_ = {"REPLCONF", "version", "7.2.4", "ACK"}; }
+
+  // Why the connection has ended; empty while it lasts.
+  const std::string& broken() const { return broken_; }
+  // The offset of the last byte that has arrived.
+  std::int64_t received() const { return received_; }
+  // Closes the connection, so that received() stands still.
+  void disconnect(std::string why);
+  // After disconnect(), takes over a link on which the stream goes on behind received().
+  void resume(Link& link);
+
+  // The next command that changes data, if one has arrived. MULTI and EXEC are dropped.
   std::optional<Change> next();
 
   // Of what next() has passed.
@@ -49,14 +61,17 @@ class ChangeFeed {
   std::string peer_;
   kj::Own<kj::AsyncIoStream> stream_;
   std::string input_;
+  std::vector<std::string> report_{"REPLCONF", "ACK"};  // without the offset
   std::string output_;
   TemporaryFile spool_;
   std::uint64_t read_ = 0;
   RequestParser parser_;
   std::uint64_t database_ = 0;
   std::int64_t offset_;
+  std::int64_t received_;
   std::int64_t acknowledged_ = 0;
-  std::optional<Failure> ended_;
+  std::string broken_;
+  std::optional<Failure> spool_failure_;
   kj::Promise<void> running_ = nullptr;
 };
 
