@@ -91,7 +91,7 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
 }
 
 RespConnection::~RespConnection() {
-  server_.commands_.take_leave(client_);
+  server_.commands_.stop_pushes(client_);
   deliveries_->end();
   server_.connections_.erase(client_.id);
 }

@@ -9,7 +9,7 @@
 namespace synchrodb {
 namespace {
 
-// Redis 8.8, its modules or Valkey 9.1 have these commands and categories.
+// Redis 6.2 or 8.8, its modules or Valkey 9.1 have these commands and categories.
 constexpr std::string_view kOnlyInOtherServers =
     "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk arcount ardel ardelrange "
     "arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring "
@@ -18,11 +18,11 @@ constexpr std::string_view kOnlyInOtherServers =
     "cluster|delslotsrange cluster|flushslot cluster|flushslots cluster|getslotmigrations "
     "cluster|migrateslots cluster|migration cluster|saveconfig cluster|set-config-epoch "
     "cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help "
-    "commandlog|len commandlog|reset hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start "
-    "hotkeys|stop increx migrate module|load module|loadex module|unload pfdebug pfselftest psync "
-    "replconf restore-asking script|debug script|show sync trimslots vadd vcard vdim vemb "
-    "vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex "
-    "xidmprecord xnack";
+    "commandlog|len commandlog|reset host: hotkeys hotkeys|get hotkeys|help hotkeys|reset "
+    "hotkeys|start hotkeys|stop increx migrate module|load module|loadex module|unload pfdebug "
+    "pfselftest post psync replconf restore-asking script|debug script|show stralgo sync trimslots "
+    "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim "
+    "xackdel xcfgset xdelex xidmprecord xnack";
 
 bool is_of_other_server(std::string_view name) {
   // The commands of modules have a prefix, as in "json.get".

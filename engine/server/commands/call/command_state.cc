@@ -68,7 +68,7 @@ void CommandState::on_users_changed() {
       const bool tracks = client->tracking != nullptr && client->tracking->on();
       if (!is_subscribed(*client) && !client->monitors && !tracks && !client->blocked) continue;
     }
-    take_leave(*client);
+    stop_pushes(*client);
     (client->executing && !client->blocked ? client->close_after_reply : client->close_at_once) =
         true;
     context_.close(*client);
@@ -91,7 +91,7 @@ void CommandState::note_denial(const ClientState& client, std::string_view reaso
                 std::move(user), client_line(client, now), now});
 }
 
-void CommandState::take_leave(ClientState& client) {
+void CommandState::stop_pushes(ClientState& client) {
   if (client.subscriber != nullptr) context_.subscriptions().leave(*client.subscriber);
   client.sentinel_patterns.clear();
   if (client.tracking != nullptr) client.tracking->stop();

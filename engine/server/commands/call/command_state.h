@@ -21,8 +21,8 @@ class CommandState {
 
   // For a new connection: whether it has to give a password is decided now, as in Redis.
   void greet(ClientState& client);
-  // The connection ends.
-  void take_leave(ClientState& client);
+  // Ends the subscriptions, tracking and monitoring of a connection that closes or is reset.
+  void stop_pushes(ClientState& client);
   // Whether a client needs no password.
   bool is_open() { return context_.users().is_open(context_.password()); }
   bool needs_password(const ClientState& client) { return !client.authenticated && !is_open(); }

@@ -89,7 +89,7 @@ Reply quit(ServerCall& call) {
 Reply reset(ServerCall& call) {
   ClientState& client = call.client;
   if (is_subscribed(call.client)) call.client.uncounted = Uncounted::kRemoved;
-  call.commands.take_leave(client);
+  call.commands.stop_pushes(client);
   client.session.reset();
   client.queued.clear();
   client.replies.reset();
