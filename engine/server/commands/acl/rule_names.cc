@@ -17,12 +17,12 @@ constexpr std::string_view kOnlyInOtherServers =
     "cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations cluster|delslots "
     "cluster|delslotsrange cluster|flushslot cluster|flushslots cluster|getslotmigrations "
     "cluster|migrateslots cluster|migration cluster|saveconfig cluster|set-config-epoch "
-    "cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help "
-    "commandlog|len commandlog|reset host: hotkeys hotkeys|get hotkeys|help hotkeys|reset "
-    "hotkeys|start hotkeys|stop increx migrate module|load module|loadex module|unload pfdebug "
-    "pfselftest post psync replconf restore-asking script|debug script|show stralgo sync trimslots "
-    "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim "
-    "xackdel xcfgset xdelex xidmprecord xnack";
+    "cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len commandlog|reset "
+    "host: hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop increx "
+    "migrate module|load module|loadex module|unload pfdebug pfselftest post psync replconf "
+    "restore-asking script|debug script|show stralgo sync trimslots vadd vcard vdim vemb vgetattr "
+    "vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex "
+    "xidmprecord xnack";
 
 bool is_of_other_server(std::string_view name) {
   // The commands of modules have a prefix, as in "json.get".

@@ -342,7 +342,8 @@ constexpr ServerCommand kCluster[] = {
                    "List replica nodes of the specified master node.", "3.0.0", "O(1)",
                    "nondeterministic_output"),
     server_command(
-        kGroup, "cluster|slot-stats", -4, kLoading | kStale | kMayPark, &cluster_slot_stats,
+        kGroup, "cluster|slot-stats", -4, kLoading | kStale | kMayPark | kAsksLeader,
+        &cluster_slot_stats,
         "<SLOTSRANGE start-slot end-slot | ORDERBY KEY-COUNT [LIMIT limit] [ASC | DESC]>",
         "Return the number of keys in each slot of this node.", "8.2.0",
         "O(N) where N is the number of keys in the slots",
