@@ -46,6 +46,7 @@ Result<PlanShape> SystemUnderTest::shape(const ShapeFlags& flags) const {
 Result<Plan> SystemUnderTest::load_plan(const ShapeFlags& flags, const std::string& path) const {
   Result<Plan> plan = flags.load_plan(path);
   if (!plan) return plan;
+  if (Result<> alone = check_self_contained(plan.value()); !alone) return alone.error();
   if (plugin_) return plugin_->adopt(std::move(plan).value());
   if (!plan.value().needs_protocol()) return plan;
   return Error{ErrorCode::kInvalid,

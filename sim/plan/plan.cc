@@ -334,6 +334,16 @@ Result<> check_tolerated(const Plan& plan) {
   return {};
 }
 
+// They are printed in errors, so none may steer a terminal.
+Result<> check_needs(const Plan& plan) {
+  const auto is_control = [](unsigned char byte) { return byte < ' ' || byte == 0x7f; };
+  for (std::size_t i = 0; i < plan.needs.size(); ++i) {
+    if (plan.needs[i].empty() || std::ranges::any_of(plan.needs[i], is_control))
+      return invalid("needs[" + std::to_string(i) + "]", "must be one line of text");
+  }
+  return {};
+}
+
 Result<> check_fault_words(const PlanShape& shape) {
   for (const std::string& word : shape.faults) {
     if (word == "none" || word == "all") {
@@ -407,7 +417,16 @@ Result<> validate(const Plan& plan) {
   if (Result<> r = check_code(plan); !r) return r;
   if (Result<> r = check_branches(plan); !r) return r;
   if (Result<> r = check_tolerated(plan); !r) return r;
+  if (Result<> r = check_needs(plan); !r) return r;
   return check_defect(plan.defect);
+}
+
+Result<> check_self_contained(const Plan& plan) {
+  if (plan.needs.empty()) return {};
+  std::string text = "plan: alone it would be another run than the one that was saved. It needs";
+  for (const std::string& need : plan.needs) text += "\n  " + need;
+  return Error{ErrorCode::kInvalid,
+               text + "\nRun it with its Test in Python: test.simulate(plan=plan)"};
 }
 
 Result<> validate(const PlanShape& shape) {

@@ -112,6 +112,11 @@ struct Plan {
   // workload decides.
   std::optional<std::vector<PlannedOperation>> operations{};
 
+  // What the run was made with besides this plan, one line each: a Python workload, a checker, an
+  // invariant. Without these it would be another run, so only whoever has them may run the plan.
+  // Stands in JSON only where there are some.
+  std::vector<std::string> needs{};
+
   bool needs_protocol() const { return !protocol.empty() || operations.has_value(); }
 
   bool operator==(const Plan&) const = default;
@@ -150,6 +155,8 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& shape);
 // Checks names, ranges and shape; an error names the field ("faults[3].fault: unknown fault …").
 Result<> validate(const Plan& plan);
 Result<> validate(const PlanShape& shape);
+// For whoever has nothing but the plan. The error names Plan::needs.
+Result<> check_self_contained(const Plan& plan);
 
 // JSON with a fixed field order; times are texts such as "1.5s". read_plan rejects what validate()
 // rejects, unknown and repeated fields, another version and truncated text. A workload without a

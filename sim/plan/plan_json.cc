@@ -335,6 +335,7 @@ Plan read_fields(const Json& json, std::string& problem) {
   fields.read("beyond_budget", plan.beyond_budget);
   fields.read("tolerated", plan.tolerated);
   read_protocol_parts(fields, plan, problem);
+  fields.read("needs", plan.needs);
   fields.refuse_unknown();
   return plan;
 }
@@ -398,6 +399,7 @@ std::string write_plan(const Plan& plan) {
   json["beyond_budget"] = plan.beyond_budget;
   if (!plan.tolerated.empty()) json["tolerated"] = plan.tolerated;
   write_protocol_parts(plan, json);
+  if (!plan.needs.empty()) json["needs"] = plan.needs;
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

@@ -188,7 +188,9 @@ const std::vector<Field<Plan>>& plan_fields() {
       field("tolerated", &Plan::tolerated,
             "names of property_table(): contradictions are counted and do not end the run"),
       protocol_field(),
-      operations_field()};
+      operations_field(),
+      field("needs", &Plan::needs,
+            "what the run was made with besides the plan; only a Test that has these runs it")};
   return fields;
 }
 

@@ -45,6 +45,8 @@ Recording run(const py::object& plan, const py::object& history, const py::objec
   if (!py::isinstance<Plan>(plan)) refuse_type("plan", "a Plan", plan);
   if (plan.cast<const Plan&>().needs_protocol())
     refuse_value("plan", "it is for a protocol's nodes; run it with their Test");
+  if (const Result<> alone = sim::check_self_contained(plan.cast<const Plan&>()); !alone)
+    throw Failure(alone.error());
   RunOptions options;
   Recording recording = record(to_wishes(trace, messages, sample_every, log), options);
   if (to_bool(history, "history")) record_history(recording, options);

@@ -86,6 +86,20 @@ TEST(PlanJson, WhatIsToleratedStandsInItOnlyWhereSomethingIs) {
   EXPECT_EQ(write_plan(plan).find("tolerated"), std::string::npos);
 }
 
+TEST(PlanJson, APlanThatNeedsMoreNamesIt) {
+  Plan plan = rich_plan();
+  EXPECT_TRUE(check_self_contained(plan));
+  EXPECT_EQ(write_plan(plan).find("needs"), std::string::npos);
+  plan.needs = {"workload shop.orders()", "invariant stock_is_positive"};
+  const Result<Plan> again = read_plan(write_plan(plan));
+  ASSERT_TRUE(again) << again.error().message;
+  const Result<> alone = check_self_contained(again.value());
+  ASSERT_FALSE(alone);
+  for (const std::string& need : plan.needs)
+    EXPECT_NE(alone.error().message.find(need), std::string::npos);
+  EXPECT_EQ(error_of(with("/needs", {"two\nlines"})), "plan: needs[0]: must be one line of text");
+}
+
 TEST(PlanJson, AMissingMixTakesTheDefaults) {
   const Result<Plan> plan = read_plan(with("/workload/mix", nullptr));
   ASSERT_TRUE(plan) << plan.error().message;
