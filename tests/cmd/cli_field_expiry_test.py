@@ -4,33 +4,15 @@
 Debian's Redis has no such fields, so the sources are files.
 """
 
-import struct
 import time
 from pathlib import Path
 
 import cli_support
 from cli_support import FAILED, OK, Case, Programs
-from rdb_samples import FAR_MS, client
+from rdb_samples import FAR_MS, client, file_of_valkey
 from synchrodb import LocalCluster
 
 FILES = Path(__file__).resolve().parents[1] / "fuzz/corpus/rdb_file"
-
-
-def length(number):
-    return b"\x81" + struct.pack(">Q", number)
-
-
-def text(data):
-    return length(len(data)) + data
-
-
-def file_of_valkey(**hashes):
-    """Each hash is a list of (field, value, expiry), with -1 for no expiry."""
-    records = [b"\x16" + text(name.encode()) + length(len(fields))
-               + b"".join(text(field) + text(value) + struct.pack("<q", expiry)
-                          for field, value, expiry in fields)
-               for name, fields in hashes.items()]
-    return b"VALKEY080" + b"".join(records) + b"\xff" + bytes(8)
 
 
 class FieldExpiry(Case):

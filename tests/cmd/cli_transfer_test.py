@@ -20,19 +20,11 @@ import cli_support
 import rdb_samples
 import redis
 from cli_support import DEADLINE, FAILED, NO_CONNECTION, OK, USAGE, Case, Programs, free_port
-from rdb_samples import FAR_MS, LIBRARY, attempt, client, contents
+from rdb_samples import FAR_MS, LIBRARY, attempt, client, contents, length, text
 from synchrodb import LocalCluster
 
 FILES = Path(__file__).resolve().parents[1] / "fuzz/corpus/rdb_file"
 MIB = 1 << 20
-
-
-def length(number):
-    return b"\x81" + struct.pack(">Q", number)
-
-
-def text(data):
-    return length(len(data)) + data
 
 
 def rdb(*records):

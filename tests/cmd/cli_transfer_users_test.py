@@ -54,14 +54,15 @@ class Users(Isolated):
     def test_a_denied_command_gets_no_substitute(self):
         source = client(self.source()).execute_command
         for name, rules in [("reader", "~* +@read"), ("sessions", "~* +@all -keys -scan -del"),
-                            ("selected", "(~* +@read -scan)")]:
+                            ("selected", "(~* +@read -scan)"), ("appender", "~* +@all -hdel")]:
             source("ACL", "SETUSER", name, "on", f">{name}-word", *rules.split())
         source("SET", "session:secret", 1)
         self.imported(self.url, "--users")
         scan = ("SYNCHRODB.SCAN", 0, "", "", 10)
         self.assertIn("session:secret", str(self.login(self.port, "reader")(*scan)))
         for name, words in [("sessions", scan), ("selected", scan),
-                            ("sessions", ("DELEX", "session:secret"))]:
+                            ("sessions", ("DELEX", "session:secret")),
+                            ("appender", ("HEXPIRE", "audit", 0, "FIELDS", 1, "entry"))]:
             with self.assertRaises(redis.exceptions.NoPermissionError):
                 self.login(self.port, name)(*words)
 

@@ -8,7 +8,7 @@ import time
 import cli_support
 from cli_support import FAILED
 from cli_transfer_test import MIB, Isolated, Transfer, calls, rdb, strings, text
-from rdb_samples import client, contents
+from rdb_samples import client, contents, file_of_valkey
 
 
 def fill(server, count, value="v"):
@@ -67,6 +67,16 @@ class Clocks(Isolated):
         def expiring(seconds):
             at = struct.pack("<q", int(1000 * (time.time() + seconds)))
             return self.file(rdb(b"\xfc" + at + b"\0" + text(b"lock") + text(b"v")))
+
+        self.skew(300)
+        self.assertIn("would drop 1 key", self.imported(expiring(240), code=FAILED)["error"])
+        self.assertEqual(self.imported(expiring(3000))["verified"], 1)
+
+    def test_a_file_loses_no_field_to_a_clock_that_is_ahead(self):
+        def expiring(seconds):
+            fields = [(b"stays", b"v", -1), (b"gone", b"v", 1),
+                      (b"lock", b"v", int(1000 * (time.time() + seconds)))]
+            return self.file(file_of_valkey(locks=fields))
 
         self.skew(300)
         self.assertIn("would drop 1 key", self.imported(expiring(240), code=FAILED)["error"])

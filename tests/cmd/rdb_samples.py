@@ -8,6 +8,7 @@ tests/fuzz/corpus/rdb_file/ which are named after a server's version.
 """
 
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -18,6 +19,23 @@ import redis
 
 FAR_MS = 4_102_444_800_000  # in the year 2100
 LIBRARY = b"#!lua name=samples\nredis.register_function('answer', function() return 42 end)"
+
+
+def length(number):
+    return b"\x81" + struct.pack(">Q", number)
+
+
+def text(data):
+    return length(len(data)) + data
+
+
+def file_of_valkey(**hashes):
+    """Each hash is a list of (field, value, expiry), with -1 for no expiry."""
+    records = [b"\x16" + text(name.encode()) + length(len(fields))
+               + b"".join(text(field) + text(value) + struct.pack("<q", expiry)
+                          for field, value, expiry in fields)
+               for name, fields in hashes.items()]
+    return b"VALKEY080" + b"".join(records) + b"\xff" + bytes(8)
 
 
 def client(port, db=0, **options):

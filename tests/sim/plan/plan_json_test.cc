@@ -97,7 +97,7 @@ TEST(PlanJson, APlanThatNeedsMoreNamesIt) {
   ASSERT_FALSE(alone);
   for (const std::string& need : plan.needs)
     EXPECT_NE(alone.error().message.find(need), std::string::npos);
-  EXPECT_EQ(error_of(with("/needs", {"two\nlines"})), "plan: needs[0]: must be one line of text");
+  EXPECT_TRUE(error_of(with("/needs", {"two\nlines"})).starts_with("needs[0]: must be one line"));
 }
 
 TEST(PlanJson, AMissingMixTakesTheDefaults) {

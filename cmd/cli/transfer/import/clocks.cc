@@ -9,6 +9,7 @@
 #include "cmd/cli/common/output.h"
 #include "cmd/cli/transfer/key_copier.h"
 #include "engine/base/numbers.h"
+#include "engine/rdb_file/value_digest.h"
 
 namespace synchrodb::cli::transfer {
 namespace {
@@ -84,6 +85,17 @@ std::string describe_skew(std::int64_t ms, const std::string& other) {
          (ms > 0 ? " ahead of " : " behind ") + other;
 }
 
+// Whether the key, or one of its fields, expires after the one time and until the other.
+bool expires_between(const rdb_file::Key& key, std::int64_t after_ms, std::int64_t until_ms,
+                     const rdb_file::Pace& pace) {
+  if (until_ms <= after_ms || key.expiry_ms.value_or(INT64_MAX) <= after_ms) return false;
+  if (key.expiry_ms.value_or(INT64_MAX) <= until_ms) return true;
+  if (!key.value.obstacle.empty() || !is_past(key.value.first_expiry_ms, until_ms + 1))
+    return false;
+  return rdb_file::digest_of(key.value, pace, after_ms) !=
+         rdb_file::digest_of(key.value, pace, until_ms);
+}
+
 }  // namespace
 
 void require_same_time(Deployment& source, Cluster& cluster, Progress& progress) {
@@ -113,13 +125,13 @@ void require_no_early_expiry(Snapshot& snapshot, Cluster& cluster, Progress& pro
   snapshot.for_batches("looking for keys that would expire early", [&](const Batch& batch) {
     const std::int64_t now = local_ms();
     for (const rdb_file::Key& key : batch) {
-      const std::int64_t left = key.expiry_ms.value_or(0) - now;
-      if (left > kExpiryToleranceMs && left <= clock.ahead + kExpiryToleranceMs) ++dropped;
+      const std::int64_t after_ms = now + kExpiryToleranceMs;
+      if (expires_between(key, after_ms, after_ms + clock.ahead, snapshot.pace())) ++dropped;
     }
   });
   if (dropped > 0) {
     throw Failure(skew + ", so it would drop " + counted(dropped, "key") +
-                  " as expired too early; synchronize the clocks");
+                  ", whole or in part, as expired too early; synchronize the clocks");
   }
   progress.say("note: " + skew + "; keys expire by the cluster's");
 }

@@ -47,7 +47,8 @@ void Importer::for_live_keys(Snapshot& snapshot, const std::string& activity, co
     std::erase_if(batch, [](const rdb_file::Key& key) { return !key.value.obstacle.empty(); });
     const std::int64_t now_ms = cluster_.now_ms();
     tally_.expired += std::erase_if(batch, [now_ms](const rdb_file::Key& key) {
-      return key.expiry_ms && *key.expiry_ms <= now_ms;
+      return (key.expiry_ms && *key.expiry_ms <= now_ms) ||
+             is_past(key.value.last_expiry_ms, now_ms);
     });
     sort_by_slot(batch);
     visit(copier, batch);

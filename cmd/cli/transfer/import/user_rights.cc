@@ -1,7 +1,6 @@
 #include "cmd/cli/transfer/import/user_rights.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 
@@ -14,17 +13,14 @@ namespace synchrodb::cli::transfer {
 namespace {
 
 // A command that a source may lack, and one of every Redis whose work it also does.
-constexpr std::array<std::pair<const char*, const char*>, 9> kSubstitutes{{
-    {"synchrodb.scan", "scan"},
-    {"synchrodb.scan", "get"},
-    {"synchrodb.require", "get"},
-    {"digest", "get"},
-    {"delex", "del"},
-    {"delifeq", "del"},
-    {"hgetdel", "hget"},
-    {"hgetdel", "hdel"},
-    {"msetex", "mset"},
-}};
+constexpr std::pair<const char*, const char*> kSubstitutes[] = {
+    {"synchrodb.scan", "scan"}, {"synchrodb.scan", "get"}, {"synchrodb.require", "get"},
+    {"digest", "get"},          {"delex", "del"},          {"delifeq", "del"},
+    {"hgetdel", "hget"},        {"hgetdel", "hdel"},       {"hgetex", "hget"},
+    {"hgetex", "hdel"},         {"hsetex", "hset"},        {"hsetex", "hdel"},
+    {"hexpire", "hdel"},        {"hexpireat", "hdel"},     {"hpexpire", "hdel"},
+    {"hpexpireat", "hdel"},     {"msetex", "mset"},
+};
 
 bool is_command_rule(std::string_view rule) {
   return rule.starts_with('+') || rule.starts_with('-');
