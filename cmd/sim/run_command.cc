@@ -2,14 +2,17 @@
 
 #include <array>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "cmd/sim/planned_run.h"
+#include "cmd/sim/read_file.h"
 #include "cmd/sim/shared.h"
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/double_run.h"
+#include "sim/campaign/headline.h"
 #include "sim/campaign/row.h"
 #include "sim/campaign/summary.h"
 
@@ -46,9 +49,26 @@ Result<PlannedRun> planned_from_plan(const RunArguments& arguments) {
   return planned;
 }
 
+// Whoever adds --seed to the replay of a saved plan must not lose that plan.
+Result<> check_holds_no_other_plan(const std::string& path, const Plan& plan) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return {};
+  const Result<std::string> text = read_file(path);
+  if (!text) return Error{ErrorCode::kIo, "plan: " + text.error().message};
+  const Result<Plan> held = read_plan(text.value());
+  if (text.value().empty() || (held && held.value() == plan)) return {};
+  return Error{ErrorCode::kInvalid,
+               "plan: with --seed, --plan writes the seed's plan, and " + path +
+                   " holds something else. For another fate of a saved plan, use --noise-seed; to "
+                   "overwrite the file, use --write-plan"};
+}
+
 // With --seed, --plan names the file to write.
 Result<> write_plans(const RunArguments& arguments, const Plan& plan) {
   const bool plan_is_output = !arguments.seed.empty();
+  if (plan_is_output) {
+    if (Result<> free = check_holds_no_other_plan(arguments.plan, plan); !free) return free;
+  }
   for (const std::string* path :
        {plan_is_output ? &arguments.plan : nullptr, &arguments.write_plan}) {
     if (path == nullptr || path->empty()) continue;
@@ -60,13 +80,15 @@ Result<> write_plans(const RunArguments& arguments, const Plan& plan) {
 }
 
 std::string table_of(const RunResult& result, const std::string& reproduce) {
-  std::string out;
+  const std::string of_property = result.violated.empty() ? "" : " of " + result.violated;
+  std::string out = headline(name_of(result.verdict) + of_property, result.ok, result.faults, 13);
+  if (result.verdict != Verdict::kOk) out += "\n" + result.detail + "\n";
   std::array<char, 256> line{};
   const auto add = [&](const char* pattern, auto... values) {
     std::snprintf(line.data(), line.size(), pattern, values...);
     out += line.data();
   };
-  add("%-22s%15s%15s%15s\n", "fault", "offered", "applied", "effective");
+  add("\n%-22s%15s%15s%15s\n", "fault", "offered", "applied", "effective");
   for (const auto& [name, count] : result.faults) {
     add("%-22s%15s%15s%15s\n", name.c_str(), with_commas(count.offered).c_str(),
         with_commas(count.applied).c_str(), with_commas(count.effective).c_str());
@@ -83,11 +105,7 @@ std::string table_of(const RunResult& result, const std::string& reproduce) {
         with_commas(times).c_str());
   }
   add("%-13s%s\n", "digest", format_digest(result.digest).c_str());
-  add("%-13s%s", "verdict", name_of(result.verdict));
-  if (!result.violated.empty()) out += " of " + result.violated;
-  out += "\n";
   if (result.verdict != Verdict::kOk) {
-    out += "\n" + result.detail + "\n";
     if (!result.last_events.empty()) out += "\nthe last events:\n";
     for (const std::string& event : result.last_events) out += "  " + event + "\n";
   }
@@ -153,7 +171,7 @@ void add_run_command(CLI::App& app, int& exit_code) {
   command->add_option(
       "--plan", arguments->plan,
       "without --seed: the plan to run (-: standard input); with it: where to write "
-      "the plan");
+      "the plan, unless the file holds another");
   command->add_option("--write-plan", arguments->write_plan, "where to write the plan");
   command->add_option("--noise-seed", arguments->noise_seed,
                       "another fate for the plan: new draws for every message and write");

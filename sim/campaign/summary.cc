@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "sim/base/marks.h"
+#include "sim/campaign/headline.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -146,7 +147,7 @@ std::string Summary::table(double wall_seconds, bool with_marks) const {
   const auto number = [](std::uint64_t value) { return with_commas(value); };
   const std::uint64_t operations = operations_ok_ + operations_fail_ + operations_info_;
   const double busy = std::max(run_seconds_, 1e-9);
-  std::string out;
+  std::string out = headline(name_of(verdict()), operations_ok_, faults_, 15) + "\n";
   out += format("%-22s%15s%15s%15s\n", "fault", "offered", "applied", "effective");
   for (const FaultSpec& spec : fault_table()) {
     const std::string name(spec.name);

@@ -103,6 +103,33 @@ class Run(CliTest):
         noisy = json.loads(sim("run", "--plan", plan, "--noise-seed", 1, "--json").stdout)
         self.assertNotEqual(noisy["digest"], row["digest"])
 
+    def test_a_seed_overwrites_no_other_plan(self):
+        plan = self.path("kept.json")
+        sim("run", "--seed", 11, *SHORT, "--plan", plan)
+        with open(plan) as file:
+            saved = file.read()
+        self.assertNotEqual(sim("run", "--seed", 11, *SHORT, "--plan", plan).returncode, 2)
+        done = sim("run", "--seed", 12, *SHORT, "--plan", plan)
+        self.assertEqual(done.returncode, 2)
+        self.assertRegex(done.stderr, "--noise-seed.*--write-plan")
+        with open(plan) as file:
+            self.assertEqual(file.read(), saved)
+        sim("run", "--seed", 12, *SHORT, "--write-plan", plan)
+        with open(plan) as file:
+            self.assertEqual(json.load(file)["seed"], 12)
+
+    def test_the_verdict_comes_first_with_what_was_tested(self):
+        shape = ("--time", "10s", "--rate", 20, "--faults", "crash")
+        row = json.loads(sim("run", "--seed", 7, *shape, "--json").stdout)
+        for command in (("run", "--seed", 7), ("campaign", "--seeds", "7")):
+            head = sim(*command, *shape).stdout.split("\n\n")[0]
+            self.assertRegex(head, f"^verdict +{row['verdict']}\n"
+                                   f"answered +{row['operations']['ok']:,} operations\n")
+            struck, not_tried = head.split("not tried")
+            self.assertIn("crash", struck)
+            self.assertIn("partition-ring", not_tried)
+            self.assertNotIn("crash", not_tried)
+
     def test_a_plan_from_standard_input(self):
         plan = self.path("plan.json")
         row = json.loads(sim("run", "--seed", 11, *SHORT, "--plan", plan, "--json").stdout)
