@@ -127,7 +127,7 @@ class Run(CliTest):
                                    f"answered +{row['operations']['ok']:,} operations\n")
             struck, not_tried = head.split("not tried")
             self.assertIn("crash", struck)
-            self.assertIn("partition-ring", not_tried)
+            self.assertRegex(not_tried, r"all \d+ network faults")
             self.assertNotIn("crash", not_tried)
 
     def test_a_plan_from_standard_input(self):
