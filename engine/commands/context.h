@@ -180,7 +180,7 @@ struct WriteContext {
   // Null if none of its fields is left.
   Record* without_expired_fields(Record& record) {
     if (!record.has_expired_fields(now_ms)) return &record;
-    FieldRemoval removal{now_ms, version, budget};
+    FieldRemoval removal{now_ms, version, statistics.expired_fields, budget};
     return keys.expire_fields(record, removal);
   }
   // Makes the key hold exactly this.

@@ -21,6 +21,7 @@ void erase_expired(LargeHash& hash, FieldRemoval& removal) {
       removal.budget->worked_here(kUnitsPerField + (1 + copied) * units);
     }
     hash.erase(field);
+    ++removal.count;
   }
 }
 
@@ -30,6 +31,7 @@ Record* Keyspace::expire_fields(Record& record, FieldRemoval& removal) {
   tell(EventClass::kHash, "hexpired", record.key());
   if (is_past(record.value.last_expiry_ms(), removal.now_ms)) {
     const std::string key(record.key());
+    removal.count += record.value.size();
     erase(KeyRef(key));  // tidy() frees the fields
     tell(EventClass::kGeneric, "del", key);
     --removal.limit;

@@ -16,6 +16,8 @@ struct KeyStatistics {
   std::uint64_t draws = 0;
   // Keys that were removed because their time had come.
   std::uint64_t expired = 0;
+  // The same of the fields of hashes. A hash that goes with its last field is no expired key.
+  std::uint64_t expired_fields = 0;
   // Keys that were removed to make room.
   std::uint64_t evicted = 0;
 };

@@ -45,6 +45,7 @@ struct ScanCursor {
 struct FieldRemoval {
   std::int64_t now_ms;
   std::uint64_t version;         // of the entry
+  std::uint64_t& count;          // grows by the removed fields
   WorkBudget* budget = nullptr;  // for pauses alone: a script is not charged
   std::size_t limit = SIZE_MAX;  // what is left of it; a hash that goes as a whole counts as one
 };

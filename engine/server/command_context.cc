@@ -141,6 +141,7 @@ TrafficFacts CommandContext::traffic() {
   facts.keyspace_hits = keys.hits - reset_at_.hits;
   facts.keyspace_misses = keys.misses - reset_at_.misses;
   facts.expired_keys = keys.expired - reset_at_.expired;
+  facts.expired_fields = keys.expired_fields - reset_at_.expired_fields;
   facts.evicted_keys = keys.evicted - reset_at_.evicted;
   facts.snapshots = parts_.observer.counters().snapshots_taken;
   facts.commands_per_second = commands_per_second_;

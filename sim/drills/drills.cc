@@ -32,8 +32,8 @@ constexpr std::array kDrillRows{
     DrillRow{"drill-deleted-user-ms", &add_deleted_user_drill},
     DrillRow{"drill-scan-ms", &add_scan_drill},
     DrillRow{"drill-subscribers-ms", &add_subscribers_drill},
+    DrillRow{"drill-field-expiry-ms", &add_field_expiry_drill},
     DrillRow{"eviction-ms", &add_eviction_drill},
-    DrillRow{"field-expiry-ms", &add_field_expiry_drill},
 };
 
 // The workload pubsub has no subscribers of its own.

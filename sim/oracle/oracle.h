@@ -163,6 +163,7 @@ class Oracle {
     Index executed;
     std::size_t keys = 0;
     std::uint64_t expired = 0;
+    std::uint64_t expired_fields = 0;
   };
 
   // Whether a fault explains that synced entries are not found again.

@@ -60,6 +60,7 @@ void Oracle::on_executed(std::uint32_t node, const Entry& entry, const StateMach
   if (n.restored) check_sessions(node, machine);
   n.keys = machine.key_count();
   n.expired = machine.key_statistics().expired;
+  n.expired_fields = machine.key_statistics().expired_fields;
   n.executed = index;
 }
 
@@ -84,6 +85,8 @@ void Oracle::check_sessions(std::uint32_t node, const StateMachine& machine) {
 // Whether it wrote a key that its request names, or deleted any.
 bool Oracle::had_effect(std::uint32_t node, const Entry& entry, const StateMachine& machine) {
   const NodeState& n = state(node);
+  // Any entry may remove expired fields, and so write or delete their hashes.
+  if (machine.key_statistics().expired_fields != n.expired_fields) return false;
   RequestHead head;
   FindWritten written{machine};
   read_request(sessions_.request_at(entry), head, written);

@@ -235,7 +235,7 @@ constexpr std::array kOptions{
         "drill-expiry-ms", "ms", 0, 0, 600'000,
         "about so often a client reads keys while they expire, one after the other; 0: never"},
     OptionSpec{
-        "field-expiry-ms", "ms", 0, 0, 600'000,
+        "drill-field-expiry-ms", "ms", 0, 0, 600'000,
         "about so often a client changes, copies or reads a hash whose fields expire; 0: never"},
     OptionSpec{"drill-atomicity-ms", "ms", 0, 0, 600'000,
                "about so often a client writes keys of several slots at once, while another reads "

@@ -60,6 +60,15 @@ class FieldExpiry(Case):
         self.assertEqual(self.do("KEYS", "*"), [b"some"])
         self.assertEqual(self.fields("some"), [(b"stays", b"v", -1)])
 
+    def test_info_counts_expired_fields_and_no_expired_key(self):
+        self.do("CONFIG", "RESETSTAT")
+        self.do("HSETEX", "all", "PX", 1, "FIELDS", 2, "a", 1, "b", 2)
+        self.do("HSET", "some", "stays", 1, "goes", 2)
+        self.do("HPEXPIRE", "some", 1, "FIELDS", 1, "goes")
+        time.sleep(0.01)
+        self.assertEqual(self.do("HLEN", "some"), 1)
+        self.assertIn(b"expired_subkeys:3\r\nexpired_keys:0\r\n", self.do("INFO", "stats"))
+
     def test_another_expiry_of_a_field_is_a_difference(self):
         self.import_hashes(h=[(b"f", b"v", FAR_MS)])
         self.import_hashes(h=[(b"f", b"v", FAR_MS)])

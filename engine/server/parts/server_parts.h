@@ -71,6 +71,7 @@ struct ServerParts {
       all.hits += own.hits;
       all.misses += own.misses;
       all.expired += own.expired;
+      all.expired_fields += own.expired_fields;
       all.evicted += own.evicted;
     }
     return all;

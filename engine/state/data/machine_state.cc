@@ -132,7 +132,8 @@ void MachineState::remove_expired() {
   if (!databases.has_expiring_fields()) return;
   // A hash that moves, or that a transaction has read, must stay as its other group knows it.
   const SlotFilter may_change = [this](std::uint16_t slot) { return shards.may_write(slot); };
-  FieldRemoval removal{now_ms(), version(), budget, kMaxRemovalsPerEntry};
+  FieldRemoval removal{now_ms(), version(), statistics.expired_fields, budget,
+                       kMaxRemovalsPerEntry};
   databases.for_each(
       [&](std::size_t, Keyspace& keys) { keys.remove_expired_fields(removal, may_change); });
 }
@@ -151,7 +152,7 @@ void MachineState::remove_expired_fields_of(std::string_view name) {
   databases.for_each([&](std::size_t, Keyspace& keys) {
     Record* record = keys.has_expiring_fields() ? keys.find(KeyRef(name)) : nullptr;
     if (record == nullptr || !record->has_expired_fields(now_ms())) return;
-    FieldRemoval removal{now_ms(), version(), budget};
+    FieldRemoval removal{now_ms(), version(), statistics.expired_fields, budget};
     keys.expire_fields(*record, removal);
   });
 }

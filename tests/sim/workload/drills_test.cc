@@ -49,7 +49,7 @@ TEST(FieldExpiryDrill, FindsNothingWhileLeadersDie) {
     Plan plan = with_troubled_leaders(plan_of("register"), 1);
     plan.workload.milli_rate = 10'000;
     plan.options["groups"] = groups;
-    plan.options["field-expiry-ms"] = 20;
+    plan.options["drill-field-expiry-ms"] = 20;
     const RunResult result = run(plan);
     EXPECT_EQ(result.verdict, Verdict::kOk) << result.violated << ": " << result.detail;
     EXPECT_THAT(result.marks, ::testing::Contains("a field of a hash expired"));

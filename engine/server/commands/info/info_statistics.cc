@@ -16,6 +16,7 @@ void info_stats(ServerCall& call, InfoWriter& out) {
   out.put_fixed("instantaneous_input_kbps", traffic.input_kib_per_second, 2);
   out.put_fixed("instantaneous_output_kbps", traffic.output_kib_per_second, 2);
   out.put("rejected_connections", traffic.rejected_connections);
+  out.put("expired_subkeys", traffic.expired_fields);
   out.put("expired_keys", traffic.expired_keys);
   out.put("evicted_keys", traffic.evicted_keys);
   out.put("evicted_clients", 0);
