@@ -71,7 +71,7 @@ class Interpreter {
     std::string text;
     bool library;
     scripts::LibrarySet available;  // at the feature level of its loading
-    Arena::Image image;  // with the script's function in it, or with the library's
+    Arena::Image image;             // with the script's function in it, or with the library's
     std::vector<LibraryFunction> functions;
     std::uint64_t steps;  // that it took
 

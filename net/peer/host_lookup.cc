@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <kj/debug.h>
+#include <kj/io.h>
 #include <netdb.h>
 #include <sys/eventfd.h>
 

@@ -58,7 +58,9 @@ redis.register_function('keys_of_scripts', function() return KEYS end)
 redis.register_function('late', function() redis.register_function('x', own) end)
 redis.register_function('globals', function()
   local names = {}
-  for name in pairs(_G) do names[#names + 1] = name end
+  for name, value in pairs(_G) do
+    if name ~= 'server' or value ~= redis then names[#names + 1] = name end
+  end
   for name in pairs(redis) do names[#names + 1] = 'redis.' .. name end
   table.sort(names)
   return names

@@ -38,7 +38,7 @@ TEST_F(PipelineTest, ABlockedStreamReaderOutlastsATimeWithoutALeader) {
   machine_.upgrade();
   const Reply entries = Reply::array({Reply::bulk("entries")});
   nodes_.then_reply(Reply::nil_array(), Index{7});
-  for (int i = 0; i < 300; ++i) nodes_.then(Status::kNotLeader);
+  for (int i = 0; i < 2000; ++i) nodes_.then(Status::kNotLeader);
   nodes_.then_reply(entries, Index{8});
   Gateway gateway = make_gateway();
   Session session;

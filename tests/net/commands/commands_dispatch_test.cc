@@ -150,11 +150,12 @@ TEST_F(Dispatch, ShowsCommandsToThoseWhoMonitor) {
 TEST_F(Dispatch, SaysWhichCommandsMayPark) {
   for (const Argv& argv :
        {Argv{"wait", "1", "0"}, Argv{"DEBUG", "sleep", "1"}, Argv{"object", "encoding", "k"},
-        Argv{"memory", "usage", "k"}, Argv{"save"}, Argv{"cluster", "countkeysinslot", "1"}}) {
+        Argv{"memory", "usage", "k"}, Argv{"save"}, Argv{"cluster", "countkeysinslot", "1"},
+        Argv{"client", "list"}}) {
     EXPECT_TRUE(ServerCommands::may_park(argv)) << argv[0];
   }
   for (const Argv& argv :
-       {Argv{"wait", "1"}, Argv{"info"}, Argv{"client", "list"}, Argv{"get", "k"},
+       {Argv{"wait", "1"}, Argv{"info"}, Argv{"client", "info"}, Argv{"get", "k"},
         Argv{"object", "help"}, Argv{"nosuch"}, Argv{}, Argv{"object"}}) {
     EXPECT_FALSE(ServerCommands::may_park(argv)) << (argv.empty() ? "" : argv[0]);
   }

@@ -58,7 +58,7 @@ class FakeContext : public ServerContext {
   std::size_t members_holding = 0;
   bool all_nodes = false;            // sees_all_nodes()
   std::vector<Reply> other_members;  // what they answer to any command about clients
-  bool fail = false;  // requests are answered with the error "no"
+  bool fail = false;                 // requests are answered with the error "no"
 
   ClientState& connect();
   Reply apply(const Request& request);

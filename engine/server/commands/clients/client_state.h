@@ -124,8 +124,8 @@ struct ClientState {
 
   // ---- Requests of the commands to the server.
   Uncounted uncounted = Uncounted::kNothing;  // the replies wait until the log has the counts
-  bool close_after_reply = false;  // QUIT, CLIENT KILL of oneself
-  bool close_at_once = false;      // CLIENT KILL of somebody else
+  bool close_after_reply = false;             // QUIT, CLIENT KILL of oneself
+  bool close_at_once = false;                 // CLIENT KILL of somebody else
 };
 
 // To a channel, a pattern or a shard channel.
