@@ -25,6 +25,13 @@ constexpr std::array kTopicWords{
     TopicWords{"PSUBSCRIBE", "PUNSUBSCRIBE", "PUBLISH", nullptr},
     TopicWords{"SSUBSCRIBE", "SUNSUBSCRIBE", "SPUBLISH", "SHARDNUMSUB"}};
 
+// A follower counts for itself until it has applied the entry that completes an upgrade.
+bool is_before_the_level(const Process& node) {
+  const Replica* meta = node.replica(kMetaGroup);
+  const std::uint32_t level = meta != nullptr ? meta->state_machine().feature_level() : 0;
+  return level > 0 && level < kSubscribersLevel;
+}
+
 class SubscribersDrill final : public Drill {
  public:
   explicit SubscribersDrill(DrillSite& site) : site_(site) {}
@@ -32,6 +39,7 @@ class SubscribersDrill final : public Drill {
   void round() override {
     std::unique_ptr<Conversation> subscriber;
     if (!site_.upgraded() || !keep_connected(site_, subscriber)) return;
+    if (is_before_the_level(subscriber->node())) return;
     subscriber->on_push = [](const Reply&) {};
     words_ = kTopicWords.at(site_.random().below(kTopicWords.size()));
     name_ = "counted" + std::to_string(++rounds_);
