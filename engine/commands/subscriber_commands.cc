@@ -47,6 +47,8 @@ Reply set_subscribers(WriteContext& context, Args args) {
     for (const SubscriberCount& count : update->counts)
       table.set(update->node, count.topic, count.name, count.subscribers);
     table.set_revision(update->node, update->revision);
+    // The leaders of other groups wait for it before a script publishes.
+    if (!only_renews(args)) context.announce();
   }
   return Reply::integer(static_cast<std::int64_t>(table.record_of(update->node).revision));
 }
