@@ -168,19 +168,23 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
            determinism.with_defects_off determinism.two_builds)
 endif()
 
-# The real server, and those who mean it no good or have no manners. They mostly wait.
-foreach(side clients limits large peers tls certificates disks quiet memory names)
-  python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
-              $<TARGET_FILE:synchrodb-cli>)
-  label(edge edge.${side})
-endforeach()
 add_library(name_server MODULE net/name_server.cc)
 target_compile_features(name_server PRIVATE cxx_std_20)
-environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
+if(SYNCHRODB_BUILD_GRPC)
+  add_subdirectory(grpc)
+endif()
 
-# Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
-# Driven by the Python package.
+# These start their servers through the Python package (support/).
 if(SYNCHRODB_PYTHON)
+  # The real server, and those who mean it no good or have no manners. They mostly wait.
+  foreach(side clients limits large peers tls certificates disks quiet memory names)
+    python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
+                $<TARGET_FILE:synchrodb-cli>)
+    label(edge edge.${side})
+  endforeach()
+  environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
+
+  # Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
   set(programs --server $<TARGET_FILE:synchrodb-server> --cli $<TARGET_FILE:synchrodb-cli>
                --sim $<TARGET_FILE:synchrodb-sim>)
   file(GLOB files CONFIGURE_DEPENDS cluster/*_test.py)
@@ -201,6 +205,3 @@ if(SYNCHRODB_PYTHON)
 endif()
 
 add_subdirectory(clients)
-if(SYNCHRODB_BUILD_GRPC)
-  add_subdirectory(grpc)
-endif()

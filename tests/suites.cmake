@@ -35,7 +35,7 @@ function(add_python_test name file)
   list(TRANSFORM ARGN REPLACE "^FILE$" ${file})
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900
-    ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "PYTHONPATH=${CMAKE_BINARY_DIR}/python:${CMAKE_SOURCE_DIR}/tests;PYTHONDONTWRITEBYTECODE=1")
   file(STRINGS ${file} has_long_tests REGEX "^ *@(long_suite.)?long( |$)|mark\\.long" LIMIT_COUNT 1)
   if(has_long_tests)
     label(partly-long ${name})

@@ -8,7 +8,11 @@ import socket
 import ssl
 import struct
 
-from edge_support import Authority, Case, Client, Server, encode, free_ports, main
+from support.case import Case, Server, main
+from support.certificates import Authority
+from support.processes import free_ports
+from support.resp import Client, encode
+from support.wait import wait_until
 
 PEER_NAME = "node.synchrodb.test"
 
@@ -33,14 +37,13 @@ class Certificates(Case):
         return self.authority.context(self.authority.issue("client"))
 
     def connect(self, server):
-        client = Client(server.tls, tls=self.client_context)
+        client = Client(server.tls_port, tls=self.client_context)
         self.addCleanup(client.close)
         return client
 
     def renew(self, server, times):
-        server.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: server.log().count("certificates were read again") == times,
-                        server.log)
+        server.process.send(signal.SIGHUP)
+        wait_until(lambda: server.log().count("certificates were read again") == times, server.log)
 
     def bundle(self, *authorities):
         path = self.folder / "authorities.pem"
@@ -62,8 +65,8 @@ class Certificates(Case):
         for file, text in ((self.pair[1], "no key"), (self.pair[0], "no certificate")):
             shutil.copy(file, kept)
             file.write_text(text)
-            server.process.send_signal(signal.SIGHUP)
-            self.eventually(lambda: f"{file}: holds no" in server.log(), server.log)  # noqa: B023
+            server.process.send(signal.SIGHUP)
+            wait_until(lambda: f"{file}: holds no" in server.log(), server.log)  # noqa: B023
             shutil.copy(kept, file)
             for client in clients:
                 self.assertEqual(client.call("PING"), "PONG")
@@ -78,7 +81,7 @@ class Certificates(Case):
             self.assertEqual(self.connect(server).call("PING"), "PONG")
             self.assertRegex(server.log(), "authorities.pem: the certificate expired on .*left out")
             with self.assertRaises((ssl.SSLError, ConnectionError)):
-                with Client(server.tls, tls=context_of_old) as client:
+                with Client(server.tls_port, tls=context_of_old) as client:
                     client.call("PING")
             server.end()
 
@@ -119,8 +122,8 @@ class Certificates(Case):
         node = self.server("--tls-peers", "yes", "--tls-peer-name", PEER_NAME, *self.files(pair))
         for kept, new in zip(pair, other, strict=True):
             shutil.copy(new, kept)
-        node.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: "needs clientAuth" in node.log(), node.log)
+        node.process.send(signal.SIGHUP)
+        wait_until(lambda: "needs clientAuth" in node.log(), node.log)
         self.assertNotIn("certificates were read again", node.log())
 
     def test_an_end_is_told_from_a_cut(self):
@@ -129,7 +132,7 @@ class Certificates(Case):
         context = self.authority.context(self.authority.issue("client"))
         for last_words in (b"QUIT\r\n", b"CLIENT KILL TYPE normal SKIPME no\r\n",
                            b"*1\r\nPING\r\n"):
-            client = Client(server.tls)
+            client = Client(server.tls_port)
             self.addCleanup(client.close)
             client.socket = context.wrap_socket(client.socket, server_hostname="localhost",
                                                 suppress_ragged_eofs=False)
@@ -153,7 +156,7 @@ class Certificates(Case):
                                      struct.pack("ii", i % 4 > 1, 0))
             client.close()
             self.assertEqual(good.call("PING"), "PONG")
-        self.eventually(lambda: server.metric("clients") == 1, server.log)
+        wait_until(lambda: server.metric("clients") == 1, server.log)
         self.assertEqual(good.call("PING"), "PONG")
         self.assertNotIn("tls.c++", server.log())
 

@@ -1,12 +1,16 @@
 """Who is let in at the Redis port, and what is done about bad manners."""
 
 import random
+import signal
 import socket
 import struct
 import subprocess
 import time
 
-from edge_support import DEADLINE, Client, ClientCase, ReplyError, encode, main, own_address
+from edge_support import ClientCase, own_address
+from support.case import main
+from support.resp import Client, ReplyError, encode
+from support.wait import DEADLINE, wait_until
 
 
 class Doors(ClientCase):
@@ -14,12 +18,12 @@ class Doors(ClientCase):
         server = self.server()
         listening = subprocess.run(["ss", "-Hltn"], capture_output=True, text=True, check=False)
         if listening.returncode == 0:
-            for port in (server.port, server.rpc, server.http):
+            for port in (server.port, server.rpc_port, server.http_port):
                 lines = [line for line in listening.stdout.splitlines() if f":{port} " in line]
                 self.assertEqual([line.split()[3] for line in lines], [f"127.0.0.1:{port}"])
         address = own_address()
         if address is not None:
-            for port in (server.port, server.rpc, server.http):
+            for port in (server.port, server.rpc_port, server.http_port):
                 with self.assertRaises(ConnectionRefusedError):
                     socket.create_connection((address, port))
 
@@ -49,7 +53,7 @@ class Doors(ClientCase):
         from_outside = ("--host", address)
 
         def refused(option, *words):
-            said = server.cli(*words, code=1, options=from_outside)
+            said = server.cli_error(*from_outside, *words)
             self.assertIn(f"either set a password ({option}), or disable protected mode", said)
 
         refused("requirepass", "watch", "")
@@ -57,7 +61,7 @@ class Doors(ClientCase):
         refused("cluster-secret", "cluster", "backup", self.folder / "backup")
         self.assertIn("voter", server.cli("cluster", "members"))
         server.client().call("CONFIG", "SET", "protected-mode", "no")
-        self.assertIn("voter", server.cli("cluster", "members", options=from_outside))
+        self.assertIn("voter", server.cli(*from_outside, "cluster", "members"))
 
     def test_who_is_sent_elsewhere_finds_an_address_of_ipv6(self):
         try:
@@ -70,8 +74,8 @@ class Doors(ClientCase):
         follower = next(node for node in nodes if node is not leader)
         # Without brackets, as Redis writes it.
         self.assertEqual(follower.client().error("SET", "a", "1"), f"MOVED 15495 ::1:{leader.port}")
-        self.assertEqual(follower.cli("SET", "a", "1", options=("-c",)), "OK\n")
-        self.assertEqual(follower.cli("GET", "a", options=("-c",)).strip().strip('"'), "1")
+        self.assertEqual(follower.cli("-c", "SET", "a", "1"), "OK\n")
+        self.assertEqual(follower.cli("-c", "GET", "a").strip().strip('"'), "1")
 
     def test_passwords(self):
         server = self.server("--requirepass", "first")
@@ -109,17 +113,15 @@ class Doors(ClientCase):
             self.assertEqual(server.client().rest(), b"-ERR max number of clients reached\r\n")
         self.assertEqual(server.metric("connections_rejected_total"), 3)
         held[0].close()
-        self.eventually(lambda: server.metric("clients") == 4, server.log)
+        wait_until(lambda: server.metric("clients") == 4, server.log)
         self.assertEqual(server.client().call("CONFIG", "SET", "maxclients", "50"), "OK")
         self.assertEqual(server.client().call("PING"), "PONG")
 
     def test_idle_clients_are_closed(self):
         server = self.server("--timeout", "1")
         idle = server.client()
-        begin = time.monotonic()
-        while time.monotonic() < begin + 2:
-            self.assert_serves(server)
-            time.sleep(0.1)
+        wait_until(lambda: self.assert_serves(server) or server.metric("idle_closed_total"),
+                   server.log, seconds=5)
         self.assertEqual(idle.rest(), b"")
         self.assertEqual(server.metric("idle_closed_total"), 1)
         server.client().call("CONFIG", "SET", "timeout", "0")
@@ -133,7 +135,7 @@ class Doors(ClientCase):
             client.call("SET", "big", b"x" * (1 << 20))
         stuck = server.client()
         stuck.send(encode("GET", "big") * 40)
-        self.eventually(lambda: server.metric("idle_closed_total") == 1, server.log)
+        wait_until(lambda: server.metric("idle_closed_total") == 1, server.log)
         self.assertEqual(server.metric("clients"), 0)
 
     def test_a_client_that_reads_slowly_is_not_idle(self):
@@ -154,7 +156,7 @@ class Doors(ClientCase):
         client.send(encode("SET", "half", "1") + encode("GET", "half") + b"*2\r\n$3\r\nGE")
         client.socket.shutdown(socket.SHUT_WR)
         self.assertEqual(client.rest(), b"+OK\r\n$1\r\n1\r\n")
-        self.eventually(lambda: server.metric("clients") == 0, server.log)
+        wait_until(lambda: server.metric("clients") == 0, server.log)
 
     def waiting(self, server, *words):
         """A client whose command waits: it, and its id."""
@@ -162,8 +164,7 @@ class Doors(ClientCase):
         number = client.call("CLIENT", "ID")
         client.send(encode(*words))
         other = server.client()
-        self.eventually(lambda: b" flags=b " in other.call("CLIENT", "LIST", "ID", number),
-                        server.log)
+        wait_until(lambda: b" flags=b " in other.call("CLIENT", "LIST", "ID", number), server.log)
         return client, number
 
     def test_one_that_waits_can_be_let_go(self):
@@ -201,7 +202,7 @@ class Doors(ClientCase):
                 client.send(encode("WAIT", "9", "600000"))
                 client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                                          struct.pack("ii", 1, 0))
-        self.eventually(lambda: server.metric("clients") == 1, server.log, timeout=5)
+        wait_until(lambda: server.metric("clients") == 1, server.log, seconds=5)
         # One that may only have nothing more to say gets what it has asked for.
         client = server.client()
         client.send(encode("SET", "half", "1") + encode("WAIT", "9", "300") + encode("PING"))
@@ -223,8 +224,8 @@ class Doors(ClientCase):
                 client.send(encode("SET", "k", "v"))
                 client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
                                          struct.pack("ii", 1, 0))
-                self.eventually(lambda: server.metric("clients") == 2, server.log)
-        self.eventually(lambda: server.metric("clients") == 1, server.log, timeout=5)
+                wait_until(lambda: server.metric("clients") == 2, server.log)
+        wait_until(lambda: server.metric("clients") == 1, server.log, seconds=5)
         # What writes nothing, or is malformed, is answered meanwhile.
         other.send(encode("MULTI") + encode("GET", "k") + encode("EXEC"))
         self.assertEqual([other.reply() for _ in range(3)], ["OK", "QUEUED", [None]])
@@ -234,7 +235,7 @@ class Doors(ClientCase):
         server = self.server()
         client, _ = self.waiting(server, "WAIT", "9", "0")
         begin = time.monotonic()
-        server.process.terminate()
+        server.process.send(signal.SIGTERM)
         server.process.wait(DEADLINE)
         self.assertLess(time.monotonic() - begin, 2)
         self.assertEqual(client.rest(), b"")
@@ -281,7 +282,7 @@ class Doors(ClientCase):
             for end in range(len(whole)):
                 with Client(server.port) as client:
                     client.send(whole[:end])
-        self.eventually(lambda: server.metric("clients") == 0, server.log)
+        wait_until(lambda: server.metric("clients") == 0, server.log)
         self.assertEqual(server.metric("protocol_errors_total"), 0)
 
     def test_noise(self):
@@ -299,7 +300,7 @@ class Doors(ClientCase):
                         client.rest()
                     except OSError:
                         pass
-        self.eventually(lambda: server.metric("clients") == 0, server.log)
+        wait_until(lambda: server.metric("clients") == 0, server.log)
         self.assertGreater(server.metric("protocol_errors_total"), 20)
 
     def test_a_trickle(self):

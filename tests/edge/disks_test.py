@@ -6,7 +6,8 @@ import threading
 import time
 from pathlib import Path
 
-from edge_support import Case, Client, ReplyError, Server, main
+from support.case import Case, Server, main
+from support.resp import Client, ReplyError
 
 
 class Latency:
@@ -93,8 +94,7 @@ class Full(Case):
                           capture_output=True, check=False).returncode != 0:
             self.skipTest("no right to mount")
         self.addCleanup(subprocess.run, ["umount", "-l", folder], check=False)
-        server = Server(self, "--wal-segment-mb", "1", folder=folder / "data").started()
-        server.log_file = server.log_file  # beside the folder
+        server = Server(self, "--wal-segment-mb", "1", data=folder / "data").started()
         client = server.client()
         acknowledged = 0
         said = ""
@@ -114,8 +114,7 @@ class Full(Case):
                           capture_output=True, check=False).returncode != 0:
             self.skipTest("no right to mount")
         self.addCleanup(subprocess.run, ["umount", "-l", folder], check=False)
-        server = Server(self, folder=folder / "data")
-        server.log_file = self.folder / "read-only.log"
+        server = Server(self, data=folder / "data")
         said = server.refuses()
         self.assertIn("Read-only file system", said)
         self.assertIn(str(folder), said)

@@ -5,11 +5,23 @@ import select
 import socket
 import threading
 import time
+from pathlib import Path
 
-from edge_support import Client, ClientCase, ReplyError, Server, encode, free_ports, long, main
+from edge_support import ClientCase
+from long_suite import long
+from support.case import Server, main
+from support.processes import free_ports
+from support.resp import Client, ReplyError, encode
+from support.wait import wait_until
 
 MIB = 1 << 20
 LIMIT = 32 * MIB  # of a command
+
+
+def page_faults(server):
+    """Minor ones, of the loop's thread."""
+    stat = Path(f"/proc/{server.process.pid}/task/{server.process.pid}/stat").read_text()
+    return int(stat.rpartition(")")[2].split()[7])
 
 
 class TooLarge(ClientCase):
@@ -182,11 +194,11 @@ class LongWork(ClientCase):
         if b"mem_allocator:jemalloc" not in client.call("INFO", "memory"):
             self.skipTest("a sanitizer brings its own allocator")
         pages, calls = 25, 400
-        before = leader.page_faults()
+        before = page_faults(leader)
         for _ in range(calls):  # the leader executes a script, and sends its reply to the follower
             reply = client.call("EVAL", "return string.rep('x', ARGV[1])", 0, pages * 4096)
             self.assertEqual(len(reply), pages * 4096)
-        self.assertLess(leader.page_faults() - before, calls * pages / 4)
+        self.assertLess(page_faults(leader) - before, calls * pages / 4)
 
     def test_other_keys_are_served_during_a_long_command(self):
         server = self.server()
@@ -333,8 +345,8 @@ class Memory(ClientCase):
         client = server.client(timeout=60)
         for _ in range(80):
             client.call("SET", "key", b"x" * (4 * MIB))
-        self.eventually(lambda: server.resident_kib() < 200 * 1024,
-                        lambda: f"{server.resident_kib()} KiB are resident")
+        wait_until(lambda: server.resident_kib() < 200 * 1024,
+                   lambda: f"{server.resident_kib()} KiB are resident")
 
     def test_sessions_do_not_keep_large_replies(self):
         nodes = self.cluster(3)
@@ -350,8 +362,8 @@ class Memory(ClientCase):
         for node in nodes:
             node.client().call("SET", "key", b"x" * MIB)
             self.assertEqual(len(node.client().call("GETDEL", "key")), MIB)
-        self.eventually(lambda: leader.metric("memory_bytes") < MIB,
-                        lambda: f"an empty database holds {leader.metric('memory_bytes')} bytes")
+        wait_until(lambda: leader.metric("memory_bytes") < MIB,
+                   lambda: f"an empty database holds {leader.metric('memory_bytes')} bytes")
 
     def test_flushall_gives_the_memory_back_to_an_idle_node(self):
         server = self.server()
@@ -362,8 +374,8 @@ class Memory(ClientCase):
                                   for word in (f"key:{n}", "x" * 100)))
         full = server.resident_kib()
         client.call("FLUSHALL")
-        self.eventually(lambda: server.resident_kib() < (before + full) / 2,  # the log stays
-                        lambda: f"{before} KiB at first, {full} full, {server.resident_kib()} now")
+        wait_until(lambda: server.resident_kib() < (before + full) / 2,  # the log stays
+                   lambda: f"{before} KiB at first, {full} full, {server.resident_kib()} now")
 
 
 if __name__ == "__main__":

@@ -10,7 +10,10 @@ import threading
 import time
 from pathlib import Path
 
-from edge_support import Client, ClientCase, ReplyError, Server, encode, free_ports, main
+from edge_support import ClientCase
+from support.case import main
+from support.resp import Client, ReplyError, encode
+from support.wait import wait_until
 
 
 def kernel_has_io_uring() -> bool:
@@ -50,7 +53,7 @@ class Floods(ClientCase):
                 elif number % 3 == 1:
                     one.sendall(encode("PING"))
                 one.close()
-        self.eventually(lambda: server.metric("clients") == 0, server.log)
+        wait_until(lambda: server.metric("clients") == 0, server.log)
 
     def test_ten_thousand_idle_connections(self):
         server = self.server("--maxclients", "11000")
@@ -62,19 +65,19 @@ class Floods(ClientCase):
                 held.append(socket.create_connection(("127.0.0.1", server.port)))
                 if len(held) % 2:
                     held[-1].sendall(encode("PING"))  # one that has been served is no fatter
-            self.eventually(lambda: server.metric("clients") >= 10000, server.log)
+            wait_until(lambda: server.metric("clients") >= 10000, server.log)
             time.sleep(1)
         each = (server.resident_kib() - before) / len(held)
         print(f"resident memory of an idle connection: {each:.1f} KiB")
         self.assertLess(each, 40)
         for one in held:
             one.close()
-        self.eventually(lambda: server.metric("clients") == 0, server.log)
+        wait_until(lambda: server.metric("clients") == 0, server.log)
         self.assert_serves(server)
 
     def test_tcp_backlog_reaches_the_listening_sockets(self) -> None:
         server = self.server("--tcp-backlog", "77")
-        for port in (server.port, server.rpc, server.http):
+        for port in (server.port, server.rpc_port, server.http_port):
             told = subprocess.run(["ss", "-Hltn", f"sport = :{port}"], check=True,
                                   capture_output=True, text=True)
             # Send-Q, which for a listening socket is its backlog.
@@ -92,10 +95,7 @@ class Floods(ClientCase):
     def test_out_of_descriptors(self):
         """The system's limit lowers maxclients, so that clients are told rather than dropped."""
         command = 'ulimit -n 300; exec "$0" "$@"'
-        server = Server(self, ports=free_ports(4))
-        original = server.command
-        server.command = lambda: ["bash", "-c", command, *original()]
-        server.started()
+        server = self.server(wrapper=["bash", "-c", command])
         self.assertIn("maxclients is lowered", server.log())
         self.assertEqual(server.client().call("CONFIG", "GET", "maxclients"), [b"maxclients", b"44"])
 
@@ -185,7 +185,7 @@ class Observed(ClientCase):
         client.call("SET", "soon gone", "x", "PX", "1")
         for key in ["there", "there", "nowhere"]:
             client.call("GET", key)
-        self.eventually(lambda: server.metric("keys_expired_total") == 1, server.log)
+        wait_until(lambda: server.metric("keys_expired_total") == 1, server.log)
         self.assertEqual(server.metric("key_hits_total"), 2)
         self.assertEqual(server.metric("key_misses_total"), 1)
 
@@ -215,9 +215,9 @@ class Observed(ClientCase):
         self.assertIn(b"event-loop-cpu", [event[0] for event in client.call("LATENCY", "LATEST")])
         client.call("CONFIG", "SET", "latency-monitor-threshold", "300")
         client.call("LATENCY", "RESET")
-        server.process.send_signal(signal.SIGSTOP)
+        server.process.send(signal.SIGSTOP)
         time.sleep(0.5)
-        server.process.send_signal(signal.SIGCONT)
+        server.process.send(signal.SIGCONT)
         client.call("PING")
         self.assertEqual(client.call("LATENCY", "HISTORY", "event-loop-cpu"), [])
 

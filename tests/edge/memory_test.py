@@ -6,27 +6,19 @@ usage: memory_test.py SERVER CLI
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from edge_support import Case, ClientCase, Server, encode, main
+from edge_support import ClientCase
+from support.case import Case, Server, main
+from support.resp import encode
+from support.wait import DEADLINE
 
 MIB = 1 << 20
 # With two groups, the first has the one tag and the second the other.
 LOWER, UPPER = "{b}", "{t}"
 
 
-class Limited(Server):
-    def __init__(self, case, limit, *options):
-        super().__init__(case, *options)
-        self.limit = limit
-
-    def command(self):
-        return ["prlimit", "--core=0", self.limit, *super().command()]
-
-
-def peak_mib(server):
-    status = Path(f"/proc/{server.process.pid}/status").read_text()
-    return int(re.search(r"VmHWM:\s+(\d+) kB", status).group(1)) // 1024
+def limited(case, limit, *options):
+    return Server(case, *options, wrapper=["prlimit", "--core=0", limit])
 
 
 class AddressLimit(Case):
@@ -39,17 +31,17 @@ class AddressLimit(Case):
     def test_scripts_see_the_same_addresses_as_without_a_limit(self):
         expected = self.server().client().call("EVAL", self.ADDRESSES, 0)
         for limit in (f"--as={900 * MIB}", f"--data={900 * MIB}"):
-            client = Limited(self, limit).started().client()
+            client = limited(self, limit).started().client()
             self.assertEqual(client.call("EVAL", self.ADDRESSES, 0), expected)
             self.assertIn("needs more than 128 MiB", client.error(
                 "EVAL", "local t = {} for i = 1, 200 do t[i] = string.rep('x', 2^20) .. i end", 0))
 
     def test_a_server_without_room_for_scripts_names_the_limit(self):
-        self.assertRegex(Limited(self, f"--as={300 * MIB}").refuses(), "ulimit -v.* 300 MiB")
-        self.assertRegex(Limited(self, f"--data={100 * MIB}").refuses(), "ulimit -d.* 100 MiB")
+        self.assertRegex(limited(self, f"--as={300 * MIB}").refuses(), "ulimit -v.* 300 MiB")
+        self.assertRegex(limited(self, f"--data={100 * MIB}").refuses(), "ulimit -d.* 100 MiB")
 
     def test_the_scripts_of_many_groups_share_one_interpreter(self):
-        server = Limited(self, f"--as={900 * MIB}").started()
+        server = limited(self, f"--as={900 * MIB}").started()
         server.cli("cluster", "split", 12)
         slow = "for i = 1, 1e6 do end return redis.call('incr', KEYS[1])"
 
@@ -60,13 +52,13 @@ class AddressLimit(Case):
             self.assertEqual(list(pool.map(count, range(24))), [[1, 2, 3]] * 24)
 
     def test_a_script_cannot_catch_a_failed_allocation(self):
-        server = Limited(self, f"--as={700 * MIB}").started()
+        server = limited(self, f"--as={700 * MIB}").started()
         client = server.client()
         client.call("SET", "big", "x" * 4 * MIB)
         with self.assertRaises(ConnectionError):
             client.call("EVAL", "local fits = pcall(redis.call, 'mget', unpack(ARGV)) "
                         "return redis.call('set', 'fits', tostring(fits))", 0, *["big"] * 250)
-        server.process.wait()
+        server.process.wait(DEADLINE)
         self.assertIn("out of memory during a script", server.log())
 
 
@@ -101,12 +93,12 @@ class RepeatedValues(Case):
                 self.assertIn("larger than 1 GiB", client.error(*command))
                 self.assertIn("larger than 1 GiB", client.error(
                     "EVAL", "return redis.call(unpack(ARGV))", 0, *command))
-                self.assertLess(peak_mib(server), 150)
+                self.assertLess(server.peak_mib(), 150)
         client.send(encode("MULTI") + encode("INCR", "n") + encode("MGET", *["text"] * 1100)
                     + encode("EXEC"))
         self.assertEqual([client.line() for _ in range(5)][3:], [b"*2", b":1"])
         self.assertIn(b"larger than 1 GiB", client.line())
-        self.assertLess(peak_mib(server), 150)
+        self.assertLess(server.peak_mib(), 150)
 
     def test_a_reply_that_was_measured_first_is_whole(self):
         _, client = self.filled()
@@ -138,7 +130,7 @@ class RepeatedValues(Case):
         for command in [("LRANGE", LOWER + "list", 0, -1), ("GET", UPPER)] * 600:
             client.call(*command)
         self.assertIn("larger than 1 GiB", client.error("EXEC"))
-        self.assertLess(peak_mib(server), 150)
+        self.assertLess(server.peak_mib(), 150)
         for times in (10, 20):  # too large to be fetched unmeasured: together, and each
             self.assertTrue(client.call("MGET", *[LOWER, UPPER] * times)
                             == [self.VALUE, b"w" * MIB] * times)
@@ -158,7 +150,7 @@ class Moves(ClientCase):
             client.call("HSET", UPPER + "hash", number, "v" * 500_000)
         self.limit_memory(server, 1.5)
         slot = client.call("CLUSTER", "KEYSLOT", UPPER)
-        said = server.cli("cluster", "split", 2, code=1)
+        said = server.cli_error("cluster", "split", 2)
         self.assertRegex(said, rf"slot {slot} needs 1[0-3]\.\d MiB .*nothing was changed")
         self.assertEqual(len(json.loads(server.cli("cluster", "groups", "--json"))["groups"]), 1)
 
@@ -167,7 +159,7 @@ class Moves(ClientCase):
         with self.steady(server, longest=10):
             server.cli("cluster", "split", 2)
         self.limit_memory(server, 1.5)
-        self.assertIn(f"slot {slot} needs", server.cli("cluster", "move", slot, 1, code=1))
+        self.assertIn(f"slot {slot} needs", server.cli_error("cluster", "move", slot, 1))
         server.cli("cluster", "move", f"8192-{slot - 1}", 1)
 
     def test_many_slots_move_in_steps_that_fit(self):

@@ -3,23 +3,14 @@
 usage: names_test.py SERVER CLI
 """
 
-import os
+import signal
 import subprocess
 
-from edge_support import DEADLINE, Case, Programs, Server, free_ports, main
-
-
-class NameServer:
-    def __init__(self, folder):
-        self.file = folder / "name-server"
-        self.environment = {"LD_PRELOAD": os.environ["NAME_SERVER_LIBRARY"],
-                            "NAME_SERVER": str(self.file)}
-        self.answer("127.0.0.1")
-
-    def answer(self, address, after_ms=0):
-        draft = self.file.with_suffix(".new")
-        draft.write_text(f"{after_ms} {address}")
-        draft.replace(self.file)
+from support.case import Case, Server, main
+from support.cluster import Binaries
+from support.name_server import NameServer
+from support.processes import free_ports
+from support.wait import DEADLINE, wait_until
 
 
 class Names(Case):
@@ -37,7 +28,7 @@ class Names(Case):
         return nodes
 
     def cli(self, *words):
-        return subprocess.run([Programs.cli, *map(str, words)], capture_output=True, text=True,
+        return subprocess.run([Binaries.cli, *map(str, words)], capture_output=True, text=True,
                               env=self.names.environment, timeout=DEADLINE, check=False)
 
     def test_a_cluster_restarts_although_lookups_outlast_the_connect_timeout(self):
@@ -54,21 +45,21 @@ class Names(Case):
         stays, restarts = self.pair()
         self.names.answer("down")
         restarts.end()
-        self.eventually(lambda: "its last known address is used" in stays.log(), stays.log)
+        wait_until(lambda: "its last known address is used" in stays.log(), stays.log)
         restarts.started()
         self.assertIn("no name server answers", restarts.log())
         self.assert_serves(restarts)
         self.names.answer("unknown")
         restarts.end()
-        self.eventually(lambda: "no such host" in stays.log(), stays.log)
+        wait_until(lambda: "no such host" in stays.log(), stays.log)
 
     def test_a_node_answers_and_stops_while_a_lookup_hangs(self):
         stays, restarts = self.pair()
         self.names.answer("127.0.0.1", after_ms=2000 * DEADLINE)
         restarts.end()
-        self.eventually(lambda: "is slow" in stays.log(), stays.log)
+        wait_until(lambda: "is slow" in stays.log(), stays.log)
         stays.get("/healthz")
-        stays.process.terminate()
+        stays.process.send(signal.SIGTERM)
         self.assertEqual(stays.process.wait(DEADLINE), 0)
 
     def test_the_addresses_of_a_name_are_tried_in_turn(self):
@@ -82,7 +73,8 @@ class Names(Case):
     def test_a_lookup_does_not_count_against_the_timeout_of_the_command_line(self):
         node = self.server()
         self.names.answer("127.0.0.1", after_ms=1200)
-        at = ("-h", "node.test", "-p", node.port, "--rpc-port", node.rpc, "--connect-timeout", 1)
+        at = ("-h", "node.test", "-p", node.port, "--rpc-port", node.rpc_port,
+              "--connect-timeout", 1)
         for words in (["PING"], ["cluster", "groups"]):
             done = self.cli(*at, *words)
             self.assertEqual(done.returncode, 0, done.stderr)

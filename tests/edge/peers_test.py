@@ -6,7 +6,10 @@ import struct
 import subprocess
 import time
 
-from edge_support import Case, Server, free_ports, long, main
+from long_suite import long
+from support.case import Case, Server, main
+from support.processes import free_ports
+from support.wait import wait_until
 
 
 def frame(words):
@@ -16,7 +19,7 @@ def frame(words):
 
 class RpcPort(Case):
     def talk(self, server, data, close=False):
-        with socket.create_connection(("127.0.0.1", server.rpc), timeout=15) as one:
+        with socket.create_connection(("127.0.0.1", server.rpc_port), timeout=15) as one:
             one.sendall(data)
             if close:
                 one.shutdown(socket.SHUT_WR)
@@ -43,13 +46,13 @@ class RpcPort(Case):
         for data in begun:
             self.talk(server, data, close=True)
             self.assert_serves(server)
-        self.eventually(lambda: server.metric("rpc_strangers_total") == len(begun), server.log)
-        self.eventually(lambda: server.metric("rpc_connections") == 0, server.log)
+        wait_until(lambda: server.metric("rpc_strangers_total") == len(begun), server.log)
+        wait_until(lambda: server.metric("rpc_connections") == 0, server.log)
 
     def test_a_stranger_may_send_little(self):
         server = self.server()
         before = server.resident_kib()
-        with socket.create_connection(("127.0.0.1", server.rpc), timeout=5) as one:
+        with socket.create_connection(("127.0.0.1", server.rpc_port), timeout=5) as one:
             with self.assertRaises(ConnectionError):
                 one.sendall(struct.pack("<II", 0, 8 << 20))  # 64 MiB are announced
                 for _ in range(1000):
@@ -63,25 +66,25 @@ class RpcPort(Case):
         begin = time.monotonic()
         self.talk(server, b"")
         self.assertLess(time.monotonic() - begin, 12)
-        self.eventually(lambda: "it did not say who it is in time" in server.log(), server.log)
+        wait_until(lambda: "it did not say who it is in time" in server.log(), server.log)
 
     def test_there_are_never_many_strangers(self):
         nodes = self.cluster(3)
         leader = self.leader_of(nodes)
-        held = [socket.create_connection(("127.0.0.1", leader.rpc)) for _ in range(1000)]
+        held = [socket.create_connection(("127.0.0.1", leader.rpc_port)) for _ in range(1000)]
         self.addCleanup(lambda: [one.close() for one in held])
-        self.eventually(lambda: leader.metric("rpc_connections_rejected_total") >= 700, leader.log)
+        wait_until(lambda: leader.metric("rpc_connections_rejected_total") >= 700, leader.log)
         self.assert_serves(leader)
         self.assertTrue(leader.leads())
 
     def test_a_wrong_secret(self):
         server = self.server("--cluster-secret", "right")
         self.assertIn("the password is wrong: operators need the cluster-secret",
-                      server.cli("cluster", "status", code=1))
-        server.cli("cluster", "status", options=("-a", "right"))
-        other = Server(self, "--join", f"127.0.0.1:{server.rpc}", "--cluster-secret", "wrong",
+                      server.cli_error("cluster", "status"))
+        server.cli("-a", "right", "cluster", "status")
+        other = Server(self, "--join", server.rpc, "--cluster-secret", "wrong",
                        node=2).start()
-        self.eventually(lambda: "the cluster secret is wrong" in other.log(), other.log)
+        wait_until(lambda: "the cluster secret is wrong" in other.log(), other.log)
         self.assertFalse(other.ready())
         self.assertIn("refused a connection", server.log())
         self.assert_serves(server)
@@ -89,13 +92,13 @@ class RpcPort(Case):
     def test_a_node_of_another_cluster(self):
         server = self.server()
         folder = self.folder / "other"
-        other = self.server(node=2, folder=folder)
+        other = self.server(node=2, data=folder)
         other.end()
         # It believes to be in a cluster with node 1, which knows better.
         book = folder / "addresses"
-        book.write_text(book.read_text() + f"1 1 127.0.0.1:{server.rpc}\n")
-        again = self.server(node=2, folder=folder, ports=(other.port, other.rpc, other.http, 0))
-        self.eventually(lambda: "it belongs to cluster" in again.log(), again.log)
+        book.write_text(book.read_text() + f"1 1 127.0.0.1:{server.rpc_port}\n")
+        again = self.server(node=2, data=folder, ports=(other.port, other.rpc_port, other.http_port, 0))
+        wait_until(lambda: "it belongs to cluster" in again.log(), again.log)
         self.assert_serves(server)
         self.assert_serves(again)
 
@@ -104,35 +107,34 @@ class Folders(Case):
     def test_another_nodes_folder(self):
         server = self.server(node=1)
         server.end()
-        said = Server(self, node=2, folder=server.folder).refuses()
+        said = Server(self, node=2, data=server.data).refuses()
         self.assertRegex(said, "node 1.*node 2|node 2.*node 1")
 
     def test_a_folder_in_use(self):
         server = self.server()
-        said = Server(self, folder=server.folder).refuses()
+        said = Server(self, data=server.data).refuses()
         self.assertRegex(said, "(?i)lock|in use")
         self.assert_serves(server)
 
     def test_a_folder_of_an_unknown_version(self):
         server = self.server()
         server.end()
-        identity = next(path for path in server.folder.iterdir() if "identity" in path.name)
+        identity = next(path for path in server.data.iterdir() if "identity" in path.name)
         data = identity.read_bytes()
         for position in range(len(data)):
             identity.write_bytes(data[:position] + bytes([data[position] ^ 0x55])
                                  + data[position + 1:])
-            said = Server(self, folder=server.folder).refuses()
-            self.assertIn(str(server.folder), said)
+            said = Server(self, data=server.data).refuses()
+            self.assertIn(str(server.data), said)
             if position > 12:
                 break
         identity.write_bytes(data)
-        self.assert_serves(self.server(folder=server.folder))
+        self.assert_serves(self.server(data=server.data))
 
     def test_a_folder_that_cannot_be_made(self):
         file = self.folder / "file"
         file.write_text("")
-        server = Server(self, folder=file / "folder")
-        server.log_file = self.folder / "log"
+        server = Server(self, data=file / "folder")
         said = server.refuses()
         self.assertIn(str(file), said)
 
@@ -140,8 +142,8 @@ class Folders(Case):
         server = self.server()
         server.end()
         ports = free_ports(4)
-        members = f"1=127.0.0.1:{ports[1]},2=127.0.0.1:{server.rpc}"
-        said = Server(self, "--initial-cluster", members, folder=server.folder,
+        members = f"1=127.0.0.1:{ports[1]},2=127.0.0.1:{server.rpc_port}"
+        said = Server(self, "--initial-cluster", members, data=server.data,
                       ports=ports).refuses()
         self.assertRegex(said, "cluster")
 

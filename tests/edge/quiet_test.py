@@ -2,7 +2,8 @@
 
 import time
 
-from edge_support import Case, main
+from support.case import Case, main
+from support.wait import wait_until
 
 
 class Idle(Case):
@@ -17,7 +18,7 @@ class Idle(Case):
         for node, seconds in zip(nodes, before):
             share = (node.cpu_seconds() - seconds) / elapsed
             resident = node.resident_kib() / 1024
-            print(f"node {node.node}: {share:.2%} of a processor, {resident:.1f} MiB resident")
+            print(f"node {node.id}: {share:.2%} of a processor, {resident:.1f} MiB resident")
             self.assertLess(share, 0.01)
             self.assertLess(resident, 32)
 
@@ -40,19 +41,19 @@ class Expiry(Case):
         client.call("SET", "long", "1", "EX", "100")
         client.call("SET", "for-ever", "1")
         # Nobody asks for it: it goes from every node's memory.
-        self.eventually(lambda: all(node.metric("keys") == 3 for node in nodes),
-                        lambda: str([node.metric("keys") for node in nodes]))
+        wait_until(lambda: all(node.metric("keys") == 3 for node in nodes),
+                   lambda: str([node.metric("keys") for node in nodes]))
         leader.end()
         rest = [node for node in nodes if node is not leader]
         begin = time.monotonic()
         heir = self.leader_of(rest)
-        self.eventually(heir.ready, heir.log)
+        wait_until(heir.ready, heir.log)
         client = heir.client()
         self.assertIsNone(client.call("GET", "short"))
         self.assertEqual(client.call("GET", "long"), b"1")
         self.assertIn(client.call("TTL", "long"), range(80, 101))
-        self.eventually(lambda: all(node.metric("keys") == 2 for node in rest),
-                        lambda: str([node.metric("keys") for node in rest]))
+        wait_until(lambda: all(node.metric("keys") == 2 for node in rest),
+                   lambda: str([node.metric("keys") for node in rest]))
         self.assertLess(time.monotonic() - begin, 15)
         self.assertIsNone(client.call("GET", "middle"))
         self.assertEqual(client.call("GET", "for-ever"), b"1")

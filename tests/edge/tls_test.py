@@ -6,8 +6,15 @@ import socket
 import ssl
 import time
 
-from edge_support import (
-    DEADLINE, Authority, Case, Client, Server, encode, free_ports, long, main, own_address)
+from synchrodb import ClusterError
+
+from edge_support import own_address
+from long_suite import long
+from support.case import Case, Server, main
+from support.certificates import Authority
+from support.processes import free_ports
+from support.resp import Client, encode
+from support.wait import DEADLINE, wait_until
 
 PEER_NAME = "node.synchrodb.test"
 
@@ -31,7 +38,7 @@ class Tls(Case):
                       **more).started()
 
     def connect(self, server, context, **options):
-        client = Client(server.tls, tls=context, **options)
+        client = Client(server.tls_port, tls=context, **options)
         self.addCleanup(client.close)
         return client
 
@@ -62,9 +69,9 @@ class Clients(Tls):
         other.call("PING")
         client = self.connect(server, self.authority.context(self.authority.issue("client")))
         client.send(encode("WAIT", "9", "0"))
-        self.eventually(lambda: b" flags=b " in other.call("CLIENT", "LIST"), server.log)
+        wait_until(lambda: b" flags=b " in other.call("CLIENT", "LIST"), server.log)
         client.close()
-        self.eventually(lambda: server.metric("clients") == 1, server.log, timeout=5)
+        wait_until(lambda: server.metric("clients") == 1, server.log, seconds=5)
 
     @long  # clients_test.py has the same without TLS
     def test_who_does_not_read_is_idle_and_who_reads_slowly_is_not(self):
@@ -86,7 +93,7 @@ class Clients(Tls):
         server = self.tls_server(plain=False)
         client = self.connect(server, self.authority.context(self.authority.issue("client")))
         self.assertEqual(client.call("PING"), "PONG")
-        self.assertIn(f"tcp_port:{server.tls}\r\n".encode(), client.call("INFO", "server"))
+        self.assertIn(f"tcp_port:{server.tls_port}\r\n".encode(), client.call("INFO", "server"))
 
     def test_who_is_sent_elsewhere_is_sent_to_a_port_of_tls(self):
         tls_ports = dict(zip((1, 2, 3), free_ports(3), strict=True))
@@ -95,18 +102,18 @@ class Clients(Tls):
         leader = self.leader_of(nodes)
         follower = next(node for node in nodes if node is not leader)
         context = self.authority.context(self.authority.issue("client"))
-        client = Client(tls_ports[follower.node], tls=context)
+        client = Client(tls_ports[follower.id], tls=context)
         self.addCleanup(client.close)
-        for caller, port in ((follower.client(), leader.port), (client, tls_ports[leader.node])):
+        for caller, port in ((follower.client(), leader.port), (client, tls_ports[leader.id])):
             self.assertEqual(caller.error("SET", "a", "1"), f"MOVED 15495 127.0.0.1:{port}")
             self.assertEqual(caller.call("CLUSTER", "SLOTS")[0][2][:2], [b"127.0.0.1", port])
             self.assertEqual(caller.call("ROLE")[1:3], [b"127.0.0.1", port])
             self.assertIn(f"master_port:{port}\r\n".encode(), caller.call("INFO", "replication"))
-        client = Client(tls_ports[leader.node], tls=context)
+        client = Client(tls_ports[leader.id], tls=context)
         self.addCleanup(client.close)
-        wanted = sorted(port for node, port in tls_ports.items() if node != leader.node)
-        self.eventually(lambda: sorted(int(one[1]) for one in client.call("ROLE")[2]) == wanted,
-                        leader.log)
+        wanted = sorted(port for node, port in tls_ports.items() if node != leader.id)
+        wait_until(lambda: sorted(int(one[1]) for one in client.call("ROLE")[2]) == wanted,
+                   leader.log)
         for port in wanted:
             self.assertIn(f",port={port},".encode(), client.call("INFO", "replication"))
 
@@ -117,7 +124,7 @@ class Clients(Tls):
         stranger = Authority(self.folder, "stranger")
         with self.assertRaises((ssl.SSLError, ConnectionError)):
             self.connect(server, self.authority.context(stranger.issue("other"))).call("PING")
-        self.eventually(lambda: server.metric("tls_failures_total") == 2, server.log)
+        wait_until(lambda: server.metric("tls_failures_total") == 2, server.log)
         self.assertIn("a TLS handshake failed", server.log())
         self.assert_serves(server)
 
@@ -128,22 +135,22 @@ class Clients(Tls):
     def test_what_is_no_tls_harms_nobody(self):
         server = self.tls_server()
         good = self.connect(server, self.authority.context(self.authority.issue("client")))
-        stalled = [socket.create_connection(("127.0.0.1", server.tls)) for _ in range(50)]
+        stalled = [socket.create_connection(("127.0.0.1", server.tls_port)) for _ in range(50)]
         self.addCleanup(lambda: [one.close() for one in stalled])
         for noise in (b"*1\r\n$4\r\nPING\r\n", b"GET / HTTP/1.1\r\n\r\n", bytes(range(256)) * 64):
-            with Client(server.tls) as plain:
+            with Client(server.tls_port) as plain:
                 plain.send(noise)
                 self.assertNotIn(b"PONG", plain.rest())
             self.assertEqual(good.call("PING"), "PONG")
         self.assertEqual(
             self.connect(server, self.authority.context(self.authority.issue("other"))).call("PING"),
             "PONG")  # while the stalled ones are in the middle of their handshakes
-        self.eventually(lambda: server.metric("tls_failures_total") >= 3, server.log)
+        wait_until(lambda: server.metric("tls_failures_total") >= 3, server.log)
 
     @long  # the server waits ten seconds
     def test_handshakes_that_take_for_ever_count_as_clients_and_end(self):
         server = self.tls_server("--maxclients", "3")
-        stalled = [socket.create_connection(("127.0.0.1", server.tls), timeout=20)
+        stalled = [socket.create_connection(("127.0.0.1", server.tls_port), timeout=20)
                    for _ in range(3)]
         self.addCleanup(lambda: [one.close() for one in stalled])
         time.sleep(0.2)
@@ -157,7 +164,7 @@ class Clients(Tls):
         server.client().call("PING")
         held = server.client()
         held.rest()
-        client = Client(server.tls)
+        client = Client(server.tls_port)
         self.addCleanup(client.close)
         self.assertEqual(client.rest(), b"")
 
@@ -206,8 +213,8 @@ class Renewal(Tls):
             shutil.copy(new, old)
 
     def renew(self, server, words):
-        server.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: words in server.log(), server.log)
+        server.process.send(signal.SIGHUP)
+        wait_until(lambda: words in server.log(), server.log)
 
     def test_new_certificates_are_shown_to_whoever_comes_from_now_on(self):
         server = self.tls_server()
@@ -258,14 +265,14 @@ class Peers(Tls):
         certificate, key = self.authority.issue("operator")
         tls = ("--tls", "--cacert", self.authority.certificate, "--cert", certificate, "--key", key,
                "--server-name", "localhost")
-        self.assertIn("voter", nodes[0].cli("cluster", "members", options=tls))
+        self.assertIn("voter", nodes[0].cli(*tls, "cluster", "members"))
         # Without TLS, or with the certificate of a stranger, nobody is let in.
-        nodes[0].cli("cluster", "members", code=3)
+        nodes[0].cli_error("cluster", "members", code=3)
         stranger = Authority(self.folder, "stranger").issue("other")
-        nodes[0].cli("cluster", "members", code=3,
-                     options=("--tls", "--cacert", self.authority.certificate, "--cert",
-                              stranger[0], "--key", stranger[1], "--server-name", "localhost"))
-        self.eventually(lambda: nodes[0].metric("rpc_tls_failures_total") >= 2, nodes[0].log)
+        nodes[0].cli_error("--tls", "--cacert", self.authority.certificate, "--cert", stranger[0],
+                           "--key", stranger[1], "--server-name", "localhost", "cluster", "members",
+                           code=3)
+        wait_until(lambda: nodes[0].metric("rpc_tls_failures_total") >= 2, nodes[0].log)
         self.assert_serves(nodes[0])
 
     def test_an_operator_with_a_certificate_may_come_from_another_machine(self):
@@ -277,16 +284,16 @@ class Peers(Tls):
         certificate, key = self.authority.issue("operator")
         tls = ("--tls", "--cacert", self.authority.certificate, "--cert", certificate, "--key", key,
                "--server-name", "localhost", "--host", address)
-        self.assertIn("voter", server.cli("cluster", "members", options=tls))
+        self.assertIn("voter", server.cli(*tls, "cluster", "members"))
 
     def test_what_will_not_get_better_is_told_at_once(self):
         server = self.server("--tls-peers", "yes", "--tls-peer-name", PEER_NAME, *self.files())
 
         def refused(pair, *options):
             # Whoever tries again would do so for longer than a test may take.
-            return server.cli("watch", "", code=3, options=(
+            return server.cli_error(
                 "--tls", "--connect-timeout", 10 * DEADLINE, "--cacert", self.authority.certificate,
-                "--cert", pair[0], "--key", pair[1], *options))
+                "--cert", pair[0], "--key", pair[1], *options, "watch", "", code=3)
 
         self.assertIn("--server-name", refused(self.authority.issue("client")))
         self.assertIn("not trusted", refused(self.authority.issue("client"), "--server-name", "a.b"))
@@ -316,28 +323,26 @@ class Peers(Tls):
         members = ",".join(f"{i + 1}=127.0.0.1:{ports[i][1]}" for i in range(2))
         nodes = [Server(self, "--initial-cluster", members, "--tls-peers", "yes", *self.files(),
                         node=i + 1, ports=ports[i]).start() for i in range(2)]
-        self.eventually(lambda: "set tls-peer-name" in nodes[0].log(), nodes[0].log)
+        wait_until(lambda: "set tls-peer-name" in nodes[0].log(), nodes[0].log)
 
     def test_a_certificate_for_another_name_is_not_believed(self):
-        nodes = []
-        with self.assertRaises(AssertionError):
-            ports = [free_ports(4) for _ in range(2)]
-            members = ",".join(f"{i + 1}=127.0.0.1:{ports[i][1]}" for i in range(2))
-            nodes = [Server(self, "--initial-cluster", members, "--tls-peers", "yes",
-                            "--tls-peer-name", "another.name", *self.files(), node=i + 1,
-                            ports=ports[i]).start() for i in range(2)]
-            self.eventually(nodes[0].ready, lambda: "", timeout=3)
+        ports = [free_ports(4) for _ in range(2)]
+        members = ",".join(f"{i + 1}=127.0.0.1:{ports[i][1]}" for i in range(2))
+        nodes = [Server(self, "--initial-cluster", members, "--tls-peers", "yes",
+                        "--tls-peer-name", "another.name", *self.files(), node=i + 1,
+                        ports=ports[i]).start() for i in range(2)]
+        with self.assertRaisesRegex(ClusterError, "^not within"):
+            wait_until(nodes[0].ready, "it is ready", seconds=3)
         self.assertRegex(nodes[0].log(), "(?i)no connection node=2.*certificate")
 
     def test_a_node_joins_over_tls(self):
         first = self.server("--tls-peers", "yes", "--tls-peer-name", PEER_NAME, *self.files())
-        second = Server(self, "--join", f"127.0.0.1:{first.rpc}", "--tls-peers", "yes",
+        second = Server(self, "--join", first.rpc, "--tls-peers", "yes",
                         "--tls-peer-name", PEER_NAME, *self.files(), node=2,
                         ports=free_ports(4)).start()
         certificate, key = self.authority.issue("operator")
-        first.cli("cluster", "add", "2", f"127.0.0.1:{second.rpc}",
-                  options=("--tls", "--cacert", self.authority.certificate, "--cert", certificate,
-                           "--key", key, "--server-name", PEER_NAME))
+        first.cli("--tls", "--cacert", self.authority.certificate, "--cert", certificate,
+                  "--key", key, "--server-name", PEER_NAME, "cluster", "add", "2", second.rpc)
         second.await_ready()
         self.assert_serves(second)
 

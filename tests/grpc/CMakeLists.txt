@@ -5,6 +5,10 @@ add_executable(test_grpc access_test.cc poller_test.cc)
 target_link_libraries(test_grpc PRIVATE synchrodb_grpc GTest::gtest GTest::gtest_main)
 unit_tests(test_grpc)
 
+if(NOT SYNCHRODB_PYTHON)  # the others start their servers through the package
+  return()
+endif()
+
 set(programs $<TARGET_FILE:synchrodb-grpc> $<TARGET_FILE:synchrodb-server> $<TARGET_FILE:synchrodb-cli>)
 python_test(grpc.database database_test.py ${programs})
 python_test(grpc.collections collections_test.py ${programs})
@@ -19,10 +23,8 @@ python_test(grpc.programs programs_test.py ${programs} ${CMAKE_BINARY_DIR}/clien
 set_tests_properties(grpc.programs PROPERTIES FIXTURES_REQUIRED npm)
 label(grpc grpc.database grpc.collections grpc.shards grpc.limits grpc.security grpc.programs
       grpc.refusals grpc.start)
-if(SYNCHRODB_PYTHON)
-  python_test(grpc.kills kills_test.py ${programs} $<TARGET_FILE:synchrodb-sim>)
-  label("grpc;real-time" grpc.kills)
-endif()
+python_test(grpc.kills kills_test.py ${programs} $<TARGET_FILE:synchrodb-sim>)
+label("grpc;real-time" grpc.kills)
 
 python_test(grpc.batches batches_test.py ${programs})
 label(grpc grpc.batches)

@@ -1,18 +1,18 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Concurrent gets and puts through one gRPC server, which sends them to the node in batches.
 
 usage: batches_test.py SYNCHRODB_GRPC SERVER CLI
 """
 
 import signal
-import sys
 from unittest import mock
 
-import grpc_support
-from grpc_support import DEADLINE, ROOT, Case, GrpcServer, edge_support, long, v1
-
-sys.path.insert(0, str(ROOT / "tests/upgrades"))
-from released import released_server  # noqa: E402
+from grpc_support import GrpcServer, main, v1
+from long_suite import long
+from support.case import Case
+from support.cluster import Binaries
+from support.wait import DEADLINE, wait_until
+from upgrades.released import released_server
 
 KEYS = [b"key %d" % i for i in range(40)]
 
@@ -20,18 +20,17 @@ KEYS = [b"key %d" % i for i in range(40)]
 class Batches(Case):
     def connect(self):
         self.node = self.server()
-        self.gateway = GrpcServer(self, [self.node.rpc]).started()
+        self.gateway = GrpcServer(self, [self.node.rpc_port]).started()
         self.database = self.gateway.database()
 
     def at_once(self, method, requests):
         """The node is paused until all calls have arrived, so most of them must share a batch."""
-        self.node.process.send_signal(signal.SIGSTOP)
+        self.node.process.send(signal.SIGSTOP)
         try:
             calls = [method.future(request, timeout=DEADLINE) for request in requests]
-            self.eventually(lambda: self.gateway.metric("grpc_calls") == len(calls),
-                            self.gateway.log)
+            wait_until(lambda: self.gateway.metric("grpc_calls") == len(calls), self.gateway.log)
         finally:
-            self.node.process.send_signal(signal.SIGCONT)
+            self.node.process.send(signal.SIGCONT)
         return [call.result() for call in calls]
 
     def put_and_get_all(self):
@@ -51,7 +50,7 @@ class Batches(Case):
 
     @long  # builds the older release
     def test_a_released_node_serves_the_gets_one_by_one(self):
-        with mock.patch.object(edge_support.Programs, "server", released_server()):
+        with mock.patch.object(Binaries, "server", released_server()):
             self.connect()
         self.at_once(self.database.Get, [v1.GetRequest(key=key) for key in KEYS])
         self.assertGreater(self.gateway.metric("grpc_batches_total"), 0)  # which it refused
@@ -62,4 +61,4 @@ class Batches(Case):
 
 
 if __name__ == "__main__":
-    grpc_support.main()
+    main()

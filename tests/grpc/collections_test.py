@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Hashes, lists, sets and sorted sets of synchrodb_v1.proto: what each operation does, alone and in
 transactions, how it refuses, and that a leader's death changes nothing of that.
 
@@ -8,11 +8,12 @@ usage: collections_test.py SYNCHRODB_GRPC SERVER CLI
 import itertools
 import math
 import threading
-import time
 
 import grpc
-import grpc_support
+
 from grpc_support import GrpcCase, GrpcServer, main, v1
+from support.case import Case
+from support.wait import wait_until
 
 Code = grpc.StatusCode
 REFUSED = "not-executed"
@@ -46,7 +47,7 @@ class Collections(GrpcCase):
         job = b"x" * (1 << 20)
         self.write(b"jobs", list_push={"elements": [job]})
         self.assertTrue(self.write(b"jobs", list_pop={"count": 1}).elements == [job])
-        self.eventually(lambda: self.node.metric("memory_bytes") < len(job), lambda: "it is kept")
+        wait_until(lambda: self.node.metric("memory_bytes") < len(job), "the memory is freed")
         self.assertEqual(self.write(b"jobs", list_push={"elements": [b"next"]}).size, 1)
 
     def test_hashes(self) -> None:
@@ -218,7 +219,7 @@ class WhatCannotBeDone(GrpcCase):
                          (Code.UNIMPLEMENTED, REFUSED))
 
 
-class Cluster(grpc_support.Case):
+class Cluster(Case):
     """Workers move jobs from list to list while leaders are killed: none is lost, none is done
     twice."""
 
@@ -226,7 +227,7 @@ class Cluster(grpc_support.Case):
 
     def test_workers_lose_nothing_when_leaders_die(self) -> None:
         nodes = self.cluster(3)
-        server = GrpcServer(self, [node.rpc for node in nodes]).started()
+        server = GrpcServer(self, [node.rpc_port for node in nodes]).started()
         database = server.database()
         names = [b"%d" % i for i in range(self.JOBS)]
         database.Transact(v1.TransactRequest(
@@ -238,7 +239,7 @@ class Cluster(grpc_support.Case):
             worker.start()
         for kill in range(2):
             goal = (kill + 1) * self.JOBS // 4
-            self.eventually(lambda: self.look(database)[0].size >= goal, server.log)
+            wait_until(lambda: self.look(database)[0].size >= goal, server.log)
             leader = self.leader_of(nodes)
             leader.end()
             leader.started()
@@ -273,15 +274,15 @@ class Cluster(grpc_support.Case):
     @staticmethod
     def again(call):
         """As the documentation has it: a named write, or a read, is sent until it is answered."""
-        end = time.monotonic() + 60
-        while True:
+        def attempt():
             try:
-                return call()
+                return [call()]
             except grpc.RpcError as error:
-                later = error.code() in (Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED)
-                if not later or time.monotonic() > end:
+                if error.code() not in (Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED):
                     raise
-                time.sleep(0.05)
+                return None
+
+        return wait_until(attempt, "the call is answered", seconds=60)[0]
 
 
 if __name__ == "__main__":

@@ -1,14 +1,18 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Each call of synchrodb_v1.proto, with Python's gRPC: what it does, and how it refuses.
 
 usage: database_test.py SYNCHRODB_GRPC SERVER CLI
 """
 
+import signal
 import threading
 import time
 
 import grpc
-from grpc_support import Case, GrpcCase, GrpcServer, main, outcome_of, v1
+
+from grpc_support import GrpcCase, GrpcServer, main, outcome_of, v1
+from support.case import Case
+from support.wait import wait_until
 
 Code = grpc.StatusCode
 # The health protocol is spelled in bytes, so that the tests do not share the server's schema of it.
@@ -311,33 +315,32 @@ class Unreachable(GrpcCase):
                                         (Code.DEADLINE_EXCEEDED, "unknown")])
         code, outcome, _ = self.failure(self.database.Put, put, timeout=2)
         self.assertEqual((code, outcome), (Code.UNAVAILABLE, "not-executed"))
-        self.eventually(lambda: not self.server.ready(), lambda: "/readyz still says so")
+        wait_until(lambda: not self.server.ready(), "/readyz says no")
         self.node.started()
-        self.eventually(self.server.ready, self.server.log)
+        wait_until(self.server.ready, self.server.log)
         self.assertTrue(self.database.Put(put, timeout=30).applied)
 
     def test_a_write_without_an_answer_is_unknown(self) -> None:
         """The node stands still: it may have got the write, and may yet execute it."""
         self.database.Put(v1.PutRequest(key=b"k", value=b"0"))
-        self.node.process.send_signal(19)  # SIGSTOP
-        self.addCleanup(self.node.process.send_signal, 18)
+        self.node.process.send(19)  # SIGSTOP
+        self.addCleanup(self.node.process.send, 18)
         code, outcome, _ = self.failure(
             self.database.Put, v1.PutRequest(key=b"k", value=b"1"), timeout=1)
         self.assertEqual((code, outcome), (Code.DEADLINE_EXCEEDED, "unknown"))
 
     def test_a_cancelled_call_holds_nothing(self) -> None:
         self.database.Put(v1.PutRequest(key=b"k", value=b"0"))
-        self.node.process.send_signal(19)
+        self.node.process.send(19)
         try:
             calls = [self.database.Put.future(v1.PutRequest(key=b"k", value=b"1"))
                      for _ in range(50)]
-            self.eventually(lambda: self.server.metric("grpc_calls") == 50, self.server.log)
+            wait_until(lambda: self.server.metric("grpc_calls") == 50, self.server.log)
             for call in calls:
                 call.cancel()
-            self.eventually(lambda: self.server.metric("grpc_calls") == 0, self.server.log,
-                            timeout=5)
+            wait_until(lambda: self.server.metric("grpc_calls") == 0, self.server.log, seconds=5)
         finally:
-            self.node.process.send_signal(18)
+            self.node.process.send(18)
         self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"2"), timeout=30).applied)
 
 
@@ -346,7 +349,8 @@ class Routing(Case):
         nodes = self.cluster(3)
         first = self.leader_of(nodes)
         followers = [node for node in nodes if node is not first]
-        database = GrpcServer(self, [node.rpc for node in (*followers, first)]).started().database()
+        ports = [node.rpc_port for node in (*followers, first)]
+        database = GrpcServer(self, ports).started().database()
         database.Put(v1.PutRequest(key=b"key", value=b"value"), timeout=30)
 
         def asked_node_leads():
@@ -356,10 +360,10 @@ class Routing(Case):
             database.Get(v1.GetRequest(key=b"key", consistency=v1.CONSISTENCY_STALE), timeout=30)
             return leader.metric("key_hits_total") > before
 
-        self.eventually(asked_node_leads, lambda: "calls stay at a follower")
+        wait_until(asked_node_leads, "calls go to the leader")
         first.cli("cluster", "transfer-leader", nodes.index(followers[1]) + 1)
-        self.eventually(followers[1].leads, lambda: "the leadership is not transferred")
-        self.eventually(asked_node_leads, lambda: "calls stay at the old leader")
+        wait_until(followers[1].leads, "the leadership is transferred")
+        wait_until(asked_node_leads, "calls go to the new leader")
 
 
 class Operation(GrpcCase):
@@ -375,7 +379,7 @@ class Operation(GrpcCase):
         for service in (b"", b"synchrodb.v1.Database"):
             self.assertEqual(self.health(service), "serving")
         self.node.end()
-        self.eventually(lambda: self.health() == "not serving", self.server.log)
+        wait_until(lambda: self.health() == "not serving", self.server.log)
 
     def test_a_health_watch_reports_each_change(self) -> None:
         watch = self.watch_health(b"synchrodb.v1.Database")
@@ -390,14 +394,14 @@ class Operation(GrpcCase):
 
     def test_health_needs_no_password(self) -> None:
         node = Case.server(self, "--requirepass", "open sesame")
-        self.server = GrpcServer(self, [node.rpc], "--requirepass", "open sesame").started()
+        self.server = GrpcServer(self, [node.rpc_port], "--requirepass", "open sesame").started()
         self.assertEqual(self.failure(self.server.database().Get, v1.GetRequest(key=b"k"))[0],
                          Code.UNAUTHENTICATED)
         self.assertEqual(self.health(), "serving")
         self.assertEqual(next(self.watch_health()), "serving")
 
     def test_health_watches_have_a_limit_of_their_own(self) -> None:
-        self.server = GrpcServer(self, [self.node.rpc], "--max-calls", 2).started()
+        self.server = GrpcServer(self, [self.node.rpc_port], "--max-calls", 2).started()
         database = self.server.database()
         watches = [database.Watch(v1.WatchRequest(), timeout=60) for _ in range(2)]
         for watch in watches:
@@ -413,7 +417,7 @@ class Operation(GrpcCase):
     def test_a_health_watch_reports_the_shutdown_and_ends(self) -> None:
         watch = self.watch_health()
         self.assertEqual(next(watch), "serving")
-        self.server.process.terminate()
+        self.server.process.send(signal.SIGTERM)
         self.assertEqual(next(watch), "not serving")
         with self.assertRaises(grpc.RpcError) as ended:
             next(watch)
@@ -459,8 +463,8 @@ class Operation(GrpcCase):
         threads = [threading.Thread(target=write) for _ in range(4)]
         for thread in threads:
             thread.start()
-        self.eventually(lambda: len(writes) > 20, self.server.log)
-        self.server.process.terminate()
+        wait_until(lambda: len(writes) > 20, self.server.log)
+        self.server.process.send(signal.SIGTERM)
         for thread in threads:
             thread.join(30)
         self.assertEqual(self.server.process.wait(30), 0, self.server.log())

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Registers read and written through two gRPC servers while leaders and gRPC servers are killed;
 the history is judged.
 
@@ -6,7 +6,6 @@ usage: kills_test.py SYNCHRODB_GRPC SERVER CLI SIM
 """
 
 import random
-import sys
 import tempfile
 import threading
 import time
@@ -14,10 +13,11 @@ import unittest
 from pathlib import Path
 
 import grpc
-import grpc_support
-from grpc_support import GrpcServer, outcome_of, v1
-from history import History, judge
-from local_cluster import Binaries, LocalCluster
+
+from cluster.history import History, judge
+from grpc_support import GrpcServer, main, outcome_of, v1
+from support.cluster import Binaries, LocalCluster
+from support.wait import wait_until
 
 KILLS = 3
 WRITES_BETWEEN = 300
@@ -123,17 +123,13 @@ class Client(threading.Thread):
 
 
 class Kills(unittest.TestCase):
-    binaries = None
-
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory(prefix="synchrodb-grpc-kills-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
 
-    eventually = grpc_support.Case.eventually
-
     def test_the_history_is_linearizable(self) -> None:
-        with LocalCluster(3, self.binaries, fault_injection=False) as cluster:
+        with LocalCluster(3, fault_injection=False) as cluster:
             nodes = [node.rpc_port for node in cluster.nodes.values()]
             servers = [GrpcServer(self, nodes).started() for _ in range(2)]
             databases = [server.database() for server in servers]
@@ -160,20 +156,20 @@ class Kills(unittest.TestCase):
                     raise client.failure
             path = self.folder / "history.jsonl"
             history.write(path)
-            verdict, words = judge(self.binaries.sim, path)
+            verdict, words = judge(Binaries.sim, path)
             print(counts, verdict)
             self.assertEqual(verdict, "valid", words)
             self.assertGreater(counts["repeated"], 0)
 
     def more(self, counts, clients):
         goal = counts.get("ok", 0) + WRITES_BETWEEN
-        end = time.monotonic() + 60
-        while counts.get("ok", 0) < goal:
-            self.assertLess(time.monotonic(), end, counts)
-            self.assertFalse([client.failure for client in clients if client.failure])
-            time.sleep(0.01)
+
+        def failures():
+            return [client.failure for client in clients if client.failure]
+
+        wait_until(lambda: counts.get("ok", 0) >= goal or failures(), lambda: counts, seconds=60)
+        self.assertEqual(failures(), [])
 
 
 if __name__ == "__main__":
-    Kills.binaries = Binaries(server=sys.argv[2], cli=sys.argv[3], sim=sys.argv.pop(4))
-    grpc_support.main()
+    main("sim")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Clients that ask for too much, or read too slowly: memory stays bounded, others are served, and
 what is refused is told so.
 
@@ -11,23 +11,25 @@ import socket
 import time
 
 import grpc
+
 from grpc_support import GrpcCase, GrpcServer, main, outcome_of, v1
+from support.wait import wait_until
 
 MEBIBYTE = 1 << 20
 
 
 class Limits(GrpcCase):
     def limited(self, *options):
-        server = GrpcServer(self, [self.node.rpc], *options).started()
+        server = GrpcServer(self, [self.node.rpc_port], *options).started()
         return server, server.database()
 
     @contextlib.contextmanager
     def paused_node(self):
-        self.node.process.send_signal(signal.SIGSTOP)
+        self.node.process.send(signal.SIGSTOP)
         try:
             yield
         finally:
-            self.node.process.send_signal(signal.SIGCONT)
+            self.node.process.send(signal.SIGCONT)
 
     def fill(self, count, size):
         for i in range(count):
@@ -38,7 +40,7 @@ class Limits(GrpcCase):
         with self.paused_node():
             calls = [database.Put.future(v1.PutRequest(key=b"k%d" % i, value=b"1"), timeout=60)
                      for i in range(400)]
-            self.eventually(lambda: sum(call.done() for call in calls) >= 300, server.log)
+            wait_until(lambda: sum(call.done() for call in calls) >= 300, server.log)
         ends = [call.exception() for call in calls]
         refused = [error for error in ends if error is not None]
         self.assertEqual({(error.code(), outcome_of(error)) for error in refused},
@@ -56,15 +58,15 @@ class Limits(GrpcCase):
                      for i in range(100)]
             calls += [database.Scan(v1.ScanRequest(), timeout=60) for _ in range(20)]
             calls += [database.Watch(v1.WatchRequest(), timeout=60) for _ in range(20)]
-            self.eventually(lambda: server.metric("grpc_calls") == len(calls), server.log)
+            wait_until(lambda: server.metric("grpc_calls") == len(calls), server.log)
             for call in calls:
                 call.cancel()
 
         with self.paused_node():
             cancel_calls_under_way()
-            self.eventually(lambda: server.metric("grpc_calls") == 0, server.log)
+            wait_until(lambda: server.metric("grpc_calls") == 0, server.log)
             cancel_calls_under_way()
-            server.process.terminate()
+            server.process.send(signal.SIGTERM)
             self.assertEqual(server.process.wait(30), 0, server.log())
 
     def test_a_request_beyond_the_memory_limit_is_refused(self) -> None:
@@ -75,7 +77,7 @@ class Limits(GrpcCase):
             # One by one, so that gRPC's own quota for what it is receiving plays no part.
             for _ in range(31):
                 calls.append(database.Put.future(request, timeout=60))
-                self.eventually(lambda: server.metric("grpc_calls") == len(calls), server.log)
+                wait_until(lambda: server.metric("grpc_calls") == len(calls), server.log)
             self.assertEqual(self.failure(database.Put, request)[:2],
                              (grpc.StatusCode.RESOURCE_EXHAUSTED, "not-executed"))
         self.assertTrue(all(call.result().applied for call in calls))
@@ -87,7 +89,7 @@ class Limits(GrpcCase):
             calls = [database.Put.future(
                 v1.PutRequest(key=b"k%d" % i, value=bytes(4 * MEBIBYTE)), timeout=60)
                 for i in range(60)]
-            self.eventually(lambda: sum(not call.done() for call in calls) <= 8, server.log)
+            wait_until(lambda: sum(not call.done() for call in calls) <= 8, server.log)
             codes = {call.code() for call in calls if call.done()}
             grown = server.resident_kib() - before
         # gRPC sheds what it cannot buffer: it resets streams, or closes their connection.
@@ -95,7 +97,7 @@ class Limits(GrpcCase):
                              {grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE})
         # A request under way is there up to four times: in both protocols, read and written.
         self.assertLess(grown, 4 * 32 * 1024 + 64 * 1024)
-        self.eventually(lambda: all(call.done() for call in calls), server.log)
+        wait_until(lambda: all(call.done() for call in calls), server.log)
         self.assertTrue(server.database().Put(v1.PutRequest(key=b"k", value=b"1"),
                                               timeout=30).applied)
 
@@ -130,7 +132,7 @@ class Limits(GrpcCase):
         self.assertEqual(self.failure(database.Watch, v1.WatchRequest())[0],
                          grpc.StatusCode.RESOURCE_EXHAUSTED)
         watches[0].cancel()
-        self.eventually(lambda: server.metric("grpc_watches") == 2, server.log)
+        wait_until(lambda: server.metric("grpc_watches") == 2, server.log)
         next(database.Watch(v1.WatchRequest(), timeout=60))
 
     def test_idle_connections_and_noise_harm_nobody(self) -> None:
@@ -146,7 +148,7 @@ class Limits(GrpcCase):
             self.assertTrue(self.database.Put(v1.PutRequest(key=b"k", value=b"1"),
                                               timeout=5).applied)
         self.assertLess(self.server.resident_kib() - before, 200 * 1024)
-        self.assertIsNone(self.server.process.poll())
+        self.assertTrue(self.server.process.running)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Programs in other languages: npm's client, the C++ one, and every program of docs/grpc.md.
 
 usage: programs_test.py SYNCHRODB_GRPC SERVER CLI NODE_FOLDER CPP_CLIENT
@@ -10,7 +10,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from grpc_support import ROOT, SCHEMA, GrpcCase, long, main
+from grpc_support import ROOT, SCHEMA, GrpcCase, main
+from long_suite import long
 
 PAGE = ROOT / "docs/grpc.md"
 GO = Path("/usr/bin/go")

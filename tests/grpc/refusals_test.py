@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Calls that cannot succeed end at once, with a status that is not retried.
 
 usage: refusals_test.py SYNCHRODB_GRPC SERVER CLI
@@ -8,8 +8,9 @@ import itertools
 import time
 
 import grpc
-from grpc_support import DEADLINE, GrpcCase, main, v1
-from memory_test import peak_mib
+
+from grpc_support import GrpcCase, main, v1
+from support.wait import DEADLINE
 
 CODES = grpc.StatusCode
 MIB = 1 << 20
@@ -63,7 +64,7 @@ class OneGroup(GrpcCase):
             code, _, words = self.failure(self.database.Read, v1.ReadRequest(operations=operations))
             self.assertEqual(code, CODES.INVALID_ARGUMENT)
             self.assertIn("more than 64 MiB", words)
-        self.assertLess(peak_mib(self.node), 200)
+        self.assertLess(self.node.peak_mib(), 200)
 
     def test_a_get_answers_with_a_value_beyond_the_limit_of_a_read(self):
         self.node.client().call("SETRANGE", "long", 65 * MIB, "x")

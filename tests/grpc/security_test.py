@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Passwords and certificates, towards clients and towards the cluster.
 
 usage: security_test.py SYNCHRODB_GRPC SERVER CLI
@@ -10,7 +10,11 @@ from itertools import chain
 
 import grpc
 import redis
-from grpc_support import Authority, Case, GrpcServer, main, v1
+
+from grpc_support import GrpcServer, main, v1
+from support.case import Case
+from support.certificates import Authority
+from support.wait import wait_until
 
 Code = grpc.StatusCode
 GET = v1.GetRequest(key=b"k")
@@ -31,7 +35,7 @@ class Security(Case):
 
     def test_the_clusters_password_is_asked_of_clients(self) -> None:
         node = self.server("--requirepass", "open sesame")
-        server = GrpcServer(self, [node.rpc], environment={
+        server = GrpcServer(self, [node.rpc_port], environment={
             "SYNCHRODB_GRPC_REQUIREPASS": "open sesame"}).started()
         get = server.database().Get
         self.assertEqual(self.code(get), Code.UNAUTHENTICATED)
@@ -44,18 +48,18 @@ class Security(Case):
 
     def test_a_wrong_password_for_the_cluster_is_this_servers_trouble(self) -> None:
         node = self.server("--requirepass", "open sesame")
-        server = GrpcServer(self, [node.rpc], "--requirepass", "wrong").start()
-        self.eventually(lambda: "does not answer" in server.log(), server.log)
+        server = GrpcServer(self, [node.rpc_port], "--requirepass", "wrong").start()
+        wait_until(lambda: "does not answer" in server.log(), server.log)
         self.assertEqual(self.code(server.database().Get, metadata=bearer("wrong")),
                          Code.UNAVAILABLE)
 
     def test_calls_are_those_of_an_acl_user(self) -> None:
         node = self.server()
-        everybody = GrpcServer(self, [node.rpc]).started().database()
+        everybody = GrpcServer(self, [node.rpc_port]).started().database()
         admin = redis.Redis(port=node.port, single_connection_client=True)
         admin.execute_command("ACL SETUSER app on >secret +@all ~app:*")
         login = ("--user", "app", "--requirepass", "secret")
-        app = GrpcServer(self, [node.rpc], *login).started().database()
+        app = GrpcServer(self, [node.rpc_port], *login).started().database()
         as_app = {"metadata": bearer("secret")}
         self.assertEqual(self.code(app.Get, **as_app), Code.PERMISSION_DENIED)
 
@@ -76,8 +80,8 @@ class Security(Case):
         authority = Authority(self.folder)
         certificate, key = authority.issue("server", "localhost")
         node = self.server()
-        server = GrpcServer(self, [node.rpc], "--tls-cert-file", certificate, "--tls-key-file", key,
-                            "--tls-ca-cert-file", authority.certificate,
+        server = GrpcServer(self, [node.rpc_port], "--tls-cert-file", certificate,
+                            "--tls-key-file", key, "--tls-ca-cert-file", authority.certificate,
                             "--tls-auth-clients").started()
         believed = authority.certificate.read_bytes()
         shown = [path.read_bytes() for path in authority.issue("client")]
@@ -102,7 +106,7 @@ class Security(Case):
                       "--cluster-ca-cert-file": authority.certificate}
 
     def tls_gateway(self, node, files, name=NODE_NAME):
-        return GrpcServer(self, [node.rpc], "--cluster-tls", "--cluster-name", name,
+        return GrpcServer(self, [node.rpc_port], "--cluster-tls", "--cluster-name", name,
                           *chain.from_iterable(files.items()))
 
     def test_nodes_that_speak_tls(self) -> None:
@@ -116,18 +120,18 @@ class Security(Case):
         for new, old in zip((*other.issue("new-node", NODE_NAME), other.certificate),
                             files.values(), strict=True):
             shutil.copy(new, old)
-        server.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: server.ready() and "certificates were read again" in server.log(),
-                        server.log)
+        server.process.send(signal.SIGHUP)
+        wait_until(lambda: server.ready() and "certificates were read again" in server.log(),
+                   server.log)
         node.end()
         node.started()  # with the new ones alone
         get = server.database().Get
-        self.eventually(lambda: self.code(get) == Code.OK, server.log)
+        wait_until(lambda: self.code(get) == Code.OK, server.log)
 
     def test_sighup_without_tls_changes_nothing(self) -> None:
-        server = GrpcServer(self, [self.server().rpc]).started()
-        server.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: "no certificates to read again" in server.log(), server.log)
+        server = GrpcServer(self, [self.server().rpc_port]).started()
+        server.process.send(signal.SIGHUP)
+        wait_until(lambda: "no certificates to read again" in server.log(), server.log)
         self.assertEqual(self.code(server.database().Get), Code.OK)
 
     def test_a_failed_reload_names_the_option_and_keeps_the_certificates(self) -> None:
@@ -135,17 +139,17 @@ class Security(Case):
         own = shutil.copy(files["--cluster-ca-cert-file"], self.folder / "own.pem")
         server = self.tls_gateway(node, files | {"--cluster-ca-cert-file": own}).started()
         own.write_text("truncated")
-        server.process.send_signal(signal.SIGHUP)
-        self.eventually(lambda: "cannot be used" in server.log(), server.log)
+        server.process.send(signal.SIGHUP)
+        wait_until(lambda: "cannot be used" in server.log(), server.log)
         self.assertIn("--cluster-ca-cert-file", server.log())
         node.end()
         node.started()  # forces a new handshake
         get = server.database().Get
-        self.eventually(lambda: self.code(get) == Code.OK, server.log)
+        wait_until(lambda: self.code(get) == Code.OK, server.log)
 
     def test_a_wrong_name_of_the_nodes_names_the_option(self) -> None:
         server = self.tls_gateway(*self.tls_node(), name="other.synchrodb.test").start()
-        self.eventually(lambda: "--cluster-name says" in server.log(), server.log)
+        wait_until(lambda: "--cluster-name says" in server.log(), server.log)
 
     def test_wrong_options_are_told_before_anything_listens(self) -> None:
         missing = self.folder / "missing.pem"
@@ -172,19 +176,19 @@ class Security(Case):
         node = self.server()
         file = self.folder / "grpc.toml"
         file.write_text('max-watches = 0\nloglevel = "debug"\n')
-        server = GrpcServer(self, [node.rpc], "--config", file).started()
+        server = GrpcServer(self, [node.rpc_port], "--config", file).started()
         with self.assertRaises(grpc.RpcError) as refused:
             next(server.database().Watch(v1.WatchRequest(), timeout=10))
         self.assertEqual(refused.exception.code(), Code.RESOURCE_EXHAUSTED)
         file.write_text("max-wotches = 0\n")
-        wrong = GrpcServer(self, [node.rpc], "--config", file).start()
+        wrong = GrpcServer(self, [node.rpc_port], "--config", file).start()
         self.assertEqual(wrong.process.wait(30), 2)
         self.assertIn("max-wotches", wrong.log())
 
     def test_a_port_that_is_taken_is_named(self) -> None:
         node = self.server()
-        first = GrpcServer(self, [node.rpc]).started()
-        second = GrpcServer(self, [node.rpc])
+        first = GrpcServer(self, [node.rpc_port]).started()
+        second = GrpcServer(self, [node.rpc_port])
         second.command[second.command.index("--port") + 1] = str(first.port)
         second.start()
         self.assertEqual(second.process.wait(30), 1)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The typed API of a cluster that is split into several groups, and whose slots move.
 
 usage: shards_test.py SYNCHRODB_GRPC SERVER CLI
@@ -11,8 +11,10 @@ import signal
 import threading
 
 import grpc
-import grpc_support
-from grpc_support import DEADLINE, Case, GrpcServer, v1
+
+from grpc_support import GrpcCase, GrpcServer, main, v1
+from support.case import Case
+from support.wait import DEADLINE, wait_until
 
 CODES = grpc.StatusCode
 # One in each third of the slots.
@@ -40,14 +42,15 @@ def changes_of(watch):
 
 
 class Shards(Case):
-    failure = grpc_support.GrpcCase.failure
+    failure = GrpcCase.failure
 
     def setUp(self):
         super().setUp()
         self.nodes = self.cluster(3)
         self.leader_of(self.nodes)
         # Each asks a node of its own, so that what one has learnt is news to the others.
-        self.databases = [GrpcServer(self, [node.rpc]).started().database() for node in self.nodes]
+        self.databases = [GrpcServer(self, [node.rpc_port]).started().database()
+                          for node in self.nodes]
         self.database = self.databases[0]
 
     def split(self):
@@ -209,8 +212,7 @@ class Shards(Case):
         request = v1.TransactRequest(operations=map(increment, KEYS))
         self.assertEqual(self.counts(self.database, request), [1, 1, 1])
         self.databases[1].Delete(v1.DeleteRequest(key=b"b"), timeout=DEADLINE)
-        self.eventually(lambda: self.memory_bytes() < 1 << 20,
-                        lambda: f"{self.memory_bytes()} bytes")
+        wait_until(lambda: self.memory_bytes() < 1 << 20, lambda: f"{self.memory_bytes()} bytes")
 
     def test_a_write_that_is_too_large_is_unknown_while_an_earlier_attempt_is_on_its_way(self):
         self.split()
@@ -218,11 +220,11 @@ class Shards(Case):
         request = v1.TransactRequest(operations=map(increment, KEYS))
         self.assertEqual(self.failure(self.database.Transact, request)[1], "not-executed")
         stalled = self.leader_of(self.nodes)  # a server stays with the leader
-        others = [node.rpc for node in self.nodes if node is not stalled]
-        database = GrpcServer(self, [stalled.rpc, *others]).started().database()
+        others = [node.rpc_port for node in self.nodes if node is not stalled]
+        database = GrpcServer(self, [stalled.rpc_port, *others]).started().database()
         database.Put(v1.PutRequest(key=b"b{b}", value=b"opens a session"), timeout=DEADLINE)
-        stalled.process.send_signal(signal.SIGSTOP)
-        self.addCleanup(stalled.process.send_signal, signal.SIGCONT)
+        stalled.process.send(signal.SIGSTOP)
+        self.addCleanup(stalled.process.send, signal.SIGCONT)
         self.assertEqual(self.failure(database.Transact, request)[1], "unknown")
 
     def test_a_read_of_a_large_key_that_keeps_changing_is_not_invalid(self):
@@ -280,4 +282,4 @@ class Shards(Case):
 
 
 if __name__ == "__main__":
-    grpc_support.main()
+    main()

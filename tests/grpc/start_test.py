@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """What synchrodb-grpc finds at its start: variables, a file, slow name servers.
 
 usage: start_test.py SYNCHRODB_GRPC SERVER CLI
@@ -6,8 +6,12 @@ usage: start_test.py SYNCHRODB_GRPC SERVER CLI
 
 import subprocess
 
-from grpc_support import DEADLINE, Case, GrpcServer, Programs, free_ports, main
-from names_test import NameServer
+from grpc_support import GrpcServer, main
+from support.case import Case
+from support.cluster import Binaries
+from support.name_server import NameServer
+from support.processes import free_ports
+from support.wait import DEADLINE
 
 
 class Start(Case):
@@ -15,7 +19,7 @@ class Start(Case):
         """A server whose ports are not given by flags."""
         server = GrpcServer(self, [], environment={
             f"SYNCHRODB_GRPC_{name}": str(value) for name, value in variables.items()})
-        server.command = [Programs.grpc, "--nodes", f"127.0.0.1:{self.server().rpc}",
+        server.command = [Binaries.grpc, "--nodes", f"127.0.0.1:{self.server().rpc_port}",
                           *map(str, options)]
         return server
 
@@ -28,7 +32,7 @@ class Start(Case):
                 (by_variable, self.without_ports("--config", file, HTTP_PORT=by_variable)),
                 (by_flag, self.without_ports("--http-port", by_flag, CONFIG=file,
                                              HTTP_PORT=by_variable))]:
-            server.http = expected
+            server.http_port = expected
             server.started().end()
 
     def test_the_variables_of_kubernetes_services_are_ignored(self):
@@ -37,7 +41,7 @@ class Start(Case):
         file.write_text(f"port = {port}\nhttp-port = {http}\n")
         server = self.without_ports("--config", file, PORT="tcp://127.0.0.1:7479",
                                     HTTP_PORT="tcp://127.0.0.1:80")
-        server.http = http
+        server.http_port = http
         self.assertIn("SYNCHRODB_GRPC_HTTP_PORT describes a service", server.started().log())
 
     def test_mistakes_name_their_source(self):
@@ -45,7 +49,7 @@ class Start(Case):
         file.write_text("prot = 1\n")
         for name, value, said in [("PORT", "x", "SYNCHRODB_GRPC_PORT"), ("CONFIG", file, "prot"),
                                   ("CONFIG", self.folder / "missing.toml", "missing.toml")]:
-            done = subprocess.run([Programs.grpc], env={f"SYNCHRODB_GRPC_{name}": str(value)},
+            done = subprocess.run([Binaries.grpc], env={f"SYNCHRODB_GRPC_{name}": str(value)},
                                   capture_output=True, text=True, timeout=DEADLINE, check=False)
             self.assertEqual(done.returncode, 2)
             self.assertIn(said, done.stderr)
@@ -54,7 +58,7 @@ class Start(Case):
         names = NameServer(self.folder)
         names.answer("127.0.0.1", after_ms=3300)
         server = GrpcServer(self, [], environment=names.environment)
-        server.command[2] = f"node.test:{self.server().rpc}"
+        server.command[2] = f"node.test:{self.server().rpc_port}"
         self.assertRegex(server.started().log(), r"DNS lookup of node\.test:\d+ is slow")
 
 

@@ -1,0 +1,30 @@
+"""Waiting for a condition, with a deadline."""
+
+import time
+
+from synchrodb import ClusterError
+
+# How long anything may take on a busy machine. It is a timeout, and no measure of speed.
+DEADLINE = 30
+
+
+def wait_until(condition, what, seconds=DEADLINE, retry_on=()):
+    """Polls until `condition()` is true, and returns its value.
+
+    After `seconds` it raises ClusterError with `what`: a text, or a function that gives one, such
+    as a node's `log`. An exception of the types in `retry_on` counts as false.
+    """
+    deadline = time.monotonic() + seconds
+    pause = 0.002  # most conditions hold within a few milliseconds
+    while True:
+        last_error = None
+        try:
+            if value := condition():
+                return value
+        except retry_on as error:
+            last_error = error
+        if time.monotonic() > deadline:
+            said = what() if callable(what) else what
+            raise ClusterError(f"not within {seconds:g} s: {said}") from last_error
+        time.sleep(pause)
+        pause = min(1.5 * pause, 0.05)
