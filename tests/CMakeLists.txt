@@ -202,6 +202,6 @@ if(SYNCHRODB_PYTHON)
   label("upgrades;real-time;long" upgrades.node_by_node)
   set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800
     SKIP_REGULAR_EXPRESSION "this clone does not have commit")
-endif()
 
-add_subdirectory(clients)
+  add_subdirectory(clients)
+endif()

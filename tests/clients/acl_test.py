@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """ACL rules, compared with Debian's redis-server 7.0.
 
 usage: acl_test.py SERVER
@@ -9,7 +9,7 @@ import re
 import shlex
 
 from beside_redis import BesideRedis
-from support import main
+from clients_support import main
 
 RULES = """
     +@all -@all +@read +@write -@write +@fast -@slow -@dangerous +@string +@list +@keyspace +@pubsub

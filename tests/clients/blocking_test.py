@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Commands that wait: beside those of Debian's redis-server, and by workers on three nodes whose
 leader dies.
 
@@ -14,9 +14,10 @@ import time
 
 import redis
 
-from beside_redis import BesideRedis, Connection
-from support import FAIL_OVER_SECONDS, ClusterTest, main
-from wire import resp_request
+from beside_redis import BesideRedis
+from clients_support import FAIL_OVER_SECONDS, ClusterTest, main
+from support.resp import TextClient, encode
+from support.wait import wait_until
 
 # What waits, what others do then, and what all keys hold in the end. A word with @ is its client's
 # id.
@@ -116,10 +117,7 @@ class BesideRedisTest(BesideRedis):
 
     def wait_until_blocked(self, connection, clients):
         """Until so many wait; a command that waits is not answered with that."""
-        deadline = time.monotonic() + 30
-        while f"blocked_clients:{clients}" not in connection.call([b"INFO", b"clients"]):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.002)
+        wait_until(lambda: f"blocked_clients:{clients}" in connection.call([b"INFO", b"clients"]))
 
     def converse(self, port, protocol, waiting, others):
         waiter, other = self.connect(port, strict=True), self.connect(port, strict=True)
@@ -127,7 +125,7 @@ class BesideRedisTest(BesideRedis):
             connection.call([b"HELLO", protocol])
         other.calls([words(call) for call in ("FLUSHALL", *STREAMS)])
         # What is sent behind it is answered after it.
-        waiter.socket.sendall(resp_request(*words(waiting)) + resp_request(b"ECHO", b"behind"))
+        waiter.send(encode(*words(waiting)) + encode(b"ECHO", b"behind"))
         self.wait_until_blocked(other, 1)
         replies = [other.call(words(call.replace("@", waiter.id))) for call in others]
         told = [waiter.read(), waiter.read()]
@@ -161,7 +159,7 @@ class BesideRedisTest(BesideRedis):
             other = self.connect(port)
             waiters = [self.connect(port) for _ in range(5)]
             for number, waiter in enumerate(waiters):
-                waiter.socket.sendall(resp_request(b"BLPOP", b"q", b"0"))
+                waiter.send(encode(b"BLPOP", b"q", b"0"))
                 self.wait_until_blocked(other, number + 1)
             waiters[1].close()
             self.wait_until_blocked(other, 4)
@@ -235,7 +233,7 @@ class Workers(ClusterTest):
                     client.lrem(mine, 1, job)
                 return
             except (redis.ConnectionError, redis.TimeoutError):
-                node = (node + 1) % self.cluster.nodes
+                node = (node + 1) % len(self.ports)
                 time.sleep(0.05)
 
     def test_jobs_are_done_once_while_leaders_die(self):
@@ -246,14 +244,11 @@ class Workers(ClusterTest):
                   for number, node in enumerate([leader, leader, *alive])]
         pushers = [self.start(self.push, node, [f"{node}-{i}" for i in range(self.JOBS // 2)])
                    for node in alive]
-        while self.count() < self.JOBS / 4 and not self.failures:
-            time.sleep(0.002)
+        wait_until(lambda: self.count() >= self.JOBS / 4 or self.failures, seconds=120)
         self.cluster.kill_leader()
         for thread in pushers:
             thread.join(2 * FAIL_OVER_SECONDS)
-        deadline = time.monotonic() + FAIL_OVER_SECONDS
-        while self.count() < self.JOBS and not self.failures and time.monotonic() < deadline:
-            time.sleep(0.01)
+        wait_until(lambda: self.count() >= self.JOBS or self.failures, "all jobs are done")
         client = self.connect(alive[0])
         client.rpush("urgent", *["stop"] * len(takers))
         for thread in takers:
@@ -272,10 +267,9 @@ class Workers(ClusterTest):
                    for port in self.ports]
         for node, one in enumerate(waiting):
             self.addCleanup(one.close)
-            one.sendall(resp_request(b"BLPOP", b"q", b"0"))
-            while not self.connect(node).info("clients")["blocked_clients"]:
-                time.sleep(0.002)
-        self.cluster.processes[leader].stop()
+            one.sendall(encode(b"BLPOP", b"q", b"0"))
+            wait_until(lambda: self.connect(node).info("clients")["blocked_clients"])
+        self.cluster.nodes[leader].process.stop()
         told = waiting.pop(leader).makefile("rb").read()
         self.assertRegex(told, rb"^-UNBLOCKED [^\r]*\r\n$")
         client = self.connect((leader + 1) % 3)
@@ -287,14 +281,12 @@ class Workers(ClusterTest):
         """One waiter at each of these nodes, each clearly later than the one before."""
         waiters = []
         for place, node in enumerate(nodes):
-            waiter, observer = Connection(self.ports[node]), self.connect(node)
+            waiter, observer = TextClient(self.ports[node]), self.connect(node)
             self.addCleanup(waiter.close)
-            waiter.socket.sendall(resp_request(b"BLPOP", b"q", b"0"))
+            waiter.send(encode(b"BLPOP", b"q", b"0"))
             waiters.append(waiter)
-            deadline = time.monotonic() + FAIL_OVER_SECONDS
-            while observer.info("clients")["blocked_clients"] < nodes[:place + 1].count(node):
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.002)
+            count = nodes[:place + 1].count(node)
+            wait_until(lambda: observer.info("clients")["blocked_clients"] >= count)
             self.let_waiters_reach_the_leader([node], seconds=0.2)
         return waiters
 
@@ -341,12 +333,9 @@ class Workers(ClusterTest):
                    for i in range(count)]
         for one in sockets:
             self.addCleanup(one.close)
-            one.sendall(resp_request(b"BLPOP", b"q", b"0"))
+            one.sendall(encode(b"BLPOP", b"q", b"0"))
         clients = [self.connect(node) for node in range(3)]
-        deadline = time.monotonic() + FAIL_OVER_SECONDS
-        while sum(client.info("clients")["blocked_clients"] for client in clients) < count:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
+        wait_until(lambda: sum(one.info("clients")["blocked_clients"] for one in clients) >= count)
         clients[0].rpush("q", *range(count + 1))
         selector = selectors.DefaultSelector()
         for one in sockets:

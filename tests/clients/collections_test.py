@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Hashes, sets, lists and sorted sets of redis-py on three nodes: at every node, after a fail-over,
 and after all nodes have started again from their snapshots.
 
@@ -7,7 +7,7 @@ usage: collections_test.py SERVER
 
 import redis
 
-from support import RedisPyTest, main
+from clients_support import RedisPyTest, main
 
 LARGE = 20_000
 
@@ -48,8 +48,8 @@ class Collections(RedisPyTest):
         self.fill(self.connect(self.follower()))
         for node in range(3):
             self.check(node)
-        self.cluster.kill_leader()
-        self.check(self.follower())
+        survivor = (self.cluster.kill_leader() + 1) % 3
+        self.check(survivor)
         self.cluster.heal()
         self.restart_from_snapshots()
         for node in range(3):

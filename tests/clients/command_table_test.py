@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """What COMMAND reports of every command and subcommand, compared with Debian's redis-server 7.0:
 arity, flags, key range, ACL categories, tips, key specifications, and the keys of calls.
 
@@ -6,7 +6,9 @@ usage: command_table_test.py SERVER
 """
 
 from beside_redis import BesideRedis
-from support import ServerError, main, resp_call
+from clients_support import main
+from support import resp
+from support.resp import ReplyError
 
 FIELDS = ("arity", "flags", "first key", "last key", "key step", "categories", "tips", "key specs")
 
@@ -66,8 +68,8 @@ def as_text(reply):
 
 def ask(port, *words):
     try:
-        return as_text(resp_call(port, "COMMAND", *words, timeout=30))
-    except ServerError as error:
+        return as_text(resp.call(port, "COMMAND", *words, timeout=30))
+    except ReplyError as error:
         return str(error)
 
 

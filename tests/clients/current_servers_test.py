@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The commands that are newer than Redis 7.0, compared with Redis 8 and Valkey 9.
 
 Debian 12 has neither server, so no suite runs this. Where the two disagree, either answer is right.
@@ -7,19 +7,14 @@ usage: current_servers_test.py SERVER REDIS_SERVER VALKEY_SERVER
 """
 
 import random
-import socket
-import sys
-import tempfile
-import time
 import unittest
 from pathlib import Path
 
-from beside_redis import Connection
-from support import ClusterTest, main, resp_call
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
-from processes import Process, free_ports  # noqa: E402
-from wire import resp_request  # noqa: E402
+from beside_redis import STRICT, volatile_node
+from clients_support import main
+from support import resp
+from support.processes import RedisServer
+from support.resp import TextClient
 
 PROGRAMS = []
 FAR = "4000000000"  # in seconds, the year 2096
@@ -69,52 +64,26 @@ def ask(connection, *lines):
     return connection.calls([line.encode().split() for line in lines])
 
 
-def dump_of(port, *words):
-    """The bytes themselves, which a connection's text cannot give back."""
-    with socket.create_connection(("127.0.0.1", port), 30) as raw, raw.makefile("rb") as file:
-        raw.sendall(resp_request(*(word.encode() for word in words)))
-        return file.read(int(file.readline()[1:]) + 2)[:-2]
-
-
 class CurrentServers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory(prefix="synchrodb-current-")
-        cls.addClassCleanup(folder.cleanup)
-        rpc, http, *cls.ports = free_ports(5)
-        commands = [[ClusterTest.server, "--rpc-port", rpc, "--http-port", http, "--persistence",
-                     "none"], *([program, "--save", ""] for program in PROGRAMS)]
-        for command, port in zip(commands, cls.ports):
-            process = Process([*command, "--port", port], Path(folder.name) / str(port))
-            process.start()
-            cls.addClassCleanup(process.stop)
-            cls.await_commands(port)
-
-    @staticmethod
-    def await_commands(port):
-        deadline = time.monotonic() + 30
-        while True:
-            try:
-                return resp_call(port, "MSETEX", "1", "ready", "1")
-            except Exception:
-                if time.monotonic() > deadline:
-                    raise
-                time.sleep(0.02)
+        cls.ports = [cls.enterClassContext(volatile_node()).nodes[1].port,
+                     *(cls.enterClassContext(RedisServer(program=one)).port for one in PROGRAMS)]
 
     def setUp(self):
-        self.all = [Connection(port, strict=True) for port in self.ports]
+        self.all = [TextClient(port, STRICT) for port in self.ports]
         for connection in self.all:
             self.addCleanup(connection.close)
         self.ours, self.redis, self.valkey = self.all
 
     def test_lacks_only_what_runs_their_own_cluster(self):
-        ours, redis, valkey = (set(resp_call(port, "COMMAND", "LIST")) for port in self.ports)
+        ours, redis, valkey = (set(resp.call(port, "COMMAND", "LIST")) for port in self.ports)
         self.assertEqual((redis & valkey) - ours, set(OWN_COMMANDS.encode().split()))
 
     def test_rows_of_commands(self):
         for name in ("hexpire hpexpire hexpireat hpexpireat httl hpttl hexpiretime hpexpiretime "
                      "hpersist hgetex hsetex hgetdel msetex delifeq").split():
-            rows = [resp_call(port, "COMMAND", "INFO", name)[0] for port in self.ports]
+            rows = [resp.call(port, "COMMAND", "INFO", name)[0] for port in self.ports]
             self.assertIn(rows[0][:8], [row[:8] for row in rows[1:] if row])
 
     def test_replies_and_effects_of_drawn_calls(self):
@@ -143,7 +112,7 @@ class CurrentServers(unittest.TestCase):
             ask(self.all[target], "flushall")
             ask(self.all[origin], *calls)
             for key in "hnx":
-                dump = dump_of(self.ports[origin], "DUMP", key)
+                dump = resp.call(self.ports[origin], "DUMP", key)
                 reply = self.all[target].call([b"RESTORE", key.encode(), b"0", dump])
                 self.assertEqual(reply, '+"OK"', (origin, key))
             self.assertEqual(ask(self.all[target], *reads), ask(self.all[origin], *reads))
@@ -152,12 +121,12 @@ class CurrentServers(unittest.TestCase):
         code = (b"#!lua name=l\n"
                 b"server.register_function('f', function() return server.call('ping') end)")
         self.valkey.call([b"FUNCTION", b"LOAD", code])
-        dump = dump_of(self.ports[2], "FUNCTION", "DUMP")
+        dump = resp.call(self.ports[2], "FUNCTION", "DUMP")
         self.assertEqual(self.ours.call([b"FUNCTION", b"RESTORE", dump]), '+"OK"')
         self.assertEqual(ask(self.ours, "fcall f 0"), ask(self.valkey, "fcall f 0"))
         self.ours.call([b"FUNCTION", b"LOAD", b"REPLACE", code.replace(b"server", b"redis")])
         for origin, target in ((0, 1), (0, 2), (1, 0)):
-            dump = dump_of(self.ports[origin], "FUNCTION", "DUMP")
+            dump = resp.call(self.ports[origin], "FUNCTION", "DUMP")
             reply = self.all[target].call([b"FUNCTION", b"RESTORE", dump, b"FLUSH"])
             self.assertEqual(reply, '+"OK"', (origin, target))
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Every command that reads or writes keys, with every option that Redis documents, asked of
 Debian's redis-server and of ours: the same replies, of the same types in RESP2 and RESP3, and the
 same keys afterwards.
@@ -15,9 +15,10 @@ import random
 import re
 
 from beside_redis import BesideRedis
+from clients_support import main
 from data_calls import KEYS, LEFT_OUT, MISSING, SETUP, Caller, documented, tokens_of
-from support import long, main
-from wire import resp_request
+from long_suite import long
+from support.resp import encode
 
 SEED = 20242
 TRIES_PER_OPTION = 1000  # for one that the random cases have missed
@@ -49,7 +50,7 @@ STATE.append(["xpending", "stream", "g", "idle", "400000", "-", "+", "10"])
 
 
 def requests(calls):
-    return b"".join(resp_request(*(word.encode() for word in call)) for call in calls)
+    return b"".join(encode(*(word.encode() for word in call)) for call in calls)
 
 
 BEFORE, AFTER = requests([["FLUSHALL"], *SETUP]), requests(STATE)
@@ -223,7 +224,7 @@ class DataSurvey(BesideRedis):
         calls = [argv, *STATE]
         sides = (self.theirs, self.ours)
         for side in sides:
-            side.socket.sendall(BEFORE + requests([argv]) + AFTER)
+            side.send(BEFORE + requests([argv]) + AFTER)
         replies = [[side.read() for _ in range(1 + len(SETUP) + len(calls))][-len(calls):]
                    for side in sides]
         for call, theirs, ours in zip(calls, *replies, strict=True):

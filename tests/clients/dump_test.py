@@ -1,15 +1,15 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """DUMP and RESTORE: values move between Debian's redis-server and ours, in both directions.
 
 usage: dump_test.py SERVER
 """
 
 import re
-import socket
 
 from beside_redis import BesideRedis
-from support import main
-from wire import resp_request
+from clients_support import main
+from support import resp
+from support.wait import DEADLINE
 
 LONG = "x" * 70
 COMMANDS = [
@@ -48,9 +48,7 @@ class Dumps(BesideRedis):
 
     def dump(self, port, key):
         """The bytes themselves, which a connection's text cannot give back."""
-        with socket.create_connection(("127.0.0.1", port), 30) as raw, raw.makefile("rb") as file:
-            raw.sendall(resp_request(b"DUMP", key.encode()))
-            return file.read(int(file.readline()[1:]) + 2)[:-2]
+        return resp.call(port, "DUMP", key, timeout=DEADLINE)
 
     def contents(self, connection, key):
         kind = self.ask(connection, "TYPE", key)

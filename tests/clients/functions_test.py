@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Libraries of functions, asked of Debian's redis-server and of ours: the same replies; and dumps
 of both move to the other. And on three nodes, whoever leads.
 
@@ -8,9 +8,10 @@ usage: functions_test.py SERVER
 import itertools
 
 import redis
+
 from beside_redis import BesideRedis
+from clients_support import RedisPyTest, main
 from function_cases import BODIES, COMMANDS, FUNCTIONS, HEADERS, LIBRARY
-from support import RedisPyTest, main
 
 SETUP = [["FUNCTION", "FLUSH"], ["FLUSHALL"], ["SET", "number", "1"], ["HSET", "hash", "a", "1"]]
 REGISTERS = "redis.register_function('f', function(keys, args) return args end)"
@@ -121,8 +122,8 @@ class OnThreeNodes(RedisPyTest):
         for node in range(3):
             self.assertEqual(self.connect(node).fcall("add", 1, "n", 5), 5 * (node + 1))
             self.assertEqual(self.connect(node).fcall_ro("look", 1, "n"), str(5 * (node + 1)))
-        self.cluster.kill_leader()
-        self.assertEqual(self.connect(self.follower()).fcall("add", 1, "n", 5), 20)
+        survivor = (self.cluster.kill_leader() + 1) % 3
+        self.assertEqual(self.connect(survivor).fcall("add", 1, "n", 5), 20)
         self.cluster.heal()
         self.restart_from_snapshots()
         self.assertEqual(self.connect(1).fcall("add", 1, "n", 5), 25)

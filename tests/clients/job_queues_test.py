@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Job queues of Debian, unchanged: rq, Celery and Sidekiq forget no job when the leader is killed,
 whether they are connected to another node or to the leader itself. Some jobs fail once, and are
 retried.
@@ -15,7 +15,6 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +22,8 @@ import redis
 import rq
 
 from balancer import Balancer
-from support import FAIL_OVER_SECONDS, ClusterTest, main
+from clients_support import FAIL_OVER_SECONDS, ClusterTest, main
+from support.wait import wait_until
 
 HERE = Path(__file__).resolve().parent / "job_queues"
 JOBS = 40
@@ -162,12 +162,6 @@ class JobQueues(ClusterTest):
             for library in self.libraries:
                 library.push(number)
 
-    def wait_for(self, condition: Callable[[], bool], what: str) -> None:
-        deadline = time.monotonic() + 2 * FAIL_OVER_SECONDS
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, f"waited in vain until {what}")
-            time.sleep(0.05)
-
     def wait_until_idle(self, node: int) -> None:
         """Until every thread of every worker is in a blocking pop at this node."""
         def idle() -> bool:
@@ -177,12 +171,12 @@ class JobQueues(ClusterTest):
                        for library in self.libraries)
 
         with redis.Redis("127.0.0.1", self.ports[node]) as observer:
-            self.wait_for(idle, "the workers wait for jobs")
+            wait_until(idle, "the workers wait for jobs", 2 * FAIL_OVER_SECONDS)
 
     def wait_until_done(self) -> None:
         for library in self.libraries:
-            self.wait_for(lambda: None not in library.results(),
-                          f"{type(library).__name__}'s jobs are done")
+            wait_until(lambda: None not in library.results(),
+                       f"{type(library).__name__}'s jobs are done", 2 * FAIL_OVER_SECONDS)
 
     def assert_each_job_succeeded_once(self) -> None:
         self.wait_until_done()
@@ -213,7 +207,7 @@ class JobQueues(ClusterTest):
         self.wait_until_done()
         self.wait_until_idle(leader)
         self.cluster.kill(leader)
-        self.cluster.wait_until_node_serves(follower)
+        self.cluster.wait_until_serving(follower)
         self.push(range(JOBS // 2, JOBS))
         self.assert_each_job_succeeded_once()
 

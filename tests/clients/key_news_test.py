@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Keyspace notifications and client-side caching: the same events and the same conversations with
 Debian's redis-server and with ours; then on three nodes, where the write is asked of one node and
 another one tells.
@@ -12,9 +12,11 @@ import signal
 import threading
 import time
 
-from beside_redis import BesideRedis, Connection
+from beside_redis import BesideRedis
+from clients_support import ClusterTest, main
 from data_calls import LEFT_OUT, MISSING, SETUP, Caller, documented
-from support import FAIL_OVER_SECONDS, ClusterTest, main
+from support.resp import TextClient
+from support.wait import wait_until
 
 SEED = 7014
 CASES_PER_COMMAND = 6
@@ -115,7 +117,7 @@ class SameAsRedis(BesideRedis):
                              '["pmessage", "__key*", "__keyevent@0__:keymiss", "gone"]')
 
 
-class Keeper(Connection):
+class Keeper(TextClient):
     """A client that keeps what it reads until it is told to forget it."""
 
     def __init__(self, port):
@@ -126,7 +128,7 @@ class Keeper(Connection):
         self.call([b"CLIENT", b"TRACKING", b"ON"])
 
     def read(self):
-        while self.file.peek(1)[:1] == b">":
+        while self.peek() == b">":
             self.take_news()
         return super().read()
 
@@ -144,17 +146,16 @@ class Keeper(Connection):
             self.kept[key] = value
         return self.kept[key]
 
-    def wait_until(self, reached, seconds=FAIL_OVER_SECONDS):
-        deadline = time.monotonic() + seconds
-        while not reached():
-            if time.monotonic() > deadline:
-                raise TimeoutError("what is kept stays stale")
-            self.call([b"PING"])
-            time.sleep(0.01)
+    def listen_until(self, reached):
+        def heard():
+            self.call([b"PING"])  # pushes are read on the way to a reply
+            return reached()
+
+        wait_until(heard, "what is kept is invalidated")
 
 
 class ThreeNodes(ClusterTest):
-    def connect(self, node, kind=Connection):
+    def connect(self, node, kind=TextClient):
         connection = kind(self.ports[node])
         self.addCleanup(connection.close)
         return connection
@@ -209,7 +210,7 @@ class ThreeNodes(ClusterTest):
         self.assertGreater(asked, 100)
         now = {key: self.connect(others[0]).call([b"GET", key.encode()]) for key in keys}
         for keeper in keepers:
-            keeper.wait_until(lambda: all(now[key] == value for key, value in keeper.kept.items()))
+            keeper.listen_until(lambda: all(now[key] == kept for key, kept in keeper.kept.items()))
 
     def test_what_a_client_has_just_written_elsewhere_is_kept_once_read(self):
         """The node that is asked may not have applied that yet."""
@@ -218,14 +219,14 @@ class ThreeNodes(ClusterTest):
         # A follower that lags has yet to tell of the flush before this test.
         keeper.get("k")
         writer.call([b"SET", b"k", b"x"])
-        keeper.wait_until(lambda: "k" not in keeper.kept)
+        keeper.listen_until(lambda: "k" not in keeper.kept)
         for i in range(100):
             writer.call([b"SET", b"k", b"%d" % i])
             self.assertEqual(keeper.get("k"), f'"{i}"')
             keeper.call([b"PING"])
             self.assertIn("k", keeper.kept, "of what it has read itself a client is not told")
             writer.call([b"SET", b"k", b"x"])
-            keeper.wait_until(lambda: "k" not in keeper.kept)
+            keeper.listen_until(lambda: "k" not in keeper.kept)
 
     def test_a_node_that_has_missed_changes_makes_its_clients_forget(self):
         node = self.follower()
@@ -235,7 +236,7 @@ class ThreeNodes(ClusterTest):
         keeper, listener = self.connect(node, Keeper), self.connect(node)
         listener.call([b"SUBSCRIBE", b"news"])
         keeper.get("k")
-        pid = self.cluster.processes[node].pid
+        pid = self.cluster.nodes[node].process.pid
         os.kill(pid, signal.SIGSTOP)
         try:
             for i in range(500):
@@ -245,7 +246,7 @@ class ThreeNodes(ClusterTest):
                 self.connect(other).call([b"SAVE"])  # the entries are forgotten with it
         finally:
             os.kill(pid, signal.SIGCONT)
-        keeper.wait_until(lambda: keeper.forgot_all > 0)
+        keeper.listen_until(lambda: keeper.forgot_all > 0)
         self.assertEqual(listener.read(), "closed", "it has got its state from another node")
         self.assertEqual(keeper.get("k"), '"499"')
 
@@ -255,7 +256,7 @@ class ThreeNodes(ClusterTest):
         keeper.get("k")
         for node in (1, 2):
             self.cluster.kill(node)
-        keeper.wait_until(lambda: keeper.forgot_all > 0)
+        keeper.listen_until(lambda: keeper.forgot_all > 0)
         self.assertEqual(keeper.kept, {})
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Pub/sub: the same conversation with Debian's redis-server and with ours; then redis-py on three
 nodes.
 
@@ -9,7 +9,7 @@ import threading
 import time
 
 from beside_redis import BesideRedis
-from support import FAIL_OVER_SECONDS, RedisPyTest, main
+from clients_support import FAIL_OVER_SECONDS, RedisPyTest, main
 
 # (connection, command) or (connection, number of messages that it must have got by now).
 CONVERSATION = [

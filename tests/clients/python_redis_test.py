@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Debian's python3-redis against a cluster, with its own parser or that of python3-hiredis.
 
 usage: python_redis_test.py SERVER python|hiredis
@@ -11,7 +11,8 @@ import redis
 import redis.connection
 from redis.cluster import ClusterNode, RedisCluster
 
-from support import ALL_BYTES, FAIL_OVER_SECONDS, MEBIBYTE, ClusterTest, main
+from clients_support import ALL_BYTES, FAIL_OVER_SECONDS, MEBIBYTE, ClusterTest, main
+from support.wait import wait_until
 
 PARSERS = {
     # redis-py 5 renamed them.
@@ -91,8 +92,8 @@ class PythonRedis(ClusterTest):
             pipeline.multi()
             self.assertEqual(pipeline.append("same", "!").get("same").execute(), [11, b"database 2!"])
         clients[0].flushdb()
-        time.sleep(0.6)
-        self.assertEqual(set(clients[0].info("keyspace")), {"db2", "db5"})
+        wait_until(lambda: set(clients[0].info("keyspace")) == {"db2", "db5"},
+                   lambda: clients[0].info("keyspace"), seconds=5)
 
     def test_watch_conflict(self):
         client, other = self.connect(0), self.connect(1)
@@ -230,15 +231,14 @@ class PythonRedis(ClusterTest):
         for client in clients:
             client.mget("k", "k", "none")
         clients[0].set("short", 1, px=1)
-        deadline = time.monotonic() + FAIL_OVER_SECONDS
-        while True:  # a key expires on every node; who evaluates a read is the cluster's business
+
+        def expired_everywhere():  # a key expires on every node; who evaluates a read is the cluster's business
             stats = [client.info("stats") for client in clients]
             hits, misses, expired = ([one[name] for one in stats] for name in names)
             self.assertEqual([sum(hits), sum(misses)], [6, 3])
-            if expired == [1, 1, 1]:
-                break
-            self.assertLess(time.monotonic(), deadline, expired)
-            time.sleep(0.05)
+            return expired == [1, 1, 1]
+
+        wait_until(expired_everywhere)
 
     def test_fail_over_behind_a_follower_is_not_noticed(self):
         """Its connection stays, and its increments are applied exactly once each."""
@@ -300,20 +300,11 @@ class PythonRedis(ClusterTest):
                 unknown += 1
                 client = connect_again()
         self.assertGreater(unknown, 0)
-        value = int(self.persist(lambda: client.get("count"), deadline))
+        # A cluster client may still ask the dead node now and then.
+        value = int(wait_until(lambda: client.get("count"), retry_on=redis.RedisError))
         self.assertGreaterEqual(value, acknowledged, "acknowledged increments are lost")
         self.assertLessEqual(value, acknowledged + unknown, "increments were applied twice")
         return client
-
-
-    def persist(self, call, deadline):
-        """A cluster client may still ask the dead node now and then."""
-        while True:
-            try:
-                return call()
-            except redis.RedisError:
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.05)
 
 
 def take_arguments(arguments):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Debian's redis-cli and redis-benchmark, unchanged, against a cluster.
 
 usage: redis_cli_test.py SERVER
@@ -11,7 +11,7 @@ import re
 import select
 import subprocess
 
-from support import ALL_BYTES, FAIL_OVER_SECONDS, MEBIBYTE, ClusterTest, main
+from clients_support import ALL_BYTES, FAIL_OVER_SECONDS, MEBIBYTE, ClusterTest, main
 
 
 class RedisCli(ClusterTest):
@@ -128,7 +128,7 @@ class RedisCli(ClusterTest):
         self.assertEqual([session.incr() for _ in range(50)], list(range(1, 51)))
         self.cluster.kill(leader)
         self.cluster.restart(leader)
-        self.cluster.wait_until_node_serves(leader)
+        self.cluster.wait_until_serving(leader)
         self.assertEqual([session.incr() for _ in range(50)], list(range(51, 101)))
 
 

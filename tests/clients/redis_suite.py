@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Runs the test suite of Redis 7.0 against a node of ours, each unit against a fresh one.
 
 The suite comes with the sources of Debian's redis, which apt downloads into build/redis-suite/. Its
@@ -8,6 +8,7 @@ Exit codes: 0 every unit ran (whatever its tests say), 1 one did not, 2 usage or
 """
 
 import argparse
+import contextlib
 import os
 import re
 import shutil
@@ -16,11 +17,12 @@ import sys
 import tempfile
 from pathlib import Path
 
+from synchrodb import NotFound
+from synchrodb.server import find_server
+
+from support.cluster import Binaries, EmptyCluster
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/bench/peers"))
-from processes import PeerError, Process, find_binary, free_ports, wait_until  # noqa: E402
-from servers import synchrodb_command  # noqa: E402
-from wire import ServerError, resp_call  # noqa: E402
 
 # Without those that start servers of their own: replication, persistence, clusters.
 BASIC = ("type/string type/incr type/list type/list-2 type/list-3 type/set type/zset type/hash "
@@ -61,39 +63,19 @@ def download(folder: Path) -> None:
                    check=True)
 
 
-class Node:
-    """One that holds nothing yet, while it is entered."""
-
-    def __init__(self, server: str):
-        # In memory, where a sync costs nothing: the suite writes one key after the other.
-        where = "/dev/shm" if os.path.isdir("/dev/shm") else None
-        self.folder = tempfile.TemporaryDirectory(
-            prefix="synchrodb-suite-", dir=where, ignore_cleanup_errors=True)
-        self.port, rpc, http = free_ports(3)
-        command = synchrodb_command(server, 1, self.port, rpc, http, f"1=127.0.0.1:{rpc}")
-        self.process = Process(command, Path(self.folder.name))
-
-    def __enter__(self):
-        self.process.start()
-        wait_until(self._serves, 30, "the node serves")
-        return self
-
-    def _serves(self):
-        self.process.check_alive()
-        try:
-            return resp_call(self.port, "DEL", "k") == 0
-        except (OSError, ServerError):
-            return False
-
-    def __exit__(self, *_):
-        self.process.stop()
-        self.folder.cleanup()
+@contextlib.contextmanager
+def empty_node(server: str):
+    # In memory, where a sync costs nothing: the suite writes one key after the other.
+    where = "/dev/shm" if os.path.isdir("/dev/shm") else None
+    with tempfile.TemporaryDirectory(prefix="synchrodb-suite-", dir=where) as folder:
+        with EmptyCluster(1, Binaries(server), directory=folder) as cluster:
+            yield cluster.nodes[1]
 
 
 def run_unit(suite: Path, unit: str, server: str, seconds: float,
              tags: list[str]) -> tuple[int, list[str], bool]:
     """(tests that passed, the others' names, whether the unit came to its end)."""
-    with Node(server) as node:
+    with empty_node(server) as node:
         command = ["./runtest", "--host", "127.0.0.1", "--port", str(node.port), "--clients", "1",
                    "--durable", "--no-latency", "--ignore-encoding", "--single", f"unit/{unit}",
                    *tags]
@@ -136,11 +118,11 @@ def main() -> int:
     parser.add_argument("--server", default=str(ROOT / "build/release/bin/synchrodb-server"))
     options = parser.parse_args()
     try:
-        server = find_binary(options.server, "`make build` builds it")
+        server = find_server(options.server)
         if not shutil.which("tclsh"):
-            raise PeerError("tclsh: no such program; Debian's package tcl has it")
+            raise NotFound("tclsh: no such program; Debian's package tcl has it")
         suite = sources(ROOT / "build/redis-suite")
-    except (PeerError, subprocess.CalledProcessError, StopIteration) as error:
+    except (NotFound, subprocess.CalledProcessError, StopIteration) as error:
         print(f"redis-suite: {error or 'the sources of redis could not be downloaded'}",
               file=sys.stderr)
         return 2

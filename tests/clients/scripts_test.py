@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Lua scripts, asked of Debian's redis-server and of ours: the same replies, and the same keys
 afterwards. And on three nodes, as applications send them.
 
@@ -10,9 +10,10 @@ import re
 import threading
 
 import redis
+
 from beside_redis import BesideRedis
+from clients_support import RedisPyTest, main
 from script_cases import ALL, SETUP
-from support import RedisPyTest, main
 
 KEYS = ["text", "number", "hash", "list", "zset", "set", "k", "window", "lock1", "rlflx:1",
         "bull:id", "bull:active"]
@@ -90,8 +91,8 @@ class OnThreeNodes(RedisPyTest):
         sha = self.connect(0).script_load("return redis.call('incrby', KEYS[1], ARGV[1])")
         for node in range(3):
             self.assertEqual(self.connect(node).evalsha(sha, 1, "n", 5), 5 * (node + 1))
-        self.cluster.kill_leader()
-        self.assertEqual(self.connect(self.follower()).evalsha(sha, 1, "n", 5), 20)
+        survivor = (self.cluster.kill_leader() + 1) % 3
+        self.assertEqual(self.connect(survivor).evalsha(sha, 1, "n", 5), 20)
         self.cluster.heal()
         self.restart_from_snapshots()
         self.assertEqual(self.connect(1).evalsha(sha, 1, "n", 5), 25)

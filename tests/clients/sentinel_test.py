@@ -1,14 +1,15 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Clients that are configured for Redis Sentinel, with the nodes as their sentinels.
 
 usage: sentinel_test.py SERVER
 """
 
-import time
-
 import redis
 
-from support import FAIL_OVER_SECONDS, RedisPyTest, ServerError, main, resp_call
+from clients_support import FAIL_OVER_SECONDS, RedisPyTest, main
+from support import resp
+from support.resp import ReplyError
+from support.wait import wait_until
 
 
 class Sentinel(RedisPyTest):
@@ -30,14 +31,8 @@ class Sentinel(RedisPyTest):
         self.assertEqual(sentinel.slave_for("mymaster").get("count"), b"1")
         self.assertEqual(sentinel.discover_master("mymaster")[1],
                          self.ports[self.cluster.kill_leader()])
-        deadline = time.monotonic() + FAIL_OVER_SECONDS
-        while True:
-            try:
-                self.assertEqual(master.incr("count"), 2)
-                break
-            except redis.ConnectionError:
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.02)
+        count = wait_until(lambda: master.incr("count"), retry_on=redis.ConnectionError)
+        self.assertEqual(count, 2)
         self.assertEqual(master.role()[0], b"master")
         self.assertEqual(len(sentinel.discover_slaves("mymaster")), 1)
 
@@ -82,8 +77,8 @@ class Sentinel(RedisPyTest):
         self.configure("sentinel-masters", "cache,jobs")
         self.assertTrue(self.sentinel().master_for("jobs").ping())
         self.assertIsNone(
-            resp_call(self.ports[0], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"))
-        self.assertTrue(resp_call(self.ports[0], "SENTINEL", "CKQUORUM", "cache").startswith(b"OK"))
+            resp.call(self.ports[0], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"))
+        self.assertTrue(resp.call(self.ports[0], "SENTINEL", "CKQUORUM", "cache").startswith("OK"))
 
     def test_only_discovery_can_do_without_the_password(self):
         self.configure("sentinel-auth", "no")
@@ -91,14 +86,14 @@ class Sentinel(RedisPyTest):
         admin.ping()
         self.configure("requirepass", "secret")
         self.assertEqual(self.sentinel(password="secret").master_for("mymaster").incr("count"), 1)
-        self.assertEqual(resp_call(self.ports[0], "SUBSCRIBE", "+switch-master")[0], b"subscribe")
+        self.assertEqual(resp.call(self.ports[0], "SUBSCRIBE", "+switch-master")[0], b"subscribe")
         for command in ("GET count", "SUBSCRIBE news", "PSUBSCRIBE news*", "INFO", "MULTI",
                         "PUBLISH +switch-master x"):
-            with self.assertRaisesRegex(ServerError, "NOAUTH"):
-                resp_call(self.ports[0], *command.split())
+            with self.assertRaisesRegex(ReplyError, "NOAUTH"):
+                resp.call(self.ports[0], *command.split())
         admin.config_set("sentinel-auth", "yes")
-        with self.assertRaisesRegex(ServerError, "NOAUTH"):
-            resp_call(self.ports[0], "SENTINEL", "MASTERS")
+        with self.assertRaisesRegex(ReplyError, "NOAUTH"):
+            resp.call(self.ports[0], "SENTINEL", "MASTERS")
 
 
 if __name__ == "__main__":

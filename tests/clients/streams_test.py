@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Streams of redis-py on three nodes: who waits hears of entries at any node, and a group of
 workers loses none while the leader dies.
 
@@ -10,7 +10,8 @@ import time
 
 import redis
 
-from support import FAIL_OVER_SECONDS, RedisPyTest, main
+from clients_support import FAIL_OVER_SECONDS, RedisPyTest, main
+from support.wait import wait_until
 
 
 class Streams(RedisPyTest):
@@ -26,9 +27,8 @@ class Streams(RedisPyTest):
         threads = [threading.Thread(target=read, args=(node,)) for node in range(3)]
         for thread in threads:
             thread.start()
-        while len([one for node in range(3)
-                   for one in self.connect(node).client_list() if "b" in one["flags"]]) < 3:
-            time.sleep(0.02)
+        wait_until(lambda: sum("b" in one["flags"] for node in range(3)
+                               for one in self.connect(node).client_list()) >= 3)
         begin = time.monotonic()
         entry = writer.xadd("s", {"new": 2})
         for thread in threads:
@@ -68,9 +68,8 @@ class Streams(RedisPyTest):
         threads = [threading.Thread(target=read, args=(place,)) for place in range(len(nodes))]
         for place, thread in enumerate(threads):
             thread.start()
-            while sum(self.connect(node).info("clients")["blocked_clients"]
-                      for node in range(3)) <= place:
-                time.sleep(0.01)
+            wait_until(lambda: sum(self.connect(node).info("clients")["blocked_clients"]
+                                   for node in range(3)) > place)
             self.settled_offset(writer)  # it has reached the leader's queue
         added = [writer.xadd("s", {"n": number}) for number in range(len(nodes))]
         for thread in threads:

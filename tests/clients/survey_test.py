@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Our replies against Redis', over the wire: what was recorded from Debian's redis-server
 (tests/data/kv, tests/data/net), and random arguments to every command that both have, live.
 
@@ -10,8 +10,9 @@ import re
 from pathlib import Path
 
 from beside_redis import BesideRedis
-from support import long, main
-from wire import resp_request
+from clients_support import main
+from long_suite import long
+from support.resp import encode
 
 DATA = Path(__file__).resolve().parents[1] / "data"
 SEED = 20241
@@ -43,7 +44,7 @@ class Survey(BesideRedis):
             expected = next(lines)[2:]
             argv = [self.filled(word, connections) for word in arguments_of(line)]
             connection = connections[line[0]]
-            connection.socket.sendall(resp_request(*argv))
+            connection.send(encode(*argv))
             reply = "none" if expected == "none" else in_order(argv, connection.read())
             if argv[0].upper() == b"HELLO":
                 reply = re.sub(r'"id"(, |: ):\d+', r'"id"\1:0', reply)

@@ -45,6 +45,12 @@ class Connection:
             raise ConnectionError("the server closed the connection")
         self.buffer += got
 
+    def peek(self):
+        """The next byte, which stays unread."""
+        if not self.buffer:
+            self.more()
+        return bytes(self.buffer[:1])
+
     def line(self):
         while (end := self.buffer.find(b"\r\n")) < 0:
             self.more()

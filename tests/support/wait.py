@@ -8,7 +8,7 @@ from synchrodb import ClusterError
 DEADLINE = 30
 
 
-def wait_until(condition, what, seconds=DEADLINE, retry_on=()):
+def wait_until(condition, what="the condition holds", seconds=DEADLINE, retry_on=()):
     """Polls until `condition()` is true, and returns its value.
 
     After `seconds` it raises ClusterError with `what`: a text, or a function that gives one, such

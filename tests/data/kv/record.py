@@ -1,59 +1,18 @@
-#!/usr/bin/python3
 """Records what Redis answers, for tests/engine/kv_transcript_test.cc.
 
     redis-server --port 6399 --save '' --enable-debug-command no &
-    ./record.py 6399
+    cd tests/data/kv && ../../run record.py 6399
 
 Debian's redis-server 7.0.15 recorded what is kept here. Each command goes to one of two
 connections, A and B; `reset` starts from an empty database and two new connections.
 Only what does not depend on the time of day, on chance or on Redis' hash order is recorded:
 expiries are absolute or far away, and the elements of KEYS are sorted.
 """
+
 import random
-import socket
 import sys
 
-
-class Connection:
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port))
-        self.file = self.socket.makefile("rb")
-
-    def call(self, argv):
-        out = b"*%d\r\n" % len(argv)
-        for argument in argv:
-            out += b"$%d\r\n%s\r\n" % (len(argument), argument)
-        self.socket.sendall(out)
-        return self.read()
-
-    def read(self):
-        line = self.file.readline()[:-2]
-        kind, rest = line[:1], line[1:]
-        if kind == b"+":
-            return "+" + quote(rest)
-        if kind == b"-":
-            return "-" + quote(rest)
-        if kind == b":":
-            return ":" + rest.decode()
-        if kind == b"$":
-            if rest == b"-1":
-                return "nil"
-            size = int(rest)
-            return quote(self.file.read(size + 2)[:size])
-        assert kind == b"*", line
-        if rest == b"-1":
-            return "nil-array"
-        return "[" + ", ".join(self.read() for _ in range(int(rest))) + "]"
-
-
-def quote(data):
-    text = ""
-    for byte in data:
-        if byte in b'"\\' or byte < 0x20 or byte > 0x7E:
-            text += "\\x%02x" % byte
-        else:
-            text += chr(byte)
-    return '"' + text + '"'
+from support.resp import TextClient, quote
 
 
 class Recorder:
@@ -63,7 +22,7 @@ class Recorder:
         self.reset()
 
     def reset(self):
-        self.connections = {name: Connection(self.port) for name in "AB"}
+        self.connections = {name: TextClient(self.port) for name in "AB"}
         self.connections["A"].call([b"FLUSHALL"])
         self.in_transaction = set()
         print("reset", file=self.out)

@@ -1,11 +1,10 @@
-#!/usr/bin/python3
 """Records what Redis answers about connections and the server, for
 tests/net/commands_transcript_test.cc.
 
     redis-server --port 6399 --save '' --enable-debug-command yes &
     redis-server --port 6398 --save '' --cluster-enabled yes &
     redis-cli -p 6398 cluster addslotsrange 0 16383
-    ./record.py 6399 6398
+    cd tests/data/net && ../../run record.py 6399 6398
 
 Debian's redis-server 7.0.15 recorded what is kept here. `reset` stands for new connections A and B
 to a server without keys or a password. In a command, @id:A is the id of connection A and @addr:A
@@ -13,59 +12,11 @@ its address; in HELLO's reply the id is zero and the mode "cluster". A reply tha
 neither on the machine nor on what else the server is used for is recorded. What is different on
 purpose is left out here and tested by hand.
 """
+
 import re
-import socket
 import sys
 
-
-class Connection:
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port))
-        self.file = self.socket.makefile("rb")
-        self.address = "%s:%d" % self.socket.getsockname()
-        self.id = self.call([b"CLIENT", b"ID"])[1:]
-
-    def send(self, argv):
-        out = b"*%d\r\n" % len(argv)
-        for argument in argv:
-            out += b"$%d\r\n%s\r\n" % (len(argument), argument)
-        self.socket.sendall(out)
-
-    def call(self, argv):
-        self.send(argv)
-        return self.read()
-
-    def read(self):
-        line = self.file.readline()[:-2]
-        kind, rest = line[:1], line[1:]
-        if kind in b"+-":
-            return kind.decode() + quote(rest)
-        if kind == b":":
-            return ":" + rest.decode()
-        if kind == b"$" and rest == b"-1" or kind == b"_":
-            return "nil"
-        if kind in b"$=":
-            size = int(rest)
-            data = self.file.read(size + 2)[:size]
-            return "=" + quote(data[4:]) if kind == b"=" else quote(data)
-        if kind == b"*" and rest == b"-1":
-            return "nil-array"
-        if kind in b"*~":
-            opening = "[" if kind == b"*" else "~["
-            return opening + ", ".join(self.read() for _ in range(int(rest))) + "]"
-        assert kind == b"%", line
-        pairs = [self.read() + ": " + self.read() for _ in range(int(rest))]
-        return "{" + ", ".join(pairs) + "}"
-
-
-def quote(data):
-    text = ""
-    for byte in data:
-        if byte in b'"\\' or byte < 0x20 or byte > 0x7E:
-            text += "\\x%02x" % byte
-        else:
-            text += chr(byte)
-    return '"' + text + '"'
+from support.resp import TextClient, encode, quote
 
 
 class Recorder:
@@ -75,7 +26,7 @@ class Recorder:
         self.reset()
 
     def reset(self):
-        self.connections = {name: Connection(self.port) for name in "AB"}
+        self.connections = {name: TextClient(self.port, b"~=") for name in "AB"}
         self.connections["A"].call([b"FLUSHALL"])
         print("reset", file=self.out)
 
@@ -89,8 +40,8 @@ class Recorder:
     def do(self, *argv, on="A", sent=True):
         argv = [a if isinstance(a, bytes) else str(a).encode() for a in argv]
         connection = self.connections[on]
-        connection.send([self.filled(a) for a in argv])
-        reply = connection.read() if sent else "none"
+        connection.send(encode(*map(self.filled, argv)))
+        reply = connection.read().replace('="txt:', '="') if sent else "none"
         if argv[0].upper() == b"HELLO":
             reply = re.sub(r'"id"(, |: ):\d+', r'"id"\1:0', reply).replace('"standalone"', '"cluster"')
         print(on, " ".join(quote(a) for a in argv), file=self.out)
