@@ -91,25 +91,23 @@ set_tests_properties(format lint.scripts lint.cpp lint.analyzer lint.self_test
 alone(lint.cpp lint.analyzer)
 label(long lint.analyzer)
 
-# The command line, against Debian's redis-server and a node with canned answers.
-foreach(side resp administration interactive)
-  python_test(cmd.cli_${side} cmd/cli_${side}_test.py $<TARGET_FILE:synchrodb-cli>
-              $<TARGET_FILE:stub_node>)
-endforeach()
-python_test(cmd.cli_watch cmd/cli_watch_test.py $<TARGET_FILE:synchrodb-cli>
-            $<TARGET_FILE:synchrodb-server>)
 add_subdirectory(bench/peers)
 if(SYNCHRODB_PYTHON)
-  foreach(name field_expiry transfer transfer_sources transfer_users transfer_verification)
+  # The command line, against Debian's redis-server, a node with canned answers, and real nodes.
+  foreach(side resp administration interactive)
+    python_test(cmd.cli_${side} cmd/cli_${side}_test.py $<TARGET_FILE:synchrodb-cli>
+                $<TARGET_FILE:stub_node>)
+  endforeach()
+  foreach(name watch field_expiry transfer transfer_sources transfer_users transfer_verification)
     python_test(cmd.cli_${name} cmd/cli_${name}_test.py $<TARGET_FILE:synchrodb-cli>
                 $<TARGET_FILE:synchrodb-server>)
   endforeach()
+  python_test(cmd.cluster cmd/cluster_test.py $<TARGET_FILE_DIR:synchrodb-server>)
+  python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:synchrodb-server>)
   add_subdirectory(python)
   add_subdirectory(notebooks)
 endif()
-python_test(cmd.cluster cmd/cluster_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 python_test(cmd.setup cmd/setup_test.py)
-python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:synchrodb-server>)
 python_test(cmd.container cmd/container_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 if(TARGET manuals)
   python_test(packages.documents packages/documents_test.py ${CMAKE_BINARY_DIR})

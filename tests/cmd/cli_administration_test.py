@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli's administration side, against a node with canned answers."""
 
 import json
@@ -8,7 +8,8 @@ import threading
 import time
 
 import cli_support
-from cli_support import FAILED, NO_CONNECTION, OK, USAGE, Case, Stub, free_port
+from cli_support import FAILED, NO_CONNECTION, OK, USAGE, Case, Stub
+from support.processes import free_port
 
 CLUSTER = "abcd0102030405060708090a0b0c0d0e"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli import and export of hashes whose fields expire.
 
 Debian's Redis has no such fields, so the sources are files.
@@ -8,9 +8,9 @@ import time
 from pathlib import Path
 
 import cli_support
-from cli_support import FAILED, OK, Case, Programs
+from cli_support import FAILED, OK, Case
 from rdb_samples import FAR_MS, client, file_of_valkey
-from synchrodb import LocalCluster
+from support.cluster import LocalCluster
 
 FILES = Path(__file__).resolve().parents[1] / "fuzz/corpus/rdb_file"
 
@@ -18,9 +18,7 @@ FILES = Path(__file__).resolve().parents[1] / "fuzz/corpus/rdb_file"
 class FieldExpiry(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(1, binary=Programs.stub)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.start()
+        cls.cluster = cls.enterClassContext(LocalCluster(1))
 
     def setUp(self):
         super().setUp()
@@ -88,4 +86,4 @@ class FieldExpiry(Case):
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

@@ -1,10 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli on a terminal: editing, completion, hints, history, transactions, reconnection."""
 
 import stat
 
 import cli_support
-from cli_support import NO_CONNECTION, OK, Case, Stub, Terminal, free_port
+from cli_support import OK, Case, Stub, Terminal
+from support.processes import free_port
 
 
 class Interactive(Case):
@@ -169,15 +170,12 @@ class Interactive(Case):
         terminal.type("multi\r")
         terminal.expect("(TX)> ")
         self.server.kill()
-        self.server.wait()
         terminal.type("incr n\r")
         terminal.expect("the transaction is gone")
         terminal.expect("not connected> ")
         terminal.type("incr n\r")
         terminal.expect("cannot connect")
-        server = self.spawn("redis-server", "--port", self.port, "--bind", "127.0.0.1", "--save", "",
-                            stdout=-3)
-        self.assertTrue(self.answers(self.port, server))
+        self.server.start()
         terminal.type("incr n\r")
         terminal.expect("(integer) 1")
         terminal.expect(f"127.0.0.1:{self.port}> ")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli's data side: one command, a pipe of commands, forms of output, failures."""
 
 import json
@@ -9,8 +9,10 @@ import threading
 import time
 
 import cli_support
-from cli_support import (
-    DEADLINE, FAILED, NO_CONNECTION, NO_OUTPUT, OK, USAGE, Case, Programs, free_port)
+from cli_support import FAILED, NO_CONNECTION, NO_OUTPUT, OK, USAGE, Case
+from support.cluster import Binaries
+from support.processes import free_port
+from support.wait import DEADLINE
 
 
 class FakeServer:
@@ -109,7 +111,7 @@ class OneCommand(Case):
     def test_endless_repetition_ends_quietly_when_nobody_reads(self):
         complaints = self.folder / "complaints"
         with open(complaints, "wb") as errors:
-            process = self.spawn(Programs.cli, "-p", self.port, "-r", -1, "ping",
+            process = self.spawn(Binaries.cli, "-p", self.port, "-r", -1, "ping",
                                  stdout=subprocess.PIPE, stderr=errors)
         self.assertEqual(process.stdout.readline(), b"PONG\n")
         process.stdout.close()
@@ -122,7 +124,7 @@ class OneCommand(Case):
                              ([], "set k v\nset k w\n")):
             with self.subTest(words), open("/dev/full", "wb") as full:
                 finished = subprocess.run(
-                    [Programs.cli, "-p", str(self.port), *words], input=lines.encode(), stdout=full,
+                    [Binaries.cli, "-p", str(self.port), *words], input=lines.encode(), stdout=full,
                     stderr=subprocess.PIPE, env=self.environment, timeout=DEADLINE, check=False)
                 self.assertEqual(finished.stderr.decode(), "synchrodb-cli: cannot write to standard "
                                                            "output: No space left on device\n")
@@ -170,7 +172,7 @@ class Pipe(Case):
         self.assertIn("stopped at line 2", complaint)
 
     def test_a_connection_that_idled_away_is_made_again(self):
-        process = self.spawn(Programs.cli, "-p", self.port, stdin=subprocess.PIPE,
+        process = self.spawn(Binaries.cli, "-p", self.port, stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE)
         process.stdin.write(b"client id\n")
         process.stdin.flush()
@@ -288,7 +290,7 @@ class Failures(Case):
     def test_ctrl_c_ends_a_wait(self):
         listener = socket.create_server(("127.0.0.1", 0))  # accepts, and says nothing
         self.addCleanup(listener.close)
-        process = self.spawn(Programs.cli, "-p", listener.getsockname()[1], "ping")
+        process = self.spawn(Binaries.cli, "-p", listener.getsockname()[1], "ping")
         connection, _ = listener.accept()
         with connection:
             connection.recv(100)

@@ -7,41 +7,29 @@ import re
 import select
 import shutil
 import signal
-import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import termios
 import time
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
-from processes import free_ports  # noqa: E402
+from support.cluster import Binaries
+from support.processes import RedisServer
+from support.wait import DEADLINE
 
 # Whoever started us may ignore it (nohup), and children would inherit that: a terminal that goes
 # away could then not end its program.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 OK, FAILED, USAGE, NO_CONNECTION, NO_OUTPUT = 0, 1, 2, 3, 4
-DEADLINE = 30  # seconds that anything may take
 
 
-class Programs:
-    cli = None
-    stub = None
-
-
-def main():
-    """usage: TEST CLI STUB_NODE [unittest options]"""
-    Programs.cli = str(Path(sys.argv.pop(1)).resolve())
-    Programs.stub = str(Path(sys.argv.pop(1)).resolve())
+def main(second="stub"):
+    """usage: TEST CLI STUB_NODE [unittest options]; or SERVER, if that is the `second`"""
+    Binaries.take_arguments("cli", second)
     unittest.main(module="__main__")
-
-
-def free_port():
-    return free_ports(1)[0]
 
 
 class Case(unittest.TestCase):
@@ -53,7 +41,7 @@ class Case(unittest.TestCase):
         self.environment.pop("SYNCHRODB_HISTORY", None)
 
     def run_cli(self, *arguments, stdin="", **environment):
-        command = [Programs.cli, *map(str, arguments)]
+        command = [Binaries.cli, *map(str, arguments)]
         return subprocess.run(
             command, capture_output=True, cwd=self.folder, check=False, timeout=DEADLINE,
             input=stdin if isinstance(stdin, bytes) else stdin.encode(),
@@ -93,34 +81,17 @@ class Case(unittest.TestCase):
             check=True, capture_output=True)
         return certificate, key
 
-    def redis(self, *options):
+    def redis(self, *options, **more):
         """A Redis server; its port."""
-        # Somebody else may take a port between its choice and its use.
-        for _ in range(5):
-            port = free_port()
-            process = self.spawn("redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "",
-                                 "--dir", self.folder, *options, stdout=subprocess.DEVNULL)
-            if self.answers(port, process):
-                self.server = process
-                return port
-        raise AssertionError("redis-server does not start")
-
-    @staticmethod
-    def answers(port, process):
-        deadline = time.monotonic() + DEADLINE
-        while process.poll() is None and time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", port)) == 0:
-                    return True
-            time.sleep(0.02)
-        return False
+        self.server = self.enterContext(RedisServer(*options, folder=self.folder, **more))
+        return self.server.port
 
 
 class Stub:
     """stub_node: a node's RPC port with canned answers."""
 
     def __init__(self, case, *options):
-        self.process = case.spawn(Programs.stub, *options, stdout=subprocess.PIPE, text=True)
+        self.process = case.spawn(Binaries.stub, *options, stdout=subprocess.PIPE, text=True)
         self.port = int(self.process.stdout.readline().split()[1])
 
     def calls(self):
@@ -141,7 +112,7 @@ class Terminal:
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
             os.chdir(case.folder)
-            os.execve(Programs.cli, [Programs.cli, *map(str, arguments)],
+            os.execve(Binaries.cli, [Binaries.cli, *map(str, arguments)],
                       {**case.environment, "TERM": "xterm", **environment})
         fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 100, 0, 0))
         self.running = True

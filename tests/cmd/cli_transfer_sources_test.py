@@ -1,17 +1,17 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli import from an append-only folder, a Redis Cluster and a managed service."""
 
 import contextlib
 import shutil
-import signal
 import time
 
 import cli_support
 import rdb_samples
-from cli_support import DEADLINE, FAILED, NO_CONNECTION, USAGE
+from cli_support import FAILED, NO_CONNECTION, USAGE
 from cli_transfer_test import Transfer, calls, rdb, strings
 from rdb_samples import FAR_MS, LIBRARY, client, contents
 from redis_cluster import RedisCluster
+from support.wait import DEADLINE, wait_until
 
 
 def commands(*lines):
@@ -30,7 +30,7 @@ class Held(Transfer):
             self.do("CONFIG", "RESETSTAT")
             process = self.start(*words)
             # It counts the 16 databases to compare the clocks, and again just before it writes.
-            self.until(lambda: calls(self.do, "dbsize") > 16)
+            wait_until(lambda: calls(self.do, "dbsize") > 16)
             meanwhile()
         finally:
             self.do("CLIENT", "UNPAUSE")
@@ -58,7 +58,7 @@ class AppendOnlyFolders(Held):
             rdb_samples.fill(port)
             client(port, 7).execute_command("SET", "flushed", 1)
             source("BGREWRITEAOF")
-            self.until(lambda: b"aof_rewrite_in_progress:0" in source("INFO", "persistence"))
+            wait_until(lambda: b"aof_rewrite_in_progress:0" in source("INFO", "persistence"))
             client(port, 7).execute_command("FLUSHDB")
             for words in [
                     ("DEL", "empty"), ("INCRBYFLOAT", "int8", 0.5), ("SPOP", "set"),
@@ -74,10 +74,10 @@ class AppendOnlyFolders(Held):
                 source(*words)
             time.sleep(0.1)  # the first expiry of "prolonged" passes
             base, = (self.folder / preamble).glob("*.base.*")
-            self.end(self.server)
+            self.server.kill()
             self.imported(preamble)
             port = self.source(*options)
-            self.until(lambda: b"loading:0\r\nasync" in client(port).execute_command("INFO"))
+            wait_until(lambda: b"loading:0\r\nasync" in client(port).execute_command("INFO"))
             self.assert_same(contents(self.port), contents(port))
             self.assertEqual(self.do("FCALL", "answer", 0), 43)
             idle_ms = [entry[2] for entry in self.do("XPENDING", "stream", "busy", "-", "+", 9)]
@@ -185,7 +185,7 @@ class RedisClusters(Held):
             with contextlib.suppress(KeyError):  # a key has gone while it was read
                 return contents(self.port, [0]) == source.contents()
 
-        self.until(equal)
+        wait_until(equal)
 
     def test_imports_all_masters_from_one_address(self):
         source = self.filled()
@@ -237,7 +237,7 @@ class RedisClusters(Held):
         self.assertIn("CLUSTER NODES", self.imported(url, "--mirror", code=FAILED)["error"])
         self.assert_same(contents(self.port), source.contents())
         self.assertNotIn("one_shard", self.imported(self.url))
-        self.end(source.processes[1])
+        source.processes[1].kill()
         self.assertIn("--shard", self.imported(self.url, code=NO_CONNECTION)["error"])
 
     def test_follows_through_a_resharding_a_flush_and_a_fail_over(self):
@@ -256,17 +256,17 @@ class RedisClusters(Held):
         source.finish_move("list:1")
         source.nodes[1]("FLUSHALL")
         source.do("RPUSH", "list:1", "moved")
-        self.until(lambda: (self.folder / "said").read_text().count("Following the source") > 1)
+        wait_until(lambda: (self.folder / "said").read_text().count("Following the source") > 1)
         self.until_equal(source)
 
-        self.until(lambda: b"master_link_status:up" in replica("INFO", "replication")
+        wait_until(lambda: b"master_link_status:up" in replica("INFO", "replication")
                    and replica("DBSIZE") == source.nodes[0]("DBSIZE"))
-        self.until(lambda: sorted(entry[:2] for entry in replica("CLUSTER", "SLOTS"))
+        wait_until(lambda: sorted(entry[:2] for entry in replica("CLUSTER", "SLOTS"))
                    == sorted(entry[:2] for entry in source.nodes[0]("CLUSTER", "SLOTS")))
-        source.processes[0].send_signal(signal.SIGKILL)
+        source.processes[0].kill()
         replica("CLUSTER", "FAILOVER", "TAKEOVER")
         source.owners = {slot: owner or 2 for slot, owner in source.owners.items()}
-        self.until(lambda: b"cluster_state:ok" in replica("CLUSTER", "INFO"))
+        wait_until(lambda: b"cluster_state:ok" in replica("CLUSTER", "INFO"))
         for i in range(60):
             source.do("SET", f"after:{i}", i)
         self.cut_over(process)
@@ -274,4 +274,4 @@ class RedisClusters(Held):
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

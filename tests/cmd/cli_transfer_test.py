@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli import and export, between real servers.
 
 SOURCE_SERVER names another redis-server or valkey-server to use instead of Debian's.
@@ -13,15 +13,17 @@ import struct
 import subprocess
 import sys
 import threading
-import time
 from pathlib import Path
+
+import redis
 
 import cli_support
 import rdb_samples
-import redis
-from cli_support import DEADLINE, FAILED, NO_CONNECTION, OK, USAGE, Case, Programs, free_port
+from cli_support import FAILED, NO_CONNECTION, OK, USAGE, Case
 from rdb_samples import FAR_MS, LIBRARY, attempt, client, contents, length, text
-from synchrodb import LocalCluster
+from support.cluster import Binaries, LocalCluster
+from support.processes import free_port
+from support.wait import DEADLINE, wait_until
 
 FILES = Path(__file__).resolve().parents[1] / "fuzz/corpus/rdb_file"
 MIB = 1 << 20
@@ -48,9 +50,7 @@ class Transfer(Case):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(cls.nodes, binary=Programs.stub, options=cls.options)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.start()
+        cls.cluster = cls.enterClassContext(LocalCluster(cls.nodes, options=cls.options))
 
     def setUp(self):
         super().setUp()
@@ -65,16 +65,10 @@ class Transfer(Case):
 
     def source(self, *options):
         """A server to import from; its port."""
-        for _ in range(5):
-            port = free_port()
-            self.server = self.spawn(
-                os.environ.get("SOURCE_SERVER", "redis-server"), "--port", port, "--bind",
-                "127.0.0.1", "--save", "", "--repl-diskless-sync-delay", 0, *options,
-                stdout=subprocess.DEVNULL)
-            if self.answers(port, self.server):
-                self.url = f"redis://127.0.0.1:{port}"
-                return port
-        raise AssertionError("the source does not start")
+        port = self.redis("--repl-diskless-sync-delay", 0, *options,
+                          program=os.environ.get("SOURCE_SERVER", "redis-server"))
+        self.url = f"redis://127.0.0.1:{port}"
+        return port
 
     def file(self, data):
         (self.folder / "in.rdb").write_bytes(data)
@@ -90,7 +84,7 @@ class Transfer(Case):
     def start(self, *words, before=()):
         with open(self.folder / "said", "wb") as said:
             return self.spawn(
-                Programs.cli, *before, "--json", "-p", self.port, "import", *words, stderr=said,
+                Binaries.cli, *before, "--json", "-p", self.port, "import", *words, stderr=said,
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, env=self.environment)
 
     def finished(self, process, code=OK):
@@ -99,15 +93,9 @@ class Transfer(Case):
         self.assertEqual(process.returncode, code, self.said)
         return json.loads(output)
 
-    def until(self, condition):
-        deadline = time.monotonic() + DEADLINE
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.002)
-
     def follow(self, *words, before=()):
         process = self.start(self.url, "--follow", *words, before=before)
-        self.until(lambda: process.poll() is not None
+        wait_until(lambda: process.poll() is not None
                    or f"kill -USR2 {process.pid}" in (self.folder / "said").read_text())
         self.assertIsNone(process.poll(), (self.folder / "said").read_text())
         return process
@@ -135,9 +123,7 @@ class Isolated(Transfer):
         pass
 
     def setUp(self):
-        self.cluster = LocalCluster(self.nodes, binary=Programs.stub, options=self.options)
-        self.addCleanup(self.cluster.close)
-        self.cluster.start()
+        self.cluster = self.enterContext(LocalCluster(self.nodes, options=self.options))
         super().setUp()
 
 
@@ -263,7 +249,7 @@ class Files(Transfer):
     def test_resumes_after_an_interrupt(self):
         count = 60_000
         process = self.start(self.file(rdb(*strings(count))))
-        self.until(lambda: self.do("DBSIZE") > 0)
+        wait_until(lambda: self.do("DBSIZE") > 0)
         self.cluster.pause(1)
         process.send_signal(signal.SIGINT)
         try:
@@ -291,7 +277,7 @@ class Files(Transfer):
                    "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)")
         for words in (["import", "in.rdb"], ["export", "out.rdb"]):
             output = subprocess.check_output(
-                [sys.executable, "-c", measure, Programs.cli, "-p", str(self.port), *words],
+                [sys.executable, "-c", measure, Binaries.cli, "-p", str(self.port), *words],
                 cwd=self.folder, env=self.environment, timeout=2 * DEADLINE)
             self.assertLess(1024 * int(output.split()[-1]), 60 * MIB, words)
         self.assertTrue(string in (self.folder / "out.rdb").read_bytes())
@@ -321,7 +307,7 @@ class Files(Transfer):
         self.assertEqual((summary["keys"], summary["libraries"]), (len(wanted), 1))
         port = self.source("--dbfilename", "out.rdb", "--sanitize-dump-payload", "yes")
         loaded = client(port)
-        self.until(lambda: b"loading:0" in loaded.execute_command("INFO", "persistence"))
+        wait_until(lambda: b"loading:0" in loaded.execute_command("INFO", "persistence"))
         self.assert_same(contents(port), wanted)
         self.assertEqual(loaded.execute_command("FCALL", "answer", 0), 42)
 
@@ -388,15 +374,15 @@ class Servers(Transfer):
             self.clear()
             self.do("CLIENT", "PAUSE", 1000 * DEADLINE, "WRITE")
             process = self.start(self.url)
-            self.until(lambda: b"state=online" in source("INFO", "replication"))
+            wait_until(lambda: b"state=online" in source("INFO", "replication"))
             meanwhile()
             self.do("CLIENT", "UNPAUSE")
             summary = self.finished(process, code)
-            self.until(lambda: b"connected_slaves:0" in source("INFO", "replication"))
+            wait_until(lambda: b"connected_slaves:0" in source("INFO", "replication"))
             return summary
 
         source("PEXPIRE", "brief", 600)
-        import_while(lambda: self.until(lambda: source("EXISTS", "brief") == 0), OK)
+        import_while(lambda: wait_until(lambda: source("EXISTS", "brief") == 0), OK)
         summary = import_while(lambda: source("DEL", "key"), FAILED)
         self.assertIn("writes since its snapshot", summary["error"])
         self.assertIn("--mirror", self.said)
@@ -455,12 +441,12 @@ class Servers(Transfer):
         master = self.source("--dbfilename", "master.rdb")
         source = client(master, 5).execute_command
         replica = client(self.source("--replicaof", "127.0.0.1", master)).execute_command
-        self.until(lambda: b"master_link_status:up" in replica("INFO", "replication"))
+        wait_until(lambda: b"master_link_status:up" in replica("INFO", "replication"))
         source("SET", "before", 1)
         self.assertEqual(source("WAIT", 1, 1000 * DEADLINE), 1)
         process = self.follow()
         source("SET", "after", 1)  # no SELECT precedes it
-        self.until(lambda: client(self.port, 5).execute_command("EXISTS", "after"))
+        wait_until(lambda: client(self.port, 5).execute_command("EXISTS", "after"))
         self.assertEqual(self.cut_over(process)["verified"], 2)
 
     def test_a_cut_over_keeps_what_clients_have_written_to_the_cluster(self):
@@ -514,7 +500,7 @@ class Groups(Transfer):
             for node in (2, 1):  # the import talks to node 1
                 self.cluster.kill(node)
                 self.cluster.launch(node)
-                self.until(lambda: self.serves(node))
+                wait_until(lambda: self.serves(node))
         finally:
             stop.set()
             writer.join()
@@ -535,4 +521,4 @@ class Groups(Transfer):
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

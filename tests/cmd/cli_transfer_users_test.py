@@ -1,9 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli import --users, and the rights that import and export need without it."""
+
+import redis
 
 import cli_support
 import rdb_samples
-import redis
 from cli_support import FAILED, USAGE
 from cli_transfer_test import FILES, Isolated
 from rdb_samples import client, contents
@@ -140,4 +141,4 @@ class Users(Isolated):
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Exit code 0 of synchrodb-cli import holds in the end: evictions, clocks, and the cut-over."""
 
 import signal
@@ -9,6 +9,7 @@ import cli_support
 from cli_support import FAILED
 from cli_transfer_test import MIB, Isolated, Transfer, calls, rdb, strings, text
 from rdb_samples import client, contents, file_of_valkey
+from support.wait import wait_until
 
 
 def fill(server, count, value="v"):
@@ -36,7 +37,7 @@ class Evictions(Transfer):
             self.do("CONFIG", "SET", "maxmemory", 0)
             process = self.follow()
             self.limit(2 * MIB)
-            self.until(lambda: self.do("DBSIZE") < 200)
+            wait_until(lambda: self.do("DBSIZE") < 200)
             if raised:
                 self.limit(0)
                 self.assertGreater(self.cut_over(process)["written"], 0)
@@ -85,7 +86,7 @@ class Clocks(Isolated):
 
 class CutOvers(Transfer):
     def heard(self, words, times=1):
-        self.until(lambda: (self.folder / "said").read_text().count(words) >= times)
+        wait_until(lambda: (self.folder / "said").read_text().count(words) >= times)
 
     def test_compares_only_what_has_changed(self):
         port = self.source()
@@ -93,7 +94,7 @@ class CutOvers(Transfer):
         fill(source, 2000)
         process = self.follow()
         source("APPEND", "key:1", "early")
-        self.until(lambda: calls(source, "dump") == 1)  # compared while following
+        wait_until(lambda: calls(source, "dump") == 1)  # compared while following
         source("DEL", "key:2")
         source("SET", "late", 1)
         self.do("SET", "key:3", "changed by a client")
@@ -109,7 +110,7 @@ class CutOvers(Transfer):
         source("SET", "key", "old")
         process = self.follow()
         self.do("MSET", "key", "new", "added", 1)
-        self.until(lambda: calls(source, "dump") == 2)
+        wait_until(lambda: calls(source, "dump") == 2)
         self.cut_over(process, code=FAILED)
         self.assertEqual(self.do("MGET", "key", "added"), [b"new", b"1"])
         process = self.follow("--mirror")
@@ -123,7 +124,7 @@ class CutOvers(Transfer):
         source("SET", "key", 1)
         process = self.follow("--mirror")
         client(self.port, 9).execute_command("SET", "of a client", 1)
-        self.until(lambda: calls(source, "dump") == 1)  # compared in database 0 only
+        wait_until(lambda: calls(source, "dump") == 1)  # compared in database 0 only
         client(port, 9).execute_command("SET", "of the source", 1)
         self.cut_over(process)
         self.assert_same(contents(self.port), contents(port))
@@ -136,7 +137,7 @@ class CutOvers(Transfer):
         self.heard("will compare all keys")
         source("CONFIG", "SET", "repl-diskless-sync-delay", 1000)
         process.send_signal(signal.SIGUSR2)
-        self.until(lambda: b"wait_bgsave" in source("INFO", "replication"))
+        wait_until(lambda: b"wait_bgsave" in source("INFO", "replication"))
         source("DEL", "token")
         source("CONFIG", "SET", "repl-diskless-sync-delay", 0)
         self.finished(process, code=FAILED)
@@ -150,7 +151,7 @@ class CutOvers(Transfer):
         self.do("DEL", "price")
         self.do("CLIENT", "PAUSE", 30_000, "WRITE")
         process.send_signal(signal.SIGUSR2)
-        self.until(lambda: calls(source, "exec") > 0)
+        wait_until(lambda: calls(source, "exec") > 0)
         source("DEL", "token")
         self.do("CLIENT", "UNPAUSE")
         self.assertIn("such as del", self.finished(process, code=FAILED)["error"])
@@ -205,21 +206,21 @@ class CutOvers(Transfer):
         master = self.source("--dbfilename", "master.rdb")
         server = self.server
         replica = client(self.source("--replicaof", "127.0.0.1", master)).execute_command
-        self.until(lambda: b"master_link_status:up" in replica("INFO", "replication"))
+        wait_until(lambda: b"master_link_status:up" in replica("INFO", "replication"))
         process = self.follow()
-        self.end(server)
-        self.until(lambda: b"master_link_status:down" in replica("INFO", "replication"))
+        server.kill()
+        wait_until(lambda: b"master_link_status:down" in replica("INFO", "replication"))
         self.assertIn("lost its master", self.cut_over(process, code=FAILED)["error"])
 
     def test_does_not_mirror_a_source_that_has_restarted_empty(self):
         port = self.source()
         client(port).execute_command("SET", "key", 1)
         process = self.follow()
-        self.end(self.server)
-        self.spawn(*self.server.args, "--logfile", "restarted.log")
+        self.server.kill()
+        self.server.start()
         self.assertIn("has restarted", self.finished(process, code=FAILED)["error"])
         self.assertEqual(self.do("GET", "key"), b"1")
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

@@ -1,33 +1,26 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-cli watch, at a real server."""
 
 import json
 import subprocess
-import time
 
 import cli_support
-from cli_support import DEADLINE, NO_CONNECTION, OK, USAGE, Case, Programs, free_port
+from cli_support import NO_CONNECTION, USAGE, Case
+from support.cluster import Binaries, EmptyCluster
+from support.processes import free_port
 
 
 class Watch(Case):
     def setUp(self):
         super().setUp()
-        self.port, self.rpc, http = free_port(), free_port(), free_port()
-        server = subprocess.Popen(
-            [Programs.stub, "--dir", self.folder / "data", "--port", str(self.port),
-             "--rpc-port", str(self.rpc), "--http-port", str(http)],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
-        until = time.monotonic() + DEADLINE
-        while self.run_cli("-p", self.port, "set", "first", "1").returncode != OK:
-            self.assertLess(time.monotonic(), until, "the server does not serve")
-            time.sleep(0.05)
+        node = self.enterContext(EmptyCluster(1)).nodes[1]
+        self.port, self.rpc = node.port, node.rpc_port
+        self.cli("-p", self.port, "set", "first", "1")
 
     def watch(self, *words):
         """The lines that a watch prints, until it is told to stop."""
         watch = subprocess.Popen(
-            [Programs.cli, "--json", "-p", str(self.port), "--rpc-port", str(self.rpc), "watch",
+            [Binaries.cli, "--json", "-p", str(self.port), "--rpc-port", str(self.rpc), "watch",
              *words], stdout=subprocess.PIPE, env=self.environment, text=True)
         self.addCleanup(watch.stdout.close)
         self.addCleanup(watch.wait)
@@ -60,7 +53,7 @@ class Watch(Case):
 
     def test_a_collection_is_not_called_a_large_value(self):
         self.cli("-p", self.port, "hset", "h", "a", "1")
-        watch = self.spawn(Programs.cli, "-p", self.port, "--rpc-port", self.rpc, "watch", "h",
+        watch = self.spawn(Binaries.cli, "-p", self.port, "--rpc-port", self.rpc, "watch", "h",
                            "--from", "1", stdout=subprocess.PIPE, env=self.environment, text=True)
         self.assertIn("put h (a collection", watch.stdout.readline())
 
@@ -81,4 +74,4 @@ class Misuse(Case):
 
 
 if __name__ == "__main__":
-    cli_support.main()
+    cli_support.main("server")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """`make cluster`: a cluster that starts, serves, outlives kill -9, keeps its data and stops.
 
 usage: cluster_test.py BINARIES_FOLDER
@@ -14,10 +14,12 @@ import time
 import unittest
 from pathlib import Path
 
+from synchrodb.processes import quiet_cluster_port
+
+from support import resp
+from support.wait import wait_until
+
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/bench/peers"))
-from processes import free_cluster_port  # noqa: E402
-from wire import resp_call  # noqa: E402
 
 SECONDS = 60
 
@@ -29,7 +31,7 @@ class ClusterScript(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="synchrodb-cluster-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name) / "cluster"
-        self.port = free_cluster_port(3)
+        self.port = quiet_cluster_port(3)
 
     def start(self, *options, binaries=None):
         process = subprocess.Popen(
@@ -64,12 +66,6 @@ class ClusterScript(unittest.TestCase):
         self.assertEqual(process.wait(SECONDS), 0, said)
         self.assertIn("stopped", said)
 
-    def eventually(self, condition):
-        deadline = time.monotonic() + SECONDS
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
-
     def ports(self):
         return range(self.port, self.port + 3)
 
@@ -79,20 +75,20 @@ class ClusterScript(unittest.TestCase):
                 for word in [line.split("process ")[1].split(" ")[0]]]
         self.assertEqual(len(pids), 3)
         for writer in self.ports():
-            self.assertEqual(resp_call(writer, "SET", "k", str(writer), timeout=SECONDS), b"OK")
+            self.assertEqual(resp.call(writer, "SET", "k", str(writer), timeout=SECONDS), "OK")
             for reader in self.ports():
-                self.assertEqual(resp_call(reader, "GET", "k", timeout=SECONDS), b"%d" % writer)
+                self.assertEqual(resp.call(reader, "GET", "k", timeout=SECONDS), b"%d" % writer)
         self.interrupt(process)
         for pid in pids:
             self.assertFalse(Path(f"/proc/{pid}").exists())
         for port in self.ports():
             with self.assertRaises(ConnectionRefusedError):
-                resp_call(port, "PING")
+                resp.call(port, "PING")
         logs = "".join(log.read_text() for log in self.folder.glob("node-*/log.txt"))
         self.assertEqual(logs.count("server: stopped"), 3)
 
         process, _ = self.serve()
-        self.assertEqual(resp_call(self.port, "GET", "k", timeout=SECONDS), b"%d" % (self.port + 2))
+        self.assertEqual(resp.call(self.port, "GET", "k", timeout=SECONDS), b"%d" % (self.port + 2))
         self.interrupt(process)
 
     def test_starts_a_node_again_that_was_killed(self):
@@ -112,7 +108,7 @@ class ClusterScript(unittest.TestCase):
                 os.kill(process.pid, signal.SIGTERM)
             process.wait(SECONDS)
             with self.assertRaises(ConnectionRefusedError):
-                resp_call(self.port, "PING")
+                resp.call(self.port, "PING")
 
     def test_can_be_interrupted_before_the_nodes_serve(self):
         binaries = self.folder.with_name("bin")
@@ -121,7 +117,7 @@ class ClusterScript(unittest.TestCase):
             (binaries / name).write_text('#!/bin/sh\ntouch "$0.started"\nexec sleep 10\n')
             (binaries / name).chmod(0o755)
         process = self.start(binaries=binaries)
-        self.eventually((binaries / "synchrodb-cli.started").exists)
+        wait_until((binaries / "synchrodb-cli.started").exists)
         self.interrupt(process)
 
     def test_says_which_port_is_taken(self):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Sample data for imports, and what a server holds.
 
 usage: rdb_samples.py SERVER FILE
@@ -7,15 +7,15 @@ Saves the samples with a redis-server or valkey-server. That made the files in
 tests/fuzz/corpus/rdb_file/ which are named after a server's version.
 """
 
-import socket
+import os
+import shutil
 import struct
-import subprocess
 import sys
-import tempfile
-import time
 from pathlib import Path
 
 import redis
+
+from support.processes import RedisServer
 
 FAR_MS = 4_102_444_800_000  # in the year 2100
 LIBRARY = b"#!lua name=samples\nredis.register_function('answer', function() return 42 end)"
@@ -172,23 +172,12 @@ def expiry_of(do, name):
 
 
 def save(program, file):
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-    with tempfile.TemporaryDirectory() as folder:
-        server = subprocess.Popen(
-            [program, "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--dir", folder],
-            stdout=subprocess.DEVNULL)
-        try:
-            time.sleep(1)
-            fill(port)
-            fill_expiring_fields(port)
-            print("unsupported:", fill_unsupported(port))
-            client(port).execute_command("SAVE")
-            Path(file).write_bytes(Path(folder, "dump.rdb").read_bytes())
-        finally:
-            server.kill()
-            server.wait()
+    with RedisServer(program=os.path.abspath(shutil.which(program) or program)) as server:
+        fill(server.port)
+        fill_expiring_fields(server.port)
+        print("unsupported:", fill_unsupported(server.port))
+        client(server.port).execute_command("SAVE")
+        Path(file).write_bytes((server.folder / "dump.rdb").read_bytes())
 
 
 if __name__ == "__main__":

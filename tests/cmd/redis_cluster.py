@@ -1,8 +1,10 @@
 """A Redis Cluster for the tests of synchrodb-cli import."""
 
-from cli_support import free_port
-from rdb_samples import client, contents
 from redis.crc import key_slot
+
+from rdb_samples import client, contents
+from support.processes import free_port
+from support.wait import wait_until
 
 
 class RedisCluster:
@@ -40,7 +42,7 @@ class RedisCluster:
             return (b"cluster_state:ok" in info
                     and b"cluster_slots_assigned:%d\r" % len(self.owners) in info
                     and all(self.id(i) in node("CLUSTER", "NODES") for i in range(len(self.nodes))))
-        self.case.until(lambda: all(map(agrees, self.nodes)))
+        wait_until(lambda: all(map(agrees, self.nodes)))
 
     def id(self, number):
         return self.nodes[number]("CLUSTER", "MYID")

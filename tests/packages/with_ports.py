@@ -5,11 +5,12 @@ that cluster's ports meanwhile.
 usage: with_ports.py COMMAND [ARGUMENT]...
 """
 
+import runpy
 import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
-from processes import free_cluster_port  # noqa: E402
-
-sys.exit(subprocess.call([*sys.argv[1:], str(free_cluster_port(3))]))
+# This file of the package needs nothing else of it, so no build is needed.
+PROCESSES = Path(__file__).resolve().parents[2] / "bindings/python/synchrodb/servers/processes.py"
+first_port = runpy.run_path(str(PROCESSES))["quiet_cluster_port"](3)
+sys.exit(subprocess.call([*sys.argv[1:], str(first_port)]))

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """A server computes the same bytes as release e963e3c1 on x86-64, so that replicas cannot diverge.
 
 usage: arithmetic_test.py SERVER [--record]
@@ -8,50 +8,37 @@ usage: arithmetic_test.py SERVER [--record]
 
 import gzip
 import json
-import socket
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
 from arithmetic_cases import FAMILIES, commands_of, lua_of_x86_64
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
-from servers import SynchroDb  # noqa: E402
-from wire import ServerError, read_resp_reply, resp_call, resp_request  # noqa: E402
+from support.cluster import Binaries, EmptyCluster
+from support.resp import ReplyError, encode
 
 FROZEN = Path(__file__).resolve().parents[1] / "data/arithmetic.json.gz"
 
 
-class OneNode(SynchroDb):
-    nodes = 1
-
-
 def replies_of(server):
     """By family, and the architecture that the server wrote its data folder for."""
-    OneNode.program = str(Path(server).resolve(strict=True))
-    with tempfile.TemporaryDirectory() as folder:
-        node = OneNode(folder)
-        try:
-            node.start()
-            replies = {family.__name__: ask(node.ports[0], commands_of(family))
-                       for family in FAMILIES}
-        finally:
-            node.stop()
-        identity = (Path(folder) / "node-1/data/node-identity").read_text()
+    with EmptyCluster(1, Binaries(server)) as cluster:
+        node = cluster.nodes[1]
+        replies = {family.__name__: ask(node, commands_of(family)) for family in FAMILIES}
+        identity = (node.data / "node-identity").read_text()
     return replies, "arm64" if "\narchitecture arm64\n" in identity else "x86-64"
 
 
-def ask(port, commands):
-    resp_call(port, "FLUSHALL", timeout=60)
+def ask(node, commands):
     replies = []
-    with socket.create_connection(("127.0.0.1", port), 60) as connection:
-        stream = connection.makefile("rb")
-        connection.sendall(b"".join(resp_request(*command) for command in commands))
+    with node.client(timeout=60) as client:
+        client.call("FLUSHALL")
+        client.send(b"".join(encode(*command) for command in commands))
         for _ in commands:
             try:
-                replies.append(repr(read_resp_reply(stream)))
-            except ServerError as error:
+                reply = client.reply()
+                # The frozen replies have simple strings as bytes.
+                replies.append(repr(reply.encode() if isinstance(reply, str) else reply))
+            except ReplyError as error:
                 replies.append(str(error))
     return replies
 

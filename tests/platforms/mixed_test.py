@@ -1,75 +1,63 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Nodes of two architectures form no cluster, and do not take each other's data folders. A backup
 moves the data from one to the other.
 
 usage: mixed_test.py SERVER OTHER_SERVER CLI
 """
 
-import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench/peers"))
-from processes import Process, free_ports, wait_until  # noqa: E402
-from servers import synchrodb_command  # noqa: E402
-from wire import ServerError, resp_call  # noqa: E402
+from support.cluster import Binaries, EmptyCluster
+from support.resp import ReplyError
 
 SECONDS = 60
 
 
-def answer(port, *command):
+def answer(node, *command):
     try:
-        return resp_call(port, *command)
-    except (OSError, ServerError):
+        return node.call(*command, timeout=2)
+    except (OSError, ReplyError):
         return None
 
 
 class Mixed(unittest.TestCase):
-    def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.ports, self.rpc, self.http = free_ports(2), free_ports(2), free_ports(2)
-
-    def start(self, server, folder, node=1, members=1):
-        cluster = ",".join(f"{i + 1}=127.0.0.1:{self.rpc[i]}" for i in range(members))
-        ports = (ports[node - 1] for ports in (self.ports, self.rpc, self.http))
-        process = Process(synchrodb_command(server, node, *ports, cluster), self.folder / folder)
-        self.addCleanup(process.stop)
-        process.start()
-        return process
-
-    def write_and_stop(self, server, folder):
-        process = self.start(server, folder)
-        wait_until(lambda: answer(self.ports[0], "SET", "key", "value"), SECONDS, "a write")
-        subprocess.run([CLI, "-p", str(self.ports[0]), "--rpc-port", str(self.rpc[0]), "cluster",
-                        "backup", self.folder / folder / "backup"], check=True, capture_output=True)
-        process.stop()
+    def cluster_of(self, *servers):
+        """A node of each; none runs yet."""
+        cluster = EmptyCluster(len(servers), Binaries(servers[0], CLI))
+        self.addCleanup(cluster.close)
+        for node, server in zip(cluster.nodes.values(), servers):
+            node.program = server
+        return cluster
 
     def test_peers_refuse_each_other_and_say_why(self):
-        nodes = [self.start(server, str(node), node, members=2)
-                 for node, server in enumerate(SERVERS, 1)]
+        cluster = self.cluster_of(*SERVERS)
+        nodes = cluster.nodes.values()
         for node in nodes:
-            wait_until(lambda log=node.log: "run all nodes on one architecture" in log.read_text(),
-                       SECONDS, "the refusal is in the log")
-        self.assertEqual([answer(port, "SET", "key", "value") for port in self.ports], [None, None])
+            cluster.launch(node.id)
+        cluster.wait(lambda: all("run all nodes on one architecture" in one.log() for one in nodes),
+                     "the refusal is in the logs")
+        self.assertEqual([answer(node, "SET", "key", "value") for node in nodes], [None, None])
 
     def test_a_folder_is_refused_and_its_backup_restored(self):
-        for name, (first, second) in {"there": SERVERS, "back": SERVERS[::-1]}.items():
-            self.write_and_stop(first, name)
-            refusing = self.start(second, name)
-            self.assertNotEqual(refusing.wait(SECONDS), 0)
-            self.assertIn("take a backup there and restore it here", refusing.log.read_text())
+        for first, second in (SERVERS, SERVERS[::-1]):
+            cluster = self.cluster_of(first)
+            cluster.start()
+            node, backup = cluster.nodes[1], cluster.folder / "backup"
+            node.call("SET", "key", "value", timeout=SECONDS)
+            node.cli("cluster", "backup", backup)
+            cluster.terminate(1)
+            node.program = second
+            cluster.launch(1)
+            self.assertNotEqual(node.process.wait(SECONDS), 0)
+            self.assertIn("take a backup there and restore it here", node.log())
 
-            restored = self.folder / f"{name}-restored"
-            restored.mkdir()
-            subprocess.run(
-                [second, "restore", "--from", self.folder / name / "backup", "--node-id", "1",
-                 "--dir", restored / "data", "--rpc-port", str(self.rpc[0]), "--initial-cluster",
-                 f"1=127.0.0.1:{self.rpc[0]}"], check=True, capture_output=True)
-            process = self.start(second, restored.name)
-            wait_until(lambda: answer(self.ports[0], "GET", "key") == b"value", SECONDS, "the key")
-            process.stop()
+            restored = self.cluster_of(second)
+            done = restored.nodes[1].offline("restore", "--from", backup)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            restored.start()
+            self.assertEqual(restored.nodes[1].call("GET", "key", timeout=SECONDS), b"value")
 
 
 if __name__ == "__main__":

@@ -26,6 +26,7 @@ class Binaries:
     cli = str(_BIN / "synchrodb-cli")
     sim = str(_BIN / "synchrodb-sim")
     grpc = str(_BIN / "synchrodb-grpc")
+    stub = str(_BIN / "stub_node")
 
     def __init__(self, server=None, cli=None, sim=None):
         self.server = str(server or self.server)

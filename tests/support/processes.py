@@ -92,9 +92,13 @@ class RedisServer(Process):
         super().__init__([program, "--port", self.port, "--bind", "127.0.0.1", "--save", "",
                           "--dir", folder or ".", *options], self._temporary.name)
 
+    def start(self):
+        """Waits until it listens."""
+        super().start()
+        wait_until(self._listens, f"{self.command[0]} listens", retry_on=OSError)
+
     def __enter__(self):
         self.start()
-        wait_until(self._listens, f"{self.command[0]} listens", retry_on=OSError)
         return self
 
     def __exit__(self, *_):
