@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """What limited copies save on real servers of this machine, and what a node's work costs.
 
 share: the same keys on 3, 6 and 9 nodes, with three copies of 12 groups.
@@ -9,17 +9,14 @@ usage: copies.py [--megabytes 200] [--seconds 3] [--only share]
 """
 
 import argparse
-import sys
 import time
 import urllib.request
 from pathlib import Path
 
 import numpy
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from local_cluster import Binaries, LocalCluster  # noqa: E402
-from shards import benchmark, resident_mib  # noqa: E402
+from shards import benchmark, resident_mib
+from support.cluster import Binaries, LocalCluster
 
 VALUE_BYTES = 1_000
 CLIENTS = (4, 16, 64, 256)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The hit rate of a cache on one Zipf trace: a node beside redis-server, for each policy.
 
 A client reads keys, and writes those that it misses. Redis gets its idle memory on top of
@@ -10,16 +10,12 @@ import argparse
 import itertools
 import random
 import sys
-import tempfile
 import time
-from contextlib import ExitStack
-from pathlib import Path
 
 import redis
 
-sys.path.insert(0, str(Path(__file__).resolve().parent / "peers"))
-from processes import Process, free_ports  # noqa: E402
-from servers import SynchroDb  # noqa: E402
+from support.cluster import Binaries, EmptyCluster
+from support.processes import RedisServer
 
 KEYS = 100_000
 SKEW = 0.99
@@ -27,20 +23,6 @@ VALUE = b"v" * 1000
 MEMORY = 12 << 20
 BATCH = 100
 POLICIES = ["allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-ttl"]
-
-
-def start(stack, command, port):
-    process = Process(command, Path(stack.enter_context(tempfile.TemporaryDirectory())))
-    process.start()
-    stack.callback(process.stop)
-    client = redis.Redis(port=port)
-    while True:
-        try:
-            client.flushall()
-            return client
-        except redis.ConnectionError:
-            process.check_alive()
-            time.sleep(0.05)
 
 
 def hits(client, keys):
@@ -64,20 +46,17 @@ def hit_rates(clients, trace, rate):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--server", default=SynchroDb.program)
+    parser.add_argument("--server")
     parser.add_argument("--requests", type=int, default=200_000)
     parser.add_argument("--rate", type=int, default=8_000, help="requests a second")
     parser.add_argument("policies", nargs="*", default=POLICIES)
     options = parser.parse_args()
     weights = list(itertools.accumulate(rank ** -SKEW for rank in range(1, KEYS + 1)))
     trace = random.Random(1).choices(range(KEYS), cum_weights=weights, k=options.requests)
-    port, rpc, redis_port = free_ports(3)
     worst = 0
-    with ExitStack() as stack:
-        ours = start(stack, [Path(options.server).resolve(), "--port", port, "--rpc-port", rpc,
-                             "--http-port", 0, "--persistence", "none",
-                             "--maxmemory", MEMORY], port)
-        theirs = start(stack, ["redis-server", "--port", redis_port, "--save", ""], redis_port)
+    settings = {"persistence": "none", "maxmemory": MEMORY}
+    with EmptyCluster(1, Binaries(options.server), settings) as cluster, RedisServer() as other:
+        ours, theirs = redis.Redis(port=cluster.nodes[1].port), redis.Redis(port=other.port)
         theirs.config_set("maxmemory", MEMORY + theirs.info("memory")["used_memory"])
         print(f"{'policy':<16} {'SynchroDB':>9} {'keys':>6} {'Redis':>7} {'keys':>6}")
         for policy in options.policies:

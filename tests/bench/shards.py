@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """What several groups cost on three nodes of this machine: a move, a backup, a move under load, a
 transaction and a read over two groups, transactions on the same keys, the throughput of plain and
 of cluster clients beside one group, and many idle groups.
@@ -13,15 +13,11 @@ import os
 import re
 import statistics
 import subprocess
-import sys
 import threading
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from client import Client  # noqa: E402
-from local_cluster import Binaries, LocalCluster  # noqa: E402
+from support.cluster import Binaries, LocalCluster
 
 
 def start(options, groups):
@@ -59,8 +55,7 @@ def benchmark(node, *words):
 
 def latencies(node, command, goes_on, pause=0):
     """In milliseconds, of one command after the other."""
-    client = Client(timeout=30)
-    client.connect(node.port)
+    client = node.client()
     taken = []
     while goes_on():
         began = time.perf_counter()
@@ -264,8 +259,7 @@ def cpu_seconds(node):
 
 
 def resident_mib(node):
-    pages = int(Path(f"/proc/{node.process.pid}/statm").read_text().split()[1])
-    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
+    return node.resident_kib() / 1024
 
 
 def await_rest(cluster, groups):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """What the counts of subscribers cost: the median time of one client's call, at a follower of three
 nodes and at redis-server. A SET and a script that does not publish are the yardsticks.
 
@@ -6,20 +6,14 @@ usage: subscribers.py [--calls 1000] [--groups 1 16] [--server PROGRAM]
 """
 
 import argparse
-import socket
 import statistics
-import sys
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
-
-from eviction import start  # noqa: E402
-from local_cluster import Binaries, LocalCluster  # noqa: E402
-from processes import free_ports  # noqa: E402
-from wire import read_resp_reply, resp_request  # noqa: E402
+from support.cluster import Binaries, LocalCluster
+from support.processes import RedisServer
+from support.resp import Client, encode
 
 # With several groups, this key is not in the first.
 KEY = "a"
@@ -29,15 +23,13 @@ PUBLISHING = ("EVAL", "return redis.call('publish', 'news', redis.call('incr', K
 
 def connect(stack: ExitStack, port: int) -> Callable[..., float]:
     """Returns a function that sends a command and gives the seconds until its reply."""
-    connection = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
-    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    replies = stack.enter_context(connection.makefile("rb"))
+    client = stack.enter_context(Client(port))
 
     def call(*words: object) -> float:
-        request = resp_request(*words)
+        request = encode(*words)
         begin = time.perf_counter()
-        connection.sendall(request)
-        read_resp_reply(replies)
+        client.send(request)
+        client.reply()
         return time.perf_counter() - begin
 
     return call
@@ -72,10 +64,8 @@ def main() -> None:
             cluster.wait_for_slots()
             follower = next(node for node in cluster.running() if node.id != cluster.leader())
             columns[f"groups {groups}"] = measure(follower.port, options.calls)
-    with ExitStack() as stack:
-        (port,) = free_ports(1)
-        start(stack, ["redis-server", "--port", str(port), "--save", ""], port)
-        columns["Redis"] = measure(port, options.calls)
+    with RedisServer() as other:
+        columns["Redis"] = measure(other.port, options.calls)
     print(f"{'median µs':42}" + "".join(f"{name:>12}" for name in columns))
     for row in columns["Redis"]:
         print(f"{row:42}" + "".join(f"{one[row] * 1e6:12.0f}" for one in columns.values()))

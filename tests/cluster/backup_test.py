@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from local_cluster import LocalCluster
+from support.cluster import LocalCluster
 
 
 def fill(cluster, keys, prefix="key"):
@@ -14,7 +14,7 @@ def fill(cluster, keys, prefix="key"):
     written = {}
     for i in range(keys):
         key, value = f"{prefix}:{i}", bytes([i % 256, 0, 13, 10]) * (1 + i % 500)
-        assert nodes[i % len(nodes)].call("SET", key, value) == b"OK"
+        assert nodes[i % len(nodes)].call("SET", key, value) == "OK"
         written[key] = value
     return written
 
@@ -22,11 +22,6 @@ def fill(cluster, keys, prefix="key"):
 def holds(node, written):
     missing = [key for key, value in written.items() if node.call("GET", key) != value]
     return not missing, missing[:5]
-
-
-def identity(node):
-    lines = (node.data / "node-identity").read_text().splitlines()
-    return dict(line.split(" ", 1) for line in lines)
 
 
 def back_up(node, file):
@@ -40,7 +35,7 @@ def restore(cluster, file):
         assert done.returncode == 0, done.stderr
         told = json.loads(done.stdout)
         assert (told["node"], told["voters"]) == (node.id, sorted(cluster.nodes)), told
-        assert told["cluster"] == identity(node)["cluster"] and told["backup"] == str(file), told
+        assert told["cluster"] == node.identity()["cluster"] and told["backup"] == str(file), told
 
 
 def members(node):
@@ -62,7 +57,7 @@ def test_a_backup_founds_a_new_cluster(cluster_of, tmp_path):
     new = cluster_of(3)
     restore(new, file)
     with new:
-        identities = [identity(node) for node in new.nodes.values()]
+        identities = [node.identity() for node in new.nodes.values()]
         assert len({each["cluster"] for each in identities}) == 1
         assert identities[0]["cluster"] != header["cluster"]
         for node in new.nodes.values():
@@ -134,10 +129,9 @@ def test_a_backup_is_one_state_while_others_are_made(cluster_of, tmp_path):
         node = cluster.nodes[1]
         big = {f"big:{i}": bytes([65 + i]) * 900_000 for i in range(12)}
         for key, value in big.items():
-            assert node.call("SET", key, value) == b"OK"
+            assert node.call("SET", key, value) == "OK"
         reader = subprocess.Popen(
-            [cluster.binaries.cli, "-p", str(node.port), "--rpc-port", str(node.rpc_port),
-             "cluster", "backup", str(file)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            node.cli_command("cluster", "backup", str(file)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             text=True)
         snapshots = 0
         while reader.poll() is None or snapshots < 2:

@@ -2,8 +2,6 @@
 
 import time
 
-from client import Client
-
 
 def ask(cluster, *words):
     return cluster.nodes[cluster.leader()].call(*words)
@@ -54,8 +52,7 @@ def test_time_left_runs_while_nobody_writes(cluster_of):
     with cluster_of(3) as cluster:
         ask(cluster, "SET", "k", "v", "EX", "100")
         time.sleep(0.5)
-        client = Client(timeout=10)
-        client.connect(cluster.nodes[cluster.leader()].port)
+        client = cluster.nodes[cluster.leader()].client(timeout=10)
 
         def applied():
             info = client.call("INFO", "replication").decode()

@@ -1,29 +1,14 @@
-"""pytest tests/cluster --server … --cli … --sim …: the binaries of build/release/bin if not said."""
-
-import os
-import signal
-import sys
-from pathlib import Path
+"""The clusters of these tests; support/fixtures.py has the options."""
 
 import pytest
 
-sys.path.insert(0, str(Path(__file__).parent))
-sys.path.append(str(Path(__file__).resolve().parents[1]))
+import long_suite
+from support.cluster import LocalCluster
+from support.fixtures import QUICK, binaries, exit_on_sigterm, pytest_addoption, seed  # noqa: F401
+from support.shards import settle
 
-import long_suite  # noqa: E402
-from local_cluster import Binaries, LocalCluster  # noqa: E402
-from shards_support import settle  # noqa: E402
-
-# Elections as quick as a busy machine permits: most tests want many of them.
-QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
 # The options that a test may change in the `shared` cluster.
 RESTORED = ("client-scope", "follower-mode", "notify-keyspace-events", "pipeline-order")
-
-
-def pytest_addoption(parser):
-    for name in ("server", "cli", "sim"):
-        parser.addoption(f"--{name}", default=None)
-    parser.addoption("--seed", type=int, default=None, help="of faults and clients")
 
 
 def pytest_configure(config):
@@ -31,28 +16,8 @@ def pytest_configure(config):
     exit_on_sigterm()
 
 
-def exit_on_sigterm():
-    # ctest's time-out and `kill` end a run in good order too.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-
-
 @pytest.fixture(scope="session")
-def binaries(request):
-    return Binaries(*(request.config.getoption(f"--{name}") for name in ("server", "cli", "sim")))
-
-
-@pytest.fixture
-def seed(request):
-    """Another in every run; printed with a failure."""
-    chosen = request.config.getoption("--seed")
-    if chosen is None:
-        chosen = int.from_bytes(os.urandom(4), "big")
-    print(f"seed: {chosen} (repeat the faults, though not the timing, with --seed {chosen})")
-    return chosen
-
-
-@pytest.fixture(scope="session")
-def cluster_of(binaries):
+def cluster_of(binaries):  # noqa: F811
     def make(nodes, fault_injection=True, **options):
         named = {name.replace("_", "-"): value for name, value in options.items()}
         return LocalCluster(nodes, binaries, {**QUICK, **named}, fault_injection)

@@ -1,24 +1,24 @@
 """Limited copies on real servers: each group is on a few nodes, and any node answers everything."""
 
 import json
-import socket
 import time
 
 import pytest
-from load import Load
-from shards_support import connect, layout, shards
-from wire import ServerError, read_resp_reply, resp_request
+
+from support.load import Load
+from support.resp import ReplyError, encode
+from support.shards import layout, shards
 
 QUICK = {"election_timeout_ms": 500, "wal_segment_mb": 1}
 KEYS = {f"key:{i}": b"value %d" % i for i in range(600)}
 
 
 def fill(node):
-    connect(node).call("MSET", *(word for pair in KEYS.items() for word in pair))
+    node.client().call("MSET", *(word for pair in KEYS.items() for word in pair))
 
 
 def has_all_keys(node):
-    return connect(node).call("MGET", *KEYS) == list(KEYS.values())
+    return node.client().call("MGET", *KEYS) == list(KEYS.values())
 
 
 def replicas(cluster):
@@ -42,7 +42,7 @@ def four(cluster_of):
 
 
 def keys_of(group, node):
-    link = connect(node)
+    link = node.client()
     slots = {key: link.call("CLUSTER", "KEYSLOT", key) for key in KEYS}
     return [key for key in KEYS if any(a <= slots[key] <= b for a, b in group["slots"])]
 
@@ -50,7 +50,7 @@ def keys_of(group, node):
 def is_full(node, *command):
     try:
         node.call(*command)
-    except ServerError as error:
+    except ReplyError as error:
         return "OOM" in str(error)
     return False
 
@@ -77,30 +77,24 @@ def test_each_node_holds_its_share_and_answers_for_all(four):
 
 
 def test_listeners_hear_of_groups_that_their_node_lacks(four):
-    node, other = four.nodes[1], connect(four.nodes[2])
+    node, other = four.nodes[1], four.nodes[2].client()
     queue, cached = absent_key(four, node, "queue"), absent_key(four, node, "cached")
-    with socket.create_connection(("127.0.0.1", node.port), 20) as connection:
-        stream = connection.makefile("rb")
-
-        def ask(*words):
-            connection.sendall(resp_request(*words))
-            return read_resp_reply(stream)
-
-        connection.sendall(resp_request("BLPOP", queue, 20))
+    with node.client(timeout=20) as listener:
+        listener.send(encode("BLPOP", queue, 20))
         other.call("RPUSH", queue, "job")
-        assert read_resp_reply(stream) == [queue.encode(), b"job"]
+        assert listener.reply() == [queue.encode(), b"job"]
 
-        tracking = connect(node)
-        tracking.call("CLIENT", "TRACKING", "ON", "REDIRECT", ask("CLIENT", "ID"))
-        ask("SUBSCRIBE", "__redis__:invalidate")
+        tracking = node.client()
+        tracking.call("CLIENT", "TRACKING", "ON", "REDIRECT", listener.call("CLIENT", "ID"))
+        listener.call("SUBSCRIBE", "__redis__:invalidate")
         tracking.call("GET", cached)
         other.call("SET", cached, "1")
-        assert read_resp_reply(stream)[2] == [cached.encode()]
+        assert listener.reply()[2] == [cached.encode()]
 
-        ask("SUBSCRIBE", "news")
+        listener.call("SUBSCRIBE", "news")
         other.call("EVAL", "redis.call('DEL', KEYS[1]) redis.call('PUBLISH', 'news', 'hello')", 1,
                    cached)
-        assert read_resp_reply(stream) == [b"message", b"news", b"hello"]
+        assert listener.reply() == [b"message", b"news", b"hello"]
 
 
 def test_what_cannot_be_done_is_refused_at_once(four):
@@ -203,7 +197,7 @@ def test_keys_are_served_while_group_1_has_no_leader(cluster_of):
         key = keys_of(own, node)[0]
         cluster.kill(2, 3)
         cluster.wait(lambda: not node.status()["groups"][0]["leader"], "group 1 has no leader")
-        assert node.call("SET", key, "written") == b"OK"
+        assert node.call("SET", key, "written") == "OK"
         assert node.call("GET", key) == b"written"
 
 
@@ -241,10 +235,10 @@ def test_a_lost_group_holds_up_neither_other_groups_nor_subscribers(cluster_of):
         pairs = list(zip(keys_of(sound, node), keys_of(lost, node)))[:20]
         cluster.kill(lost["leader"])
         cluster.wait(lambda: not shards(node)["groups"][3]["leader"], "a group is lost")
-        with socket.create_connection(("127.0.0.1", node.port), 20) as writer:
-            writer.sendall(b"".join(resp_request("SET", key, 1) for pair in pairs for key in pair))
+        with node.client() as writer:
+            writer.send(b"".join(encode("SET", key, 1) for pair in pairs for key in pair))
             cluster.wait(lambda: node.call("GET", pairs[0][0]) == b"1", "the first SET has run", 3)
-        subscriber, began = connect(node), time.monotonic()
+        subscriber, began = node.client(), time.monotonic()
         for channel in range(10):
             subscriber.call("SUBSCRIBE", channel)
         assert time.monotonic() - began < 10  # only the first waits 2 s for the group's feed
@@ -257,7 +251,7 @@ def test_wait_counts_no_copy_that_is_still_to_be_made(cluster_of):
         cluster.kill(*(set(cluster.nodes) - {kept, other, last}))
         cluster.nodes[kept].cli("cluster", "copies", 5, "--no-wait")
         cluster.kill(last)
-        link = connect(cluster.nodes[kept])
+        link = cluster.nodes[kept].client()
         link.call("SET", "key", "value")
         assert link.call("WAIT", 2, 100) < 2
 
@@ -266,7 +260,7 @@ def test_a_new_node_gets_what_its_dry_run_shows_and_no_more_than_fits(cluster_of
     with cluster_of(1, groups=6, copies=1, **QUICK) as cluster:
         cluster.wait_for_slots()
         first = cluster.nodes[1]
-        link = connect(first)
+        link = first.client()
         for key in KEYS:
             link.call("SET", key, b"x" * 20_000)
         first.call("SAVE")
@@ -301,12 +295,12 @@ def test_a_learner_without_persistence_gets_no_share_and_one_without_slots_no_re
 def test_an_import_may_be_larger_than_a_node(cluster_of, tmp_path):
     values = {f"large:{i}": b"%1000d" % i for i in range(6_000)}
     with cluster_of(1) as source:
-        connect(source.nodes[1]).call("MSET", *(word for pair in values.items() for word in pair))
+        source.nodes[1].client().call("MSET", *(word for pair in values.items() for word in pair))
         source.nodes[1].cli("export", tmp_path / "dump.rdb")
     with cluster_of(3, groups=3, copies=1, maxmemory=4_000_000, **QUICK) as cluster:
         cluster.wait_for_slots()
         cluster.nodes[1].cli("import", tmp_path / "dump.rdb")
-        assert connect(cluster.nodes[2]).call("MGET", *values) == list(values.values())
+        assert cluster.nodes[2].client().call("MGET", *values) == list(values.values())
 
 
 def test_a_strict_pipeline_over_six_groups_takes_few_entries(cluster_of):
@@ -317,14 +311,13 @@ def test_a_strict_pipeline_over_six_groups_takes_few_entries(cluster_of):
             return sum(group["last_index"] for group in node.status()["groups"])
 
         # In one piece: what arrives apart is executed apart.
-        pipeline = b"".join(resp_request("SET", f"key:{number}", number) for number in range(256))
-        with socket.create_connection(("127.0.0.1", node.port), 20) as connection:
-            stream = connection.makefile("rb")
+        pipeline = b"".join(encode("SET", f"key:{number}", number) for number in range(256))
+        with node.client() as client:
             counts = []
             for _ in range(6):  # the first rounds open sessions, and enlarge the input buffer
                 before = entries()
-                connection.sendall(pipeline)
-                assert {stream.readline() for _ in range(256)} == {b"+OK\r\n"}
+                client.send(pipeline)
+                assert {client.reply() for _ in range(256)} == {"OK"}
                 time.sleep(0.5)  # the entries that end the transaction count too
                 counts.append(entries() - before)
         assert max(counts) <= 64 and min(counts[3:]) <= 16, counts

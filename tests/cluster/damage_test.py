@@ -7,8 +7,8 @@ import struct
 import pytest
 
 from empty_folders_test import readiness
-from load import Load
-from shards_support import IN_1, IN_3
+from support.load import Load
+from support.shards import IN_1, IN_3
 
 SECTOR = 512
 

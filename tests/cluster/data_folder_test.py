@@ -7,13 +7,12 @@ import shutil
 import socket
 import subprocess
 import tarfile
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
-from backup_test import identity
+from support.wait import holds_for
 
 FIXTURES = Path(__file__).resolve().parents[1] / "data/server"
 VERSIONS = sorted(path.name for path in FIXTURES.iterdir() if path.is_dir())
@@ -36,7 +35,7 @@ def go_on(cluster, node):
     """It is a living node: writes, a snapshot, a stop, a start."""
     counter = node.call("INCR", "counter")
     for i in range(100):
-        assert node.call("SET", f"today:{i}", "x" * 20_000) == b"OK"
+        assert node.call("SET", f"today:{i}", "x" * 20_000) == "OK"
     node.cli("cluster", "snapshot")
     cluster.terminate(1)
     assert node.exit_code == 0
@@ -57,7 +56,7 @@ def test_a_folder_of_then(cluster_of, version, name):
     assert any(node.data.glob("wal-*")) and (node.data / "LOCK").exists()
     assert any(node.data.glob("snapshot-*")) == (name == "snapshot")
     with cluster:
-        assert identity(node)["cluster"] == contents["cluster"]
+        assert node.identity()["cluster"] == contents["cluster"]
         check(node, contents, name)
         go_on(cluster, node)
         check(node, {**contents, name: {**contents[name], "counter": str(
@@ -74,7 +73,7 @@ def test_a_backup_of_then(cluster_of, version):
     done = node.offline("restore", "--from", FIXTURES / version / "backup")
     assert done.returncode == 0, done.stderr
     with cluster:
-        assert identity(node)["cluster"] != contents["cluster"]
+        assert node.identity()["cluster"] != contents["cluster"]
         check(node, contents, "backup")
         go_on(cluster, node)
 
@@ -96,7 +95,7 @@ def test_a_first_start_that_finds_a_port_taken_founds_nothing(cluster_of, door):
     assert [path.name for path in node.data.iterdir()] == ["LOCK"]
     node.arguments = [*alone, option, founders]
     with cluster:
-        assert node.call("SET", "k", "v") == b"OK"
+        assert node.call("SET", "k", "v") == "OK"
 
 
 @pytest.mark.parametrize("word", ["", "restore"])
@@ -119,7 +118,7 @@ def test_a_file_system_of_its_own_is_an_empty_folder(cluster_of):
     node = cluster.nodes[1]
     (node.data / "lost+found").mkdir(parents=True)
     with cluster:
-        assert node.call("SET", "k", "v") == b"OK"
+        assert node.call("SET", "k", "v") == "OK"
         # What comes later is nobody's business.
         (node.data / "share").mkdir()
         cluster.terminate(1)
@@ -130,13 +129,13 @@ def test_a_file_system_of_its_own_is_an_empty_folder(cluster_of):
 def test_a_node_that_joins_by_snapshot_has_the_storage_format_of_the_others(cluster_of):
     with cluster_of(1, compaction_tail=0) as cluster:
         founder = cluster.nodes[1]
-        cluster.wait(lambda: identity(founder)["storage-format"] != "1", "the feature level has risen")
+        cluster.wait(lambda: founder.identity()["storage-format"] != "1", "the feature level has risen")
         founder.call("SET", "k", "v")
         founder.cli("cluster", "snapshot")
         newcomer = cluster.new_node(2, via=1)
         cluster.add(2, via=1)
         cluster.wait_until_level()
-        assert identity(newcomer)["storage-format"] == identity(founder)["storage-format"]
+        assert newcomer.identity()["storage-format"] == founder.identity()["storage-format"]
 
 
 def knows_folder_of(node, other):
@@ -152,7 +151,7 @@ def lose_folder(cluster, written):
                  "the others know node 2's folder")
     cluster.kill(1)
     cluster.wait_until_serving(2, 3)
-    assert third.call("SET", *written) == b"OK"
+    assert third.call("SET", *written) == "OK"
     cluster.kill(2, 3)
     shutil.rmtree(second.data)
 
@@ -172,10 +171,8 @@ def test_a_node_that_lost_its_folder_is_not_taken_back(cluster_of, way):
         cluster.wait(lambda: refused in first.log() and refused in second.log(),
                      "node 2 is refused, and both say so")
         with ThreadPoolExecutor() as pool:  # each write waits for a leader for seconds
-            end = time.monotonic() + 3  # several election timeouts
-            while time.monotonic() < end:
-                assert not any(pool.map(cluster.serves, (1, 2)))
-                time.sleep(0.05)
+            # That is several election timeouts.
+            holds_for(3, lambda: not any(pool.map(cluster.serves, (1, 2))), "neither serves")
         assert first.status()["leader"] == second.status()["leader"] == 0
 
         cluster.restart(3)

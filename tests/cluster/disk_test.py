@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from load import Load
+from support.load import Load
 
 
 def mend(cluster):

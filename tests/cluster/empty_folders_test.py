@@ -3,24 +3,19 @@ anybody remembers them they found no second cluster, serve nobody and say why; a
 none the slower."""
 
 import time
-import urllib.error
-import urllib.request
 
 import pytest
-
-from local_cluster import ClusterError
+from synchrodb import ClusterError
 from synchrodb.processes import quiet_ports
-from wire import ServerError
+
+from support.resp import ReplyError
+from support.wait import holds_for
 
 
 def readiness(node):
     """The status and the text of /readyz; (0, …): nobody answers."""
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/readyz",
-                                    timeout=5) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+        return node.http("/readyz")
     except OSError as error:
         return 0, str(error)
 
@@ -51,10 +46,10 @@ def await_refusal(cluster, *node_ids):
 def refuses_clients(node):
     for words in (("SET", "new", "x"), ("GET", "k"), ("DBSIZE",)):
         began = time.monotonic()
-        with pytest.raises(ServerError, match="^CLUSTERDOWN .*volume"):
+        with pytest.raises(ReplyError, match="^CLUSTERDOWN .*volume"):
             node.call(*words)
         assert time.monotonic() - began < 3
-    assert node.call("PING") == b"PONG"
+    assert node.call("PING") == "PONG"
 
 
 def stand_aside(cluster, *node_ids):
@@ -74,7 +69,7 @@ def stand_aside(cluster, *node_ids):
     (3, (1, 2)), pytest.param(5, (1, 2, 3), marks=pytest.mark.long)])
 def test_a_majority_with_empty_folders_founds_no_second_cluster(cluster_of, nodes, empty):
     with cluster_of(nodes) as cluster:
-        assert cluster.nodes[1].call("SET", "k", "old") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "old") == "OK"
         cluster.wait_until_level()
         unmount(cluster, *empty)
         for node_id in empty:
@@ -96,7 +91,7 @@ def test_a_majority_with_empty_folders_founds_no_second_cluster(cluster_of, node
 def test_who_remembers_comes_later(cluster_of):
     """Until then they cannot know; from then on, they serve nothing of the second cluster."""
     with cluster_of(3) as cluster:
-        assert cluster.nodes[1].call("SET", "k", "old") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "old") == "OK"
         cluster.wait_until_level()
         unmount(cluster, 1, 2)
         cluster.terminate(3)
@@ -121,17 +116,17 @@ def test_a_member_that_is_no_founder_remembers_too(cluster_of):
         stand_aside(cluster, 1, 2, 3)
 
 
-def test_who_remembers_stands_still_for_a_while(cluster_of):
+def test_empty_folders_found_no_cluster_while_the_last_member_is_paused(cluster_of):
     with cluster_of(3) as cluster:
         cluster.wait_until_level()
         unmount(cluster, 1, 2)
         cluster.pause(3)
         for node_id in (1, 2):
             cluster.launch(node_id)
-        time.sleep(4)
-        for node_id in (1, 2):
-            assert readiness(cluster.nodes[node_id])[0] != 200
-            assert "accepts connections and does not answer" in cluster.nodes[node_id].log()
+        empty = [cluster.nodes[1], cluster.nodes[2]]
+        holds_for(4, lambda: all(readiness(node)[0] != 200 for node in empty), "neither is ready")
+        cluster.wait(lambda: all("accepts connections and does not answer" in node.log()
+                                 for node in empty), "both say why")
         cluster.resume(3)
         stand_aside(cluster, 1, 2)
 
@@ -167,14 +162,13 @@ def test_a_folder_of_then_does_not_stop_the_others(cluster_of):
         cluster.wait_until_level()
         unmount(cluster, 1, 2, 3)
         cluster.restart(1, 2, 3)
-        assert cluster.nodes[1].call("SET", "k", "of today") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "of today") == "OK"
         cluster.wait_until_level()
         mount(cluster, 3)
         cluster.launch(3)
         cluster.wait(lambda: "another data folder" in cluster.nodes[3].log(), "node 3 is refused")
-        time.sleep(2)
+        holds_for(2, lambda: cluster.serves(1) and cluster.serves(2), "the others serve")
         for node_id in (1, 2):
-            assert cluster.serves(node_id)
             assert cluster.nodes[node_id].call("GET", "k") == b"of today"
 
 
@@ -190,7 +184,7 @@ def test_an_honest_founding_waits_for_nobody(cluster_of):
         cluster.wait_until_serving(1, 2)
         assert time.monotonic() - began < 5  # the machine may be busy
         cluster.restart(3)
-        assert cluster.nodes[3].call("SET", "k", "v") == b"OK"
+        assert cluster.nodes[3].call("SET", "k", "v") == "OK"
         for node in cluster.nodes.values():
             assert "neither votes" not in node.log()
     except BaseException:

@@ -6,7 +6,7 @@ import time
 import pytest
 import redis
 
-from shards_support import settle
+from support.shards import settle
 
 LIMIT = 4 << 20
 VALUE = b"v" * 2000

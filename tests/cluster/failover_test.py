@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from shards_support import settle
+from support.shards import settle
 
 TIMEOUT_SECONDS = 3
 

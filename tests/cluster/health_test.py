@@ -5,30 +5,10 @@ import shutil
 import signal
 import threading
 import time
-import urllib.error
-import urllib.request
 
 import pytest
-from shards_support import connect
-from wire import ServerError
 
-
-def get(node, path):
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        answer = direct.open(f"http://127.0.0.1:{node.http_port}{path}", timeout=10)
-    except urllib.error.HTTPError as error:
-        answer = error
-    return answer.status, answer.read().decode()
-
-
-def ready(node):
-    return get(node, "/readyz")[0] == 200
-
-
-def metric(node, name):
-    lines = get(node, "/metrics")[1].splitlines()
-    return next(float(line.split()[-1]) for line in lines if line.startswith(f"synchrodb_{name} "))
+from support.resp import ReplyError
 
 
 def said_of(node, by):
@@ -37,7 +17,7 @@ def said_of(node, by):
 
 
 def leader_and_followers(cluster):
-    cluster.wait(lambda: all(map(ready, cluster.running())), "all nodes are ready")
+    cluster.wait(lambda: all(node.ready() for node in cluster.running()), "all nodes are ready")
     return [cluster.nodes[node_id] for node_id in (cluster.leader(), *cluster.followers())]
 
 
@@ -53,12 +33,12 @@ def test_a_node_is_ready_only_once_it_has_caught_up(cluster_of, by_snapshot):
         leader.call("SAVE")
         cluster.link(leader.id, late.id, delay_ms=80)
         cluster.restart(late.id)
-        cluster.wait(lambda: "catching up" in get(late, "/readyz")[1], "it says what it lacks")
+        cluster.wait(lambda: "catching up" in late.http("/readyz")[1], "it says what it lacks")
         assert "catching up" in said_of(late, by=leader)
-        assert metric(late, "ready") == 0
-        cluster.wait(lambda: ready(late), "it is ready", 30)
+        assert late.metric("ready") == 0
+        cluster.wait(late.ready, "it is ready", 30)
         assert late.status()["keys"] == leader.status()["keys"]
-        assert metric(late, "snapshots_installed_total") == by_snapshot
+        assert late.metric("snapshots_installed_total") == by_snapshot
         assert said_of(late, by=leader) == ""
 
 
@@ -70,7 +50,7 @@ def test_a_distant_follower_stays_ready_under_load(cluster_of):
         end = time.monotonic() + 3
 
         def write():
-            client = connect(leader)
+            client = leader.client()
             while time.monotonic() < end:
                 client.call("INCR", "load")
 
@@ -79,7 +59,7 @@ def test_a_distant_follower_stays_ready_under_load(cluster_of):
             writer.start()
         answers = set()
         while time.monotonic() < end:
-            answers.add(get(distant, "/readyz"))
+            answers.add(distant.http("/readyz"))
             time.sleep(0.02)
         for writer in writers:
             writer.join()
@@ -92,11 +72,11 @@ def test_a_leader_whose_disk_hangs_hands_over_and_says_so(cluster_of):
         cluster.disk(hung.id, sync_delay_ms=60_000)
         other.call("SET", "meanwhile", 1)
         cluster.wait(lambda: "the disk has not finished" in hung.log(), "its log says so", 15)
-        status, why = get(hung, "/readyz")
+        status, why = hung.http("/readyz")
         assert status == 503 and "disk" in why
         assert "disk" in said_of(hung, by=other)
-        assert metric(hung, "disk_pending_sync_seconds") > 1
-        assert metric(hung, "raft_is_leader") == 0
+        assert hung.metric("disk_pending_sync_seconds") > 1
+        assert hung.metric("raft_is_leader") == 0
         assert other.call("INCR", "meanwhile") == 2
         cluster.kill(hung.id)
 
@@ -109,15 +89,15 @@ def test_a_folder_that_was_put_back_is_mended_and_reported(cluster_of, tmp_path)
         cluster.restart(restored.id)
         for n in range(20):
             leader.call("RPUSH", "acknowledged", n)
-        assert connect(leader).call("WAIT", 2, 10_000) == 2
+        assert leader.client().call("WAIT", 2, 10_000) == 2
         cluster.wait_until_level()
         cluster.kill(restored.id)
         shutil.rmtree(restored.data)
         shutil.copytree(tmp_path / "copy", restored.data)
         cluster.restart(restored.id)
-        cluster.wait(lambda: ready(restored), "it is mended")
+        cluster.wait(restored.ready, "it is mended")
         assert "lost entries that it had acknowledged" in restored.log()
-        assert metric(restored, "rollbacks_total") == 1
+        assert restored.metric("rollbacks_total") == 1
         cluster.kill(third.id)
         assert leader.call("RPUSH", "acknowledged", "last") == 21
 
@@ -132,36 +112,36 @@ def test_catching_up_by_snapshot_does_not_hold_the_data_twice(cluster_of, comman
     with cluster_of(3, fault_injection=False, compaction_tail=0,
                     election_timeout_ms=800) as cluster:
         leader, late, _ = leader_and_followers(cluster)
-        client = connect(leader)
+        client = leader.client()
         for n in range(320):
             client.call(*command.split(), f"key{n}", bytes([n % 256]) * 200_000)
         cluster.wait_until_level()
         late.call("SAVE", timeout=30)
         cluster.kill(late.id)
         cluster.restart(late.id)
-        cluster.wait(lambda: ready(late), "it has restarted")
+        cluster.wait(late.ready, "it has restarted")
         plain = peak_bytes(late)
         cluster.kill(late.id)
         time.sleep(1)  # it counts as absent
         client.call("SET", "missed", 1)
         client.call("SAVE")
         cluster.restart(late.id)
-        cluster.wait(lambda: ready(late), "it has caught up", 60)
-        assert metric(late, "snapshots_installed_total") == 1
+        cluster.wait(late.ready, "it has caught up", 60)
+        assert late.metric("snapshots_installed_total") == 1
         assert peak_bytes(late) < 1.5 * plain
 
 
 def test_subscribers_of_a_removed_node_are_closed_and_refused(cluster_of):
     with cluster_of(3) as cluster:
         leader, removed, _ = leader_and_followers(cluster)
-        subscriber = connect(removed)
+        subscriber = removed.client()
         subscriber.call("PSUBSCRIBE", "news.*")
         cluster.remove(removed.id, via=leader.id)
         cluster.wait(lambda: b"cmd=psubscribe" not in removed.call("CLIENT", "LIST"),
                      "it is closed")
-        with pytest.raises(ServerError, match="not a member"):
+        with pytest.raises(ReplyError, match="not a member"):
             removed.call("SUBSCRIBE", "news")
-        assert "not a member" in get(removed, "/readyz")[1]
+        assert "not a member" in removed.http("/readyz")[1]
 
 
 @pytest.mark.parametrize("groups", [1, 64])
@@ -171,12 +151,12 @@ def test_wait_counts_the_same_at_every_node(cluster_of, groups):
         cluster.wait_for_slots()
         leader, follower, third = leader_and_followers(cluster)
         for node in (leader, follower, third):
-            client = connect(node)
+            client = node.client()
             client.call("MSET", "a", 1, "b", 2, "c", 3)
             assert client.call("WAIT", 2, 10_000) == 2
         cluster.kill(third.id)
         cluster.wait_until_serving()
-        client = connect(follower)
+        client = follower.client()
         client.call("SET", "a", 4)
         began = time.monotonic()
         assert client.call("WAIT", 2, 300) == 1
@@ -204,9 +184,9 @@ def test_the_metrics_are_utf8_whatever_errors_scripts_return(cluster_of):
     with cluster_of(1) as cluster:
         node = cluster.nodes[1]
         for word in (b"ID\xfe", b"ID\xff", "Ärger".encode()):
-            with pytest.raises((ServerError, UnicodeDecodeError)):
+            with pytest.raises(ReplyError):
                 node.call("EVAL", "return redis.error_reply(ARGV[1] .. ' failed')", 0, word)
-        status, page = get(node, "/metrics?name=any")
+        status, page = node.http("/metrics?name=any")
         assert status == 200
         assert 'synchrodb_error_replies_total{error="ID\ufffd"} 2' in page
         assert 'synchrodb_error_replies_total{error="Ärger"} 1' in page

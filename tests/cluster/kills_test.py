@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from load import Load, Lost, pause_between
+from support.load import Load, Lost, pause_between
 
 KILLS = 3
 

@@ -7,11 +7,11 @@ import subprocess
 import time
 
 import pytest
-
-from load import Load
-from local_cluster import Node
-from shards_support import shards
 from synchrodb.processes import quiet_ports
+
+from support.load import Load
+from support.shards import shards
+from support.wait import holds_for
 
 
 def members(node):
@@ -77,7 +77,7 @@ def test_nothing_is_popped_for_a_client_that_left_a_removed_node(sharded):
     leader = sharded.nodes[sharded.leader()]
     gone = next(i for i, node in sharded.nodes.items() if node is not leader)
     removed = sharded.nodes[gone]
-    with socket.create_connection(("127.0.0.1", removed.port), timeout=30) as worker:
+    with removed.client().socket as worker:
         worker.sendall(f"BLPOP {key} 0\r\n".encode())
         leader.cli("cluster", "remove", gone)
         sharded.wait(lambda: not shards(removed)["groups"][0]["leader"], "it knows no leader")
@@ -151,13 +151,11 @@ def test_a_node_that_does_not_run_is_no_voter(cluster_of):
         stranger = cluster.nodes[4] = cluster.node_class(cluster, 4, ["--join", cluster.nodes[1].rpc])
         leader = cluster.nodes[cluster.leader()]
         asked = subprocess.Popen(
-            [cluster.binaries.cli, "-p", str(leader.port), "--rpc-port", str(leader.rpc_port),
-             "cluster", "add", "4", stranger.rpc],
+            leader.cli_command("cluster", "add", "4", stranger.rpc),
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             cluster.wait(lambda: members(leader).get(4) == "learner", "node 4 is a learner")
-            time.sleep(0.5)
-            assert members(leader)[4] == "learner"
+            holds_for(0.5, lambda: members(leader)[4] == "learner", "it stays one")
             cluster.launch(4)
             cluster.wait(lambda: members(leader)[4] == "voter", "node 4 is a voter")
         finally:
@@ -205,8 +203,7 @@ def test_a_learner_that_is_removed_meanwhile_does_not_come_back(cluster_of):
         frozen = frozen_node(cluster)
         leader = cluster.nodes[cluster.leader()]
         asked = subprocess.Popen(
-            [cluster.binaries.cli, "-p", str(leader.port), "--rpc-port", str(leader.rpc_port),
-             "cluster", "add", "4", frozen.rpc], stderr=subprocess.PIPE, text=True)
+            leader.cli_command("cluster", "add", "4", frozen.rpc), stderr=subprocess.PIPE, text=True)
         try:
             cluster.wait(lambda: members(leader).get(4) == "learner", "node 4 is a learner")
             time.sleep(1.5)
@@ -344,7 +341,7 @@ def test_a_port_in_use_is_told_in_words(cluster_of):
 def test_all_nodes_move_at_once(cluster_of):
     """Each comes back at another address and is told where one of the others is."""
     with cluster_of(3) as cluster:
-        assert cluster.nodes[1].call("SET", "kept", "value") == b"OK"
+        assert cluster.nodes[1].call("SET", "kept", "value") == "OK"
         for node_id in cluster.nodes:
             cluster.terminate(node_id)
         for node in cluster.nodes.values():

@@ -7,14 +7,15 @@ import signal
 import subprocess
 
 import pytest
-from shards_support import connect, layout, settle, slot_counts, slow_move
+
+from support.shards import layout, settle, slot_counts, slow_move
 
 KEYS = [f"key{i}" for i in range(2000)]
 
 
 @pytest.fixture
 def filled(sharded):
-    connect(sharded.nodes[1]).call("MSET", *(word for key in KEYS for word in (key, key)))
+    sharded.nodes[1].client().call("MSET", *(word for key in KEYS for word in (key, key)))
     return sharded
 
 
@@ -25,7 +26,7 @@ def check_moved(cluster):
     cluster.wait_for_slots()
     assert slot_counts(cluster) == [5462 - 4096, 5461, 5461 + 4096]
     for node in cluster.running():
-        assert connect(node).call("MGET", *KEYS) == [key.encode() for key in KEYS]
+        assert node.client().call("MGET", *KEYS) == [key.encode() for key in KEYS]
 
 
 def test_a_move_ends_although_the_disk_of_the_targets_leader_fills_up(filled):

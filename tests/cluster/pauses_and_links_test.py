@@ -5,9 +5,8 @@ import random
 
 import pytest
 
-from client import Client
-from load import Load, pause_between
-from wire import ServerError
+from support.load import Load, pause_between
+from support.resp import ReplyError
 
 FAULTS = 3
 
@@ -69,8 +68,7 @@ def test_what_is_watched_is_not_read_stale(cluster_of):
     """READONLY at a follower that lags: EXEC would certify another state than GET has read."""
     with cluster_of(3, election_timeout_ms=1000) as cluster:
         leader, follower = cluster.leader(), cluster.followers()[0]
-        client = Client(timeout=30)
-        client.connect(cluster.nodes[follower].port)
+        client = cluster.nodes[follower].client()
         client.call("READONLY")
         cluster.fault(leader, "link", follower, "--delay", 500)
         for i in range(5):
@@ -101,5 +99,5 @@ def test_a_new_command_timeout_takes_effect_at_once(cluster_of):
         assert node.call("GET", "key") is None
         node.call("CONFIG", "SET", "command-timeout-ms", 200)
         cluster.isolate(node.id)
-        with pytest.raises(ServerError, match="CLUSTERDOWN"):
+        with pytest.raises(ReplyError, match="CLUSTERDOWN"):
             node.call("GET", "key", timeout=3)

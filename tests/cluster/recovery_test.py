@@ -4,7 +4,7 @@ import json
 import random
 import shutil
 
-from backup_test import fill, holds, identity, members
+from backup_test import fill, holds, members
 from damage_test import flip, holds_something, log_file, used_bytes, SECTOR
 
 ACCEPT = "--i-accept-data-loss"
@@ -28,7 +28,7 @@ def test_one_of_three_goes_on_and_others_join(cluster_of):
         cluster.wait_until_level()
         survivor = cluster.nodes[cluster.followers()[0]]
         others = [i for i in cluster.nodes if i != survivor.id]
-        before = identity(survivor)
+        before = survivor.identity()
         bury(cluster, *others)
 
         done = recover(survivor)
@@ -36,12 +36,12 @@ def test_one_of_three_goes_on_and_others_join(cluster_of):
         cluster.kill(survivor.id)
         done = survivor.offline("recover")
         assert done.returncode == 2 and ACCEPT in done.stderr and "LOST" not in done.stdout, done
-        assert identity(survivor) == before
+        assert survivor.identity() == before
         done = recover(survivor)
         assert done.returncode == 0, done
         for word in ("LOST", "COMMITTED", "voters    1, 2, 3", "only voter"):
             assert word in done.stdout
-        assert identity(survivor)["cluster"] != before["cluster"]
+        assert survivor.identity()["cluster"] != before["cluster"]
 
         cluster.restart(survivor.id)
         assert holds(survivor, written) == (True, [])
@@ -59,7 +59,7 @@ def test_one_of_three_goes_on_and_others_join(cluster_of):
         assert done.returncode == 0 and "LOST" in done.stderr
         told = json.loads(done.stdout)
         assert told["before"]["voters"] == [survivor.id, 4, 5], told
-        assert told["now"]["cluster"] == identity(survivor)["cluster"], told
+        assert told["now"]["cluster"] == survivor.identity()["cluster"], told
         assert told["now"]["index"] == told["before"]["last_index"] + 1, told
         cluster.restart(survivor.id)
         assert members(survivor) == {survivor.id: "voter"}
@@ -76,9 +76,9 @@ def test_members_that_come_back_after_all_are_refused(cluster_of):
         cluster.kill(1)
         assert recover(cluster.nodes[1]).returncode == 0
         cluster.restart(1)
-        assert cluster.nodes[1].call("SET", "of the new cluster", "1") == b"OK"
+        assert cluster.nodes[1].call("SET", "of the new cluster", "1") == "OK"
         cluster.restart(2, 3)
-        assert cluster.nodes[2].call("SET", "of the old cluster", "1") == b"OK"
+        assert cluster.nodes[2].call("SET", "of the old cluster", "1") == "OK"
         cluster.wait(lambda: "to cluster" in cluster.nodes[1].log() + cluster.nodes[2].log(),
                      "they refuse one another")
         assert cluster.nodes[1].call("GET", "of the old cluster") is None
@@ -95,7 +95,7 @@ def test_what_nobody_knew_the_fate_of_is_committed(cluster_of):
             answer = leader.call("SET", "unacknowledged", "1", timeout=4)
         except OSError as error:
             answer = error
-        assert answer != b"OK"
+        assert answer != "OK"
         cluster.terminate(leader.id)
         assert recover(leader).returncode == 0
         cluster.restart(leader.id)
@@ -109,10 +109,10 @@ def test_twice_is_once_too_often(cluster_of):
         cluster.kill(1)
         node = cluster.nodes[1]
         assert recover(node).returncode == 0
-        before = identity(node)
+        before = node.identity()
         done = recover(node)
         assert done.returncode == 2 and "only voter already" in done.stderr, done
-        assert identity(node) == before
+        assert node.identity() == before
 
 
 def test_a_snapshot_without_a_log_is_enough(cluster_of):

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from backup_test import identity, restore
-from released_cluster_support import answers, placement
+from backup_test import restore
+from support.released_cluster import answers, placement
 
 FIXTURES = Path(__file__).resolve().parents[1] / "data/server"
 VERSIONS = sorted(path.parent.name for path in FIXTURES.glob("*/cluster.json"))
@@ -50,14 +50,14 @@ def test_the_folders_of_a_cluster(cluster_of, sample, contents, tmp_path):
     cluster = cluster_of(len(contents["addresses"]), **contents["options"])
     unpack(sample, contents, cluster, tmp_path)
     first = cluster.nodes[1]
-    released = identity(first)
+    released = first.identity()
     with cluster:
         for node in cluster.nodes.values():
             check(node, contents["folders"])
         assert placement(first) == contents["placement"]
 
         # The drained node gets snapshots that this version has written of the release's data.
-        cluster.wait(lambda: identity(first)["storage-format"] != released["storage-format"],
+        cluster.wait(lambda: first.identity()["storage-format"] != released["storage-format"],
                      "the feature level has risen")
         cluster.drain(4, undo=True)
         assert len(cluster.nodes[4].status()["groups"]) > 1
@@ -69,7 +69,7 @@ def test_the_folders_of_a_cluster(cluster_of, sample, contents, tmp_path):
         cluster.wait_until_serving()
         check(cluster.nodes[4], contents["folders"])
         assert answers(first, [ADMIN, ["ACL", "DELUSER", "late"]]) == ["OK", 1]
-        assert identity(first)["cluster"] == released["cluster"]
+        assert first.identity()["cluster"] == released["cluster"]
         assert not any("damaged" in node.log() for node in cluster.nodes.values())
 
 

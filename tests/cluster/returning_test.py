@@ -27,7 +27,7 @@ def come_back(cluster, founders):
 
 def test_the_list_may_change_with_the_cluster(cluster_of):
     with cluster_of(3) as cluster:
-        assert cluster.nodes[1].call("SET", "k", "v") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "v") == "OK"
         come_back(cluster, founders_of(cluster, "localhost"))
         assert cluster.nodes[2].call("GET", "k") == b"v"
         fourth = cluster.new_node(4, via=1)
@@ -43,7 +43,7 @@ def test_the_list_may_change_with_the_cluster(cluster_of):
 
 def test_a_cluster_that_has_moved_is_told_how_to_go_on(cluster_of):
     with cluster_of(3) as cluster:
-        assert cluster.nodes[1].call("SET", "k", "v") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "v") == "OK"
         cluster.terminate(*cluster.nodes)
         for node in cluster.nodes.values():
             node.rpc_port, = quiet_ports(1)
@@ -88,9 +88,8 @@ def test_an_id_that_had_another_folder_is_refused(cluster_of, runs):
                 assert "nothing was changed" in said
                 assert 1 not in members(other)
             return
-        asked = subprocess.Popen(
-            [cluster.binaries.cli, "-p", str(others[0].port), "--rpc-port", str(others[0].rpc_port),
-             "cluster", "add", "1", node.rpc], stderr=subprocess.PIPE, text=True)
+        asked = subprocess.Popen(others[0].cli_command("cluster", "add", "1", node.rpc),
+                                 stderr=subprocess.PIPE, text=True)
         try:
             cluster.wait(lambda: members(others[0]).get(1) == "learner", "node 1 is waited for")
             cluster.launch(1)
@@ -112,7 +111,7 @@ def test_a_node_that_was_removed_says_so(cluster_of):
 
 def test_whoever_kept_its_folder_may_come_back(cluster_of):
     with cluster_of(3) as cluster:
-        assert cluster.nodes[1].call("SET", "k", "v") == b"OK"
+        assert cluster.nodes[1].call("SET", "k", "v") == "OK"
         node, others = leave(cluster, 1, keep_folder=True)
         cluster.launch(1)
         assert "is a voter now" in others[0].cli("cluster", "add", 1, node.rpc)

@@ -8,16 +8,16 @@ import socket
 import subprocess
 import threading
 import time
-import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from client import Refused
-from load import Load
 from redis import Redis
-from shards_support import IN_1, IN_2, IN_3, connect, layout, settle, slot_counts, slow_move
 from synchrodb import InvalidInput
+
+from support.load import Load
+from support.resp import ReplyError
+from support.shards import IN_1, IN_2, IN_3, layout, settle, slot_counts, slow_move
 
 
 def at_terminal(node, *words, rpc_port=None):
@@ -71,7 +71,7 @@ def test_all_groups_follow_a_change_of_members(sharded, seed):
 
 
 def test_a_distant_node_gets_its_vote_in_a_busy_group(sharded):
-    fourth, client = sharded.new_node(4, via=1), connect(sharded.nodes[sharded.leader_of(2)])
+    fourth, client = sharded.new_node(4, via=1), sharded.nodes[sharded.leader_of(2)].client()
     # A node knows of a link, and can delay it, only once it has heard of the peer.
     sharded.nodes[1].cli("cluster", "add", 4, fourth.rpc, "--learner")
     sharded.wait(lambda: len(layout(fourth)["groups"]) == 3, "it has all groups")
@@ -89,7 +89,7 @@ def test_a_distant_node_gets_its_vote_in_a_busy_group(sharded):
 
 def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(shared, tmp_path):
     node, stop = shared.nodes[1], threading.Event()
-    client = connect(node)
+    client = node.client()
 
     def write():
         while not stop.wait(0.05):
@@ -101,8 +101,7 @@ def test_watch_names_the_group_of_each_change_and_cannot_resume_from_one_index(s
     out, err = tmp_path / "out", tmp_path / "err"
     with open(out, "wb") as stdout, open(err, "wb") as stderr:
         watch = subprocess.Popen(
-            [shared.binaries.cli, "-p", str(node.port), "--rpc-port", str(node.rpc_port),
-             "watch", "k", "--from", "1"], stdout=stdout, stderr=stderr)
+            node.cli_command("watch", "k", "--from", "1"), stdout=stdout, stderr=stderr)
     writer = threading.Thread(target=write)
     writer.start()
     try:
@@ -129,16 +128,14 @@ def test_moves_leave_no_sessions_behind(cluster_of):
 
 
 def test_metrics_have_one_family_for_all_groups(shared):
-    with urllib.request.urlopen(f"http://127.0.0.1:{shared.nodes[1].http_port}/metrics",
-                                timeout=5) as answer:
-        page = answer.read().decode()
+    page = shared.nodes[1].get("/metrics")
     assert set(Counter(re.findall(r"^# TYPE (\S+)", page, re.M)).values()) == {1}
     assert re.search(r'(synchrodb_group_slots{group="\d"} 546\d\n){3}', page)
 
 
 def test_info_and_the_log_name_each_group(shared):
     node = shared.nodes[1]
-    connect(node).call("MSET", IN_2, 1, f"{{{IN_2}}}too", 1, IN_3, 1)
+    node.client().call("MSET", IN_2, 1, f"{{{IN_2}}}too", 1, IN_3, 1)
     shared.wait_until_level()
     info = Redis(port=node.port).info("groups")
     assert (info["synchrodb_groups"], info["synchrodb_groups_led"]) == (3, 1)
@@ -265,11 +262,11 @@ def test_what_cannot_be_done_is_refused_in_words(sharded):
     assert "no slot has to move" in node.cli("cluster", "move", "0-9", 1)
     assert "0-9    1     2" in node.cli("cluster", "move", "0-9", 2, "--dry-run")
     assert "cluster merge" in node.cli("cluster", "split", "--help")
-    client = connect(node)
+    client = node.client()
     client.call("MULTI")
     client.call("DBSIZE")
-    with pytest.raises(Refused,
-                       match="CROSSSLOT .* a transaction cannot hold a command that needs all"):
+    with pytest.raises(ReplyError, match="CROSSSLOT .* a transaction cannot hold a command that "
+                                         "needs all.* nothing was executed$"):
         client.call("EXEC")
     assert [group["slots"] for group in layout(node)["groups"]] == before
 

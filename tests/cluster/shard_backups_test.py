@@ -6,7 +6,6 @@ import threading
 from pathlib import Path
 
 from backup_test import holds, restore
-from client import Client
 
 FROZEN = Path(__file__).resolve().parents[1] / "data/backups/three-groups"
 COUNTERS = ["a", "b", "c"]  # one of each third of the slots
@@ -14,16 +13,10 @@ KEYS = 203  # in database 0: those of fill(), and the one by which a cluster is 
 LIBRARY = "#!lua name=lib\nredis.register_function('echo', function(keys) return keys[1] end)"
 
 
-def connect(node):
-    client = Client(timeout=30)
-    client.connect(node.port)
-    return client
-
-
 def fill(cluster):
     cluster.wait_for_slots()
     written = {f"key:{i}": b"value %d" % i for i in range(200)}
-    client = connect(cluster.nodes[1])
+    client = cluster.nodes[1].client()
     client.call("MSET", *(word for pair in written.items() for word in pair))
     client.call("SET", "lasting", "value", "PXAT", 4_102_444_800_000)
     client.call("RPUSH", "list", *range(5000))
@@ -35,7 +28,7 @@ def fill(cluster):
 
 def check_what_fill_wrote(node):
     assert holds(node, {f"key:{i}": b"value %d" % i for i in range(200)}) == (True, [])
-    client = connect(node)
+    client = node.client()
     assert client.call("PEXPIRETIME", "lasting") == 4_102_444_800_000
     assert client.call("LRANGE", "list", 0, -1) == [b"%d" % i for i in range(5000)]
     assert client.call("FCALL", "echo", 1, "a") == b"a"
@@ -48,7 +41,7 @@ class Counting(threading.Thread):
 
     def __init__(self, node):
         super().__init__(daemon=True)
-        self.client = connect(node)
+        self.client = node.client()
         self.stopping = threading.Event()
         self.acknowledged = 0
 
@@ -119,7 +112,7 @@ def test_the_survivor_of_several_groups_is_recovered_to_a_backup(cluster_of, tmp
         fill(old)
         survivor = old.nodes[3]
         survivor.cli("cluster", "backup", tmp_path / "earlier")  # it has caught up, and snapshots
-        assert survivor.call("SET", "a", "in the log") == b"OK"
+        assert survivor.call("SET", "a", "in the log") == "OK"
         old.wait(lambda: old.groups(via=3) == old.groups(via=1) == old.groups(via=2),
                  "all are level")
         old.kill(1, 2)

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 from redis import Redis, RedisError
 from redis.cluster import ClusterNode, RedisCluster
-from shards_support import IN_1, answer, connect, layout, settle, slot_counts
 from synchrodb.processes import quiet_ports
+
+from support.shards import IN_1, answer, layout, settle, slot_counts
 
 
 def run(*words, check=True):
@@ -192,7 +193,7 @@ def test_redis_cli_reshards_and_rebalances(cli, shared):
     # valkey-cli asks for this.
     assert node.call("CONFIG", "GET", "cluster-databases") == [b"cluster-databases", b"16"]
     keys = [f"key{i}" for i in range(5000)]
-    connect(node).call("MSET", *(word for key in keys for word in (key, key)))
+    node.client().call("MSET", *(word for key in keys for word in (key, key)))
     for each in shared.running():
         each.call("CONFIG", "SET", "follower-mode", "moved")
     names = [shared.nodes[group["leader"]].call("CLUSTER", "MYID").decode()
@@ -210,7 +211,7 @@ def test_redis_cli_reshards_and_rebalances(cli, shared):
     assert sorted(slot_counts(shared)) == [5461, 5461, 5462]
     manage("check")
     node.call("CONFIG", "SET", "follower-mode", "forward")
-    assert connect(node).call("MGET", *keys) == [key.encode() for key in keys]
+    assert node.client().call("MGET", *keys) == [key.encode() for key in keys]
     for words, said in [([16384, "STABLE"], "out of range slot"),
                         ([1, "NODE", "f" * 40], "Unknown node"),
                         ([1, "NODE"], "number of arguments"), ([1, "OTHER", names[0]], "action")]:
@@ -242,7 +243,7 @@ def test_cluster_clients_of_node_count_on_through_moves_and_a_fail_over(redirect
 
 def test_reset_ends_a_clients_migration(shared):
     master, other = (shared.nodes[shared.leader_of(group)] for group in (1, 2))
-    client = connect(master)
+    client = master.client()
     client.call("SET", IN_1, 1)
     slot = client.call("CLUSTER", "KEYSLOT", IN_1)
     client.call("CLUSTER", "SETSLOT", slot, "MIGRATING", other.call("CLUSTER", "MYID"))
@@ -252,7 +253,7 @@ def test_reset_ends_a_clients_migration(shared):
 
 
 def test_the_keys_of_a_slot_are_those_of_the_selected_database(shared):
-    client = connect(shared.nodes[1])
+    client = shared.nodes[1].client()
     client.call("SET", "{a}first", 1)
     client.call("SELECT", 1)
     client.call("SET", "{a}second", 1)

@@ -1,14 +1,14 @@
 """Transactions over groups that all want the same keys: everybody gets a turn."""
 
-import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 
 import pytest
-from shards_support import IN_1, IN_2, IN_3, connect, move, settle, slot_counts
-from wire import resp_request
+
+from support.resp import encode
+from support.shards import IN_1, IN_2, IN_3, move, settle, slot_counts
 
 ALSO_IN_1 = "f"  # another slot than IN_1's
 
@@ -24,10 +24,10 @@ def crowd(cluster, clients, *keys, nodes=(1, 2, 3), value_bytes=0):
     stop = threading.Event()
 
     def write(number):
-        client = connect(cluster.nodes[nodes[number % len(nodes)]])
+        client = cluster.nodes[nodes[number % len(nodes)]].client()
         value = str(number).ljust(value_bytes)
         while not stop.is_set():
-            assert client.call("MSET", *(word for key in keys for word in (key, value))) == b"OK"
+            assert client.call("MSET", *(word for key in keys for word in (key, value))) == "OK"
             turns[number] += 1
 
     with ThreadPoolExecutor(clients) as pool:
@@ -59,8 +59,8 @@ def slowest_write_after_a_waiters_death(cluster_of):
         with crowd(cluster, 40, IN_1, IN_3, nodes=sorted(leaders)) as turns:
             for one in leaders:
                 cluster.disk(one, sync_delay_ms=20)
-            with socket.create_connection(("127.0.0.1", cluster.nodes[idle].port)) as doomed:
-                doomed.sendall(resp_request("MSET", IN_1, "dead", IN_3, "dead"))
+            with cluster.nodes[idle].client() as doomed:
+                doomed.send(encode("MSET", IN_1, "dead", IN_3, "dead"))
                 await_turns(cluster, turns, sum(turns) + 2)
                 cluster.kill(idle)
             for one in leaders:
@@ -84,13 +84,13 @@ def test_writes_that_wait_for_a_lock_leave_room_for_other_slots(cluster_of):
           cluster_of(3, groups=3, max_pending_requests=limit) as cluster):
         settle(cluster)
         node, decider = cluster.nodes[cluster.leader_of(1)], cluster.leader_of(3)
-        client, *others = (connect(node) for _ in range(limit + 1))
+        client, *others = (node.client() for _ in range(limit + 1))
         client.call("MSET", IN_1, 0, IN_3, 0)
         # The transaction locks its slot in group 1, and gets no further.
         cluster.cut(node.id, decider)
         cluster.cut(decider, node.id)
-        pool.submit(connect(node).call, "MSET", IN_1, 1, IN_3, 1)
-        time.sleep(0.1)
+        pool.submit(node.client().call, "MSET", IN_1, 1, IN_3, 1)
+        cluster.wait(lambda: node.metric('group_locks{group="1"}') > 0, "the slot is locked")
         waiters = [pool.submit(other.call, "INCR", IN_1) for other in others]
         time.sleep(0.1)
         assert [client.call("INCR", ALSO_IN_1) for _ in range(20)] == list(range(1, 21))
@@ -114,7 +114,7 @@ def test_backups_and_moves_work_over_a_slow_network_with_more_lock_patience(clus
 
 def test_transactions_that_watch_the_same_keys_lose_no_increment(shared):
     def increment(number):
-        client = connect(shared.nodes[number % 3 + 1])
+        client = shared.nodes[number % 3 + 1].client()
         while True:
             client.call("WATCH", IN_1, IN_3)
             count = int(client.call("GET", IN_1) or 0) + 1
@@ -133,26 +133,26 @@ def test_blocking_pops_keep_their_order_between_turns(shared):
     with ThreadPoolExecutor(count) as pool:
         pops = []
         for _ in range(count):
-            pops.append(pool.submit(connect(node).call, "BLPOP", queue, 0))
+            pops.append(pool.submit(node.client().call, "BLPOP", queue, 0))
             shared.wait(
                 lambda: f"blocked_clients:{len(pops)}".encode() in node.call("INFO", "clients"),
                 "one more client waits")
         with crowd(shared, 6, IN_1, IN_2, IN_3):
-            producer = connect(node)
+            producer = node.client()
             for words in ["MULTI"], ["RPUSH", queue, *range(count)], ["SET", IN_3, 1], ["EXEC"]:
                 producer.call(*words)
             assert [int(pop.result()[1]) for pop in pops] == list(range(count))
 
 
 def test_blocking_pops_get_between_transactions_with_large_values(shared):
-    client, queue = connect(shared.nodes[2]), f"{{{IN_1}}}queue"
+    client, queue = shared.nodes[2].client(), f"{{{IN_1}}}queue"
     client.call("RPUSH", queue, *range(10))
     with crowd(shared, 6, IN_1, IN_3, value_bytes=140_000):
         assert [int(client.call("BLPOP", queue, 0)[1]) for _ in range(10)] == list(range(10))
 
 
 def test_other_commands_get_between_transactions_on_their_slots(shared):
-    client = connect(shared.nodes[2])
+    client = shared.nodes[2].client()
     tagged = f"{{{IN_1}}}"
     with crowd(shared, 6, IN_1, IN_3), crowd(shared, 6, ALSO_IN_1, IN_2):
         for count in range(1, 21):
@@ -160,7 +160,7 @@ def test_other_commands_get_between_transactions_on_their_slots(shared):
             assert int(client.call("GET", tagged + "counter")) == count
         for _ in range(3):
             assert len(client.call("MGET", IN_1, ALSO_IN_1)) == 2
-            assert client.call("SET", tagged + "large", "x" * 300_000) == b"OK"
+            assert client.call("SET", tagged + "large", "x" * 300_000) == "OK"
             assert client.call("RPUSH", tagged + "list", "element") == 1
             assert client.call("BLPOP", tagged + "list", 10)[1] == b"element"
         move(shared.nodes[1], IN_1, 2)

@@ -4,33 +4,24 @@ notice."""
 import hashlib
 import random
 import re
-import socket
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from client import Refused
-from load import Load, pause_between
 from redis import Redis
 from redis.crc import key_slot
-from shards_support import IN_1, IN_2, IN_3, answer, connect, layout, move, settle, slow_move
-from wire import read_resp_reply, resp_request
+
+from support.load import Load, pause_between
+from support.resp import ReplyError, encode
+from support.shards import IN_1, IN_2, IN_3, answer, layout, move, settle, slow_move
 
 
-class Listener:
-    """A connection whose replies are read later."""
-
-    def __init__(self, node, *words):
-        self.socket = socket.create_connection(("127.0.0.1", node.port), 20)
-        self.stream = self.socket.makefile("rb")
-        self.send(*words)
-
-    def send(self, *words):
-        self.socket.sendall(resp_request(*words))
-
-    def next(self):
-        return read_resp_reply(self.stream)
+def listen(node, *words):
+    """A client that has sent a command, and reads the replies later."""
+    client = node.client(timeout=20)
+    client.send(encode(*words))
+    return client
 
 
 @pytest.mark.parametrize("rounds", [1, pytest.param(2, marks=pytest.mark.long)])
@@ -79,7 +70,7 @@ def test_commands_over_groups_answer_as_one_group_does(shared, cluster_of, seed)
         return [fill[word]() if word in fill else word for word in pattern.split()]
 
     with cluster_of(1) as single:
-        ours, theirs = connect(shared.nodes[2]), connect(single.nodes[1])
+        ours, theirs = shared.nodes[2].client(), single.nodes[1].client()
         for turn in range(600):
             sent = [command(draw.choice(COMMANDS))]
             if turn % 5 == 0:
@@ -93,7 +84,7 @@ def test_commands_over_groups_answer_as_one_group_does(shared, cluster_of, seed)
                 expected = answer(theirs, words)
                 assert answer(ours, words) == expected, sent
                 if isinstance(expected, str) and words == ["EXEC"]:  # the rest of it was not read
-                    ours, theirs = connect(shared.nodes[2]), connect(single.nodes[1])
+                    ours, theirs = shared.nodes[2].client(), single.nodes[1].client()
             if turn % 20 == 0:
                 assert sorted(ours.call("KEYS", "*")) == sorted(theirs.call("KEYS", "*"))
 
@@ -159,7 +150,7 @@ def test_reads_over_groups_write_no_entry_and_move_no_value(shared):
 
 
 def test_a_place_may_be_called_store(shared):
-    client = connect(shared.nodes[1])
+    client = shared.nodes[1].client()
     client.call("GEOADD", IN_3, 13, 38, "store")
     near = "return redis.call('georadiusbymember', KEYS[1], 'store', 100, 'km')"
     assert answer(client, ["EVAL", near, 1, IN_3]) == [b"store"]
@@ -168,7 +159,7 @@ def test_a_place_may_be_called_store(shared):
 
 
 def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
-    client = connect(sharded.nodes[1])
+    client = sharded.nodes[1].client()
     client.call("SET", "{b}text", random.Random(1).randbytes(9 << 20))
     for at in range(0, 60_000, 10_000):
         names = [f"member {i:040}" for i in range(at, at + 10_000)]
@@ -193,13 +184,13 @@ def test_large_values_move_whole_and_do_not_travel_in_transactions(sharded):
 
 def test_a_move_and_a_backup_end_although_long_commands_leave_no_gap(sharded):
     node = sharded.nodes[sharded.groups()[0]["leader"]]
-    client = connect(node)
+    client = node.client()
     client.call("SADD", "{bar}set", *range(50_000))  # in the first group, too
     client.call("MSET", *(word for i in range(1000) for word in (f"{{b}}{i}", "v" * 1000)))
     ended = threading.Event()
 
     def unite():
-        own = connect(node)
+        own = node.client()
         while not ended.is_set():
             own.call("SUNIONSTORE", "{bar}copy", "{bar}set", "{bar}set")
 
@@ -229,11 +220,11 @@ def test_decisions_do_not_pile_up_under_many_clients(cluster_of):
         settle(cluster, 2)
 
         def write(number):
-            client = connect(cluster.nodes[number % 3 + 1])
+            client = cluster.nodes[number % 3 + 1].client()
             return [answer(client, ["MSET", lower[number], "v" * 20_000, upper[number], 1])
                     for _ in range(40)]
         # 2 MB of data, and 80 MB of decisions.
-        assert {reply for replies in pool.map(write, range(100)) for reply in replies} == {b"OK"}
+        assert {reply for replies in pool.map(write, range(100)) for reply in replies} == {"OK"}
 
 
 @pytest.mark.long  # eighteen groups get their leaders one after the other
@@ -246,7 +237,7 @@ def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(clus
         groups = cluster.groups()
         coordinator = groups[-1]["leader"]
         participant, between = set(cluster.nodes) - {coordinator}
-        client = connect(cluster.nodes[between])
+        client = cluster.nodes[between].client()
         cluster.cut(participant, coordinator)
         cluster.cut(coordinator, participant)
 
@@ -265,23 +256,23 @@ def test_decisions_do_not_pile_up_where_two_leaders_cannot_reach_each_other(clus
 
 
 def test_waiting_and_listening_clients_follow_a_slot(shared):
-    node, client = shared.nodes[1], connect(shared.nodes[2])
+    node, client = shared.nodes[1], shared.nodes[2].client()
     node.call("CONFIG", "SET", "notify-keyspace-events", "EAn")
-    events = Listener(node, "PSUBSCRIBE", "__keyevent@0__:*")
-    events.next()
-    popping = Listener(node, "BLPOP", "{b}queue", 0)
-    reading = Listener(node, "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "0")
+    events = listen(node, "PSUBSCRIBE", "__keyevent@0__:*")
+    events.reply()
+    popping = listen(node, "BLPOP", "{b}queue", 0)
+    reading = listen(node, "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "0")
     shared.wait(lambda: b"blocked_clients:2" in node.call("INFO", "clients"), "both wait")
     client.call("SET", IN_1, "moves")
     move(node, IN_1, 2)
     client.call("RPUSH", "{b}queue", "job")
-    assert popping.next() == [b"{b}queue", b"job"]
+    assert popping.reply() == [b"{b}queue", b"job"]
     client.call("XADD", "{b}stream", "1-1", "f", "v")
-    assert reading.next() == [[b"{b}stream", [[b"1-1", [b"f", b"v"]]]]]
+    assert reading.reply() == [[b"{b}stream", [[b"1-1", [b"f", b"v"]]]]]
     client.call("RENAME", IN_1, IN_3)
     told = []
     while (b"rename_to", b"a") not in told:
-        _, _, channel, key = events.next()
+        _, _, channel, key = events.reply()
         told += [(channel.split(b":")[1], key)] if len(key) == 1 else []
     assert told == [(b"new", b"b"), (b"set", b"b"), (b"new", b"a"), (b"rename_from", b"b"),
                     (b"rename_to", b"a")]
@@ -289,20 +280,20 @@ def test_waiting_and_listening_clients_follow_a_slot(shared):
 
 def test_a_flush_invalidates_once_for_each_group(shared):
     node = shared.nodes[1]
-    news = Listener(node, "CLIENT", "ID")
-    client, reader = connect(node), connect(node)
-    reader.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", news.next())
+    news = listen(node, "CLIENT", "ID")
+    client, reader = node.client(), node.client()
+    reader.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", news.reply())
     for database in range(4):
         client.call("SELECT", database)
         client.call("MSET", IN_1, 1, IN_2, 1, IN_3, 1)
-    news.send("SUBSCRIBE", "__redis__:invalidate")
-    news.next()
+    news.send(encode("SUBSCRIBE", "__redis__:invalidate"))
+    news.reply()
     client.call("FLUSHALL")
     unseen, flushes = {b"{a}end", b"{b}end", b"{c}end"}, 0
     for key in unseen:
         client.call("SET", key, 1)
     while unseen:
-        keys = news.next()[2]
+        keys = news.reply()[2]
         flushes += keys is None
         unseen -= set(keys or [])
     assert flushes == 3
@@ -310,34 +301,34 @@ def test_a_flush_invalidates_once_for_each_group(shared):
 
 def test_a_client_that_caches_hears_of_every_group(shared):
     node = shared.nodes[1]
-    news = Listener(node, "CLIENT", "ID")
-    reader = connect(node)
-    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.next())
-    news.send("SUBSCRIBE", "__redis__:invalidate")
-    news.next()
+    news = listen(node, "CLIENT", "ID")
+    reader = node.client()
+    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.reply())
+    news.send(encode("SUBSCRIBE", "__redis__:invalidate"))
+    news.reply()
     for key in (IN_2, IN_1, IN_3, IN_1):
         reader.call("GET", key)
         shared.nodes[3].call("SET", key, "changed")
-        assert news.next()[2] == [key.encode()]
+        assert news.reply()[2] == [key.encode()]
 
 
 def test_a_client_that_caches_is_told_to_forget_whenever_another_group_falls_silent(sharded):
     home, *others = (sharded.leader_of(group) for group in (1, 2, 3))
-    news = Listener(sharded.nodes[home], "CLIENT", "ID")
-    reader = connect(sharded.nodes[home])
-    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.next())
-    news.send("SUBSCRIBE", "__redis__:invalidate")
-    news.next()
+    news = listen(sharded.nodes[home], "CLIENT", "ID")
+    reader = sharded.nodes[home].client()
+    reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", news.reply())
+    news.send(encode("SUBSCRIBE", "__redis__:invalidate"))
+    news.reply()
     for other in others:
         sharded.cut(home, other)
         sharded.cut(other, home)
-        assert news.next()[2] is None
+        assert news.reply()[2] is None
 
 
 def test_scripts_follow_their_slots(cluster_of):
     script = "return redis.call('incr', KEYS[1])"
     with cluster_of(3) as cluster:
-        client = connect(cluster.nodes[1])
+        client = cluster.nodes[1].client()
         sha = client.call("SCRIPT", "LOAD", script)
         cluster.nodes[2].cli("cluster", "split", 3)
         assert [answer(client, ["EVALSHA", sha, 1, key]) for key in (IN_1, IN_2, IN_3)] == [1, 1, 1]
@@ -369,7 +360,7 @@ def test_scripts_that_are_new_amid_a_move_follow_too(sharded):
 def test_scripts_and_functions_are_known_to_every_group(cluster_of):
     library = "#!lua name=lib\nredis.register_function('echo', function(keys) return keys[1] end)"
     with cluster_of(3) as cluster:
-        client = connect(cluster.nodes[1])
+        client = cluster.nodes[1].client()
         client.call("FUNCTION", "LOAD", library)
         cluster.nodes[2].cli("cluster", "split", 3)
         sha = client.call("SCRIPT", "LOAD", "return redis.call('incr', KEYS[1])")
@@ -382,6 +373,6 @@ def test_scripts_and_functions_are_known_to_every_group(cluster_of):
         assert "CROSSSLOT" in answer(client, ["BLPOP", "{b}x", "{c}x", 1])
         assert "non local key" in answer(client, ["EVAL", "redis.call('del', 'a')", 1, IN_1])
         assert "needs all of them" in answer(client, ["EVAL", "redis.call('dbsize')", 0])
-        with pytest.raises(Refused, match="CROSSSLOT .* not a pattern"):
+        with pytest.raises(ReplyError, match="CROSSSLOT .* not a pattern.* nothing was executed$"):
             client.call("SORT", "{a}list", "BY", "{a}weight*")
         assert client.call("GET", IN_3) == b"1"

@@ -1,11 +1,10 @@
 """Many idle groups on real servers: they fall silent, and still fail over and catch up."""
 
-import re
 import time
-import urllib.request
 
 import pytest
-from shards_support import shards
+
+from support.shards import shards
 
 GROUPS = 200
 
@@ -20,9 +19,7 @@ def keys_at(node):
 
 
 def messages_sent(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=5) as answer:
-        return int(re.search(rb"^synchrodb_peer_messages_sent_total (\d+)$", answer.read(),
-                             re.M).group(1))
+    return node.metric("peer_messages_sent_total")
 
 
 def await_sleep(cluster):
@@ -53,7 +50,7 @@ def test_sleeping_groups_outlive_a_node_and_bring_it_up_to_date(sleeping):
     sleeping.wait(lambda: set(leaders(survivor)) <= {2, 3}, "every group has another leader")
     before = keys_at(survivor)
     for number in range(300):
-        assert survivor.call("SET", f"key{number}", number) == b"OK"
+        assert survivor.call("SET", f"key{number}", number) == "OK"
     await_sleep(sleeping)
     sleeping.restart(1)
     sleeping.wait(lambda: keys_at(sleeping.nodes[1]) >= before + 300, "the node has caught up", 60)
@@ -77,5 +74,5 @@ def test_keys_expire_and_are_flushed_in_groups_that_slept(sleeping):
                   "the keys have expired")
     node.call("MSET", *[word for number in range(50) for word in (f"key{number}", 1)])
     await_sleep(sleeping)
-    assert node.call("FLUSHALL", timeout=30) == b"OK"
+    assert node.call("FLUSHALL", timeout=30) == "OK"
     assert node.call("DBSIZE", timeout=30) == 0

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The long form of tests/cluster: round after round of faults on real processes, each with a cluster
 of its own, until the time is over; then a table.
 
@@ -15,15 +15,12 @@ import time
 import traceback
 from collections import Counter
 from dataclasses import dataclass, field
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parent))
+from synchrodb import Error as ProductError
 
-from local_cluster import Binaries, LocalCluster  # noqa: E402
-from load import Load, pause_between  # noqa: E402
-from failover import trial  # noqa: E402
-from peer import Peer  # noqa: E402
-from synchrodb import Error as ProductError  # noqa: E402
+from support.cluster import Binaries, IndexedCluster, LocalCluster
+from support.failover import trial
+from support.load import Load, pause_between
 
 FAULTS_A_ROUND = 10
 QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1, "snapshot-every-mb": 1}
@@ -179,7 +176,7 @@ def soak(arguments, binaries):
 def measure_fail_over(arguments, binaries, total):
     """At the defaults."""
     with LocalCluster(3, binaries, fault_injection=False) as cluster:
-        peer = Peer(cluster)
+        peer = IndexedCluster(cluster)
         for i in range(arguments.trials):
             total.gaps.append(trial(peer))
             print(f"fail-over {i + 1:3}: {total.gaps[-1]:.3f} s", flush=True)

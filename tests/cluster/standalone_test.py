@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 import redis
 
-from processes import free_ports
-from wire import ServerError, resp_call
+from support import resp
+from support.processes import free_ports
+from support.resp import ReplyError
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/redis.md"
 
@@ -28,7 +29,7 @@ def test_every_node_is_a_single_master(cluster):
         assert shown == ["standalone", "master", 0, 0]
         assert node.call("HELLO")[8:12] == [b"mode", b"standalone", b"role", b"master"]
         assert node.call("ROLE")[::2] == [b"master", []]
-        with pytest.raises(ServerError, match="cluster support disabled"):
+        with pytest.raises(ReplyError, match="cluster support disabled"):
             node.call("CLUSTER", "NODES")
 
 
@@ -70,7 +71,7 @@ def test_the_manuals_haproxy_survives_the_death_of_each_node(cluster, tmp_path):
 
     def serves():
         try:
-            return resp_call(port, "GET", "proxied", timeout=10) is None
+            return resp.call(port, "GET", "proxied", timeout=10) is None
         except OSError:
             return False
 
@@ -80,7 +81,7 @@ def test_the_manuals_haproxy_survives_the_death_of_each_node(cluster, tmp_path):
             counts = []
             for n in cluster.nodes:
                 cluster.kill(n)
-                counts += [resp_call(port, "INCR", "proxied", timeout=20) for _ in range(4)]
+                counts += [resp.call(port, "INCR", "proxied", timeout=20) for _ in range(4)]
                 cluster.restart(n)
                 cluster.wait_until_level()
             assert counts == list(range(1, 13))

@@ -4,10 +4,9 @@ import asyncio
 import signal
 import statistics
 
-from failover import _resp_write, first_acknowledged, trial
-from load import Load
-from local_cluster import LocalCluster
-from peer import Peer
+from support.cluster import IndexedCluster, LocalCluster
+from support.failover import _resp_write, first_acknowledged, trial
+from support.load import Load
 
 TRIALS = 2
 LONG_ELECTION = 3.0  # seconds
@@ -48,6 +47,6 @@ def test_a_whole_cluster_restarts(cluster_of, seed):
 def test_fail_over_after_kill_of_the_leader(binaries):
     """At the defaults. `make soak` measures; this only sees that it takes less than a minute."""
     with LocalCluster(3, binaries, fault_injection=False) as cluster:
-        gaps = [trial(Peer(cluster)) for _ in range(TRIALS)]
+        gaps = [trial(IndexedCluster(cluster)) for _ in range(TRIALS)]
         print(f"fail-over: median {statistics.median(gaps):.2f} s of {TRIALS}")
         assert statistics.median(gaps) < 10

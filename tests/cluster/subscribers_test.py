@@ -1,18 +1,17 @@
 """To a plain client, the subscribers and connections of all nodes are those of one Redis."""
 
 import contextlib
-import socket
 import subprocess
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import redis
 from redis.cluster import ClusterNode, RedisCluster
-from shards_support import IN_1, IN_2, IN_3, settle
 from synchrodb.processes import quiet_ports
-from wire import read_resp_reply, resp_request
+
+from support.resp import encode
+from support.shards import IN_1, IN_2, IN_3, settle
 
 PUBLISH = "return redis.call('publish', ARGV[1], 'text')"
 
@@ -100,10 +99,9 @@ def test_a_pipeline_of_subscriptions_shares_entries_and_precedes_its_messages(sh
     names = [f"channel{i}" for i in range(500)]
     publisher = at(shared.nodes[1])
     before = at(node).info("replication")["master_repl_offset"]
-    with socket.create_connection(("127.0.0.1", node.port), 30) as listener:
-        stream = listener.makefile("rb")
-        listener.sendall(b"".join(resp_request("SUBSCRIBE", name) for name in names))
-        assert [read_resp_reply(stream)[2] for _ in names] == list(range(1, 501))
+    with node.client() as listener:
+        listener.send(b"".join(encode("SUBSCRIBE", name) for name in names))
+        assert [listener.reply()[2] for _ in names] == list(range(1, 501))
         assert at(node).info("replication")["master_repl_offset"] - before < 50
         assert len(publisher.pubsub_channels("channel*")) == 500
     with ThreadPoolExecutor(1) as pool:
@@ -116,16 +114,14 @@ def test_a_pipeline_of_subscriptions_shares_entries_and_precedes_its_messages(sh
 def test_no_message_follows_the_end_of_its_subscription(shared, end):
     publisher = at(shared.nodes[1])
     pipeline = [("SUBSCRIBE", "busy"), ("PING",), end, ("ECHO", "next")]
-    with ThreadPoolExecutor(1) as pool, \
-            socket.create_connection(("127.0.0.1", shared.nodes[2].port), 30) as listener:
-        stream = listener.makefile("rb")
+    with ThreadPoolExecutor(1) as pool, shared.nodes[2].client() as listener:
         flood = pool.submit(lambda: [publisher.publish("busy", "x") for _ in range(300)])
         while not flood.done():
-            listener.sendall(b"".join(resp_request(*words) for words in pipeline))
-            assert read_resp_reply(stream)[0] == b"subscribe"
-            while read_resp_reply(stream)[0] in (b"message", b"pong"):
+            listener.send(b"".join(encode(*words) for words in pipeline))
+            assert listener.reply()[0] == b"subscribe"
+            while listener.reply()[0] in (b"message", b"pong"):
                 pass
-            assert read_resp_reply(stream) == b"next"
+            assert listener.reply() == b"next"
 
 
 def test_client_list_kill_and_unblock_reach_all_nodes(shared):
@@ -197,10 +193,7 @@ def test_a_node_that_is_cut_off_closes_its_subscribers_before_they_are_dropped(c
         lost, kept = (subscribe(cluster.nodes[one], "news") for one in (silent, other))
         for one in (leader, other):
             cluster.cut(one, silent)
-        deadline = time.monotonic() + 60
-        while count(cluster.nodes[other], "news") == 2:
-            assert time.monotonic() < deadline
-            time.sleep(0.2)
+        cluster.wait(lambda: count(cluster.nodes[other], "news") != 2, "one is not counted")
         assert is_closed(lost) and not is_closed(kept)
         assert cluster.nodes[other].call("PUBLISH", "news", "text") == 1
 

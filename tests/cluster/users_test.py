@@ -7,12 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redis
-
-from client import Refused, Unknown
-from shards_support import settle
-from shards_support import connect as raw_client
-from wire import ServerError
 import synchrodb as sdb
+
+from support.resp import ReplyError
+from support.shards import settle
 
 PASSWORD = "correct-horse"
 
@@ -23,13 +21,13 @@ def connect(node, user=None):
 
 
 def set_user(node, name, *rules):
-    assert node.call("ACL", "SETUSER", name, "on", ">" + PASSWORD, *rules, timeout=20) == b"OK"
+    assert node.call("ACL", "SETUSER", name, "on", ">" + PASSWORD, *rules, timeout=20) == "OK"
 
 
 def answer(client, words):
     try:
         return client.call(*words)
-    except (ServerError, Refused) as error:
+    except ReplyError as error:
         return str(error)
 
 
@@ -116,7 +114,7 @@ def first_answer(cluster, node, *words):
     while True:
         try:
             return node.call(*words, timeout=20)
-        except ServerError as error:
+        except ReplyError as error:
             return str(error)
         except ConnectionRefusedError:
             assert node.alive, cluster.tails()
@@ -170,7 +168,7 @@ def test_a_cut_off_node_lets_no_former_administrator_back_in(cluster_of):
                     "kept": "ACL SETUSER welcome"}
         for name in (*attempts, "rotated"):
             set_user(leader, name, "+@all", "~*")
-        clients = {name: raw_client(away) for name in (*attempts, "rotated")}
+        clients = {name: away.client() for name in (*attempts, "rotated")}
         for name in attempts:
             clients[name].call("AUTH", name, PASSWORD)
         cluster.isolate(away.id)
@@ -179,7 +177,7 @@ def test_a_cut_off_node_lets_no_former_administrator_back_in(cluster_of):
         leader.call("ACL", "SETUSER", "kept", "-flushall")
         leader.call("ACL", "SETUSER", "rotated", "resetpass", ">another")
         cluster.wait(lambda: cluster.leader_seen_by(away) is None, "the node has lost its leader")
-        assert clients["rotated"].call("AUTH", "rotated", PASSWORD) == b"OK"
+        assert clients["rotated"].call("AUTH", "rotated", PASSWORD) == "OK"
         assert "CLUSTERDOWN" in answer(clients["deleted"], "CONFIG SET requirepass mine".split())
         with ThreadPoolExecutor(3) as pool:
             replies = {name: pool.submit(answer, clients[name], command.split())
@@ -187,18 +185,18 @@ def test_a_cut_off_node_lets_no_former_administrator_back_in(cluster_of):
             time.sleep(1.5)
             cluster.heal()
         assert "NOPERM" in replies["deleted"].result() and "NOPERM" in replies["demoted"].result()
-        assert replies["kept"].result() == b"OK"
+        assert replies["kept"].result() == "OK"
         assert leader.call("ACL", "USERS") == [b"default", b"demoted", b"kept", b"rotated",
                                                b"welcome"]
         assert b"user=rotated" not in away.call("CLIENT", "LIST")
-        with pytest.raises(Unknown):
+        with pytest.raises(ConnectionError):
             clients["rotated"].call("ACL", "WHOAMI")
 
 
 def strangers_answers(cluster, node, *commands):
     """Each on a connection of its own, after READONLY and without a password."""
     def ask(command):
-        client = raw_client(node)
+        client = node.client()
         answer(client, ["READONLY"])
         return str(answer(client, command.split()))
 
@@ -281,13 +279,13 @@ def test_a_rule_of_a_newer_server_changes_no_right(shared, rule):
 @pytest.mark.parametrize("rule", ["db=0", "resetdbs", "(db=0)", "+nosuch", "-flushal", "-flsuhall",
                                   "-@dangerus", "-@al", "-config|sett", "-", "-get|"])
 def test_a_rule_that_would_not_restrict_as_meant_is_refused(shared, rule):
-    with pytest.raises(ServerError, match="Error in ACL SETUSER modifier"):
+    with pytest.raises(ReplyError, match="Error in ACL SETUSER modifier"):
         set_user(shared.nodes[1], "refused", "+@all", rule)
 
 
 def test_a_condition_that_is_denied_behind_auth_discards_its_transaction(shared):
     set_user(shared.nodes[1], "writer", "+@all", "~own")
-    client = raw_client(shared.nodes[2])
+    client = shared.nodes[2].client()
     for command in ("MULTI", f"HELLO 2 AUTH writer {PASSWORD}", "SYNCHRODB.REQUIRE pin VALUE 1",
                     "SET own 1"):
         client.call(*command.split())
@@ -327,7 +325,7 @@ def test_requirepass_is_the_default_users_password_until_it_has_others(cluster_o
     with cluster_of(1, requirepass="first") as cluster:
         def accepted():
             return [password for password in ("first", "second", "third")
-                    if first_answer(cluster, cluster.nodes[1], "AUTH", password) == b"OK"]
+                    if first_answer(cluster, cluster.nodes[1], "AUTH", password) == "OK"]
 
         admin = redis.Redis(port=cluster.nodes[1].port, password="first",
                             single_connection_client=True)

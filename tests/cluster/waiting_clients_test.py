@@ -1,9 +1,8 @@
 """No planned operation fails a blocked client whose own node stays up."""
 
-import socket
 import time
 
-from wire import ServerError, read_resp_reply, resp_request
+from support.resp import ReplyError, encode
 
 TIMEOUT_SECONDS = 2
 
@@ -19,10 +18,10 @@ WAITS = (
 
 
 def reply_of(connection):
-    with connection, connection.makefile("rb") as stream:
+    with connection:
         try:
-            return repr(read_resp_reply(stream))
-        except ServerError as error:
+            return repr(connection.reply())
+        except ReplyError as error:
             return str(error)
 
 
@@ -35,8 +34,8 @@ def clients_outlast(cluster, operation, leaving=None):
             key = f"{{{len(waiting)}}}{time.monotonic_ns()}"
             if wait.startswith("XREADGROUP"):
                 node.call("XGROUP", "CREATE", key, "g", "$", "MKSTREAM")
-            connection = socket.create_connection(("127.0.0.1", node.port), timeout=30)
-            connection.sendall(resp_request(*wait.replace("KEY", key).split()))
+            connection = node.client()
+            connection.send(encode(*wait.replace("KEY", key).split()))
             waiting.append((connection, wait, write.replace("KEY", key).split()))
     time.sleep(TIMEOUT_SECONDS + 0.3)
     operation()

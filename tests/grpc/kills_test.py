@@ -6,17 +6,15 @@ usage: kills_test.py SYNCHRODB_GRPC SERVER CLI SIM
 """
 
 import random
-import tempfile
 import threading
 import time
-import unittest
-from pathlib import Path
 
 import grpc
 
-from cluster.history import History, judge
 from grpc_support import GrpcServer, main, outcome_of, v1
+from support.case import Case
 from support.cluster import Binaries, LocalCluster
+from support.history import judge
 from support.wait import wait_until
 
 KILLS = 3
@@ -33,17 +31,17 @@ class Client(threading.Thread):
     unknown under its name until there is an answer, at any server; the others record that they do
     not know."""
 
-    def __init__(self, number, databases, history, stopping, counts):
+    def __init__(self, number, databases, stopping, counts):
         super().__init__(daemon=True)
         self.draw = random.Random(number)
         self.databases = databases if number % 4 < 2 else databases[::-1]
-        self.history = history
+        self.events = []
         self.stopping = stopping
         self.counts = counts
         self.named = number % 2 == 0
         self.session = 0
         self.sequence = 0
-        self.process = history.new_process()
+        self.process = number
         self.failure = None
 
     def run(self):
@@ -80,19 +78,22 @@ class Client(threading.Thread):
         old, new = self.draw.randrange(5), self.draw.randrange(5)
         value = {"read": None, "write": new, "cas": [old, new]}[kind]
         name = None if kind == "read" else self.name()
-        self.history.invoke(self.process, kind, [key, value])
+
+        def record(type_, value=value, **more):
+            self.events.append({"type": type_, "process": self.process, "f": kind, "key": key,
+                                "value": value, "time": time.monotonic_ns(), **more})
+
+        record("invoke")
         outcome, answer = self.ask(kind, key.encode(), old, new, name)
         if outcome == "ok" and kind == "read":
-            found = int(answer.record.value) if answer.HasField("record") else None
-            self.history.ok(self.process, kind, [key, found])
+            record("ok", int(answer.record.value) if answer.HasField("record") else None)
         elif outcome == "ok":
-            record = self.history.ok if answer.applied else self.history.fail
-            record(self.process, kind, [key, value])
+            record("ok" if answer.applied else "fail")
         elif outcome == "not-executed" or kind == "read":
-            self.history.refused(self.process, kind, [key, value])
+            record("fail", error="refused")
         else:
-            self.history.info(self.process, kind, [key, value])
-            self.process = self.history.new_process()
+            record("info")
+            self.process += CLIENTS  # an operation that may still take effect is a process' last
             self.session = 0
         self.counts[outcome] = self.counts.get(outcome, 0) + 1
 
@@ -122,20 +123,15 @@ class Client(threading.Thread):
         return database.CompareAndSet(request, timeout=CALL_SECONDS)
 
 
-class Kills(unittest.TestCase):
-    def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory(prefix="synchrodb-grpc-kills-")
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-
+class Kills(Case):
     def test_the_history_is_linearizable(self) -> None:
         with LocalCluster(3, fault_injection=False) as cluster:
             nodes = [node.rpc_port for node in cluster.nodes.values()]
             servers = [GrpcServer(self, nodes).started() for _ in range(2)]
             databases = [server.database() for server in servers]
-            history, stopping = History("cas-register"), threading.Event()
+            stopping = threading.Event()
             counts = {"begun": 0, "repeated": 0}
-            clients = [Client(i, databases, history, stopping, counts) for i in range(CLIENTS)]
+            clients = [Client(i, databases, stopping, counts) for i in range(CLIENTS)]
             for client in clients:
                 client.start()
             for kill in range(KILLS):
@@ -154,9 +150,9 @@ class Kills(unittest.TestCase):
                 client.join(60)
                 if client.failure:
                     raise client.failure
-            path = self.folder / "history.jsonl"
-            history.write(path)
-            verdict, words = judge(Binaries.sim, path)
+            events = [event for client in clients for event in client.events]
+            verdict, words = judge(Binaries.sim, "cas-register", events,
+                                   cluster.folder / "history.jsonl")
             print(counts, verdict)
             self.assertEqual(verdict, "valid", words)
             self.assertGreater(counts["repeated"], 0)

@@ -57,6 +57,11 @@ class Node(Monitored, server.Node):
     def client(self, **options):
         return resp.Client(self.port, **options)
 
+    def identity(self):
+        """The fields of its folder's file `node-identity`."""
+        lines = (self.data / "node-identity").read_text().splitlines()
+        return dict(line.split(" ", 1) for line in lines)
+
     def cli_command(self, *words):
         return [self.cluster.binaries.cli, "-p", str(self.port), "--rpc-port", str(self.rpc_port),
                 *map(str, words)]

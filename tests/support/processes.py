@@ -4,6 +4,7 @@ import os
 import re
 import socket
 import tempfile
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -50,13 +51,25 @@ def with_environment(variables, command):
 class Monitored:
     """For a class with a `process` that serves health and metrics at its `http_port`."""
 
+    def http(self, path):
+        """The status and the text of a page."""
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            answer = direct.open(f"http://127.0.0.1:{self.http_port}{path}", timeout=10)
+        except urllib.error.HTTPError as error:
+            answer = error
+        with answer:
+            return answer.status, answer.read().decode()
+
     def get(self, path):
-        url = f"http://127.0.0.1:{self.http_port}{path}"
-        with urllib.request.urlopen(url, timeout=5) as answer:
-            return answer.read().decode()
+        """The text of a page; OSError unless its status is 200."""
+        status, text = self.http(path)
+        if status != 200:
+            raise OSError(f"{path}: status {status}: {text}")
+        return text
 
     def metric(self, name):
-        found = re.search(rf"^synchrodb_{name} (\S+)$", self.get("/metrics"), re.M)
+        found = re.search(rf"^synchrodb_{re.escape(name)} (\S+)$", self.get("/metrics"), re.M)
         if found is None:
             raise AssertionError(f"no metric {name}")
         return float(found.group(1))

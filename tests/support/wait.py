@@ -28,3 +28,16 @@ def wait_until(condition, what="the condition holds", seconds=DEADLINE, retry_on
             raise ClusterError(f"not within {seconds:g} s: {said}") from last_error
         time.sleep(pause)
         pause = min(1.5 * pause, 0.05)
+
+
+def holds_for(seconds, condition, what="the condition holds"):
+    """Polls for so long, and raises ClusterError as soon as `condition()` is false. For what must
+    not happen, which no condition can wait for."""
+    end = time.monotonic() + seconds
+    while True:
+        last = time.monotonic() > end
+        if not condition():
+            raise ClusterError(f"not for {seconds:g} s: {what}")
+        if last:
+            return
+        time.sleep(0.05)

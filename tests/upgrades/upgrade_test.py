@@ -6,31 +6,19 @@ import time
 
 import pytest
 
-from backup_test import identity
-from load import Load
-from local_cluster import LocalCluster, Node
 from released import FEATURE_LEVEL, SECOND, THIRD, VERSION, released_server
-from released_cluster_support import answers
-from shards_support import slot_counts
-from wire import ServerError
+from support.cluster import LocalCluster, Node
+from support.fixtures import QUICK
+from support.load import Load
+from support.released_cluster import answers
+from support.resp import ReplyError
+from support.shards import slot_counts
 
-QUICK = {"election-timeout-ms": 400, "wal-segment-mb": 1}
 WRITES = 60  # between two steps
 FORMAT = FEATURE_LEVEL + 1
 
 
-class VersionedNode(Node):
-    """Runs the cluster's server unless it is given another."""
-
-    program = None
-
-    def command(self):
-        return [self.program or self.cluster.binary, *super().command()[1:]]
-
-
 class VersionedCluster(LocalCluster):
-    node_class = VersionedNode
-
     def change_version(self, node_id, program):
         self.terminate(node_id)
         self.nodes[node_id].program = program
@@ -50,7 +38,7 @@ def cluster(binaries, released):
 
 
 def refusal(node, *words):
-    with pytest.raises(ServerError) as raised:
+    with pytest.raises(ReplyError) as raised:
         node.call(*words)
     return str(raised.value)
 
@@ -59,7 +47,7 @@ def takes_delex(node):
     """Whether the cluster has agreed on what came after the release."""
     try:
         return node.call("DELEX", "nobody", "IFEQ", "x") == 0
-    except ServerError as error:
+    except ReplyError as error:
         assert str(error).startswith("UPGRADING "), error
         return False
 
@@ -140,7 +128,7 @@ def test_a_sharded_cluster_of_the_second_release(cluster, binaries, seed):
                 load.run_for(WRITES)
         print(load.verify())
         cluster.wait_until_level()
-        assert node.call("ACL", "SETUSER", "app") == b"OK"
+        assert node.call("ACL", "SETUSER", "app") == "OK"
         for key in keys:
             node.call("ZADD", key, 7, "m")
             script = "return redis.call('ZRANK', KEYS[1], 'm', 'WITHSCORE')"
@@ -164,11 +152,11 @@ def check_no_way_back(cluster, released):
     old.program = None
     cluster.restart(3)
 
-    VersionedNode.program = released
+    Node.program = released
     try:
         newcomer = cluster.new_node(4, via=1)
     finally:
-        VersionedNode.program = None
+        Node.program = None
     why = f"which knows feature level 0, and its cluster uses {FEATURE_LEVEL}"
     cluster.wait(lambda: why in newcomer.log(), "the newcomer is told why it cannot join")
     cluster.forget(4)
@@ -252,7 +240,7 @@ class Users:
 
 
 def storage_formats(cluster):
-    return {int(identity(node)["storage-format"]) for node in cluster.nodes.values()}
+    return {int(node.identity()["storage-format"]) for node in cluster.nodes.values()}
 
 
 @pytest.mark.parametrize("nodes, options", [(3, {}), (4, {"groups": 3, "copies": 3})])

@@ -33,6 +33,9 @@ target_link_libraries(test_load PRIVATE synchrodb_load GTest::gtest GTest::gmock
 synchrodb_batch_tests(test_load)
 unit_tests(test_load)
 
+if(NOT SYNCHRODB_PYTHON)  # these start their servers through the package
+  return()
+endif()
 python_test(load.end_to_end load_test.py $<TARGET_FILE:synchrodb-load>
             $<TARGET_FILE:synchrodb-server>)
 python_test(peers.unit peers_test.py)

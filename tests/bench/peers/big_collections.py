@@ -9,7 +9,7 @@ import time
 from collections import namedtuple
 from functools import partial
 
-from large import Caller, LongestPause
+from large import LongestPause, connect
 from long_commands import call_unread
 
 MILLION = 1_000_000
@@ -67,7 +67,7 @@ def grow(caller, kind, count):
     for begin in range(0, count, size):
         elements = [kind.element(n) for n in range(begin, begin + size)]
         if kind.add is None:
-            caller.all(elements)
+            caller.pipeline(elements)
         else:
             caller.call(kind.add, "big", *(word for element in elements for word in element))
 
@@ -95,7 +95,7 @@ def longest_wait_ms(port, work):
 
 def measure(port, kind, count):
     """(step, milliseconds) for each."""
-    with Caller(port) as caller:
+    with connect(port) as caller:
         for step, work in steps(caller, kind, count):
             yield step, longest_wait_ms(port, work)
 

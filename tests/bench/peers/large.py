@@ -6,12 +6,14 @@ Usage: peers.py --large [--only redis,synchrodb] [--dir DIR] [--server PATH] [--
 
 import itertools
 import multiprocessing
-import socket
 import tempfile
 import time
 
-from processes import PeerError, wait_until
-from wire import ServerError, read_resp_reply, resp_call, resp_request
+from processes import PeerError
+from support import resp
+from support.processes import resident_bytes
+from support.resp import Client, ReplyError
+from support.wait import wait_until
 
 TIMES = 10
 USUAL = {  # what each subject is given, TIMES as many
@@ -26,33 +28,14 @@ AT_ONCE = 1000  # requests sent before their replies are read
 RESTART_SECONDS = 300
 
 
-class Caller:
-    """One connection."""
-
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port), 120)
-        self.stream = self.socket.makefile("rb")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.stream.close()
-        self.socket.close()
-
-    def call(self, *words):
-        return self.all([words])[0]
-
-    def all(self, requests):
-        """The replies to all of them, sent together."""
-        self.socket.sendall(b"".join(resp_request(*words) for words in requests))
-        return [read_resp_reply(self.stream) for _ in requests]
+def connect(port):
+    return Client(port, timeout=120)
 
 
 def keys(caller, count, prefix="key", *more):
     for begin in range(0, count, AT_ONCE):
-        caller.all([("SET", f"{prefix}:{n}", "x" * 100, *more)
-                    for n in range(begin, min(begin + AT_ONCE, count))])
+        caller.pipeline([("SET", f"{prefix}:{n}", "x" * 100, *more)
+                         for n in range(begin, min(begin + AT_ONCE, count))])
 
 
 def values(caller, size):
@@ -67,7 +50,7 @@ def expiring(caller, count):
 def transaction(caller, count):
     caller.call("MULTI")
     for begin in range(0, count, AT_ONCE):
-        caller.all([("SET", f"transaction:{n}", "x") for n in range(begin, begin + AT_ONCE)])
+        caller.pipeline([("SET", f"transaction:{n}", "x") for n in range(begin, begin + AT_ONCE)])
     replies = caller.call("EXEC")
     if len(replies) != count:
         raise PeerError(f"EXEC answered {len(replies)} of {count} commands")
@@ -79,11 +62,11 @@ def connections(caller, count):
     held = []
     try:
         for n in range(count):
-            held.append(Caller(port))
+            held.append(connect(port))
             held[-1].call("SET", f"connection:{n}", "x")
     finally:
         for each in held:
-            each.__exit__()
+            each.close()
 
 
 WORK = dict(zip(USUAL, (keys, values, connections, expiring, transaction)))
@@ -91,7 +74,7 @@ WORK = dict(zip(USUAL, (keys, values, connections, expiring, transaction)))
 
 def note_pauses(port, commands, stopping, longest):
     """In a process of its own: the longest that one of the commands waits, in seconds."""
-    with Caller(port) as caller:
+    with connect(port) as caller:
         for command in itertools.cycle(commands):
             if stopping.is_set():
                 return
@@ -127,7 +110,7 @@ class LongestPause:
 def restart(system):
     """Seconds until all nodes are back, with all that they held."""
     port = system.ports[system.leader()]
-    count = resp_call(port, "DBSIZE")
+    count = resp.call(port, "DBSIZE")
     for process in system.processes:
         process.stop()
     begin = time.monotonic()
@@ -136,11 +119,11 @@ def restart(system):
 
     def back():
         try:
-            return resp_call(port, "DBSIZE", timeout=RESTART_SECONDS) == count
-        except (OSError, ServerError):
+            return resp.call(port, "DBSIZE", timeout=RESTART_SECONDS) == count
+        except (OSError, ReplyError):
             return False
 
-    wait_until(back, RESTART_SECONDS, f"{system.name}: its {count} keys are back")
+    wait_until(back, f"{system.name}: its {count} keys are back", RESTART_SECONDS)
     return time.monotonic() - begin
 
 
@@ -152,12 +135,12 @@ def measure(system_class, subject, size, folder):
         node = system.leader()
         port = system.ports[node]
         begin = time.monotonic()
-        with LongestPause(port) as pause, Caller(port) as caller:
+        with LongestPause(port) as pause, connect(port) as caller:
             WORK[subject](caller, size)
         took = time.monotonic() - begin
         return {
             "subject": subject, "size": size, "system": system.name, "seconds": took,
-            "resident_mib": system.processes[node].resident_bytes() / 2**20,
+            "resident_mib": resident_bytes(system.processes[node]) / 2**20,
             "longest_pause_ms": None if pause.failed else pause.seconds * 1e3,
             "restart_seconds": restart(system),
         }

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """synchrodb-load against a real redis-server, our own nodes and, where it and gRPC are installed, a real etcd.
 
 usage: load_test.py SYNCHRODB_LOAD SERVER [unittest options]
@@ -14,9 +14,9 @@ import threading
 import unittest
 from pathlib import Path
 
-from processes import free_ports
 from servers import EmptyGrpc, Etcd, SynchroDb, SynchroDbCapnp, UnsyncedRedis
-from wire import resp_call
+from support import resp
+from support.processes import free_ports
 
 LOAD = None
 OK, ERRORS, BAD_INPUT = 0, 1, 2
@@ -65,7 +65,7 @@ class Redis(Case):
         self.call("CONFIG", "RESETSTAT")
 
     def call(self, *words):
-        return resp_call(self.system.ports[0], *words)
+        return resp.call(self.system.ports[0], *words)
 
     def calls_of(self, command):
         stats = self.call("INFO", "commandstats").decode()

@@ -7,8 +7,10 @@ Usage: peers.py --large, after the sizes; --long alone (both with --only, --dir,
 import tempfile
 import time
 
-from large import Caller, LongestPause
-from wire import ServerError, resp_call, resp_request
+from large import LongestPause, connect
+from support import resp
+from support.processes import resident_bytes
+from support.resp import ReplyError, encode
 
 MIB = 1 << 20
 KEYS = 3_000_000
@@ -44,14 +46,14 @@ def add_members(caller, count):
 
 def call_unread(caller, *words):
     """The reply is passed over unread: to understand it takes longer than to make it."""
-    caller.socket.sendall(resp_request(*words) + resp_request("ECHO", END))
+    caller.socket.sendall(encode(*words) + encode("ECHO", END))
     tail = b""
     while not tail.endswith(END + b"\r\n"):
         got = caller.socket.recv(1 << 20)
         if not got:
             raise ConnectionError("the connection was closed")
         if not tail and got.startswith(b"-"):
-            raise ServerError(got.partition(b"\r")[0][1:].decode(errors="replace"))
+            raise ReplyError(got.partition(b"\r")[0][1:].decode(errors="replace"))
         tail = (tail + got)[-len(END) - 2:]
 
 
@@ -91,14 +93,14 @@ def steps(share):
 
 def term(port):
     """Of a cluster; 0 where there is none."""
-    for line in resp_call(port, "INFO", timeout=60).decode().splitlines():
+    for line in resp.call(port, "INFO", timeout=60).decode().splitlines():
         if line.startswith("synchrodb_term:"):
             return int(line.partition(":")[2])
     return 0
 
 
 def resident_mib(system):
-    return max(process.resident_bytes() for process in system.processes) / 2**20
+    return max(resident_bytes(process) for process in system.processes) / 2**20
 
 
 def measure(system, share):
@@ -110,10 +112,10 @@ def measure(system, share):
         lost = ""
         with LongestPause(port, OTHERS) as pause:
             try:
-                with Caller(port) as caller:
+                with connect(port) as caller:
                     begin = time.monotonic()
                     work(caller, number)
-            except (OSError, ServerError) as error:
+            except (OSError, ReplyError) as error:
                 lost = str(error)
             took = time.monotonic() - begin
         if settles:

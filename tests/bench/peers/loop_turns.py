@@ -18,9 +18,10 @@ from functools import partial
 from pathlib import Path
 
 from big_collections import KINDS, Kind, execute, grow, steps
-from large import Caller
+from large import connect
 from processes import PeerError, stolen_share
 from servers import SynchroDb
+from support.resp import Client
 
 ROUNDS = 3
 BOUND_MS = 5
@@ -31,8 +32,7 @@ Step = tuple[str, int, int]  # its name, the leader's longest turn, the follower
 class PatientCluster(SynchroDb):
     """Some of the commands take longer than a follower waits for its leader by default."""
 
-    def commands(self, binary: str) -> list[list]:
-        return [[*command, "--command-timeout-ms", 60_000] for command in super().commands(binary)]
+    options = {"command-timeout-ms": 60_000}
 
     def administer(self, *words: object) -> str:
         """`synchrodb-cli cluster WORDS`; what it printed."""
@@ -57,7 +57,7 @@ def one_core() -> Iterator[None]:
         os.sched_setaffinity(0, cores)
 
 
-def take_longest_turn_ms(node: Caller) -> int:
+def take_longest_turn_ms(node: Client) -> int:
     """Since the last call, in whole milliseconds, rounded down."""
     events = node.call("LATENCY", "LATEST")
     node.call("LATENCY", "RESET")
@@ -65,15 +65,15 @@ def take_longest_turn_ms(node: Caller) -> int:
 
 
 @contextlib.contextmanager
-def monitored(system: SynchroDb) -> Iterator[list[Caller]]:
+def monitored(system: SynchroDb) -> Iterator[list[Client]]:
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(Caller(port)) for port in system.ports]
+        nodes = [stack.enter_context(connect(port)) for port in system.ports]
         for node in nodes:
             node.call("CONFIG", "SET", "latency-monitor-threshold", 1)
         yield nodes
 
 
-def longest_turns(nodes: list[Caller], leader: int, work: Callable[[], object]) -> tuple[int, int]:
+def longest_turns(nodes: list[Client], leader: int, work: Callable[[], object]) -> tuple[int, int]:
     """The leader's and the followers', during the work."""
     for node in nodes:
         take_longest_turn_ms(node)

@@ -8,7 +8,7 @@ import contextlib
 import tempfile
 import time
 
-from large import Caller
+from large import connect
 from long_commands import resident_mib
 
 KEYS = 1_000_000
@@ -25,9 +25,10 @@ VALUES = {
 
 
 def fill(system, count, command, *arguments):
-    with Caller(system.ports[system.leader()]) as caller:
+    with connect(system.ports[system.leader()]) as caller:
         for begin in range(0, count, AT_ONCE):
-            caller.all([(command, f"key:{n}", *arguments) for n in range(begin, begin + AT_ONCE)])
+            caller.pipeline([(command, f"key:{n}", *arguments)
+                             for n in range(begin, begin + AT_ONCE)])
 
 
 def run(systems, folder, quick, say):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Compares SynchroDB with Redis and etcd: each on the loopback, under the same load, in one run.
 
 Systems: synchrodb and etcd, three nodes each; synchrodb-grpc, the same nodes behind a gRPC server;
@@ -24,9 +24,10 @@ from collections import defaultdict
 from dataclasses import asdict
 from pathlib import Path
 
+from synchrodb import ClusterError
+
 import big_collections
 import drive
-import failover
 import large
 import long_commands
 import loop_turns
@@ -36,7 +37,8 @@ import servers
 import table
 from drive import Cell, Driver
 from processes import PeerError, find_binary
-from wire import resp_call
+from support import failover, resp
+from support.processes import cpu_seconds, resident_bytes
 
 MEASUREMENTS = ("load", "types", "failover", "idle")
 OK, FAILED, BAD_INPUT = 0, 1, 2
@@ -109,7 +111,7 @@ class Run:
                     continue
                 if operation not in redis_types.READS:
                     # Or the last command would pay for snapshots of all that the others wrote.
-                    resp_call(system.ports[system.leader()], "FLUSHALL", timeout=60)
+                    resp.call(system.ports[system.leader()], "FLUSHALL", timeout=60)
                 self.cells[system.name, cell].append(self.driver.measure(system, cell))
 
     def _say(self, words):
@@ -147,10 +149,10 @@ class Run:
 def measure_idle(system, seconds):
     """(CPU fraction of the busiest node, resident MiB of the largest)."""
     time.sleep(1)
-    before = [process.cpu_seconds() for process in system.processes]
+    before = [cpu_seconds(process) for process in system.processes]
     time.sleep(seconds)
-    spent = [p.cpu_seconds() - start for p, start in zip(system.processes, before)]
-    resident = max(process.resident_bytes() for process in system.processes)
+    spent = [cpu_seconds(p) - start for p, start in zip(system.processes, before)]
+    resident = max(resident_bytes(process) for process in system.processes)
     return max(spent) / seconds, resident / 2**20
 
 
@@ -288,7 +290,7 @@ def compare_large(options):
         resident = memory.run(systems, options.dir, options.quick, say) if options.memory else []
         deaf = big_collections.run(systems, options.dir, options.quick, say) if options.collections else []
         turns = loop_turns.run(options.dir, options.quick, say) if options.turns else []
-    except PeerError as error:
+    except (PeerError, ClusterError) as error:
         print(f"peers: {error}", file=sys.stderr)
         return FAILED
     except KeyboardInterrupt:
@@ -310,12 +312,12 @@ def main(arguments):
         return compare_large(options)
     try:
         run = prepare(options)
-    except PeerError as error:
+    except (PeerError, ClusterError) as error:
         print(f"peers: {error}", file=sys.stderr)
         return BAD_INPUT
     try:
         run.rounds()
-    except PeerError as error:
+    except (PeerError, ClusterError) as error:
         print(f"peers: {error}", file=sys.stderr)
         return FAILED
     except KeyboardInterrupt:

@@ -1,10 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The comparison's own parts, and that it leaves nothing behind."""
 
 import asyncio
-import io
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -12,13 +12,17 @@ import time
 import unittest
 from pathlib import Path
 
+from synchrodb import ClusterError
+
 import drive
-import failover
 import peers
 import table
 from drive import Cell, Figures
-from processes import PeerError, cpu_seconds_of_stat, find_binary, stolen_share, wait_until
-from wire import ServerError, read_resp_reply, resp_request
+from processes import PeerError, find_binary, stolen_share
+from support import failover
+from support.processes import cpu_seconds_of_stat
+from support.resp import Client, ReplyError, encode
+from support.wait import wait_until
 
 PEERS = Path(__file__).resolve().parent / "peers.py"
 
@@ -36,7 +40,7 @@ class Parsing(unittest.TestCase):
         stat = Path("/proc/self/stat")
         before = cpu_seconds_of_stat(stat.read_text())
         wait_until(lambda: sum(range(100_000)) and cpu_seconds_of_stat(stat.read_text()) > before,
-                   30, "CPU time")
+                   "CPU time")
 
     def test_steal_time_is_a_share_of_the_busy_time(self):
         before = "cpu  100 0 100 100 100 0 0 5 0 0\ncpu0 1 2 3\n"
@@ -55,13 +59,17 @@ class Parsing(unittest.TestCase):
             drive.parse_redis_benchmark("cannot connect")
 
     def test_resp(self):
-        self.assertEqual(resp_request("SET", b"k", 7), b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n7\r\n")
+        self.assertEqual(encode("SET", b"k", 7), b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n7\r\n")
 
         def read(text):
-            return read_resp_reply(io.BytesIO(text))
+            with socket.create_server(("127.0.0.1", 0)) as server:
+                with Client(server.getsockname()[1]) as client:
+                    with server.accept()[0] as connection:
+                        connection.sendall(text)
+                    return client.reply()
 
         self.assertEqual(read(b"*3\r\n:1\r\n*1\r\n$3\r\na\r\n\r\n$-1\r\n"), [1, [b"a\r\n"], None])
-        with self.assertRaisesRegex(ServerError, "LOADING"):
+        with self.assertRaisesRegex(ReplyError, "LOADING"):
             read(b"-LOADING wait\r\n")
         for cut in (b"", b"+O", b"$5\r\nab", b"*2\r\n:1\r\n"):
             with self.assertRaises(ConnectionError):
@@ -147,7 +155,7 @@ class FailOver(unittest.TestCase):
         async def write(_):
             return False
 
-        with self.assertRaisesRegex(PeerError, "no write was acknowledged"):
+        with self.assertRaisesRegex(ClusterError, "no write was acknowledged"):
             asyncio.run(failover.first_acknowledged(write, [1], give_up=0.1))
 
 
@@ -183,11 +191,11 @@ class CommandLine(unittest.TestCase):
             process = subprocess.Popen(
                 [sys.executable, "-B", PEERS, "--only", "redis", "--measure", "idle", "--dir", folder],
                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-            child = wait_until(lambda: children_of(process.pid), 30, "redis is started")[0]
+            child = wait_until(lambda: children_of(process.pid), "redis is started")[0]
             process.send_signal(number)
             process.communicate(timeout=30)
             self.assertEqual(process.returncode, exit_code)
-            wait_until(lambda: not Path(f"/proc/{child}").exists(), 10, "redis is gone")
+            wait_until(lambda: not Path(f"/proc/{child}").exists(), "redis is gone", 10)
             return os.listdir(folder)
 
     def test_interrupted_or_terminated_it_leaves_nothing(self):

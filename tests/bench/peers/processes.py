@@ -1,26 +1,8 @@
-"""Server processes that never outlive this program, and what they cost."""
+"""Where the programs are, and what the machine withholds from them."""
 
-import importlib.util
 import os
 import shutil
 from pathlib import Path
-
-TICKS = os.sysconf("SC_CLK_TCK")
-
-
-def _load_shared():
-    """The Python package's file, which needs nothing of the package: no build is needed here."""
-    root = Path(__file__).resolve().parents[3]
-    spec = importlib.util.spec_from_file_location(
-        "synchrodb_processes", root / "bindings/python/synchrodb/servers/processes.py")
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
-
-
-_shared = _load_shared()
-free_ports = _shared.quiet_ports
-free_cluster_port = _shared.quiet_cluster_port
 
 
 class PeerError(Exception):
@@ -35,41 +17,9 @@ def find_binary(name, remedy):
     return str(Path(found).resolve(strict=True).parent / Path(found).name)
 
 
-def wait_until(condition, seconds, what):
-    """Polls until `condition()` is true; returns its value."""
-    try:
-        return _shared.wait_until(condition, seconds, what)
-    except TimeoutError as error:
-        raise PeerError(str(error)) from None
-
-
-def cpu_seconds_of_stat(text):
-    """User and system time of a whole process, from the text of /proc/PID/stat."""
-    # The name, in parentheses, may itself contain spaces and parentheses.
-    fields = text[text.rindex(")") + 2:].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
-
-
 def stolen_share(before: str, after: str) -> float:
     """Of the time that the cores had work, the share for which a hypervisor withheld them, between two
     readings of /proc/stat."""
     user, nice, system, _idle, _iowait, irq, softirq, steal = (
         int(new) - int(old) for old, new in zip(before.split()[1:9], after.split()[1:9]))
     return steal / max(user + nice + system + irq + softirq + steal, 1)
-
-
-class Process(_shared.Process):
-    """One server: what it costs, too."""
-
-    def check_alive(self):
-        if not self.running:
-            tail = self.log.read_text(errors="replace")[-2000:]
-            raise PeerError(f"{' '.join(self.command)}: ended with {self.exit_code}; its last "
-                            f"words:\n{tail}")
-
-    def cpu_seconds(self):
-        return cpu_seconds_of_stat(Path(f"/proc/{self.pid}/stat").read_text())
-
-    def resident_bytes(self):
-        pages = int(Path(f"/proc/{self.pid}/statm").read_text().split()[1])
-        return pages * os.sysconf("SC_PAGE_SIZE")

@@ -7,10 +7,15 @@ A system has `name`, `protocol` (a mode of synchrodb-load), `start()`, `stop()`,
 import socket
 from pathlib import Path
 
-from processes import PeerError, Process, find_binary, free_ports, wait_until
-from wire import ServerError, etcd_call, etcd_put_body, is_ready, resp_call
+from synchrodb.processes import Process
 
-START_SECONDS = 30
+from processes import PeerError, find_binary
+from support import resp
+from support.cluster import Binaries, EmptyCluster
+from support.processes import check_alive, cpu_seconds, free_ports
+from support.resp import ReplyError
+from support.wait import wait_until
+from wire import etcd_call, etcd_put_body, is_ready
 
 
 class System:
@@ -52,36 +57,34 @@ class System:
 
     def wait_until_serving(self):
         for node in range(self.nodes):
-            wait_until(
-                lambda node=node: self._takes_writes(node), START_SECONDS,
-                f"{self.name}: a write through node {node + 1} is acknowledged",
-            )
+            wait_until(lambda node=node: self._takes_writes(node),
+                       f"{self.name}: a write through node {node + 1} is acknowledged")
 
     def _takes_writes(self, node):
-        self.processes[node].check_alive()
+        check_alive(self.processes[node])
         try:
             self.write(node)
             return True
-        except (OSError, ServerError):
+        except (OSError, ReplyError):
             return False
 
     def leader(self):
         """The leader's node number; waits until there is one."""
         if self.nodes == 1:
             return 0
-        found = wait_until(self._leader_or_none, START_SECONDS, f"{self.name}: there is a leader")
+        found = wait_until(self._leader_or_none, f"{self.name}: there is a leader")
         return found[0]
 
     def _leader_or_none(self):
         """(node,), or None: node 0 is a leader too."""
         try:
             node = self.find_leader()
-        except (OSError, ServerError):
+        except (OSError, ReplyError):
             return None
         return None if node is None else (node,)
 
     def cpu_seconds(self):
-        return sum(process.cpu_seconds() for process in self.processes)
+        return sum(cpu_seconds(process) for process in self.processes)
 
     # What differs between systems.
 
@@ -92,7 +95,7 @@ class System:
     def write(self, node):
         """One acknowledged write through this node, or an exception. It leaves nothing: one that was
         given up may take effect later."""
-        resp_call(self.ports[node], "DEL", "peers:probe")
+        resp.call(self.ports[node], "DEL", "peers:probe", timeout=2)
 
     def find_leader(self):
         """The leader's number, or None."""
@@ -154,31 +157,28 @@ class Etcd(System):
 
 class SynchroDb(System):
     name = "synchrodb"
-    program = str(Path(__file__).resolve().parents[3] / "build/release/bin/synchrodb-server")
+    program = Binaries.server
     remedy = "`make build` builds it; --server names another; --only chooses other systems"
     nodes = 3
     has_fail_over = True
+    options = {}  # of every node
+    cluster = None
 
-    def commands(self, binary):
-        ports = free_ports(3 * self.nodes)
-        self.ports, rpc, http = (ports[i * self.nodes:][:self.nodes] for i in range(3))
-        self.rpc_ports = rpc
-        cluster = ",".join(f"{i + 1}=127.0.0.1:{port}" for i, port in enumerate(rpc))
-        return [
-            synchrodb_command(binary, i + 1, self.ports[i], rpc[i], http[i], cluster)
-            for i in range(self.nodes)
-        ]
+    def start(self):
+        self.cluster = EmptyCluster(self.nodes, Binaries(self.find()), self.options, self.folder)
+        self.cluster.start()
+        nodes = self.cluster.nodes.values()
+        self.processes = [node.process for node in nodes]
+        self.ports = [node.port for node in nodes]
+        self.rpc_ports = [node.rpc_port for node in nodes]
 
-    def find_leader(self):
-        for port in self.ports:
-            try:
-                # One shard, and its leader comes first: [[first slot, last slot, [host, port, …] …]]
-                shards = resp_call(port, "CLUSTER", "SLOTS")
-            except OSError:
-                continue
-            if shards and shards[0][2][1] in self.ports:
-                return self.ports.index(shards[0][2][1])
-        return None
+    def stop(self):
+        super().stop()
+        if self.cluster is not None:
+            self.cluster.close()
+
+    def leader(self):
+        return self.cluster.leader() - 1
 
 
 class SynchroDbGrpc(SynchroDb):
@@ -197,7 +197,7 @@ class SynchroDbGrpc(SynchroDb):
         grpc.start()
         self.processes.append(grpc)
         self.ports = [port]
-        wait_until(lambda: grpc.check_alive() or is_ready(http), START_SECONDS,
+        wait_until(lambda: check_alive(grpc) or is_ready(http),
                    f"{self.name}: the gRPC server is ready")
 
     def leader(self):
@@ -232,12 +232,6 @@ class EmptyGrpc(System):
 
     def write(self, node: int) -> None:
         socket.create_connection(("127.0.0.1", self.ports[node]), timeout=1).close()
-
-
-def synchrodb_command(binary, node_id, port, rpc_port, http_port, cluster):
-    """How a node of ours is started; see synchrodb-server --help."""
-    return [binary, "--node-id", node_id, "--dir", "data", "--port", port, "--rpc-port", rpc_port,
-            "--http-port", http_port, "--initial-cluster", cluster]
 
 
 SYSTEMS = {system.name: system

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The load whose profile guides `make tuned-server`, on three nodes of the given server.
 
 It has all types, pipelines, forwarded commands, a recovery and a move, so that the build is not
@@ -11,10 +11,13 @@ import sys
 import tempfile
 from collections.abc import Callable
 
+from synchrodb import ClusterError
+
 import drive
 import redis_types
 import servers
 from processes import PeerError, find_binary
+from support.processes import check_alive
 
 OTHER_COMMANDS = "incr,lpop,sadd,spop,zpopmin,lrange_100,mset"  # names of redis-benchmark's tests
 STEP_SECONDS = 600  # redis-benchmark waits for ever for a server that hangs
@@ -93,7 +96,7 @@ def train(server: str, cli: str, requests: int) -> None:
                       flush=True)
                 part(training)
             for process in system.processes:
-                process.check_alive()
+                check_alive(process)
         finally:
             system.stop()
 
@@ -107,7 +110,7 @@ def main() -> int:
     options = parser.parse_args()
     try:
         train(options.server, options.cli, options.requests)
-    except PeerError as error:
+    except (PeerError, ClusterError) as error:
         print(f"training: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Writes the fixtures of a server's data folder: run by hand, once, for a new version of a format.
 
     tests/data/server/record.py v2 [--server … --cli …]
@@ -18,10 +18,10 @@ import sys
 import tarfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "cluster"))
+from support.cluster import Binaries, LocalCluster
 
-from local_cluster import Binaries, LocalCluster  # noqa: E402
+HERE = Path(__file__).resolve().parent
+
 
 FAR_AWAY = 4_102_444_800_000  # 2100-01-01, in milliseconds
 

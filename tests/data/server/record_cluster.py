@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """Adds a cluster with users and limited copies to the fixtures that record.py has written. Run it
 once, with the release's own programs:
 
@@ -16,11 +16,11 @@ import sys
 import tarfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "cluster"))
+from support.cluster import Binaries, LocalCluster
+from support.released_cluster import answers, placement
 
-from local_cluster import Binaries, LocalCluster  # noqa: E402
-from released_cluster_support import answers, connect, placement  # noqa: E402
+HERE = Path(__file__).resolve().parent
+
 
 FAR_AWAY = 4_102_444_800_000  # 2100-01-01, in milliseconds
 OPTIONS = {"wal-segment-mb": 1, "groups": 3, "copies": 2}
@@ -120,7 +120,7 @@ def main():
     with LocalCluster(4, binaries, OPTIONS, fault_injection=False) as cluster:
         node = cluster.nodes[1]
         node.call("ACL", "SETUSER", "admin", "on", ">admin-secret", "~*", "&*", "+@all")
-        client = connect(node)
+        client = node.client()
         client.call("AUTH", "admin", "admin-secret")
         client.call("FUNCTION", "LOAD", LIBRARY)
         write(client, "first")

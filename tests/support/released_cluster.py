@@ -1,16 +1,8 @@
 """Asks a cluster in the form in which tests/data/server/record_cluster.py keeps the answers."""
 
-import contextlib
 import json
 
-from client import Client
-from wire import ServerError
-
-
-def connect(node):
-    client = Client(timeout=30)
-    client.connect(node.port)
-    return client
+from .resp import ReplyError
 
 
 def answers(node, commands):
@@ -18,10 +10,10 @@ def answers(node, commands):
     def answer(words):
         try:
             return _as_text(client.call(*words))
-        except ServerError as error:
+        except ReplyError as error:
             return {"error": str(error).split()[0]}
 
-    with contextlib.closing(connect(node)) as client:
+    with node.client() as client:
         return [answer(words) for words in commands]
 
 

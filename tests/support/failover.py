@@ -9,8 +9,11 @@ import asyncio
 import random
 import time
 
-from processes import PeerError
-from wire import etcd_put_body, resp_request
+from synchrodb import ClusterError
+
+from bench.peers.wire import etcd_put_body
+
+from .resp import encode
 
 INTERVAL_SECONDS = 0.010
 MOST_UNDER_WAY = 400  # the oldest are given up beyond that: file descriptors are finite
@@ -20,7 +23,7 @@ GIVE_UP_SECONDS = 60
 async def _resp_write(port):
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     try:
-        writer.write(resp_request("SET", "peers:fail-over", "1"))
+        writer.write(encode("SET", "peers:fail-over", "1"))
         return await reader.readline() == b"+OK\r\n"
     finally:
         writer.close()
@@ -55,7 +58,7 @@ async def first_acknowledged(write, ports, interval=INTERVAL_SECONDS, give_up=GI
     try:
         while not acknowledged.done():
             if time.monotonic() - start > give_up:
-                raise PeerError(f"no write was acknowledged within {give_up} s of the kill")
+                raise ClusterError(f"no write was acknowledged within {give_up} s of the kill")
             under_way = [task for task in under_way if not task.done()]
             for task in under_way[:max(0, len(under_way) - MOST_UNDER_WAY)]:
                 task.cancel()

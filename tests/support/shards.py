@@ -4,8 +4,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-from client import Client
-from wire import ServerError
+from .resp import ReplyError
 
 # One key of each third of the slots.
 IN_1, IN_2, IN_3 = "b", "c", "a"
@@ -30,12 +29,6 @@ def settle(cluster, groups=3):
     cluster.wait(settled, "the groups have settled", 60)
 
 
-def connect(node):
-    client = Client(timeout=30)
-    client.connect(node.port)
-    return client
-
-
 def move(node, key, group):
     node.cli("cluster", "move", node.call("CLUSTER", "KEYSLOT", key), group)
 
@@ -43,7 +36,7 @@ def move(node, key, group):
 def answer(client, words):
     try:
         return client.call(*words)
-    except ServerError as error:
+    except ReplyError as error:
         return str(error)
 
 
