@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from execute import LONGEST, ROOT, all_notebooks, execute, figures, page
-from pages import loaded
+from python.pages import loaded
 
 BUILD = Path(os.environ.get("SYNCHRODB_BUILD", ROOT / "build" / "release"))
 CHOSEN = os.environ.get("SYNCHRODB_NOTEBOOK", "")

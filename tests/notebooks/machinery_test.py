@@ -8,7 +8,7 @@ import nbformat
 import pytest
 from execute import Executed, execute, figures
 from kernel import PYTHON, environment
-from pages import loaded
+from python.pages import loaded
 from refresh import STAMP, local_traces, refresh, stamp, texts
 
 HERE = Path(__file__).parent

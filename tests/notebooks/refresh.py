@@ -13,6 +13,7 @@ import copy
 import hashlib
 import json
 import re
+import runpy
 import sys
 import tempfile
 from pathlib import Path
@@ -21,9 +22,7 @@ from typing import Any
 import nbformat
 from execute import ROOT, all_notebooks, execute
 
-sys.path.append(str(ROOT / "experiments" / "figures"))
-
-from palette import small_png  # noqa: E402
+small_png = runpy.run_path(str(ROOT / "experiments/figures/palette.py"))["small_png"]
 
 #: The key in a notebook's metadata that says which code made its outputs.
 STAMP = "executed_code"

@@ -3,14 +3,12 @@
 import subprocess
 import sys
 import time
-from pathlib import Path
 
 import hypothesis
 import pytest
 from synchrodb.processes import quiet_cluster_port
 
-sys.path.append(str(Path(__file__).resolve().parents[1]))
-import long_suite  # noqa: E402
+import long_suite
 
 # No folder beside the sources that remembers failures.
 hypothesis.settings.register_profile("here", database=None)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/run
 """The command line of synchrodb-sim: exit codes, messages, JSON, plans, resuming, Ctrl-C.
 
 usage: cli_commands_test.py SIM [unittest arguments]
@@ -16,8 +16,7 @@ import tempfile
 import time
 import unittest
 
-sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import long_suite  # noqa: E402
+import long_suite
 
 SIM = ""
 SHORT = ["--time", "2s", "--rate", "20"]
