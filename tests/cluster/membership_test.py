@@ -177,7 +177,7 @@ def frozen_node(cluster):
     """A fourth node that has been started, and stands still."""
     frozen = cluster.new_node(4, via=1)
     cluster.wait(lambda: "joined a cluster" in frozen.log(), "node 4 runs")
-    time.sleep(1)  # connected to everybody, too
+    cluster.wait(lambda: frozen.metric("peer_connects_total") >= 3, "it is connected to everybody")
     cluster.pause(4)
     return frozen
 

@@ -153,7 +153,7 @@ class Clients(Tls):
         stalled = [socket.create_connection(("127.0.0.1", server.tls_port), timeout=20)
                    for _ in range(3)]
         self.addCleanup(lambda: [one.close() for one in stalled])
-        time.sleep(0.2)
+        wait_until(lambda: server.metric("connections_total") == 3, server.log)
         self.assertIn(b"max number of clients", server.client().rest())
         for one in stalled:
             self.assertEqual(one.recv(1), b"")
