@@ -83,12 +83,14 @@ label("upgrades;quick" upgrades.versions)
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/.ci/format-check)
 set(lint ${CMAKE_SOURCE_DIR}/.ci/lint --build ${CMAKE_BINARY_DIR})
 add_test(NAME lint.scripts COMMAND ${lint} --only scripts)
-add_test(NAME lint.cpp COMMAND ${lint} --only cpp)
+# clang-tidy runs on all cores, and gets the time that the tests beside it leave.
+add_test(NAME lint.cpp COMMAND nice -n 19 ${lint} --only cpp)
 add_test(NAME lint.analyzer COMMAND ${lint} --only cpp --analyze)
 python_test(lint.self_test layering/lint_test.py)
 set_tests_properties(format lint.scripts lint.cpp lint.analyzer lint.self_test
                      PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 3600)
-alone(lint.cpp lint.analyzer)
+computes(lint.scripts lint.cpp)
+alone(lint.analyzer)
 label(long lint.analyzer)
 
 add_subdirectory(bench/peers)

@@ -4,18 +4,19 @@
 #   partly-long   `make test` runs the file, and `make test-long` its long tests (long_suite.py)
 #   quick         `make test-quick` too
 #
-# ctest gets two slots for each core, since a test of real servers mostly waits. It takes one of them.
+# .ci/test gives ctest three slots for each core, and the cores as a resource. Tests that compute take a
+# core and start first, so the cores stay busy. Tests of real servers mostly wait, in the other slots.
 
 function(label labels)
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${labels})
 endfunction()
 
-# Tests that keep a core busy.
+# Tests that keep a core busy. ctest starts the highest COST first; the short unit tests fill the end.
 function(computes)
-  set_tests_properties(${ARGN} PROPERTIES PROCESSORS 2)
+  set_tests_properties(${ARGN} PROPERTIES RESOURCE_GROUPS cores:1 COST 2000)
 endfunction()
 
-# Tests that measure time, or use all cores.
+# Tests that measure time, or need all cores.
 function(alone)
   set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL ON)
 endfunction()
@@ -24,7 +25,7 @@ endfunction()
 function(unit_tests target)
   set(slow "Chaos.*:Shards.*:FoundPlans.*:DatabaseCluster.*")  # many seeds, or real elections
   set(timed "Loop.*")  # a turn of the event loop ends early when its process is preempted
-  set(options DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 PROCESSORS 2 LABELS)
+  set(options DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 RESOURCE_GROUPS cores:1 COST 1000 LABELS)
   gtest_discover_tests(${target} TEST_FILTER ${slow} ${options} unit)
   gtest_discover_tests(${target} TEST_FILTER ${timed} ${options} unit-quick RUN_SERIAL ON)
   gtest_discover_tests(${target} TEST_FILTER -${slow}:${timed} ${options} unit-quick)
