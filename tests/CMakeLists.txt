@@ -83,33 +83,33 @@ label("upgrades;quick" upgrades.versions)
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/.ci/format-check)
 set(lint ${CMAKE_SOURCE_DIR}/.ci/lint --build ${CMAKE_BINARY_DIR})
 add_test(NAME lint.scripts COMMAND ${lint} --only scripts)
-add_test(NAME lint.cpp COMMAND ${lint} --only cpp)
+# clang-tidy runs on all cores, and gets the time that the tests beside it leave.
+add_test(NAME lint.cpp COMMAND nice -n 19 ${lint} --only cpp)
 add_test(NAME lint.analyzer COMMAND ${lint} --only cpp --analyze)
 python_test(lint.self_test layering/lint_test.py)
 set_tests_properties(format lint.scripts lint.cpp lint.analyzer lint.self_test
                      PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 3600)
-alone(lint.cpp lint.analyzer)
+computes(lint.scripts lint.cpp)
+alone(lint.analyzer)
 label(long lint.analyzer)
 
-# The command line, against Debian's redis-server and a node with canned answers.
-foreach(side resp administration interactive)
-  python_test(cmd.cli_${side} cmd/cli_${side}_test.py $<TARGET_FILE:synchrodb-cli>
-              $<TARGET_FILE:stub_node>)
-endforeach()
-python_test(cmd.cli_watch cmd/cli_watch_test.py $<TARGET_FILE:synchrodb-cli>
-            $<TARGET_FILE:synchrodb-server>)
 add_subdirectory(bench/peers)
 if(SYNCHRODB_PYTHON)
-  foreach(name field_expiry transfer transfer_sources transfer_users transfer_verification)
+  # The command line, against Debian's redis-server, a node with canned answers, and real nodes.
+  foreach(side resp administration interactive)
+    python_test(cmd.cli_${side} cmd/cli_${side}_test.py $<TARGET_FILE:synchrodb-cli>
+                $<TARGET_FILE:stub_node>)
+  endforeach()
+  foreach(name watch field_expiry transfer transfer_sources transfer_users transfer_verification)
     python_test(cmd.cli_${name} cmd/cli_${name}_test.py $<TARGET_FILE:synchrodb-cli>
                 $<TARGET_FILE:synchrodb-server>)
   endforeach()
+  python_test(cmd.cluster cmd/cluster_test.py $<TARGET_FILE_DIR:synchrodb-server>)
+  python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:synchrodb-server>)
   add_subdirectory(python)
   add_subdirectory(notebooks)
 endif()
-python_test(cmd.cluster cmd/cluster_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 python_test(cmd.setup cmd/setup_test.py)
-python_test(platforms.arithmetic platforms/arithmetic_test.py $<TARGET_FILE:synchrodb-server>)
 python_test(cmd.container cmd/container_test.py $<TARGET_FILE_DIR:synchrodb-server>)
 if(TARGET manuals)
   python_test(packages.documents packages/documents_test.py ${CMAKE_BINARY_DIR})
@@ -168,19 +168,23 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
            determinism.with_defects_off determinism.two_builds)
 endif()
 
-# The real server, and those who mean it no good or have no manners. They mostly wait.
-foreach(side clients limits large peers tls certificates disks quiet memory names)
-  python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
-              $<TARGET_FILE:synchrodb-cli>)
-  label(edge edge.${side})
-endforeach()
 add_library(name_server MODULE net/name_server.cc)
 target_compile_features(name_server PRIVATE cxx_std_20)
-environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
+if(SYNCHRODB_BUILD_GRPC)
+  add_subdirectory(grpc)
+endif()
 
-# Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
-# Driven by the Python package.
+# These start their servers through the Python package (support/).
 if(SYNCHRODB_PYTHON)
+  # The real server, and those who mean it no good or have no manners. They mostly wait.
+  foreach(side clients limits large peers tls certificates disks quiet memory names)
+    python_test(edge.${side} edge/${side}_test.py $<TARGET_FILE:synchrodb-server>
+                $<TARGET_FILE:synchrodb-cli>)
+    label(edge edge.${side})
+  endforeach()
+  environment(edge.names NAME_SERVER_LIBRARY=$<TARGET_FILE:name_server>)
+
+  # Real processes that are killed, cut off, starved and damaged: each is a whole cluster under load.
   set(programs --server $<TARGET_FILE:synchrodb-server> --cli $<TARGET_FILE:synchrodb-cli>
                --sim $<TARGET_FILE:synchrodb-sim>)
   file(GLOB files CONFIGURE_DEPENDS cluster/*_test.py)
@@ -198,9 +202,6 @@ if(SYNCHRODB_PYTHON)
   label("upgrades;real-time;long" upgrades.node_by_node)
   set_tests_properties(upgrades.node_by_node PROPERTIES TIMEOUT 1800
     SKIP_REGULAR_EXPRESSION "this clone does not have commit")
-endif()
 
-add_subdirectory(clients)
-if(SYNCHRODB_BUILD_GRPC)
-  add_subdirectory(grpc)
+  add_subdirectory(clients)
 endif()
