@@ -55,7 +55,7 @@ class Sentinel(RedisPyTest):
         self.assertEqual(message, f"mymaster {host} {old} {host} {new}")
 
     def test_patterns_without_a_password_hear_of_a_lost_master_and_of_nothing_else(self):
-        node = self.follower()
+        leader, node = self.cluster.leader(), self.follower()  # while no node needs a password
         admin = self.connect(node)
         host, old = admin.sentinel_get_master_addr_by_name("mymaster")
         self.addCleanup(admin.execute_command, "CONFIG SET", "requirepass", "",
@@ -69,7 +69,7 @@ class Sentinel(RedisPyTest):
             events.psubscribe("*")
             self.assertEqual(heard(), ("*", 1))
             self.assertEqual(admin.publish("news", "private"), 0)
-            self.cluster.kill_leader()
+            self.cluster.kill(leader)
             self.assertEqual(heard(), ("+sdown", f"master mymaster {host} {old}"))
             _, new = admin.sentinel_get_master_addr_by_name("mymaster")
             self.assertEqual(heard(), ("+switch-master", f"mymaster {host} {old} {host} {new}"))

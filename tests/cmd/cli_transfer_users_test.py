@@ -60,9 +60,11 @@ class Users(Isolated):
         self.imported(self.url, "--users")
         scan = ("SYNCHRODB.SCAN", 0, "", "", 10)
         self.assertIn("session:secret", str(self.login(self.port, "reader")(*scan)))
-        for name, words in [("sessions", scan), ("selected", scan),
-                            ("sessions", ("DELEX", "session:secret")),
-                            ("appender", ("HEXPIRE", "audit", 0, "FIELDS", 1, "entry"))]:
+        denied = [("sessions", scan), ("selected", scan), ("sessions", ("DELEX", "session:secret"))]
+        expire_field = ("HEXPIRE", "audit", 0, "FIELDS", 1, "entry")
+        if source("COMMAND", "INFO", "hexpire") == [None]:  # else the source allows it too
+            denied.append(("appender", expire_field))
+        for name, words in denied:
             with self.assertRaises(redis.exceptions.NoPermissionError):
                 self.login(self.port, name)(*words)
 
