@@ -33,13 +33,13 @@ Process::Process(const Surroundings& world, std::uint32_t index, NodeId id, Serv
       random_(world.streams.stream("raft", index)),
       noise_(world.streams.stream("server", index)),
       broken_([this](const std::string& what) {
-        world_.broken_rule("n" + std::to_string(id_.value) + " " + what);
+        world_.broken_rule(violation_at(id_, "protocol-rule", what));
       }),
       transport_(world.network.attach(id, owner_, clock_)) {
   for (GroupId group = kMetaGroup; group.value <= world.oracles.groups(); group = group.next()) {
     broken_in_.emplace_back([this, group](const std::string& what) {
-      world_.broken_rule(about_group(group, world_.oracles.groups()) + "n" +
-                         std::to_string(id_.value) + " " + what);
+      world_.broken_rule(
+          in_group(group, world_.oracles.groups(), violation_at(id_, "protocol-rule", what)));
     });
     durability_.emplace_back(broken_in_.back());
   }
@@ -163,7 +163,7 @@ void Process::judge_shutdown() {
   graceful_sigterm_ = sigterm_;
   const auto contradict = [this](const std::string& what) {
     world_.contradicted(
-        {"graceful-shutdown", host_of(id_) + " got SIGTERM in a calm cluster, and " + what});
+        violation_at(id_, "graceful-shutdown", "got SIGTERM in a calm cluster, and " + what));
   };
   for (const Replica* replica : replicas()) {
     if (!leads(replica->group()) || replica->protocol().configuration().voters.size() < 2) continue;

@@ -45,8 +45,8 @@ struct Surroundings {
   Behaviour* behaviour = nullptr;
   WorkCosts work;
   std::int64_t audited_bytes_per_second = 0;  // of RecoveryAudit
-  // Told of each breach of sim/rules/, in words that begin with the node's name.
-  std::function<void(std::string)> broken_rule = {};
+  // Told of each breach of sim/rules/.
+  std::function<void(const Violation&)> broken_rule = {};
   // Told when a property of sim/plan/property_table.h does not hold.
   std::function<void(const Violation&)> contradicted = {};
   // Conditions::calm_since().

@@ -67,8 +67,9 @@ class AtomicityDrill final : public Drill {
     if (!served(reply)) return false;
     SOMETIMES(site_.cluster.groups() > 1, "keys of several groups were read amid their write");
     if (!is_whole(*reply)) {
-      site_.violate("atomicity", reader_->name() + " answered " + spelled(command) + " with " +
-                                     spelled(*reply) + ", a part of a write");
+      site_.violate(
+          "atomicity", reader_->id(),
+          "answered " + spelled(command) + " with " + spelled(*reply) + ", a part of a write");
     }
     return true;
   }
@@ -81,8 +82,9 @@ class AtomicityDrill final : public Drill {
     reader_->ask({"UNWATCH"});
     if (!served(read) || (!read->is_nil() && parse_integer(read->text()) >= written->number()))
       return;
-    site_.violate("stale-read", reader_->name() + " showed a watched counter as " + spelled(*read) +
-                                    " after it was " + spelled(*written));
+    site_.violate(
+        "stale-read", reader_->id(),
+        "showed a watched counter as " + spelled(*read) + " after it was " + spelled(*written));
   }
 
   bool is_whole(const Reply& reply) const {

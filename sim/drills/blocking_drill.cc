@@ -108,9 +108,9 @@ class BlockingDrill final : public Drill {
     if (!served(reply)) return;
     SOMETIMES(site_.calm.settled_since(sent, producer_->node()), "a wait's timeout was timed");
     if (reply->is_nil() && site_.now() - sent >= timeout * 4 / 5) return;
-    site_.violate("wrong-answer", producer_->name() + " answered " + spelled(command) + " with " +
-                                      spelled(*reply) + " after " +
-                                      std::to_string((site_.now() - sent).ns / 1'000'000) + " ms");
+    site_.violate("wrong-answer", producer_->id(),
+                  "answered " + spelled(command) + " with " + spelled(*reply) + " after " +
+                      std::to_string((site_.now() - sent).ns / 1'000'000) + " ms");
   }
 
   // Each has reached its queue before the next is sent, if the cluster is settled.
@@ -192,7 +192,7 @@ class BlockingDrill final : public Drill {
       if (!order_is_owed() || site_.stopped || !waiter.client->open()) return false;
       const Duration extra = due.extra + (is_settled() ? Duration{} : kHeldBack);
       if (site_.calm.overdue(waiter.client->node(), due.sent, due.from, extra)) {
-        site_.violate("blocking-order", waiter.client->name() + " did not serve " + due.what);
+        site_.violate("blocking-order", waiter.client->id(), "did not serve " + due.what);
         return false;
       }
       site_.machine.sleep(milliseconds(10));

@@ -227,8 +227,9 @@ class CachingDrill final : public Drill {
   void judge(const std::string& although) {
     const bool missing = listener().waits_in_vain([this] { return !cached_ || !reader_->open(); });
     if (missing && !reader_->in_transit()) {
-      site_.violate("stale-cache", reader_->name() + " did not invalidate " + key_ + " = " +
-                                       value_ + " (" + spelled(mode_) + "), although " + although);
+      site_.violate("stale-cache", reader_->id(),
+                    "did not invalidate " + key_ + " = " + value_ + " (" + spelled(mode_) +
+                        "), although " + although);
     }
     cached_ = false;
   }

@@ -335,10 +335,10 @@ void Calm::judge_first_commit(GroupId id, const Process& leader, TrueTime now) {
   group.could_commit_since = std::min(group.could_commit_since, now);
   const Duration waited = now - group.could_commit_since;
   if (waited <= bounds_.lease + bounds_.heartbeat * 2 + bounds_.command) return;
-  world_.contradicted({"promptness", about_group(id, world_.oracles.groups()) +
-                                         host_of(leader.id()) + " has committed nothing for " +
-                                         std::to_string(waited.ns / 1'000'000) +
-                                         " ms, although its followers have an entry of its term"});
+  const std::string what = "has committed nothing for " + std::to_string(waited.ns / 1'000'000) +
+                           " ms, although its followers have an entry of its term";
+  world_.contradicted(
+      in_group(id, world_.oracles.groups(), violation_at(leader.id(), "promptness", what)));
 }
 
 void Calm::judge_feature_level(TrueTime now) const {

@@ -97,19 +97,18 @@ std::optional<Reply> Conversation::receive(const std::optional<Due>& due) {
     if (abandoned_ || !due || !site_.calm.overdue(node_, due->sent, due->from, due->extra))
       continue;
     abandoned_ = true;
-    site_.violate(due->property, name() + " has not answered " + due->what + " for " +
-                                     std::to_string((site_.now() - due->from).ns / 1'000'000) +
-                                     " ms in a calm cluster, where a command takes at most " +
-                                     std::to_string(site_.calm.bounds().command.ns / 1'000'000) +
-                                     " ms");
+    site_.violate(due->property, id(),
+                  "has not answered " + due->what + " for " +
+                      std::to_string((site_.now() - due->from).ns / 1'000'000) +
+                      " ms in a calm cluster, where a command takes at most " +
+                      std::to_string(site_.calm.bounds().command.ns / 1'000'000) + " ms");
   }
   return std::nullopt;
 }
 
 std::optional<Reply> Conversation::judged(const Words& command, std::optional<Reply> reply) const {
   if (!reply || !reply->is_error() || is_refusal(*reply)) return reply;
-  site_.violate("wrong-answer",
-                name() + " answered " + spelled(command) + " with " + reply->text());
+  site_.violate("wrong-answer", id(), "answered " + spelled(command) + " with " + reply->text());
   return reply;
 }
 
@@ -148,7 +147,7 @@ std::optional<Reply> Conversation::transact(ClientConnection::Commands commands)
 void Conversation::listen(Duration length) {
   const Instant end = site_.machine.clock.now() + length;
   const std::optional<Reply> reply = abandoned_ ? std::nullopt : next_reply(end);
-  if (reply) site_.violate("reply-order", name() + " sent " + spelled(*reply) + " unasked");
+  if (reply) site_.violate("reply-order", id(), "sent " + spelled(*reply) + " unasked");
   sleep_until(site_.machine.fibers, end);
 }
 

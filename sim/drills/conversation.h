@@ -43,6 +43,7 @@ class Conversation {
                std::uint16_t port = kForwardPort);
 
   Process& node() const { return node_; }
+  NodeId id() const { return id_; }
   std::string name() const { return host_of(id_); }
   // False once it is closed, its node has died, or a reply was waited for in vain.
   bool open() const;

@@ -50,8 +50,8 @@ class DeletedUserDrill final : public Drill {
     former.receive();
     const std::optional<Reply> deleted = root_->ask({"ACL", "DELUSER", spare});
     if (deleted != Reply::integer(1)) return;
-    site_.violate("access-control",
-                  former.name() + " let " + name_ + " create a user after its deletion");
+    site_.violate("access-control", former.id(),
+                  "let " + name_ + " create a user after its deletion");
   }
 
   // A node that has just started, and has not heard of the cluster's users yet. Null: none came.
@@ -77,8 +77,8 @@ class DeletedUserDrill final : public Drill {
     if (!served(former.receive())) return;
     former.send({{"READONLY"}, {"GET", kKey}});
     if (!former.receive() || former.receive() != Reply::bulk(name_)) return;
-    site_.violate("access-control",
-                  former.name() + " let " + name_ + " read what was written after its deletion");
+    site_.violate("access-control", former.id(),
+                  "let " + name_ + " read what was written after its deletion");
   }
 
   DrillSite& site_;

@@ -41,6 +41,10 @@ void DrillSite::violate(const char* property, std::string detail) const {
   world.contradicted({property, std::move(detail)});
 }
 
+void DrillSite::violate(const char* property, NodeId node, const std::string& what) const {
+  world.contradicted(violation_at(node, property, what));
+}
+
 bool has_applied(const Process& node, const Commits& commits) {
   GroupId group;
   return std::ranges::all_of(commits, [&](Index commit) {

@@ -36,6 +36,7 @@ class DrillSite {
   Process* any_node(bool older_too = false);
   Commits commits() const;
   void violate(const char* property, std::string detail) const;
+  void violate(const char* property, NodeId node, const std::string& what) const;
 
   const Surroundings& world;
   Cluster& cluster;

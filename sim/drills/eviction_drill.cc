@@ -24,8 +24,9 @@ class EvictionDrill final : public Drill {
     }
     const std::optional<Reply> found = spared.size() > 1 ? client_->ask(spared) : std::nullopt;
     if (served(found) && found->number() != std::ssize(spared) - 1) {
-      site_.violate("eviction", client_->name() + " answered " + spelled(spared) + " with " +
-                                    spelled(*found) + ", although these keys have no expiry");
+      site_.violate("eviction", client_->id(),
+                    "answered " + spelled(spared) + " with " + spelled(*found) +
+                        ", although these keys have no expiry");
     }
     keys_.insert(keys_.begin(), "DEL");
     client_->ask(keys_);
@@ -79,7 +80,7 @@ class EvictionDrill final : public Drill {
       site_.machine.sleep(milliseconds(10));
     } while (owes_eviction() && site_.now() - began <= allowed);
     if (owes_eviction())
-      site_.violate("eviction", host_of(leader->id()) + " is above maxmemory and evicts nothing");
+      site_.violate("eviction", leader->id(), "is above maxmemory and evicts nothing");
     set_limits(false);
   }
 

@@ -65,9 +65,9 @@ class ExpiryDrill final : public Drill {
     if (!before || !group_time_ms() || !served(reply)) return false;
     for (std::size_t i = 0; i < kKeys; ++i) {
       if (reply->elements().at(i).is_nil() || *before <= expiries_ms_[i]) continue;
-      site_.violate("expired-key-read", client_->name() + " showed " + read_[i + 1] + " at least " +
-                                            std::to_string(*before - expiries_ms_[i]) +
-                                            " ms after its time");
+      site_.violate("expired-key-read", client_->id(),
+                    "showed " + read_[i + 1] + " at least " +
+                        std::to_string(*before - expiries_ms_[i]) + " ms after its time");
     }
     const bool all_gone = reply->elements().back().is_nil();
     SOMETIMES(reply->elements().front().is_nil() && !all_gone, "a read fell between two expiries");

@@ -38,9 +38,10 @@ class FailoverDrill final : public Drill {
     site_.calm.look();
     SOMETIMES(true, "a follower saw its leader's process die");
     if (!follows()) return;
-    site_.violate("fast-failover", host_of(follower->id()) + " still follows " + host_of(id) + " " +
-                                       std::to_string(allowed.ns / milliseconds(1).ns) +
-                                       " ms after its connections closed");
+    site_.violate("fast-failover", follower->id(),
+                  "still follows " + host_of(id) + " " +
+                      std::to_string(allowed.ns / milliseconds(1).ns) +
+                      " ms after its connections closed");
   }
 
  private:

@@ -66,10 +66,10 @@ class FieldExpiryDrill final : public Drill {
       SOMETIMES(got == kAbsent && owed != kAbsent, "a field of a hash expired");
       if (got == kAbsent) expiries_.erase(i);
       if (right) continue;
-      site_.violate("wrong-answer", client_->name() + " gave field " + std::to_string(i) + " of " +
-                                        key_ + " the expiry " + std::to_string(got) +
-                                        " instead of " + std::to_string(owed) + ", at " +
-                                        std::to_string(now_ms));
+      site_.violate("wrong-answer", client_->id(),
+                    "gave field " + std::to_string(i) + " of " + key_ + " the expiry " +
+                        std::to_string(got) + " instead of " + std::to_string(owed) + ", at " +
+                        std::to_string(now_ms));
     }
   }
 
@@ -118,8 +118,8 @@ class FieldExpiryDrill final : public Drill {
     for (std::size_t i = 0; i < kFields; ++i) {
       const std::int64_t got = reply->elements().at(i).number();
       if (got == kAbsent || (expiries_.contains(i) && got == expiries_.at(i))) continue;
-      site_.violate("wrong-answer", client_->name() + " showed field " + std::to_string(i) +
-                                        " of " + key_ + " as it no longer is");
+      site_.violate("wrong-answer", client_->id(),
+                    "showed field " + std::to_string(i) + " of " + key_ + " as it no longer is");
     }
   }
 

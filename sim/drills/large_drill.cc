@@ -180,10 +180,10 @@ class LargeDrill final : public Drill {
     SOMETIMES(true, "a large collection was read whole");
     if (found == expected) return;
     const auto [got, owed] = std::ranges::mismatch(found, expected);
-    site_.violate("wrong-answer", client_->name() + " answered " + spelled(command) + " with " +
-                                      (got == found.end() ? "nothing" : *got) +
-                                      " in the place of " +
-                                      (owed == expected.end() ? "nothing" : *owed));
+    site_.violate("wrong-answer", client_->id(),
+                  "answered " + spelled(command) + " with " +
+                      (got == found.end() ? "nothing" : *got) + " in the place of " +
+                      (owed == expected.end() ? "nothing" : *owed));
   }
 
   DrillSite& site_;

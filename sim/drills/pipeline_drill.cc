@@ -199,9 +199,9 @@ class PipelineDrill final : public Drill {
       const std::string value = reply->is_nil() ? "" : reply->text();
       const std::string before = std::exchange(logs_.at(log).read_stale, value);
       if (!site_.one_group() || value.starts_with(before)) continue;
-      std::string what = stale_reader_->name() + " showed " + key_of(log);
+      std::string what = "showed " + key_of(log);
       what.append(" as \"").append(before).append("\", and then as \"").append(value).append("\"");
-      site_.violate("readonly-reads", what);
+      site_.violate("readonly-reads", stale_reader_->id(), what);
     }
   }
 

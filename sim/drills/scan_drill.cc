@@ -75,7 +75,7 @@ class ScanDrill final : public Drill {
   void note_found(const std::string& key) {
     owed_.erase(key);
     if (deleted_.contains(key) && !fill_in_doubt_)
-      site_.violate("scan", client_->name() + " returned " + key + " after it was deleted");
+      site_.violate("scan", client_->id(), "returned " + key + " after it was deleted");
   }
 
   void empty_slot_of(const std::string& key) {
@@ -90,8 +90,9 @@ class ScanDrill final : public Drill {
   void end_scan() const {
     SOMETIMES(!deleted_.empty(), "a scan went on from a slot that had been emptied");
     if (owed_.empty()) return;
-    site_.violate("scan", client_->name() + " ended a scan without " + *owed_.begin() +
-                              ", which was there from its first call to its last");
+    site_.violate("scan", client_->id(),
+                  "ended a scan without " + *owed_.begin() +
+                      ", which was there from its first call to its last");
   }
 
   DrillSite& site_;

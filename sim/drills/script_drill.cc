@@ -75,8 +75,9 @@ class ScriptDrill final : public Drill {
   }
 
   void lost(const Words& command, const Reply& reply, const std::string& what) const {
-    site_.violate("script-lost", client_->name() + " answered " + spelled(command) + " with " +
-                                     spelled(reply) + ", although " + what + " was loaded");
+    site_.violate("script-lost", client_->id(),
+                  "answered " + spelled(command) + " with " + spelled(reply) + ", although " +
+                      what + " was loaded");
   }
 
   DrillSite& site_;

@@ -84,7 +84,7 @@ class ServerDrill final : public Drill {
   }
 
   void violate(const char* property, const std::string& what) const {
-    site_.violate(property, client_->name() + " " + what);
+    site_.violate(property, client_->id(), what);
   }
 
   void inquire(const Inquiry& inquiry) {

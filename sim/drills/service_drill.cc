@@ -72,8 +72,8 @@ class ServiceDrill final : public Drill {
   }
 
   void refused(const Words& command, const char* although) const {
-    site_.violate("upgrade", client_->name() + " refused " + spelled(command) +
-                                 " as too new, although " + although);
+    site_.violate("upgrade", client_->id(),
+                  "refused " + spelled(command) + " as too new, although " + although);
   }
 
   DrillSite& site_;

@@ -27,8 +27,8 @@ class ShutdownDrill final : public Drill {
     while (client.in_transit() && !site_.stopped) site_.machine.sleep(kLook);
     SOMETIMES(client.has_input(), "a shutdown ended a client's wait");
     if (client.has_input() || site_.stopped) return;
-    site_.violate("graceful-shutdown",
-                  client.name() + " got SIGTERM in a calm cluster, and left BLPOP unanswered");
+    site_.violate("graceful-shutdown", client.id(),
+                  "got SIGTERM in a calm cluster, and left BLPOP unanswered");
   }
 
  private:

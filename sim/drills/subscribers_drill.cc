@@ -44,7 +44,7 @@ class SubscribersDrill final : public Drill {
 
  private:
   void violate(const std::string& what) const {
-    site_.violate("subscriber-count", observer_->name() + " " + what + ", asked by " + asked_by_);
+    site_.violate("subscriber-count", observer_->id(), what + ", asked by " + asked_by_);
   }
 
   bool is_settled_since(TrueTime time, const Conversation& at) {
@@ -98,8 +98,7 @@ class SubscribersDrill final : public Drill {
     } while (subscriber.open() && !site_.stopped && site_.now() < end);
     if (!subscriber.open() && subscriber.node().running() && subscriber.node().life() == life &&
         is_settled_since(subscribed, subscriber)) {
-      site_.violate("subscriber-count",
-                    subscriber.name() + " closed a subscriber in a calm cluster");
+      site_.violate("subscriber-count", subscriber.id(), "closed a subscriber in a calm cluster");
     }
   }
 

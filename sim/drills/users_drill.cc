@@ -116,9 +116,9 @@ class UsersDrill final : public Drill {
   }
 
   void violated(const std::string& command, const Reply& reply) const {
-    site_.violate("access-control", user_->name() + " answered " + command + " with " +
-                                        spelled(reply) + ", and " + name() + " has the key " +
-                                        key_of(grants_.size()));
+    site_.violate("access-control", user_->id(),
+                  "answered " + command + " with " + spelled(reply) + ", and " + name() +
+                      " has the key " + key_of(grants_.size()));
   }
 
   static constexpr std::size_t kMaxGrants = 16;

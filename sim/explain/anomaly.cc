@@ -1,13 +1,11 @@
 #include "sim/explain/anomaly.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <iterator>
 
 #include "sim/check/check.h"
 #include "sim/check/transactions/check_transactions.h"
-#include "sim/oracle/named_group.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -107,15 +105,6 @@ std::vector<SeenOperation> transactions_of(const TransactionHistory& history,
   return seen;
 }
 
-// "n3 leads …": many details begin with whom they are about.
-std::optional<std::uint32_t> node_named_first(std::string_view detail) {
-  if (detail.size() < 2 || detail[0] != 'n') return std::nullopt;
-  std::uint32_t number = 0;
-  const auto parsed = std::from_chars(detail.data() + 1, detail.data() + detail.size(), number);
-  if (parsed.ec != std::errc{} || number == 0) return std::nullopt;
-  return number - 1;
-}
-
 }  // namespace
 
 std::vector<SeenOperation> operations_of(const RecordedHistory& recorded, std::uint32_t clients) {
@@ -161,9 +150,11 @@ void accuse_answered(const RunLog& log, std::vector<SeenOperation>& operations) 
 
 Anomaly find_anomaly(const RunResult& result, const RunLog& log,
                      const std::vector<SeenOperation>& operations) {
-  const NamedGroup named = group_named_first(result.detail);
+  // A checker outside of the world may have given the run another verdict.
+  const Violation seen =
+      log.violation().property == result.violated ? log.violation() : Violation{};
   Anomaly found;
-  found.group = named.group.value;
+  found.group = seen.group.value;
   for (const SeenOperation& each : operations) {
     if (!each.wrong) continue;
     found.begin_ns = std::min(found.begin_ns.value_or(each.begin_ns), each.begin_ns);
@@ -177,7 +168,7 @@ Anomaly find_anomaly(const RunResult& result, const RunLog& log,
     found.time_ns = found.begin_ns = line->time_ns;
     break;
   }
-  found.node = node_named_first(named.rest);
+  if (seen.node) found.node = static_cast<std::uint32_t>(seen.node.value - 1);
   return found;
 }
 

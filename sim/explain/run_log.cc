@@ -27,6 +27,10 @@ void RunLog::watch(RunOptions& options) {
     entries_.emplace_back(kept);
     if (before) before(event);
   };
+  options.violation = [this, before = std::move(options.violation)](const Violation& violation) {
+    violation_ = violation;
+    if (before) before(violation);
+  };
 }
 
 }  // namespace synchrodb::sim

@@ -23,6 +23,8 @@ class RunLog {
   void watch(RunOptions& options);
 
   const std::vector<LogEntry>& entries() const { return entries_; }
+  // What the world held against the run; without a property if it found nothing.
+  const Violation& violation() const { return violation_; }
 
   // What the types of messages and the texts of a protocol point into; all other words are
   // literals.
@@ -33,6 +35,7 @@ class RunLog {
   const char* keep(const char* text) { return words_->insert(text).first->c_str(); }
 
   std::vector<LogEntry> entries_;
+  Violation violation_;
   std::shared_ptr<Words> words_ = std::make_shared<Words>();
 };
 

@@ -10,7 +10,7 @@ constexpr Duration kLongestLag = seconds(8);
 
 }  // namespace
 
-std::optional<std::string> ReadinessWatch::look(TrueTime now) {
+std::optional<Violation> ReadinessWatch::look(TrueTime now) {
   const bool probes = now >= next_probe_;
   if (probes) next_probe_ = now + seconds(1);
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
@@ -24,7 +24,7 @@ std::optional<std::string> ReadinessWatch::look(TrueTime now) {
     if (!is_cut_off(process)) machine.in_touch = now;
     if (!probes) continue;
     if (auto wrong = probe(process, machine, now))
-      return host_of(process.id()) + " says that it is ready, but " + *wrong;
+      return violation_at(process.id(), "readiness", "says that it is ready, but " + *wrong);
   }
   return std::nullopt;
 }
@@ -67,14 +67,14 @@ std::optional<std::string> ReadinessWatch::probe(Process& process, Machine& mach
   return std::nullopt;
 }
 
-std::string ReadinessWatch::unready_member() const {
+std::optional<Violation> ReadinessWatch::unready_member() const {
   for (const NodeId id : cluster_.configuration(kMetaGroup).members()) {
     const Process* process = cluster_.find(id);
     if (process == nullptr || process->parts() == nullptr) continue;
     const std::string why_not = process->parts()->health->why_not_ready();
-    if (!why_not.empty()) return host_of(id) + " is not ready: " + why_not;
+    if (!why_not.empty()) return violation_at(id, "liveness", "is not ready: " + why_not);
   }
-  return "";
+  return std::nullopt;
 }
 
 }  // namespace synchrodb::sim

@@ -19,9 +19,9 @@ class ReadinessWatch {
       : cluster_(cluster), network_(network), machines_(cluster.size()) {}
 
   // Whenever a fault begins or ends, and now and then. Why a node that says it is ready is not.
-  std::optional<std::string> look(TrueTime now);
-  // What a running member says that is not ready; empty: all are.
-  std::string unready_member() const;
+  std::optional<Violation> look(TrueTime now);
+  // A running member that is not ready, with its reason.
+  std::optional<Violation> unready_member() const;
 
  private:
   // What a node had heard of its leader's commit in the first group.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/oracle/named_group.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -38,14 +38,14 @@ ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const
       misses_(workload.services().size()),
       groups_(groups > 1 ? groups : 0) {}
 
-std::optional<std::string> ServiceWatch::look(TrueTime now) {
+std::optional<Violation> ServiceWatch::look(TrueTime now) {
   look_at_placement(now);
-  std::optional<std::string> client = unserved_client(now);
-  std::optional<std::string> group = leaderless_group(now);
+  std::optional<Violation> client = unserved_client(now);
+  std::optional<Violation> group = leaderless_group(now);
   return client ? client : group;
 }
 
-std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
+std::optional<Violation> ServiceWatch::leaderless_group(TrueTime now) {
   const TrueTime before{now.ns - patience_.ns};
   GroupId group;
   for (Leadership& leadership : groups_) {
@@ -61,8 +61,10 @@ std::optional<std::string> ServiceWatch::leaderless_group(TrueTime now) {
         placed ? majority_of(leadership, before) : majority_since(before);
     const auto is_unsettled = [&](NodeId node) { return leadership.unsettled[node] > before; };
     if (majority.empty() || std::ranges::any_of(majority, is_unsettled)) continue;
-    return about_group(group, groups_.size()) + "there was no leader" +
-           despite(now - std::exchange(leadership.led, now), majority);
+    return in_group(
+        group, groups_.size(),
+        {"majority-not-served",
+         "there was no leader" + despite(now - std::exchange(leadership.led, now), majority)});
   }
   return std::nullopt;
 }
@@ -143,7 +145,7 @@ bool ServiceWatch::is_linked_to_all(std::uint32_t machine, const std::vector<std
   });
 }
 
-std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
+std::optional<Violation> ServiceWatch::unserved_client(TrueTime now) {
   const TrueTime lately = std::exchange(looked_, now);
   for (std::size_t i = 0; i < connected_.size(); ++i) {
     const Service& service = workload_.services()[i];
@@ -157,7 +159,8 @@ std::optional<std::string> ServiceWatch::unserved_client(TrueTime now) {
     const std::int64_t since = overdue ? *asked : misses_[i].first.ns;
     told_ = now;
     for (Misses& misses : misses_) misses.count = 0;
-    return "no " + service.name + " was served" + despite(Duration{now.ns - since}, majority);
+    return Violation{"majority-not-served", "no " + service.name + " was served" +
+                                                despite(Duration{now.ns - since}, majority)};
   }
   return std::nullopt;
 }

@@ -42,7 +42,7 @@ class ServiceWatch {
 
   // After each Conditions::look(). What was owed and not served, once for each outage; nothing: all
   // is well.
-  std::optional<std::string> look(TrueTime now);
+  std::optional<Violation> look(TrueTime now);
 
  private:
   // The looks, in a row but for short pauses, at which a connected client asked in vain.
@@ -70,8 +70,8 @@ class ServiceWatch {
     std::map<NodeId, TrueTime> unsettled;  // a node without the group, or with other members in it
   };
 
-  std::optional<std::string> unserved_client(TrueTime now);
-  std::optional<std::string> leaderless_group(TrueTime now);
+  std::optional<Violation> unserved_client(TrueTime now);
+  std::optional<Violation> leaderless_group(TrueTime now);
   // Whether a majority of its voters follows one leader, which runs and reaches them.
   bool is_led(GroupId group, TrueTime now) const;
   void note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const;

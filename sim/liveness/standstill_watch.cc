@@ -4,8 +4,8 @@
 
 namespace synchrodb::sim {
 
-std::optional<std::string> StandstillWatch::look(TrueTime now, const Leader& leader,
-                                                 const std::vector<Follower>& followers) {
+std::optional<Violation> StandstillWatch::look(TrueTime now, const Leader& leader,
+                                               const std::vector<Follower>& followers) {
   // A replica that was dropped may come back at an index at which it was seen before.
   std::erase_if(progress_, [&](const auto& known) {
     return std::ranges::count(followers, known.first, &Follower::machine) == 0;
@@ -21,11 +21,12 @@ std::optional<std::string> StandstillWatch::look(TrueTime now, const Leader& lea
     const Duration still = now - std::max(progress.at, each.undisturbed_since);
     if (still < patience_) continue;
     progress.at = now;
-    return "n" + std::to_string(each.id.value) + " has stood still at index " +
-           std::to_string(each.applied.value) + " for " + std::to_string(still.ns / 1'000'000) +
-           " ms, although n" + std::to_string(leader.id.value) + " leads term " +
-           std::to_string(leader.term.value) + ", reaches it, and has committed up to index " +
-           std::to_string(leader.commit.value);
+    return violation_at(
+        each.id, "follower-stands-still",
+        "has stood still at index " + std::to_string(each.applied.value) + " for " +
+            std::to_string(still.ns / 1'000'000) + " ms, although n" +
+            std::to_string(leader.id.value) + " leads term " + std::to_string(leader.term.value) +
+            ", reaches it, and has committed up to index " + std::to_string(leader.commit.value));
   }
   return std::nullopt;
 }

@@ -9,11 +9,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "consensus/types.h"
 #include "sim/kernel/true_time.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 
@@ -36,8 +36,8 @@ class StandstillWatch {
   };
 
   // To be called now and then, with all members that run. Who stands still, told once each time.
-  std::optional<std::string> look(TrueTime now, const Leader& leader,
-                                  const std::vector<Follower>& followers);
+  std::optional<Violation> look(TrueTime now, const Leader& leader,
+                                const std::vector<Follower>& followers);
 
  private:
   // How it was when a follower last got on, or was not behind.

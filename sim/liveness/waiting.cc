@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/oracle/named_group.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -51,15 +51,17 @@ void Nemesis::watch_impostor(std::uint64_t serial) {
   const Active* active = find(serial);
   if (active == nullptr) return;
   const BareServer& impostor = *active->impostor;
-  const std::string name = host_of(impostor.machine().id()) + " has lost its folder, and ";
-  if (impostor.took_part()) return world_.contradicted({"lost-folder-served", name + "takes part"});
+  const auto contradict = [&](const std::string& what) {
+    world_.contradicted(violation_at(impostor.machine().id(), "lost-folder-served",
+                                     "has lost its folder, and " + what));
+  };
+  if (impostor.took_part()) return contradict("takes part");
   if (const ServerParts* parts = impostor.parts()) {
     SOMETIMES(parts->fence.closed(), "a node with an empty folder was kept out");
     const bool met = std::ranges::any_of(parts->book.all(), [&](const NodeAddress& other) {
       return parts->transport.silence_of(other.node).has_value();
     });
-    if (met)
-      return world_.contradicted({"lost-folder-served", name + "another node has let it in"});
+    if (met) return contradict("another node has let it in");
   }
   world_.kernel.after(kBetweenLooksAtImpostor, [this, serial] { watch_impostor(serial); });
 }

@@ -24,9 +24,9 @@ bool is_done_in(const Configuration& members, const ConfigurationChange& step) {
 }
 
 Violation untrue(const ConfigurationChange& step, NodeId asked, const std::string& what) {
-  return {"operator-command", host_of(asked) + " was asked to " +
-                                  (step.remove.empty() ? "add " : "remove ") +
-                                  host_of(subject_of(step)) + ", and " + what};
+  return violation_at(asked, "operator-command",
+                      std::string("was asked to ") + (step.remove.empty() ? "add " : "remove ") +
+                          host_of(subject_of(step)) + ", and " + what);
 }
 
 }  // namespace

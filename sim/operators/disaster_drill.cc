@@ -87,9 +87,14 @@ std::map<std::string, std::string> save_at_rest(Cluster& cluster,
 void DisasterDrill::start(std::function<void()> done) {
   machine_.fibers.spawn("disaster", [this, done = std::move(done)] {
     const Result<> ended = run();
-    if (!ended) world_.contradicted({"disaster-recovery", ended.error().message});
+    if (!ended) world_.contradicted({"disaster-recovery", ended.error().message, blamed_});
     done();
   });
+}
+
+Error DisasterDrill::blame(NodeId node, const std::string& what) {
+  blamed_ = node;
+  return wrong(host_of(node) + " " + what);
 }
 
 Result<> DisasterDrill::run() {
@@ -125,7 +130,7 @@ Result<> DisasterDrill::run() {
   // A snapshot that a fault has damaged is refused, rightly, and such a log is reported.
   if (!backup) {
     if (world_.oracles.first().disk_struck(witness.index())) return {};
-    return wrong(host_of(witness.id()) + " gave no backup: " + backup.error().message);
+    return blame(witness.id(), "gave no backup: " + backup.error().message);
   }
   if (in_place && world_.oracles.first().disk_struck(witness.index())) return {};
   const Result<> founded =
@@ -240,7 +245,7 @@ Result<> DisasterDrill::judge(const Keys& before) {
 }
 
 // Each node has all keys. With limited copies, all nodes together have them.
-Result<> DisasterDrill::compare_keys(const Keys& before) const {
+Result<> DisasterDrill::compare_keys(const Keys& before) {
   Keys together;
   for (const BareServer* member : members_) {
     Keys after;
@@ -254,10 +259,10 @@ Result<> DisasterDrill::compare_keys(const Keys& before) const {
     }
     const auto [lost, found] = std::ranges::mismatch(before, after);
     if (lost == before.end() && found == after.end()) continue;
-    return wrong(host_of(member->machine().id()) + " of the new cluster has " +
-                 std::to_string(after.size()) + " keys, the old one had " +
-                 std::to_string(before.size()) + ", and they differ at " +
-                 (lost != before.end() ? lost : found)->first);
+    return blame(member->machine().id(),
+                 "of the new cluster has " + std::to_string(after.size()) +
+                     " keys, the old one had " + std::to_string(before.size()) +
+                     ", and they differ at " + (lost != before.end() ? lost : found)->first);
   }
   return {};
 }
@@ -270,7 +275,7 @@ Result<> DisasterDrill::await_ready(const BareServer& server) {
         machine_.why_not_ready(node).value_or(server.failure() + "; it does not answer");
     if (why_not.empty()) return {};
     if (machine_.clock.now() > deadline)
-      return wrong(host_of(node) + " of the new cluster is not ready: " + why_not);
+      return blame(node, "of the new cluster is not ready: " + why_not);
   }
 }
 

@@ -35,13 +35,17 @@ class DisasterDrill {
  private:
   using Keys = std::map<std::string, std::string>;
 
+  // Makes the error that ends the drill with a violation at this node.
+  Error blame(NodeId node, const std::string& what);
+  Error not_kept_out(const BareServer& server, const std::string& what);
+
   // Each returns what went wrong, and parks.
   Result<> run();
   Result<> restore(const Backup& backup);
   Result<> recover_in_place(BareServer& survivor);
   Result<Backup> recover_to_backup(BareServer& survivor);
   Result<> judge(const Keys& before);
-  Result<> compare_keys(const Keys& before) const;
+  Result<> compare_keys(const Keys& before);
   Result<> await_ready(const BareServer& server);
   Result<> write_and_read(const BareServer& server);
   Result<> add_member();
@@ -64,6 +68,7 @@ class DisasterDrill {
   Cluster& cluster_;
   OperatorMachine machine_;
   Way way_;
+  NodeId blamed_;
   bool keeps_groups_ = false;  // the restore has the option `copies`
   Configuration old_members_;
   // A member that was added before its first start has an empty folder, and may join any cluster.

@@ -18,12 +18,11 @@ void start_as_founder(BareServer& server) {
   server.start(options);
 }
 
-Error not_kept_out(const BareServer& server, const char* what) {
-  return {ErrorCode::kInvalid,
-          host_of(server.machine().id()) + " has lost its folder with a majority, and " + what};
-}
-
 }  // namespace
+
+Error DisasterDrill::not_kept_out(const BareServer& server, const std::string& what) {
+  return blame(server.machine().id(), "has lost its folder with a majority, and " + what);
+}
 
 // The members are the initial voters, their disks are whole, and the witness has met them all.
 bool DisasterDrill::can_lose_folders(Process& witness) {

@@ -65,11 +65,11 @@ void RollingRestart::judge_ready(const Process& process, const std::vector<Index
     const Process* leader = cluster_.leader(replica->group());
     if (status.applied >= wanted || leader == nullptr || leader->id() != status.leader) continue;
     if (status.leader_commit < wanted) continue;  // it has only had late messages
-    world_.contradicted({"readiness", host_of(process.id()) +
-                                          " is ready after its restart, and has applied entry " +
-                                          std::to_string(status.applied.value) + " of the " +
-                                          std::to_string(wanted.value) +
-                                          " that were committed before"});
+    world_.contradicted(violation_at(process.id(), "readiness",
+                                     "is ready after its restart, and has applied entry " +
+                                         std::to_string(status.applied.value) + " of the " +
+                                         std::to_string(wanted.value) +
+                                         " that were committed before"));
   }
 }
 

@@ -39,9 +39,8 @@ void Oracle::on_dropped(std::uint32_t node, Index as_of) {
   const Configuration& members =
       members_.empty() ? n.protocol->configuration() : members_.back().configuration;
   if (members.is_voter(n.id) && !n.damaged) {
-    violate(
-        "needed-replica-dropped",
-        name(node) + " dropped its replica, and the committed configuration has " + text(members));
+    violate("needed-replica-dropped", node,
+            "dropped its replica, and the committed configuration has " + text(members));
   }
   const bool known = as_of && as_of <= committed();
   n.dropped = std::max(n.dropped, {known ? committed_term(as_of) : n.last_term, as_of});
@@ -68,10 +67,10 @@ void Oracle::check_members(std::uint32_t node, const SnapshotMeta& meta, const c
   if (later == members_.begin()) return;
   const Members& known = *std::prev(later);
   if (known.index == meta.configuration_index && known.configuration == meta.configuration) return;
-  violate("configuration-divergence",
-          name(node) + " has " + text(meta.configuration) + " of " +
-              text(meta.configuration_index) + " in " + where + " " + text(meta.index) +
-              ", but the log has " + text(known.configuration) + " there, of " + text(known.index));
+  violate("configuration-divergence", node,
+          "has " + text(meta.configuration) + " of " + text(meta.configuration_index) + " in " +
+              where + " " + text(meta.index) + ", but the log has " + text(known.configuration) +
+              " there, of " + text(known.index));
 }
 
 void Oracle::on_snapshot_taken(std::uint32_t node, const SnapshotMeta& meta) {
@@ -91,10 +90,10 @@ void Oracle::check_members_in_force(std::uint32_t node) {
     if (term == each.term) last = &each;
   }
   if (last == nullptr || last->configuration == n.protocol->configuration()) return;
-  violate("configuration-divergence", name(node) + " goes by " + text(n.protocol->configuration()) +
-                                          ", but the last configuration in its log has " +
-                                          text(last->configuration) + ", at " + text(last->index) +
-                                          ", " + text(last->term));
+  violate("configuration-divergence", node,
+          "goes by " + text(n.protocol->configuration()) +
+              ", but the last configuration in its log has " + text(last->configuration) + ", at " +
+              text(last->index) + ", " + text(last->term));
 }
 
 }  // namespace synchrodb::sim

@@ -11,9 +11,13 @@ namespace synchrodb::sim {
 Oracle::Oracle(std::function<void(Violation)> on_violation)
     : on_violation_(std::move(on_violation)) {}
 
-void Oracle::violate(const char* property, std::string detail) {
+void Oracle::violate(const char* property, std::string detail, NodeId node) {
   SYNCHRODB_ASSERT(find_property(property) != nullptr, "each property stands in the table");
-  on_violation_(Violation{property, std::move(detail)});
+  on_violation_(Violation{property, std::move(detail), node});
+}
+
+void Oracle::violate(const char* property, std::uint32_t node, const std::string& what) {
+  violate(property, name(node) + " " + what, nodes_[node].id);
 }
 
 Oracle::NodeState& Oracle::state(std::uint32_t node) {
@@ -83,7 +87,7 @@ bool Oracle::disk_struck(std::uint32_t node) const {
 
 void Oracle::on_damage_found(std::uint32_t node) {
   if (!may_lack_entries(state(node))) {
-    violate("unexplained-damage", name(node) + " calls its log damaged, and nothing damaged it");
+    violate("unexplained-damage", node, "calls its log damaged, and nothing damaged it");
   }
   state(node).damaged = true;
   state(node).mending = true;
@@ -91,14 +95,13 @@ void Oracle::on_damage_found(std::uint32_t node) {
 
 void Oracle::on_ended_itself(std::uint32_t node, const char* why) {
   if (disk_struck(node)) return;
-  violate("unexplained-end", name(node) + " ended, and nothing struck its disk: " + why);
+  violate("unexplained-end", node, std::string("ended, and nothing struck its disk: ") + why);
 }
 
 void Oracle::on_trace(std::uint32_t node, const Protocol& protocol, const TraceEvent& event) {
   NodeState& n = state(node);
   if (event.term < n.term) {
-    violate("term-regression",
-            name(node) + " went from " + text(n.term) + " to " + text(event.term));
+    violate("term-regression", node, "went from " + text(n.term) + " to " + text(event.term));
   }
   n.term = event.term;
   n.protocol = &protocol;
@@ -125,14 +128,14 @@ void Oracle::on_trace(std::uint32_t node, const Protocol& protocol, const TraceE
       break;
     case TraceKind::kTruncated:
       if (n.leading) {
-        violate("leader-append-only", name(node) + " leads " + text(n.term) +
-                                          " and cut its log after " + text(event.index));
+        violate("leader-append-only", node,
+                "leads " + text(n.term) + " and cut its log after " + text(event.index));
       }
       break;
     case TraceKind::kCommitted:
       if (event.index < n.commit) {
-        violate("commit-regression",
-                name(node) + " went from commit " + text(n.commit) + " to " + text(event.index));
+        violate("commit-regression", node,
+                "went from commit " + text(n.commit) + " to " + text(event.index));
       }
       n.commit = event.index;
       if (n.leading) {
@@ -158,9 +161,9 @@ void Oracle::on_trace(std::uint32_t node, const Protocol& protocol, const TraceE
       break;
     case TraceKind::kLeaseServed:
       if (highest_committed_term_ > event.term) {
-        violate("lease-disjointness", name(node) + " served a lease read in " + text(event.term) +
-                                          " although " + text(highest_committed_term_) +
-                                          " has committed");
+        violate("lease-disjointness", node,
+                "served a lease read in " + text(event.term) + " although " +
+                    text(highest_committed_term_) + " has committed");
       }
       break;
     default:
@@ -203,9 +206,9 @@ void Oracle::check_leader(std::uint32_t node, const Protocol& protocol, const Tr
       (last_committed && protocol.term_at(last_committed) == committed_term(last_committed)) ||
       !last_committed;
   if (!holds) {
-    violate("leader-completeness", name(node) + " leads " + text(event.term) +
-                                       " with a log that ends at " + text(status.last) + ", but " +
-                                       text(last_committed) + " is committed");
+    violate("leader-completeness", node,
+            "leads " + text(event.term) + " with a log that ends at " + text(status.last) +
+                ", but " + text(last_committed) + " is committed");
   }
 }
 
@@ -233,15 +236,15 @@ void Oracle::check_durable_quorum(std::uint32_t node, const Protocol& protocol, 
   if (durable_on_quorum(c.voters, index) && (!c.joint() || durable_on_quorum(c.outgoing, index))) {
     return;
   }
-  violate("committed-not-durable",
-          name(node) + " committed " + text(index) + ", which no quorum has on disk");
+  violate("committed-not-durable", node,
+          "committed " + text(index) + ", which no quorum has on disk");
 }
 
 void Oracle::on_appended(std::uint32_t node, const std::vector<EntryRef>& entries) {
   NodeState& n = state(node);
   const Index first = entries.front()->index();
   if (first <= n.last && n.leading) {
-    violate("leader-append-only", name(node) + " leads and replaced " + text(first));
+    violate("leader-append-only", node, "leads and replaced " + text(first));
   }
   n.durable = std::min(n.durable, first.previous());
   for (const EntryRef& entry : entries) {
@@ -261,12 +264,14 @@ void Oracle::on_appended(std::uint32_t node, const std::vector<EntryRef>& entrie
       continue;
     }
     if (same_term->digest != entry->digest()) {
-      violate("log-matching", name(node) + " holds another entry than its peers at " +
-                                  text(entry->index()) + ", " + text(entry->term()));
+      violate("log-matching", node,
+              "holds another entry than its peers at " + text(entry->index()) + ", " +
+                  text(entry->term()));
     }
     if (previous && same_term->previous && same_term->previous != previous) {
-      violate("log-matching", name(node) + " holds another predecessor than its peers before " +
-                                  text(entry->index()) + ", " + text(entry->term()));
+      violate("log-matching", node,
+              "holds another predecessor than its peers before " + text(entry->index()) + ", " +
+                  text(entry->term()));
     }
   }
   if (std::exchange(n.members_changed, false)) check_members_in_force(node);
@@ -332,9 +337,9 @@ void Oracle::check_final(std::uint32_t node, Index index, Term term) {
     if (!n.up || n.protocol == nullptr || n.durable != n.protocol->status().last) continue;
     if (n.protocol->status().first > index) continue;  // compacted, so it has been committed there
     if (n.protocol->term_at(index) == term || !could_win(n)) continue;
-    violate("commit-not-final", name(node) + " committed " + text(index) + ", but n" +
-                                    std::to_string(n.id.value) +
-                                    " lacks it and could still win an election");
+    violate("commit-not-final", node,
+            "committed " + text(index) + ", but n" + std::to_string(n.id.value) +
+                " lacks it and could still win an election");
     return;
   }
 }
@@ -343,8 +348,7 @@ void Oracle::on_applied(std::uint32_t node, const Entry& entry, std::uint64_t di
   NodeState& n = state(node);
   const Index index = entry.index();
   if (n.applied && index != n.applied.next()) {
-    violate("state-machine-safety",
-            name(node) + " applied " + text(index) + " after " + text(n.applied));
+    violate("state-machine-safety", node, "applied " + text(index) + " after " + text(n.applied));
   }
   n.applied = index;
   highest_committed_term_ = std::max(highest_committed_term_, entry.term());
@@ -357,25 +361,25 @@ void Oracle::on_applied(std::uint32_t node, const Entry& entry, std::uint64_t di
     return;
   }
   if (index.value > committed_.size()) {
-    violate("state-machine-safety", name(node) + " applied " + text(index) + " while only " +
-                                        text(committed()) + " was known");
+    violate("state-machine-safety", node,
+            "applied " + text(index) + " while only " + text(committed()) + " was known");
     return;
   }
   const Committed& known = committed_[index.value - 1];
   if (known.entry != entry.digest()) {
-    violate("state-machine-safety", name(node) + " applied an entry of " + text(entry.term()) +
-                                        " at " + text(index) + ", where an entry of " +
-                                        text(known.term) + " had been applied");
+    violate("state-machine-safety", node,
+            "applied an entry of " + text(entry.term()) + " at " + text(index) +
+                ", where an entry of " + text(known.term) + " had been applied");
   } else if (known.state != digest) {
-    violate("state-divergence", name(node) + " differs in state at " + text(index));
+    violate("state-divergence", node, "differs in state at " + text(index));
   }
 }
 
 void Oracle::on_restored(std::uint32_t node, const SnapshotMeta& meta, std::uint64_t digest) {
   NodeState& n = state(node);
   if (meta.index < n.applied) {
-    violate("state-machine-safety", name(node) + " went back from " + text(n.applied) +
-                                        " to a snapshot at " + text(meta.index));
+    violate("state-machine-safety", node,
+            "went back from " + text(n.applied) + " to a snapshot at " + text(meta.index));
   }
   n.applied = meta.index;
   n.restored = true;
@@ -384,14 +388,16 @@ void Oracle::on_restored(std::uint32_t node, const SnapshotMeta& meta, std::uint
     n.last_term = meta.term;
   }
   if (meta.index.value > committed_.size()) {
-    violate("state-machine-safety", name(node) + " restored a snapshot at " + text(meta.index) +
-                                        " beyond the committed " + text(committed()));
+    violate("state-machine-safety", node,
+            "restored a snapshot at " + text(meta.index) + " beyond the committed " +
+                text(committed()));
     return;
   }
   const Committed& known = committed_[meta.index.value - 1];
   if (known.term != meta.term || known.state != digest) {
-    violate("state-divergence", name(node) + " restored a snapshot at " + text(meta.index) +
-                                    " that differs from the state applied there");
+    violate("state-divergence", node,
+            "restored a snapshot at " + text(meta.index) +
+                " that differs from the state applied there");
   }
   check_members(node, meta, "the snapshot that it restored at");
 }

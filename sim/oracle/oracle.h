@@ -15,13 +15,9 @@
 #include "consensus/protocol.h"
 #include "engine/state/state_machine.h"
 #include "sim/oracle/session_ledger.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
-
-struct Violation {
-  std::string property;
-  std::string detail;
-};
 
 // One Raft group, all of its nodes. Nodes are numbered as the world numbers them, from 0.
 class Oracle {
@@ -168,7 +164,9 @@ class Oracle {
 
   // Whether a fault explains that synced entries are not found again.
   static bool may_lack_entries(const NodeState& n) { return n.damaged || n.unreadable; }
-  void violate(const char* property, std::string detail);
+  void violate(const char* property, std::string detail, NodeId node = {});
+  // The detail is the node's name followed by `what`.
+  void violate(const char* property, std::uint32_t node, const std::string& what);
   void check_leader(std::uint32_t node, const Protocol& protocol, const TraceEvent& event);
   Index committed_before(Term term) const;
   void note_commit(Term term, Index index);

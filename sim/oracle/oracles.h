@@ -7,11 +7,11 @@
 #include <string>
 
 #include "sim/oracle/command_places.h"
-#include "sim/oracle/named_group.h"
 #include "sim/oracle/oracle.h"
 #include "sim/oracle/placement_oracle.h"
 #include "sim/oracle/shard_oracle.h"
 #include "sim/rules/request_rules.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 
@@ -23,7 +23,7 @@ class Oracles {
     for (std::uint64_t id = 1; id <= groups; ++id) {
       logs_.emplace_back([on_violation, groups, id](Violation violation) {
         const bool of_machine = violation.property == "unexplained-end";
-        if (!of_machine) violation.detail.insert(0, about_group(GroupId{id}, groups));
+        if (!of_machine) violation = in_group(GroupId{id}, groups, std::move(violation));
         on_violation(std::move(violation));
       });
     }

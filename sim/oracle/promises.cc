@@ -14,9 +14,9 @@ void Oracle::on_sent(std::uint32_t node, NodeId to, const Message& message) {
     if (reply->pre_vote) return;
     if (reply->granted) {
       if (n.vote_term == reply->term && n.vote != to) {
-        violate("promise-broken", name(node) + " voted for both n" + std::to_string(n.vote.value) +
-                                      " and n" + std::to_string(to.value) + " in " +
-                                      text(reply->term));
+        violate("promise-broken", node,
+                "voted for both n" + std::to_string(n.vote.value) + " and n" +
+                    std::to_string(to.value) + " in " + text(reply->term));
       }
       n.vote_term = reply->term;
       n.vote = to;
@@ -45,8 +45,8 @@ void Oracle::check_vote(std::uint32_t node, NodeId candidate, Term term) {
                                      [&](const NodeState& each) { return each.id == candidate; });
   if (position == nodes_.end() || position->campaign != term) return;
   if (position->campaign_log >= n.held) return;
-  violate("vote-against-the-log",
-          name(node) + " voted for n" + std::to_string(candidate.value) + " in " + text(term) +
+  violate("vote-against-the-log", node,
+          "voted for n" + std::to_string(candidate.value) + " in " + text(term) +
               ", whose log ends at " + text(position->campaign_log.second) + ", " +
               text(position->campaign_log.first) + ", but has had " + text(n.held.second) + ", " +
               text(n.held.first) + ", on its disk, which is committed");
@@ -55,19 +55,21 @@ void Oracle::check_vote(std::uint32_t node, NodeId candidate, Term term) {
 void Oracle::on_recovered(std::uint32_t node, const DurableState& durable) {
   NodeState& n = state(node);
   if (durable.hard_state.term < n.sent_term) {
-    violate("promise-broken", name(node) + " sent messages of " + text(n.sent_term) +
-                                  " and found " + text(durable.hard_state.term) + " on its disk");
+    violate("promise-broken", node,
+            "sent messages of " + text(n.sent_term) + " and found " +
+                text(durable.hard_state.term) + " on its disk");
   }
   if (n.vote_term && durable.hard_state.term == n.vote_term &&
       durable.hard_state.voted_for != n.vote) {
-    violate("promise-broken", name(node) + " voted for n" + std::to_string(n.vote.value) + " in " +
-                                  text(n.vote_term) + " and its disk does not know it");
+    violate("promise-broken", node,
+            "voted for n" + std::to_string(n.vote.value) + " in " + text(n.vote_term) +
+                " and its disk does not know it");
   }
   const Index kept = durable.snapshot ? durable.snapshot->index : Index{};
   const Index last = durable.entries.empty() ? kept : durable.entries.back()->index();
   if (last < n.durable && !may_lack_entries(n)) {
-    violate("forgotten-log", name(node) + " had " + text(n.durable) +
-                                 " on its disk, and found a log that ends at " + text(last));
+    violate("forgotten-log", node,
+            "had " + text(n.durable) + " on its disk, and found a log that ends at " + text(last));
   }
   if (n.dropped.second && !n.durable && last) {  // a crash has undone the drop
     n.durable = last;
@@ -81,8 +83,9 @@ void Oracle::on_recovered(std::uint32_t node, const DurableState& durable) {
                            return k.term == entry->term() && k.digest == entry->digest();
                          });
     if (!written) {
-      violate("recovered-garbage", name(node) + " found an entry at " + text(entry->index()) +
-                                       ", " + text(entry->term()) + ", that nobody wrote");
+      violate("recovered-garbage", node,
+              "found an entry at " + text(entry->index()) + ", " + text(entry->term()) +
+                  ", that nobody wrote");
       return;
     }
   }

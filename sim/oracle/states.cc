@@ -41,15 +41,15 @@ void Oracle::on_executed(std::uint32_t node, const Entry& entry, const StateMach
   }
   if (index > Index{1} && machine.stamp() < stamps_[index.value - 2]) {
     const Duration back = stamps_[index.value - 2] - machine.stamp();
-    violate("stamp-regression", name(node) + " went back in time by " +
-                                    std::to_string(back.ns / 1'000) + " us with " + text(index));
+    violate("stamp-regression", node,
+            "went back in time by " + std::to_string(back.ns / 1'000) + " us with " + text(index));
   }
   const SessionLedger::Use& use = sessions_.use_at(index);
   if (use.known.session) check_session(node, machine, use.known);
   if (use.closed && machine.latest_request(use.closed)) {
-    violate("closed-session-kept", name(node) + " still has session " +
-                                       std::to_string(use.closed.value) + ", which " + text(index) +
-                                       " has closed");
+    violate("closed-session-kept", node,
+            "still has session " + std::to_string(use.closed.value) + ", which " + text(index) +
+                " has closed");
   }
   const bool guilty = (use.before || use.stranger) && had_effect(node, entry, machine);
   if (use.before && (fresh || guilty)) repeats(use.before);
@@ -68,8 +68,8 @@ void Oracle::check_session(std::uint32_t node, const StateMachine& machine,
                            const SessionLedger::Known& known) {
   const std::optional<std::uint64_t> latest = machine.latest_request(known.session);
   if (latest && *latest >= known.sequence) return;
-  violate("session-forgotten",
-          name(node) + " has forgotten " +
+  violate("session-forgotten", node,
+          "has forgotten " +
               (latest ? request_text(known, known.sequence)
                       : "session " + std::to_string(known.session.value) + ", which is open,") +
               " at " + text(machine.applied()));
@@ -99,8 +99,9 @@ bool Oracle::had_effect(std::uint32_t node, const Entry& entry, const StateMachi
 void Oracle::check_refused(std::uint32_t node, const Entry& entry, const StateMachine& machine) {
   const std::string_view request = sessions_.request_at(entry);
   if (request.empty() || machine.runs_scripts(request) || !had_effect(node, entry, machine)) return;
-  violate("refused-without-effect", name(node) + " answered the request at " + text(entry.index()) +
-                                        " with an error, and yet changed keys");
+  violate(
+      "refused-without-effect", node,
+      "answered the request at " + text(entry.index()) + " with an error, and yet changed keys");
 }
 
 // The request stands in the log already, or its session is forgotten and with it whether it does:
@@ -111,23 +112,22 @@ void Oracle::convict_of_effect(std::uint32_t node, const Entry& entry) {
   read_request(sessions_.request_at(entry), head, views);
   const SessionLedger::Use& use = sessions_.use_at(entry.index());
   if (use.stranger) {
-    violate("forgotten-session-served", name(node) + " executed " +
-                                            request_text({use.stranger}, head.sequence) + " at " +
-                                            text(entry.index()) + ", but that session is not open");
+    violate("forgotten-session-served", node,
+            "executed " + request_text({use.stranger}, head.sequence) + " at " +
+                text(entry.index()) + ", but that session is not open");
     return;
   }
-  violate("executed-again", name(node) + " executed " + request_text(use.known, head.sequence) +
-                                " at " + text(entry.index()) +
-                                ", but it, or a later one, stands at " + text(use.before) +
-                                " already");
+  violate("executed-again", node,
+          "executed " + request_text(use.known, head.sequence) + " at " + text(entry.index()) +
+              ", but it, or a later one, stands at " + text(use.before) + " already");
 }
 
 void Oracle::look_at(std::uint32_t node, const StateMachine& machine) {
   const Index index = machine.applied();
   if (!index || index > committed()) return;
   if (machine.digest() != committed_[index.value - 1].state) {
-    violate("state-divergence",
-            name(node) + " holds another state at " + text(index) + " than was applied there");
+    violate("state-divergence", node,
+            "holds another state at " + text(index) + " than was applied there");
   }
   if (state(node).restored && index.value <= stamps_.size()) check_sessions(node, machine);
 }
@@ -135,10 +135,11 @@ void Oracle::look_at(std::uint32_t node, const StateMachine& machine) {
 void Oracle::on_time_told(std::uint32_t node, Term term, WallTime time) {
   NodeState& n = state(node);
   if (n.told_in == term && time < n.told) {
-    violate("time-left-grew", name(node) + ", which leads " + text(term) +
-                                  ", tells a time that is " +
-                                  std::to_string((n.told - time).ns / 1'000) +
-                                  " us before what it has told: every key has more time left");
+    violate("time-left-grew",
+            name(node) + ", which leads " + text(term) + ", tells a time that is " +
+                std::to_string((n.told - time).ns / 1'000) +
+                " us before what it has told: every key has more time left",
+            n.id);
   }
   n.told = time;
   n.told_in = term;
@@ -152,9 +153,9 @@ void Oracle::compare_contents(std::uint32_t node, const StateMachine& machine) {
   const Contents found{state(node).id, stable_hash(bytes)};
   const Contents& known = contents_.try_emplace(machine.applied(), found).first->second;
   if (known.hash != found.hash) {
-    violate("state-divergence", name(node) + " and n" + std::to_string(known.node.value) +
-                                    " hold different keys or sessions at " +
-                                    text(machine.applied()));
+    violate("state-divergence", node,
+            "and n" + std::to_string(known.node.value) + " hold different keys or sessions at " +
+                text(machine.applied()));
   }
   StateMachine copy(machine.options());
   if (const Result<> restored = copy.restore(bytes); !restored) {

@@ -77,10 +77,10 @@ ProtocolEffects PluginNodes::call(PluginCallback callback, const ProtocolMoment&
   } catch (const ProtocolFailure& failure) {
     constexpr std::array kNames{"start",      "stop",     "on_message",
                                 "on_request", "on_timer", "on_synced"};
-    // Explanations find the node by its name at the start.
-    throw with_output("n" + std::to_string(at.node + 1) + " (node " + std::to_string(at.node) +
+    const NodeId node{at.node + 1};
+    throw with_output("n" + std::to_string(node.value) + " (node " + std::to_string(at.node) +
                           ") in " + kNames[static_cast<std::size_t>(callback)],
-                      failure);
+                      {failure.property, failure.detail, node});
   }
 }
 
@@ -125,7 +125,7 @@ ProtocolFailure PluginNodes::with_output(const std::string& where, const Protoco
   if (const std::string& output = process_.output(); !output.empty())
     detail += "\nThe plug-in's output ends with:\n" + output;
   while (detail.ends_with('\n')) detail.pop_back();
-  return {failure.property, check::printable_lines(detail)};
+  return {failure.property, check::printable_lines(detail), failure.node};
 }
 
 }  // namespace synchrodb::sim

@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "consensus/types.h"
+
 namespace synchrodb::sim {
 
 // Thrown by a callback of a Behaviour, it ends the run with a violation of `property`. Any other
@@ -10,6 +12,7 @@ namespace synchrodb::sim {
 struct ProtocolFailure {
   std::string property;
   std::string detail;
+  NodeId node{};  // whose callback it was; 0: nobody's
 };
 
 }  // namespace synchrodb::sim

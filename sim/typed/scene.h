@@ -37,6 +37,9 @@ struct TypedScene {
   void wrong(const char* property, std::string what) const {
     world.contradicted({property, std::move(what)});
   }
+  void wrong(const char* property, NodeId node, const std::string& what) const {
+    world.contradicted(violation_at(node, property, what));
+  }
 };
 
 }  // namespace synchrodb::sim

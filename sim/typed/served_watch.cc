@@ -157,7 +157,7 @@ bool ServedWatch::has_untold_change() const {
 }
 
 void ServedWatch::wrong(const char* property, const std::string& what) const {
-  scene_.wrong(property, host_of(parts_.identity.node) + " " + what);
+  scene_.wrong(property, parts_.identity.node, what);
 }
 
 }  // namespace synchrodb::sim

@@ -24,9 +24,8 @@ void serve_call(const TypedScene& scene, const ServerParts& parts,
   const auto room = std::make_shared<TypedService::Admission>(service, invocation.bytes);
   SOMETIMES(full, "a node had no room for a typed call");
   if (room->granted() == full && has_limits_of_run(scene, parts)) {
-    scene.wrong(kTypedProgress, host_of(parts.identity.node) +
-                                    (full ? " admitted a call beyond" : " refused a call within") +
-                                    " its limit");
+    scene.wrong(kTypedProgress, parts.identity.node,
+                full ? "admitted a call beyond its limit" : "refused a call within its limit");
   }
   if (!room->granted()) {
     return socket->send_value(typed_messages::Return{invocation.id, {room->refusal()}});
@@ -51,7 +50,7 @@ void serve_typed_client(const TypedScene& scene, const ServerParts& parts,
     } else {
       watch->on_taken();
       if (parts.typed->watches() > scene.limits.max_watches && has_limits_of_run(scene, parts)) {
-        scene.wrong(kTypedProgress, host_of(parts.identity.node) + " serves too many watches");
+        scene.wrong(kTypedProgress, parts.identity.node, "serves too many watches");
       }
     }
   }

@@ -134,19 +134,20 @@ void TypedClients::check_service(const TypedClient& client) const {
                                           ", although no fault lasts");
 }
 
-std::string TypedClients::unsettled() const {
-  if (!scene_.at_rest) return "the last calls of the typed clients were not served";
-  if (watchers_ > 0) return "a watch did not tell the last changes";
+std::optional<Violation> TypedClients::unsettled() const {
+  if (!scene_.at_rest)
+    return Violation{"liveness", "the last calls of the typed clients were not served"};
+  if (watchers_ > 0) return Violation{"liveness", "a watch did not tell the last changes"};
   for (std::uint32_t i = 0; i < scene_.cluster.size(); ++i) {
     const ServerParts* parts = scene_.cluster[i].parts();
     if (parts == nullptr) continue;
     const TypedService& service = *parts->typed;
     if (service.calls() + service.call_bytes() + service.watches() > 0) {
-      return host_of(scene_.cluster[i].id()) +
-             " keeps room for typed calls or watches that are over";
+      return violation_at(scene_.cluster[i].id(), "liveness",
+                          "keeps room for typed calls or watches that are over");
     }
   }
-  return "";
+  return std::nullopt;
 }
 
 }  // namespace synchrodb::sim

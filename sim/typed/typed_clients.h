@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <string>
+#include <optional>
 
 #include "engine/env/sync.h"
 #include "sim/plan/plan.h"
@@ -25,8 +25,8 @@ class TypedClients {
   void start();
   // The last phase begins: a write and a scan must be served, and the watches must tell all.
   void stop() { scene_.stopping = true; }
-  // What is not over yet, at the clients or at the nodes; empty: all is.
-  std::string unsettled() const;
+  // What is not over yet, at the clients or at the nodes.
+  std::optional<Violation> unsettled() const;
 
  private:
   // `step` again and again, at about that interval, until stop().

@@ -161,15 +161,16 @@ void World::watch_liveness() {
     if (script_ != nullptr && script_->idle() && script_->calls() == calls_when_healed_) return;
     const std::int64_t half_way = kernel_.now().ns - liveness_budget().ns / 2;
     if (script_ == nullptr && !workload_.asked_in_vain_since(half_way)) return;
-    judge_outage("nothing was served within " + std::to_string(liveness_budget().ns / 1'000'000) +
-                 " ms of the end of all faults");
+    judge_outage({"liveness", "nothing was served within " +
+                                  std::to_string(liveness_budget().ns / 1'000'000) +
+                                  " ms of the end of all faults"});
   });
 }
 
 // Nobody can be served: is that a defect?
-void World::judge_outage(std::string what) {
+void World::judge_outage(Violation outage) {
   unknown_ = legitimate_outage();
-  if (!unknown_) return violate({"liveness", std::move(what)});
+  if (!unknown_) return violate(std::move(outage));
   finish();
 }
 

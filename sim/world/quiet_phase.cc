@@ -42,7 +42,7 @@ void World::start_quiet_phase() {
   if (script_ != nullptr) {
     const Duration asked = milliseconds(option_value(plan_, "final-phase-ms"));
     kernel_.after(asked > Duration{} ? asked : liveness_budget(), [this] {
-      if (!script_->finished()) judge_outage("the script's final phase did not end");
+      if (!script_->finished()) judge_outage({"liveness", "the script's final phase did not end"});
     });
     script_->start_final([this] { start_convergence(); });
     return;
@@ -54,7 +54,8 @@ void World::start_quiet_phase() {
   clients_.front()->start_final_operations(
       from + liveness_budget() + time_to_find_leaders(down), last_struck_.has_value(),
       [this](const std::optional<std::string>& missing) {
-        if (missing) return judge_outage("in the last phase, no " + *missing + " was served");
+        if (missing)
+          return judge_outage({"liveness", "in the last phase, no " + *missing + " was served"});
         start_convergence();
       });
 }
@@ -69,8 +70,8 @@ void World::start_convergence() {
 
 void World::await_convergence(TrueTime deadline) {
   if (options_.behaviour != nullptr) return finish();
-  std::string open = unsettled();
-  if (open.empty()) {
+  std::optional<Violation> open = unsettled();
+  if (!open) {
     compare_contents();
     if (disaster_ == nullptr || violation_) return finish();
     return disaster_->start([this] { finish(); });
@@ -78,46 +79,50 @@ void World::await_convergence(TrueTime deadline) {
   if (kernel_.now() > deadline) {
     // The last operations need not have met the group that is lost, or may have come before the
     // change of members that lost it.
-    return judge_outage(std::move(open));
+    return judge_outage(std::move(*open));
   }
   kernel_.after(kConvergenceLook, [this, deadline] { await_convergence(deadline); });
 }
 
-std::string World::unsettled() {
+std::optional<Violation> World::unsettled() {
   if (typed_clients_ != nullptr) {
-    if (std::string open = typed_clients_->unsettled(); !open.empty()) return open;
+    if (std::optional<Violation> open = typed_clients_->unsettled()) return open;
   }
   if ((shard_operator_ != nullptr && !shard_operator_->idle()) ||
       (backups_ != nullptr && !backups_->idle()))
-    return "the operator was not answered";
-  if (!drills_->idle()) return "a drill was not answered";
+    return Violation{"liveness", "the operator was not answered"};
+  if (!drills_->idle()) return Violation{"liveness", "a drill was not answered"};
   for (GroupId group = kMetaGroup; group.value <= cluster_->groups(); group = group.next()) {
-    if (std::string open = unsettled(group); !open.empty()) return open;
+    if (std::optional<Violation> open = unsettled(group)) return open;
   }
-  if (std::string left = duties_left(); !left.empty()) return left;
-  return cluster_->groups() > 1 ? outdated_cluster_map(*cluster_).value_or("") : "";
+  if (std::optional<Violation> left = duties_left()) return left;
+  if (cluster_->groups() == 1) return std::nullopt;
+  if (std::optional<std::string> flaw = outdated_cluster_map(*cluster_))
+    return Violation{"liveness", std::move(*flaw)};
+  return std::nullopt;
 }
 
-std::string World::duties_left() {
-  if (calm_since() == kEndOfTime) return "";
-  if (std::string unready = readiness_->unready_member(); !unready.empty()) return unready;
+std::optional<Violation> World::duties_left() {
+  if (calm_since() == kEndOfTime) return std::nullopt;
+  if (std::optional<Violation> unready = readiness_->unready_member()) return unready;
   const StateMachine& first = cluster_->leader(kMetaGroup)->replica(kMetaGroup)->state_machine();
   if (first.feature_level() < kFeatureLevel && !last_struck_)
-    return "every member is upgraded, and the feature level has not risen";
+    return Violation{"liveness", "every member is upgraded, and the feature level has not risen"};
   const bool evens_out = option_value(plan_, "auto-rebalance") != 0 && cluster_->groups() > 1;
   if (evens_out && !first.shards().directory.rebalance(first.shards().map).empty())
-    return "the slots were not rebalanced";
-  return cluster_->placement().selective ? unfinished_placement(*cluster_) : "";
+    return Violation{"liveness", "the slots were not rebalanced"};
+  return cluster_->placement().selective ? unfinished_placement(*cluster_) : std::nullopt;
 }
 
-std::string World::unsettled(GroupId group) {
-  std::string apart =
-      about_group(group, oracles_.groups()) + "the members did not reach the same state";
+std::optional<Violation> World::unsettled(GroupId group) {
+  Violation apart =
+      in_group(group, oracles_.groups(), {"liveness", "the members did not reach the same state"});
   const Process* leader = cluster_->leader(group);
   if (leader == nullptr) return apart;
   const Protocol& leading = *leader->protocol(group);
   const ProtocolStatus at_leader = leading.status();
-  if (leading.configuration().joint()) return "a change of the members was never completed";
+  if (leading.configuration().joint())
+    return Violation{"liveness", "a change of the members was never completed"};
   if (at_leader.commit < at_leader.last) return apart;
   // A member that is down never catches up, and the one that it replaces stays.
   const std::vector<NodeId> wanted = cluster_->wanted(group).members();
@@ -127,7 +132,8 @@ std::string World::unsettled(GroupId group) {
   };
   if (group != kMetaGroup && std::ranges::all_of(wanted, runs) &&
       leading.configuration().members() != wanted) {
-    return "group " + std::to_string(group.value) + " did not get the members that it should have";
+    return Violation{"liveness", "group " + std::to_string(group.value) +
+                                     " did not get the members that it should have"};
   }
   for (const NodeId id : leading.configuration().members()) {
     const Process* process = cluster_->find(id);
@@ -135,9 +141,12 @@ std::string World::unsettled(GroupId group) {
     const Protocol* protocol = process->protocol(group);
     if (protocol == nullptr || protocol->status().applied < at_leader.commit) return apart;
     if (process->replica(group)->snapshot_in_progress())
-      return about_group(group, oracles_.groups()) + host_of(id) + " never ended its snapshot";
+      return in_group(group, oracles_.groups(),
+                      violation_at(id, "liveness", "never ended its snapshot"));
   }
-  return left_over_in(leader->replica(group)->state_machine());
+  std::string left = left_over_in(leader->replica(group)->state_machine());
+  if (left.empty()) return std::nullopt;
+  return Violation{"liveness", std::move(left)};
 }
 
 void World::compare_contents() {

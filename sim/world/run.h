@@ -34,6 +34,11 @@ struct RunResult {
   Verdict verdict = Verdict::kOk;
   std::string violated;  // the property, kebab case: "linearizability", "leader-completeness" …
   std::string detail;    // what was seen, a few lines
+  // These four repeat the fields of the Violation. A campaign's row does not keep them.
+  NodeId violated_node;
+  GroupId violated_group;
+  std::optional<TrueTime> violated_at;
+  std::vector<std::uint32_t> violated_operations;
   std::uint64_t digest = 0;
   std::uint32_t nodes = 0;
   double virtual_seconds = 0;
@@ -73,6 +78,8 @@ struct RunOptions {
   Duration sample_every;
   // Each packet sent, delivered and lost.
   std::function<void(const MessageEvent&)> messages;
+  // Called once at the end, if the verdict is a violation.
+  std::function<void(const Violation&)> violation;
   // Called now and then, for whoever may want to give up: an exception out of it ends the run.
   std::function<void()> poll;
   bool check = true;  // judge the history; off only for benchmarks

@@ -40,6 +40,11 @@ void World::judge(RunResult& result) {
     result.verdict = Verdict::kViolation;
     result.violated = violation_->property;
     result.detail = violation_->detail;
+    result.violated_node = violation_->node;
+    result.violated_group = violation_->group;
+    result.violated_at = violation_->time;
+    result.violated_operations = violation_->operations;
+    if (options_.violation) options_.violation(*violation_);
     result.last_events = harmless ? before_broken_rule_ : trace_.recent();
   } else if (unknown_) {
     result.verdict = Verdict::kUnknown;
@@ -73,7 +78,7 @@ void World::judge_history() {
     how.poll = options_.poll;
     const check::Judgement judgement = check::check(workload_.history(), how);
     if (judgement.verdict == check::Verdict::kInvalid) {
-      violation_ = Violation{"linearizability", explain(judgement)};
+      violation_ = explain(judgement);
     } else if (judgement.verdict == check::Verdict::kUnknown) {
       unknown_ = "the linearizability checker gave up: " + judgement.exhausted;
     }
@@ -103,22 +108,28 @@ void World::judge_transactions() {
     const check::AnomalyCase& worst = judgement.cases.front();
     violation_ = Violation{"strict-serializability",
                            std::string(check::name(worst.anomaly)) + "\n" + worst.words};
+    violation_->operations.assign(worst.transactions.begin(), worst.transactions.end());
   } else if (judgement.verdict == check::Verdict::kUnknown) {
     unknown_ = "the checker of transactions gave up: " + judgement.exhausted;
   }
 }
 
 // The verdict stands; the search for a small contradiction may give up sooner.
-std::string World::explain(const check::Judgement& judgement) const {
+Violation World::explain(const check::Judgement& judgement) const {
   check::Options how;
   how.model = workload_.model();
   how.limits.steps = kExplanationSteps;
   how.poll = options_.poll;
   const check::Judgement shown = check::check(workload_.history(), how);
-  if (shown.contradiction) return shown.contradiction->words;
+  if (shown.contradiction) {
+    return {.property = "linearizability",
+            .detail = shown.contradiction->words,
+            .operations = shown.contradiction->operations};
+  }
   const check::Value key = workload_.history().key_name(*judgement.key);
-  return "the history of key " + std::string(workload_.history().bytes(key)) +
-         " has no linearization (decided by " + std::string(check::name(judgement.algorithm)) + ")";
+  return {"linearizability", "the history of key " + std::string(workload_.history().bytes(key)) +
+                                 " has no linearization (decided by " +
+                                 std::string(check::name(judgement.algorithm)) + ")"};
 }
 
 void World::report_faults(RunResult& result) const {

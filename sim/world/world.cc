@@ -123,7 +123,7 @@ World::World(const Plan& plan, const RunOptions& options)
   surroundings_.contradicted = [this](const Violation& violation) { contradicted(violation); };
   if (!plan_.beyond_budget)
     surroundings_.audited_bytes_per_second = option_value(plan_, "audit-bytes-per-second");
-  surroundings_.broken_rule = [this](std::string what) { note_broken_rule(std::move(what)); };
+  surroundings_.broken_rule = [this](const Violation& violation) { note_broken_rule(violation); };
   cluster_ = std::make_unique<Cluster>(surroundings_, plan_, Nemesis::nature_of_disks(plan_));
   hire_operators();
   readiness_ = std::make_unique<ReadinessWatch>(*cluster_, network_);
@@ -236,9 +236,9 @@ void World::contradicted(const Violation& violation) {
 }
 
 // The run goes on: harm that follows tells more. The rules take the fault model for granted.
-void World::note_broken_rule(std::string what) {
+void World::note_broken_rule(Violation violation) {
   if (broken_rule_ || plan_.beyond_budget) return;
-  Violation violation{"protocol-rule", std::move(what)};
+  violation.time = kernel_.now();
   if (tolerated_.contains(violation.property)) return contradicted(violation);
   trace_.record(TraceLine{kernel_.now().ns, -1, "rule-broken", "", 0, 0, 0, 0});
   broken_rule_ = std::move(violation);
@@ -253,11 +253,11 @@ void World::violate(Violation violation) {
                      property == "follower-stands-still";
   // Only of the engine's nodes it is known what they wait for.
   if (stuck && options_.behaviour == nullptr) {
-    const GroupId group = group_named_first(violation.detail).group;
-    for (const std::string& line : who_waits(*cluster_, network_, group)) {
+    for (const std::string& line : who_waits(*cluster_, network_, violation.group)) {
       violation.detail += "\n" + line;
     }
   }
+  violation.time = kernel_.now();
   violation_ = std::move(violation);
   kernel_.stop();
 }
@@ -357,19 +357,18 @@ void World::watch_followers(GroupId group) {
                    conditions_->linked_since(i, leader->index())}),
          process->replica(group)->snapshot_received()});
   }
-  if (std::optional<std::string> still = standstill_[group.value - 1].look(
+  if (std::optional<Violation> still = standstill_[group.value - 1].look(
           kernel_.now(), {leader->id(), status.term, status.commit}, followers)) {
-    contradicted({"follower-stands-still", about_group(group, oracles_.groups()) + *still});
+    contradicted(in_group(group, oracles_.groups(), std::move(*still)));
   }
 }
 
 // While faults last: afterwards watch_liveness() does.
 void World::watch_service() {
-  if (std::optional<std::string> wrong = readiness_->look(kernel_.now()))
-    contradicted({"readiness", std::move(*wrong)});
+  if (std::optional<Violation> wrong = readiness_->look(kernel_.now())) contradicted(*wrong);
   if (service_ == nullptr || nemesis_->healed()) return;
-  if (std::optional<std::string> outage = service_->look(kernel_.now())) {
-    contradicted({"majority-not-served", std::move(*outage)});
+  if (std::optional<Violation> outage = service_->look(kernel_.now())) {
+    contradicted(*outage);
   }
 }
 
@@ -419,7 +418,7 @@ void World::play() {
   } catch (const AssertionFailed& failure) {
     violate({"assertion", failure.describe()});
   } catch (const ProtocolFailure& failure) {
-    violate({failure.property, failure.detail});
+    violate({failure.property, failure.detail, failure.node});
   }
 }
 

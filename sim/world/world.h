@@ -68,7 +68,7 @@ class World {
   void watch_followers(GroupId group);
   void watch_states();
   void contradicted(const Violation& violation);
-  void note_broken_rule(std::string what);
+  void note_broken_rule(Violation violation);
   void violate(Violation violation);
   void start_healing();
   void lose_power();
@@ -80,7 +80,7 @@ class World {
   void restart_stopped();
   void watch_liveness();
   void turn_off_removed();
-  void judge_outage(std::string what);
+  void judge_outage(Violation outage);
   bool lost_for_good(NodeId member) const;
   // Why nobody can be served, if that is not a fault of the engine's.
   std::optional<std::string> legitimate_outage() const;
@@ -88,16 +88,16 @@ class World {
   void start_quiet_phase();
   void start_convergence();
   void await_convergence(TrueTime deadline);
-  // What is not at rest yet; empty: all is.
-  std::string unsettled();
-  std::string unsettled(GroupId group);
-  // What the servers should have done by themselves once the cluster is calm; empty: nothing.
-  std::string duties_left();
+  // What is not at rest yet.
+  std::optional<Violation> unsettled();
+  std::optional<Violation> unsettled(GroupId group);
+  // What the servers should have done by themselves once the cluster is calm.
+  std::optional<Violation> duties_left();
   void compare_contents();
   void judge(RunResult& result);
   void judge_history();
   void judge_transactions();
-  std::string explain(const check::Judgement& judgement) const;
+  Violation explain(const check::Judgement& judgement) const;
   void report_faults(RunResult& result) const;
   void tear_down(RunResult& result);
   Duration liveness_budget() const;

@@ -54,6 +54,6 @@ def test_the_diagram_leaves_out_the_appends_of_every_group(run):
     assert "became-leader" in words and not words & {"appended", "committed"}
 
 
-def test_the_accused_node_is_found_behind_its_group():
+def test_the_accused_node_is_not_guessed_from_the_text():
     assert anomaly(sdb.Run(verdict="violation", violated="mine",
-                           detail="group 2: n3 lies")).node == 2
+                           detail="group 2: n3 lies")).node == -1

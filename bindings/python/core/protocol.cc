@@ -25,7 +25,7 @@ std::string to_bytes(py::handle value, const char* what) {
 }
 
 // A tuple that begins with a word; synchrodb.protocol makes them.
-ProtocolEffect to_effect(const py::tuple& told) {
+ProtocolEffect to_effect(const ProtocolMoment& at, const py::tuple& told) {
   const std::string word = to_text(told[0], "effect");
   ProtocolEffect effect;
   if (word == "send") {
@@ -65,16 +65,16 @@ ProtocolEffect to_effect(const py::tuple& told) {
     effect.bytes = to_bytes(told[2], "emit: detail");
   } else if (word == "fail") {
     throw sim::ProtocolFailure{to_text(told[1], "fail: property"),
-                               to_bytes(told[2], "fail: detail")};
+                               to_bytes(told[2], "fail: detail"), NodeId{at.node + 1}};
   } else {
     refuse_value("effect", "unknown: \"" + word + "\"");
   }
   return effect;
 }
 
-ProtocolEffects to_effects(const py::object& told) {
+ProtocolEffects to_effects(const ProtocolMoment& at, const py::object& told) {
   ProtocolEffects effects;
-  for (const py::handle each : told) effects.push_back(to_effect(each.cast<py::tuple>()));
+  for (const py::handle each : told) effects.push_back(to_effect(at, each.cast<py::tuple>()));
   return effects;
 }
 
@@ -99,30 +99,30 @@ ProtocolEffects PythonBehaviour::started(const ProtocolMoment& at,
   py::dict found;
   for (const auto& [name, bytes] : contents) found[py::str(name)] = py::bytes(bytes);
   auto stream = std::make_shared<sim::Stream>(std::move(random));
-  return to_effects(
-      started_(moment(at), found, first, py::cpp_function([stream] { return stream->next(); })));
+  return to_effects(at, started_(moment(at), found, first,
+                                 py::cpp_function([stream] { return stream->next(); })));
 }
 
 ProtocolEffects PythonBehaviour::message(const ProtocolMoment& at, std::uint32_t from,
                                          const std::string& bytes) {
   const py::gil_scoped_acquire held;
-  return to_effects(message_(moment(at), from, py::bytes(bytes)));
+  return to_effects(at, message_(moment(at), from, py::bytes(bytes)));
 }
 
 ProtocolEffects PythonBehaviour::timer(const ProtocolMoment& at, const std::string& name) {
   const py::gil_scoped_acquire held;
-  return to_effects(timer_(moment(at), name));
+  return to_effects(at, timer_(moment(at), name));
 }
 
 ProtocolEffects PythonBehaviour::request(const ProtocolMoment& at, std::uint64_t request,
                                          const std::string& bytes) {
   const py::gil_scoped_acquire held;
-  return to_effects(request_(moment(at), request, py::bytes(bytes)));
+  return to_effects(at, request_(moment(at), request, py::bytes(bytes)));
 }
 
 ProtocolEffects PythonBehaviour::synced(const ProtocolMoment& at, std::uint64_t token) {
   const py::gil_scoped_acquire held;
-  return to_effects(nodes_.attr("synced")(moment(at), token));
+  return to_effects(at, nodes_.attr("synced")(moment(at), token));
 }
 
 // By text: printing parsed JSON recurses, and a fiber's stack is small.

@@ -67,6 +67,10 @@ py::dict faults_of(const RunResult& result) {
   return faults;
 }
 
+std::optional<std::uint64_t> number_or_none(std::uint64_t id) {
+  return id == 0 ? std::nullopt : std::optional(id);
+}
+
 void bind_result(py::module_& module) {
   py::class_<RunResult>(module, "RunResult", "What a run says about itself.")
       .def_readonly("seed", &RunResult::seed)
@@ -76,6 +80,14 @@ void bind_result(py::module_& module) {
                              [](const RunResult& result) { return from_text(result.violated); })
       .def_property_readonly("detail",
                              [](const RunResult& result) { return from_text(result.detail); })
+      .def_property_readonly(
+          "violated_node",
+          [](const RunResult& result) { return number_or_none(result.violated_node.value); },
+          "The id of the node that the violation is about: 3 for n3. None: there is no such node.")
+      .def_property_readonly(
+          "violated_group",
+          [](const RunResult& result) { return number_or_none(result.violated_group.value); },
+          "The group that the violation is about, in a run with several; else None.")
       .def_property_readonly(
           "digest", [](const RunResult& result) { return sim::format_digest(result.digest); })
       .def_readonly("nodes", &RunResult::nodes)
@@ -103,11 +115,15 @@ void bind_result(py::module_& module) {
           py::arg("reproduce") = "", "The row of a campaign: one line of JSON.")
       .def(py::pickle(
           [](const RunResult& result) {
-            return py::make_tuple(sim::write_row(sim::Row{result, ""}), result.begun);
+            return py::make_tuple(sim::write_row(sim::Row{result, ""}), result.begun,
+                                  result.violated_node.value, result.violated_group.value);
           },
           [](const py::tuple& state) {
             RunResult result = value_of(sim::read_row(state[0].cast<std::string>())).result;
             result.begun = state[1].cast<std::vector<sim::FaultAction>>();
+            if (state.size() == 2) return result;  // pickled by a released version
+            result.violated_node = NodeId{state[2].cast<std::uint64_t>()};
+            result.violated_group = GroupId{state[3].cast<std::uint64_t>()};
             return result;
           }));
 }

@@ -45,7 +45,7 @@ MessageEvent message(std::int64_t ms, MessageEvent::Kind kind, std::uint64_t fro
           .type = type};
 }
 
-RunLog log_of(const std::vector<LogEntry>& entries) {
+RunLog log_of(const std::vector<LogEntry>& entries, const Violation& violation = {}) {
   RunLog log;
   RunOptions options;
   log.watch(options);
@@ -53,6 +53,7 @@ RunLog log_of(const std::vector<LogEntry>& entries) {
     if (const auto* line = std::get_if<TraceLine>(&entry)) options.trace_lines(*line);
     if (const auto* told = std::get_if<MessageEvent>(&entry)) options.messages(*told);
   }
+  options.violation(violation);
   return log;
 }
 
@@ -72,13 +73,17 @@ SeenOperation operation(std::uint64_t client, std::int64_t begin_ms, std::int64_
   return made;
 }
 
+Violation accusing(std::uint64_t node, std::uint64_t group = 0) {
+  return {"mine", "harm", NodeId{node}, GroupId{group}};
+}
+
 Evidence evidence_of(const std::vector<LogEntry>& entries,
-                     std::vector<SeenOperation> operations = {}, std::string detail = "") {
+                     std::vector<SeenOperation> operations = {}, const Violation& violation = {}) {
   Evidence evidence;
   evidence.result.verdict = Verdict::kViolation;
   evidence.result.violated = "mine";
-  evidence.result.detail = std::move(detail);
-  evidence.log = log_of(entries);
+  evidence.result.detail = violation.detail;
+  evidence.log = log_of(entries, violation);
   evidence.operations = std::move(operations);
   accuse_answered(evidence.log, evidence.operations);
   evidence.anomaly = find_anomaly(evidence.result, evidence.log, evidence.operations);
@@ -97,7 +102,7 @@ TEST(Explain, FollowsTheVoteToTheNodeThatForgotIt) {
        message(1, kSent, 1, 3, 1, "vote-request"), message(2, kDelivered, 1, 2, 1, "vote-request"),
        event(2, 1, "vote-granted", 3), message(3, kDelivered, 1, 3, 1, "vote-request"),
        event(4, 1, "power-lost"), event(5, 1, "recovered"), event(5, -1, "violation")},
-      {}, "n2 voted for n1 in term 3 and its disk does not know it"));
+      {}, accusing(2)));
   EXPECT_EQ(words_of(story.chain),
             (std::vector<std::string>{"n1 campaigns in term 3", "n1 → n2: vote-request",
                                       "n2 votes for n0 in term 3",
@@ -142,7 +147,7 @@ TEST(Explain, TellsWhatWentOnElsewhere) {
   const Explanation story = explain(evidence_of(
       {event(0, 0, "became-leader", 1), event(1, 1, "killed"), event(2, 0, "stepped-down", 1),
        event(3, 2, "appended"), event(4, 0, "truncated"), event(5, -1, "violation")},
-      {}, "n1 holds another entry"));
+      {}, accusing(1)));
   EXPECT_EQ(words_of(story.chain).back(), "n1 drops its log behind index 0");
   EXPECT_EQ(words_of(story.meanwhile), std::vector<std::string>{"n2 is killed"});
 }
@@ -153,7 +158,7 @@ TEST(Explain, NamesTheMessageThatBroughtTheLastEventAbout) {
        message(2, kDelivered, 1, 2, 1, "append-request"),
        message(3, kSent, 2, 1, 1, "append-reply"), message(4, kDelivered, 2, 1, 1, "append-reply"),
        event(4, 0, "committed", 1), event(4, -1, "violation")},
-      {}, "n1 committed index 7, which no quorum has on disk"));
+      {}, accusing(1)));
   EXPECT_EQ(
       words_of(story.chain),
       (std::vector<std::string>{"n1 becomes the leader of term 1", "n1 → n2: append-request",
@@ -174,7 +179,7 @@ TEST(Explain, NamesTwoVotesOfOneTerm) {
        vote(3, 1, 5, 1), event(4, 1, "power-lost"), event(5, 2, "became-candidate", 5), rehearsal,
        vote(7, 1, 5, 3), event(8, 0, "became-leader", 5), event(9, 2, "became-leader", 5),
        event(9, -1, "violation")},
-      {}, "both n1 and n3 lead term 5"));
+      {}, {"mine", "both n1 and n3 lead term 5"}));
   EXPECT_EQ(story.root_cause, "two votes of n2 in term 5");
   EXPECT_EQ(words_of(story.pair),
             (std::vector<std::string>{"n2 votes for n1 in term 5", "n2 votes for n3 in term 5"}));
@@ -193,7 +198,7 @@ TEST(Explain, NamesTwoEntriesOfOneRequest) {
                    at(event(2, 0, "committed", 1), 9), at(event(3, 1, "appended", 2), 12, 3),
                    at(event(4, 1, "committed", 2), 12), at(event(5, 1, "repetition", 2), 11, 8),
                    event(5, -1, "violation")},
-                  {}, "n2 executed a request again");
+                  {}, accusing(2));
   EXPECT_EQ(explain(evidence).root_cause, "") << "a repetition is no harm by itself";
   evidence.result.violated = "executed-again";
   const Explanation story = explain(std::move(evidence));
@@ -210,7 +215,7 @@ TEST(Explain, LeavesOutANodesMessagesToItself) {
     entries.emplace_back(message(1, kDelivered, 1, 1, number, "request"));
   }
   entries.insert(entries.end(), {event(2, 0, "truncated"), event(2, -1, "violation")});
-  EXPECT_THAT(words_of(explain(evidence_of(entries, {}, "n1 lost an entry")).chain),
+  EXPECT_THAT(words_of(explain(evidence_of(entries, {}, accusing(1))).chain),
               ElementsAre(HasSubstr("loses its power"), HasSubstr("drops its log")));
 }
 
@@ -224,10 +229,10 @@ TraceLine in_group(std::uint64_t group, TraceLine line, std::uint64_t index = 0,
   return line;
 }
 
-Explanation story_of(std::vector<LogEntry> entries, std::string detail,
+Explanation story_of(std::vector<LogEntry> entries, const Violation& violation,
                      const char* property = "mine") {
   entries.emplace_back(event(99, -1, "violation"));
-  Evidence evidence = evidence_of(entries, {}, std::move(detail));
+  Evidence evidence = evidence_of(entries, {}, violation);
   evidence.result.violated = property;
   return explain(std::move(evidence));
 }
@@ -240,12 +245,12 @@ TEST(ExplainGroups, TermsOfDifferentGroupsDoNotClash) {
     TraceLine second = event(2, votes ? 0 : 1, name, 4);
     first.peer = 2;
     second.peer = 3;
-    EXPECT_EQ(story_of({in_group(1, first), in_group(2, second)}, "").root_cause, "");
+    EXPECT_EQ(story_of({in_group(1, first), in_group(2, second)}, {}).root_cause, "");
     const std::vector<LogEntry> clash{in_group(2, first), in_group(2, second)};
-    EXPECT_THAT(story_of(clash, "").root_cause, EndsWith("term 4 (group 2)"));
-    EXPECT_THAT(story_of(clash, "group 2: harm").root_cause, EndsWith("term 4 (group 2)"));
-    EXPECT_EQ(story_of(clash, "group 1: harm").root_cause, "");
-    EXPECT_NE(story_of(clash, "group 1 holds a lock").root_cause, "") << "it may wait for group 2";
+    EXPECT_THAT(story_of(clash, {}).root_cause, EndsWith("term 4 (group 2)"));
+    EXPECT_THAT(story_of(clash, accusing(0, 2)).root_cause, EndsWith("term 4 (group 2)"));
+    EXPECT_EQ(story_of(clash, accusing(0, 1)).root_cause, "");
+    EXPECT_NE(story_of(clash, {"mine", "group 1: the text does not count"}).root_cause, "");
   }
 }
 
@@ -257,7 +262,7 @@ TEST(ExplainGroups, TracesARepetitionInItsOwnGroup) {
        in_group(1, event(4, 0, "appended", 7), 20, 20),
        in_group(2, event(5, 0, "committed", 2), 12),
        in_group(2, event(6, 0, "repetition", 2), 11, 8)},
-      "group 2: n1 executed a request again", "executed-again");
+      accusing(1, 2), "executed-again");
   EXPECT_THAT(words_of(story.pair), ElementsAre("n1 appends up to index 9, in term 1 (group 2)",
                                                 "n1 appends up to index 12, in term 2 (group 2)"));
 }
@@ -267,7 +272,7 @@ TEST(ExplainGroups, TellsTheStoryOfTheAccusedGroup) {
       {in_group(1, event(1, 1, "became-leader", 5)), in_group(2, event(2, 2, "became-leader", 2)),
        in_group(2, event(3, 1, "became-candidate", 3)), in_group(1, event(4, 1, "stepped-down", 5)),
        in_group(2, event(5, 1, "truncated"), 7), event(6, 0, "killed")},
-      "group 2: n2 lost an entry");
+      accusing(2, 2));
   EXPECT_EQ(story.anomaly.node, 1U);
   EXPECT_EQ(Json::parse(to_json(story))["anomaly"]["group"], 2);
   EXPECT_THAT(story.standing, ElementsAre("n3 leads in term 2 (group 2)"));
@@ -283,7 +288,7 @@ TEST(ExplainGroups, ANodeLeadsOneGroupAndFollowsInAnother) {
   const Explanation story = story_of(
       {in_group(1, event(1, 0, "became-leader", 5)), in_group(3, event(1, 0, "became-leader", 1)),
        in_group(2, event(2, 0, "became-follower", 2)), event(3, 1, "power-lost")},
-      "n2 lost an entry");
+      accusing(2));
   EXPECT_THAT(story.standing,
               ElementsAre("n1 leads in term 5 (group 1)", "n1 leads in term 1 (group 3)"));
 }
@@ -292,7 +297,7 @@ TEST(ExplainGroups, ThePageNamesGroupsWhereThereAreSeveral) {
   const auto page_in = [](std::uint64_t group) {
     MessageEvent sent = message(2, kSent, 1, 2, 0, "append-request");
     sent.group = group;
-    return to_html(story_of({in_group(group, event(1, 0, "became-leader", 5)), sent}, ""));
+    return to_html(story_of({in_group(group, event(1, 0, "became-leader", 5)), sent}, {}));
   };
   EXPECT_THAT(page_in(2), HasSubstr(R"("group":[2],"sent")"));
   EXPECT_THAT(page_in(2), HasSubstr(R"("group":[2,0],"index")"));
@@ -536,7 +541,7 @@ TEST_F(ExplainRealRun, ThePageHoldsTheRunAndTheChain) {
 TEST(Explain, HostileWordsStayWords) {
   const std::string hostile = "</script><script>alert(1)</script>\nn9 {\"n9\": 7}";
   Evidence evidence = evidence_of({event(0, 0, "started"), event(1, 0, "killed")},
-                                  {operation(0, 0, 1, hostile, true)}, hostile);
+                                  {operation(0, 0, 1, hostile, true)}, {"mine", hostile});
   evidence.reproduce = hostile;
   const Explanation story = explain(std::move(evidence));
   EXPECT_THAT(to_html(story), Not(HasSubstr("<script>alert")));

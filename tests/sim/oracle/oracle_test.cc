@@ -300,6 +300,8 @@ TEST(Oracles, AReadMustSeeWhatItsOwnGroupHadCommitted) {
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].property, "stale-read");
   EXPECT_TRUE(found[0].detail.starts_with("group 2:")) << found[0].detail;
+  EXPECT_EQ(found[0].group, GroupId{2});
+  EXPECT_EQ(found[0].node, NodeId{});
 }
 
 TEST_F(OracleTest, AGapInTheAppliedEntriesBreaksStateMachineSafety) {

@@ -16,8 +16,8 @@ namespace standstill_watch_test {
 class StandstillWatchTest : public ::testing::Test {
  protected:
   // n1 leads; n2 has applied so much, undisturbed since so many seconds.
-  std::optional<std::string> look(int second, std::uint64_t applied, int undisturbed_since = 0,
-                                  std::uint64_t received = 0) {
+  std::optional<Violation> look(int second, std::uint64_t applied, int undisturbed_since = 0,
+                                std::uint64_t received = 0) {
     return watch.look(at(second), leader,
                       {{1, NodeId{2}, Index{applied}, at(undisturbed_since), received}});
   }
@@ -32,7 +32,8 @@ TEST_F(StandstillWatchTest, WhoeverStandsStillIsConvictedOnceEachTime) {
   EXPECT_FALSE(look(5, 4));
   const auto told = look(6, 4);
   ASSERT_TRUE(told);
-  EXPECT_EQ(*told,
+  EXPECT_EQ(told->node, NodeId{2});
+  EXPECT_EQ(told->detail,
             "n2 has stood still at index 4 for 5000 ms, although n1 leads term 3, reaches it, and "
             "has committed up to index 9");
   EXPECT_FALSE(look(7, 4));

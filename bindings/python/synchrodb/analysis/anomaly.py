@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any, NamedTuple
 
 
@@ -46,8 +45,9 @@ def anomaly(run: Any) -> Anomaly | None:
                            min(int(table["invoke_time"][row]) for row in rows), -1, tuple(rows),
                            run.detail)
     time = _told(run)
-    node = re.match(r"(?:group \d+: )?n(\d+)\b", run.detail)
-    return Anomaly(time, time, int(node[1]) - 1 if node else -1, (), run.detail)
+    seen = run.result is not None and run.result.violated == run.violated
+    node = run.result.violated_node if seen else None
+    return Anomaly(time, time, -1 if node is None else node - 1, (), run.detail)
 
 
 def _contradiction(history: Any) -> list[int]:
