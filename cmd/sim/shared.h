@@ -9,7 +9,7 @@
 #include "cmd/sim/output.h"
 #include "engine/version.h"
 #include "sim/plan/plan.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -11,7 +11,7 @@
 #include "sim/campaign/row.h"
 #include "sim/campaign/summary.h"
 #include "sim/plan/plan.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "sim/plan/plan.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

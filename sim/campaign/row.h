@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "sim/plan/plan.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -13,8 +13,8 @@
 
 #include "engine/router/client.h"
 #include "sim/check/transactions/transaction_history.h"
-#include "sim/clients/operation_count.h"
 #include "sim/clients/redis_client.h"
+#include "sim/verdict/operation_count.h"
 
 namespace synchrodb::sim {
 

@@ -68,7 +68,6 @@ class SimClock final : public Clock, public LocalTime {
   void start(Honesty honesty = Honesty::kHonest);
   bool stopped() const { return stopped_; }
 
-  void set_bound(Duration bound) { bound_ = bound; }
   void set_synchronised(bool synchronised) { synchronised_ = synchronised; }
   // Ends all clock faults: true rate, wall error 0, honest, no strobe.
   void heal();

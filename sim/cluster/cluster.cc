@@ -44,7 +44,7 @@ Cluster::Cluster(const Surroundings& world, const Plan& plan, const DiskOptions&
       return configuration(kMetaGroup).contains(id);
     };
     processes_.back()->on_ended_itself = [this](Process& process) {
-      if (restarting_) restart(process, kSupervisorDelay);
+      restart(process, kSupervisorDelay);
     };
   }
 }
@@ -128,7 +128,7 @@ Process* Cluster::leader(GroupId group) {
   return best;
 }
 
-Process* Cluster::find(NodeId id) {
+Process* Cluster::find(NodeId id) const {
   for (const auto& process : processes_) {
     if (process->id() == id) return process.get();
   }

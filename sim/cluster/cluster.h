@@ -34,7 +34,7 @@ class Cluster {
   // All groups have the members that they should have.
   bool groups_agree() const;
   // The machine whose node has this id now; null: nobody.
-  Process* find(NodeId id);
+  Process* find(NodeId id) const;
   // The configuration that the node with the most committed log has, among the running ones; the
   // founders' when none runs.
   Configuration configuration(GroupId group) const;
@@ -53,12 +53,10 @@ class Cluster {
 
   // Starts a stopped machine `after` so long, unless something else started it meanwhile.
   void restart(Process& process, Duration after);
-  // No process that ends itself is started again from now on (see Process::ended_itself).
-  void stop_restarting() { restarting_ = false; }
   // Nodes that still run an older release keep it.
   void cancel_upgrades() { older_ = 0; }
 
-  // Set by the world: ids() has changed.
+  // Set by the clients: ids() has changed.
   std::function<void()> on_ids_changed;
 
  private:
@@ -70,7 +68,6 @@ class Cluster {
   bool by_operator_;     // who upgrades them
   Duration faulty_time_;
   std::uint64_t last_id_;
-  bool restarting_ = true;
   std::vector<std::unique_ptr<Process>> processes_;
   // At the last take_clock_errors(), by machine.
   struct Seen {

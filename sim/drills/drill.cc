@@ -6,7 +6,7 @@
 #include "engine/keyspace/databases.h"
 #include "engine/requests/feature_level.h"
 #include "engine/server/feeds/feeds.h"
-#include "sim/drills/upgraded.h"
+#include "sim/cluster/upgraded.h"
 
 namespace synchrodb::sim {
 

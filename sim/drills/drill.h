@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/cluster/operator_machine.h"
 #include "sim/drills/calm.h"
-#include "sim/operators/operator_machine.h"
 
 namespace synchrodb::sim {
 

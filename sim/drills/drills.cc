@@ -1,5 +1,6 @@
 #include "sim/drills/drills.h"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
@@ -43,47 +44,64 @@ Duration pause_of(const DrillRow& row, const Plan& plan) {
   return milliseconds(needed ? 50 : option_value(plan, row.option));
 }
 
-}  // namespace
-
-Drills::Drills(const Surroundings& world, Cluster& cluster, const Nemesis& nemesis,
-               const Plan& plan, NodeId endpoint) {
-  for (const DrillRow& row : kDrillRows) {
-    const Duration pause = pause_of(row, plan);
-    if (pause == Duration{} || world.behaviour != nullptr) continue;
-    if (site_ == nullptr)
-      site_ = std::make_unique<DrillSite>(world, cluster, nemesis, plan, endpoint);
-    DrillList added;
-    row.add(*site_, added);
-    for (std::unique_ptr<Drill>& drill : added) drills_.push_back({std::move(drill), pause});
+class Drills final : public Workload {
+ public:
+  explicit Drills(const WorkloadContext& context)
+      : site_(context.store.surroundings(), context.store.cluster(), context.store.nemesis(),
+              context.plan, context.endpoint) {
+    for (const DrillRow& row : kDrillRows) {
+      const Duration pause = pause_of(row, context.plan);
+      if (pause == Duration{}) continue;
+      DrillList added;
+      row.add(site_, added);
+      for (std::unique_ptr<Drill>& drill : added) drills_.push_back({std::move(drill), pause});
+    }
+    context.store.on_fault_change = [this] {
+      if (running_ > 0) site_.calm.look();
+    };
   }
-}
 
-Drills::~Drills() = default;
-
-void Drills::start() {
-  if (site_ == nullptr) return;
-  OperatorMachine& machine = site_->machine;
-  for (const Scheduled& each : drills_) {
-    ++running_;
-    machine.fibers.spawn("drill", [this, &each, &machine] {
-      while (!site_->stopped) {
-        each.drill->round();
-        machine.sleep(machine.random.between(Duration{}, each.pause * 2));
-      }
-      --running_;
+  void start() override {
+    OperatorMachine& machine = site_.machine;
+    for (const Scheduled& each : drills_) {
+      ++running_;
+      machine.fibers.spawn("drill", [this, &each, &machine] {
+        while (!site_.stopped) {
+          each.drill->round();
+          machine.sleep(machine.random.between(Duration{}, each.pause * 2));
+        }
+        --running_;
+      });
+    }
+    machine.fibers.spawn("calm", [this, &machine] {
+      for (; running_ > 0; machine.sleep(Calm::kLook)) site_.calm.look();
     });
   }
-  machine.fibers.spawn("calm", [this, &machine] {
-    for (; !idle(); machine.sleep(Calm::kLook)) look();
-  });
-}
 
-void Drills::look() {
-  if (!idle()) site_->calm.look();
-}
+  void stop() override { site_.stopped = true; }
 
-void Drills::stop() {
-  if (site_ != nullptr) site_->stopped = true;
+  std::optional<Violation> pending() const override {
+    if (running_ == 0) return std::nullopt;
+    return Violation{"liveness", "a drill was not answered"};
+  }
+
+ private:
+  struct Scheduled {
+    std::unique_ptr<Drill> drill;
+    Duration pause;  // mean, between two rounds
+  };
+
+  DrillSite site_;
+  std::vector<Scheduled> drills_;
+  int running_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_drills(const WorkloadContext& context) {
+  const auto is_on = [&](const DrillRow& row) { return pause_of(row, context.plan) > Duration{}; };
+  if (context.options.script != nullptr || std::ranges::none_of(kDrillRows, is_on)) return nullptr;
+  return std::make_unique<Drills>(context);
 }
 
 }  // namespace synchrodb::sim

@@ -3,40 +3,12 @@
 #pragma once
 
 #include <memory>
-#include <vector>
 
-#include "sim/cluster/cluster.h"
-#include "sim/nemesis/nemesis.h"
-#include "sim/plan/plan.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class Drill;
-class DrillSite;
-
-class Drills {
- public:
-  // All must outlive this.
-  Drills(const Surroundings& world, Cluster& cluster, const Nemesis& nemesis, const Plan& plan,
-         NodeId endpoint);
-  ~Drills();
-
-  void start();
-  // To be called whenever a fault begins or ends.
-  void look();
-  // No command more; those under way are finished.
-  void stop();
-  bool idle() const { return running_ == 0; }
-
- private:
-  struct Scheduled {
-    std::unique_ptr<Drill> drill;
-    Duration pause;  // mean, between two rounds
-  };
-
-  std::unique_ptr<DrillSite> site_;  // null if the plan has no drill
-  std::vector<Scheduled> drills_;
-  int running_ = 0;
-};
+// All drills of a run are one workload, since they share a machine.
+std::unique_ptr<Workload> make_drills(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

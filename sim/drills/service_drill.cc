@@ -6,8 +6,8 @@
 
 #include "engine/requests/feature_level.h"
 #include "sim/base/marks.h"
-#include "sim/clients/workers.h"
 #include "sim/drills/conversation.h"
+#include "sim/workload/operations.h"
 
 namespace synchrodb::sim {
 namespace {

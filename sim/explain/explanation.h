@@ -9,7 +9,7 @@
 #include "sim/explain/anomaly.h"
 #include "sim/explain/happenings.h"
 #include "sim/plan/plan.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

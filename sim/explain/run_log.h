@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -27,15 +27,16 @@ std::string despite(Duration outage, const std::vector<NodeId>& majority) {
 
 }  // namespace
 
-ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
-                           Duration patience, bool log_leases, std::uint64_t groups)
+ServiceWatch::ServiceWatch(Cluster& cluster, const Conditions& conditions,
+                           std::span<const Service> services, Duration patience, bool log_leases,
+                           std::uint64_t groups)
     : cluster_(cluster),
       conditions_(conditions),
-      workload_(workload),
+      services_(services),
       patience_(patience),
       log_leases_(log_leases),
-      connected_(workload.services().size()),
-      misses_(workload.services().size()),
+      connected_(services.size()),
+      misses_(services.size()),
       groups_(groups > 1 ? groups : 0) {}
 
 std::optional<Violation> ServiceWatch::look(TrueTime now) {
@@ -148,7 +149,7 @@ bool ServiceWatch::is_linked_to_all(std::uint32_t machine, const std::vector<std
 std::optional<Violation> ServiceWatch::unserved_client(TrueTime now) {
   const TrueTime lately = std::exchange(looked_, now);
   for (std::size_t i = 0; i < connected_.size(); ++i) {
-    const Service& service = workload_.services()[i];
+    const Service& service = services_[i];
     const std::optional<std::int64_t> asked = unanswered_since(service, connected_[i], lately, now);
     count_misses(service, misses_[i], asked.has_value(), now);
     const bool overdue = asked && now.ns - std::max(*asked, told_.ns) >= patience_.ns &&

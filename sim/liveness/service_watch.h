@@ -23,12 +23,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "sim/clients/service.h"
 #include "sim/cluster/cluster.h"
 #include "sim/liveness/conditions.h"
-#include "sim/workload/workload.h"
 
 namespace synchrodb::sim {
 
@@ -37,7 +38,7 @@ class ServiceWatch {
   // All must outlive the watch. `patience`: how long after such a majority came about.
   // `log_leases`: a new leader waits out its predecessor's lease, so that time begins anew with
   // each completed leadership transfer.
-  ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
+  ServiceWatch(Cluster& cluster, const Conditions& conditions, std::span<const Service> services,
                Duration patience, bool log_leases, std::uint64_t groups);
 
   // After each Conditions::look(). What was owed and not served, once for each outage; nothing: all
@@ -97,7 +98,7 @@ class ServiceWatch {
 
   Cluster& cluster_;
   const Conditions& conditions_;
-  const Workload& workload_;
+  std::span<const Service> services_;
   Duration patience_;
   bool log_leases_;
   std::vector<Asking> connected_;   // for each service

@@ -161,7 +161,9 @@ void Nemesis::end_after(const FaultAction& action, std::uint32_t machine) {
   last_begun_ = true;
   const Duration aftermath = microseconds(random_.uniform_between(0, 300'000));
   world_.kernel.after(action.lasting + aftermath, [this, machine] {
-    if (!healed_ && on_last) on_last(machine);
+    if (healed_ || !on_last) return;
+    last_struck_ = machine;
+    on_last();
   });
 }
 

@@ -14,7 +14,7 @@
 #include "sim/cluster/bare_server.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/process.h"
-#include "sim/operators/admin.h"
+#include "sim/nemesis/admin.h"
 #include "sim/plan/fault_table.h"
 #include "sim/plan/plan.h"
 #include "sim/random/streams.h"
@@ -45,6 +45,8 @@ class Nemesis {
   // Ends every fault: links, clocks and disks are as on the first day; stopped processes go on.
   void heal();
   bool healed() const { return healed_; }
+  // From on_last() on: the machine at which happened what the last fault had waited for.
+  std::optional<std::uint32_t> last_struck() const { return last_struck_; }
   // Whether a disk lost something that it had acknowledged, or a machine its disk.
   bool damaged() const { return damaged_; }
   // Whether a fault under way slows, silences or spoils what a machine does while it runs, or one
@@ -59,8 +61,8 @@ class Nemesis {
   // of the family "application" are carried out there.
   std::function<void(std::uint64_t serial, FaultAction action, bool begins)> on_fault;
   // Called once, when the fault that ends the faulty phase before its time is over (option
-  // end-after-ms), with the machine at which happened what it had waited for.
-  std::function<void(std::uint32_t machine)> on_last;
+  // end-after-ms). Without it, the faulty phase lasts its time.
+  std::function<void()> on_last;
   // Carries out a `slot-move`, which lives as long as the nemesis. Empty with one group.
   std::function<void(const FaultAction&)> move_slots;
 
@@ -166,6 +168,7 @@ class Nemesis {
   std::deque<FaultAction> struck_;           // what is active points into it
   std::vector<const FaultAction*> waiting_;  // for their moments
   std::uint64_t next_serial_ = 0;
+  std::optional<std::uint32_t> last_struck_;
   bool last_begun_ = false;
   bool healed_ = false;
   bool damaged_ = false;

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "engine/server/offline/restoration.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 
 namespace synchrodb::sim {
 

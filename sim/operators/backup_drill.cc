@@ -8,6 +8,7 @@
 #include "engine/node/offline.h"
 #include "engine/server/offline/offline_storage.h"
 #include "sim/base/marks.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -44,6 +45,11 @@ BackupDrill::BackupDrill(const Surroundings& world, Cluster& cluster, NodeId end
 void BackupDrill::start() {
   counting_ = true;
   machine_.fibers.spawn("counters", [this] { keep_counting(); });
+}
+
+std::optional<Violation> BackupDrill::pending() const {
+  if (!counting_ && !backing_up_) return std::nullopt;
+  return Violation{"liveness", "the operator was not answered"};
 }
 
 void BackupDrill::keep_counting() {
@@ -102,6 +108,13 @@ void BackupDrill::judge(const StateMachine& restored, std::int64_t least) const 
   world_.contradicted(
       {"wrong-answer", "a backup has the counters" + all + ", which were incremented together " +
                            std::to_string(least) + " to " + std::to_string(sent_) + " times"});
+}
+
+std::unique_ptr<Workload> make_backup_drill(const WorkloadContext& context) {
+  const Duration interval = milliseconds(option_value(context.plan, "backup-ms"));
+  if (interval == Duration{}) return nullptr;
+  return std::make_unique<BackupDrill>(context.store.surroundings(), context.store.cluster(),
+                                       context.endpoint, interval);
 }
 
 }  // namespace synchrodb::sim

@@ -9,10 +9,11 @@
 #include "engine/keyspace/databases.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/backup.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class BackupDrill {
+class BackupDrill final : public Workload {
  public:
   // Nobody else uses it.
   static constexpr std::uint8_t kDatabase = kDatabases - 1;
@@ -20,9 +21,9 @@ class BackupDrill {
   // `interval`: the mean time between two backups.
   BackupDrill(const Surroundings& world, Cluster& cluster, NodeId endpoint, Duration interval);
 
-  void start();
-  void stop() { stopped_ = true; }
-  bool idle() const { return !counting_ && !backing_up_; }
+  void start() override;
+  void stop() override { stopped_ = true; }
+  std::optional<Violation> pending() const override;
 
  private:
   void keep_counting();
@@ -40,5 +41,7 @@ class BackupDrill {
   bool backing_up_ = false;
   bool stopped_ = false;
 };
+
+std::unique_ptr<Workload> make_backup_drill(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

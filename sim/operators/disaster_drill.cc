@@ -13,6 +13,7 @@
 #include "engine/server/offline/quorum_loss.h"
 #include "sim/base/marks.h"
 #include "sim/clients/client_connection.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -84,8 +85,8 @@ std::map<std::string, std::string> save_at_rest(Cluster& cluster,
 
 }  // namespace
 
-void DisasterDrill::start(std::function<void()> done) {
-  machine_.fibers.spawn("disaster", [this, done = std::move(done)] {
+void DisasterDrill::run_after_rest(const Done& done) {
+  machine_.fibers.spawn("disaster", [this, done] {
     const Result<> ended = run();
     if (!ended) world_.contradicted({"disaster-recovery", ended.error().message, blamed_});
     done();
@@ -324,6 +325,13 @@ Result<> DisasterDrill::write_and_read(const BareServer& server) {
       return wrong("the new cluster answers " + (reply ? to_string(*reply) : "nothing"));
   }
   return {};
+}
+
+std::unique_ptr<Workload> make_disaster_drill(const WorkloadContext& context) {
+  const std::int64_t way = option_value(context.plan, "disaster");
+  if (way == 0 || context.plan.beyond_budget) return nullptr;
+  return std::make_unique<DisasterDrill>(context.store.surroundings(), context.store.cluster(),
+                                         context.endpoint, static_cast<DisasterDrill::Way>(way));
 }
 
 }  // namespace synchrodb::sim

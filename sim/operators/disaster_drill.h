@@ -16,21 +16,21 @@
 #include "sim/cluster/bare_server.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/backup.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class DisasterDrill {
+class DisasterDrill final : public Workload {
  public:
   // As the option `disaster`.
   enum class Way : std::uint8_t { kRestore = 1, kRecoverInPlace, kRecoverToBackup, kMountVolumes };
-  static constexpr Duration kLongest = seconds(90);
 
   // Both outlive this.
   DisasterDrill(const Surroundings& world, Cluster& cluster, NodeId endpoint, Way way)
       : world_(world), cluster_(cluster), machine_(world, endpoint, "disaster"), way_(way) {}
 
-  // The cluster must be at rest. `done` is called unless a property has failed.
-  void start(std::function<void()> done);
+  Duration extra_time() const override { return seconds(90); }
+  void run_after_rest(const Done& done) override;
 
  private:
   using Keys = std::map<std::string, std::string>;
@@ -77,5 +77,7 @@ class DisasterDrill {
   std::deque<BareServer> servers_;
   std::vector<BareServer*> members_;  // of the new cluster
 };
+
+std::unique_ptr<Workload> make_disaster_drill(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

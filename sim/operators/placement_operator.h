@@ -6,7 +6,7 @@
 
 #include "engine/server/admin/administrator.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 
 namespace synchrodb::sim {
 

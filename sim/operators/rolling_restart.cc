@@ -3,17 +3,18 @@
 #include <utility>
 
 #include "sim/base/marks.h"
+#include "sim/plan/options.h"
 
 namespace synchrodb::sim {
 
-void RollingRestart::start(TrueTime at) {
-  machine_.fibers.spawn("rolling restart", [this, at] {
-    world_.kernel.sleep(at - world_.kernel.now());
+void RollingRestart::start() {
+  machine_.fibers.spawn("rolling restart", [this] {
+    world_.kernel.sleep(at_ - world_.kernel.now());
     while (Process* process = next()) {
       if (!await_ready(*process)) return;
       restart(*process);
     }
-    SOMETIMES(!stopped_, "a rolling restart was completed");
+    SOMETIMES(!stopped(), "a rolling restart was completed");
   });
 }
 
@@ -28,8 +29,9 @@ Process* RollingRestart::next() {
 }
 
 bool RollingRestart::await_ready(const Process& process) {
-  while (!stopped_ && machine_.why_not_ready(process.id()) != "") machine_.sleep(milliseconds(100));
-  return !stopped_;
+  while (!stopped() && machine_.why_not_ready(process.id()) != "")
+    machine_.sleep(milliseconds(100));
+  return !stopped();
 }
 
 void RollingRestart::restart(Process& process) {
@@ -44,7 +46,7 @@ void RollingRestart::restart(Process& process) {
   });
   std::vector<Index> committed;
   TrueTime started;
-  while (!stopped_ && process.life() == life) {
+  while (!stopped() && process.life() == life) {
     committed.clear();
     for (const Oracle& oracle : world_.oracles.all()) committed.push_back(oracle.commit_index());
     started = world_.kernel.now();
@@ -71,6 +73,12 @@ void RollingRestart::judge_ready(const Process& process, const std::vector<Index
                                          std::to_string(wanted.value) +
                                          " that were committed before"));
   }
+}
+
+std::unique_ptr<Workload> make_rolling_restart(const WorkloadContext& context) {
+  const Duration at = milliseconds(option_value(context.plan, "rolling-restart-ms"));
+  if (at == Duration{}) return nullptr;
+  return std::make_unique<RollingRestart>(context, TrueTime{at.ns});
 }
 
 }  // namespace synchrodb::sim

@@ -6,21 +6,25 @@
 #include <vector>
 
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class RollingRestart {
+class RollingRestart final : public Workload {
  public:
-  // Both outlive this.
-  RollingRestart(const Surroundings& world, Cluster& cluster, NodeId endpoint)
-      : world_(world), cluster_(cluster), machine_(world, endpoint, "rolling restart") {}
+  // It begins at `at`, and stops no further node once the faults are over.
+  RollingRestart(const WorkloadContext& context, TrueTime at)
+      : world_(context.store.surroundings()),
+        cluster_(context.store.cluster()),
+        nemesis_(context.store.nemesis()),
+        machine_(world_, context.endpoint, "rolling restart"),
+        at_(at) {}
 
-  void start(TrueTime at);
-  // No further node is stopped.
-  void stop() { stopped_ = true; }
+  void start() override;
 
  private:
+  bool stopped() const { return nemesis_.healed(); }
   Process* next();
   // False: the operator was stopped first.
   bool await_ready(const Process& process);
@@ -30,9 +34,12 @@ class RollingRestart {
 
   const Surroundings& world_;
   Cluster& cluster_;
+  const Nemesis& nemesis_;
   OperatorMachine machine_;
+  TrueTime at_;
   std::set<NodeId> done_;
-  bool stopped_ = false;
 };
+
+std::unique_ptr<Workload> make_rolling_restart(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

@@ -18,15 +18,21 @@ constexpr std::uint8_t kFirstOwnDatabase = 4;
 
 }  // namespace
 
-ShardOperator::ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan,
-                             NodeId endpoint, std::function<void(std::string)> wrong)
-    : world_(world),
-      cluster_(cluster),
-      plan_(plan),
-      wrong_(std::move(wrong)),
-      machine_(world, endpoint, "shard-operator") {}
+ShardOperator::ShardOperator(const WorkloadContext& context)
+    : world_(context.store.surroundings()),
+      cluster_(context.store.cluster()),
+      plan_(context.plan),
+      judge_(context.world),
+      machine_(world_, context.endpoint, "shard-operator") {
+  context.store.nemesis().move_slots = [this](const FaultAction& move) { order(move); };
+}
 
-void ShardOperator::start() {
+std::optional<Violation> ShardOperator::pending() const {
+  if (fibers_at_work_ == 0) return std::nullopt;
+  return Violation{"liveness", "the operator was not answered"};
+}
+
+void ShardOperator::setup() {
   spawn("moves", &ShardOperator::found_and_move);
   if (option_value(plan_, "flush-ms") > 0) spawn("flushes", &ShardOperator::fill_and_flush);
   if (option_value(plan_, "copies") == 0) return;
@@ -232,8 +238,15 @@ void ShardOperator::count_keys(Client& client, std::uint8_t database,
   if (found == keys.size() && (!lists || std::ranges::all_of(outcome.reply.elements(), is_known))) {
     return;
   }
-  wrong_(request.commands[0][0] + " of database " + std::to_string(database) + " answered " +
-         to_string(outcome.reply) + ", but " + std::to_string(keys.size()) + " keys were there");
+  judge_.violate({"wrong-answer", request.commands[0][0] + " of database " +
+                                      std::to_string(database) + " answered " +
+                                      to_string(outcome.reply) + ", but " +
+                                      std::to_string(keys.size()) + " keys were there"});
+}
+
+std::unique_ptr<Workload> make_shard_operator(const WorkloadContext& context) {
+  if (context.one_group()) return nullptr;
+  return std::make_unique<ShardOperator>(context);
 }
 
 }  // namespace synchrodb::sim

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -14,25 +13,23 @@
 #include "engine/env/sync.h"
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 #include "sim/operators/placement_operator.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class ShardOperator {
+class ShardOperator final : public Workload {
  public:
-  // `wrong` is told of an answer that cannot be right.
-  ShardOperator(const Surroundings& world, Cluster& cluster, const Plan& plan, NodeId endpoint,
-                std::function<void(std::string)> wrong);
+  explicit ShardOperator(const WorkloadContext& context);
 
-  void start();
-  // A `slot-move` of the plan. It waits for the groups to be founded, and for earlier moves.
-  void order(const FaultAction& move);
-  // Nothing new is asked for.
-  void stop() { stopped_ = true; }
-  bool idle() const { return fibers_at_work_ == 0; }
+  void setup() override;
+  void stop() override { stopped_ = true; }
+  std::optional<Violation> pending() const override;
 
  private:
+  // A `slot-move` of the plan. It waits for the groups to be founded, and for earlier moves.
+  void order(const FaultAction& move);
   void spawn(const char* name, void (ShardOperator::*work)(Client&));
   void pause(Duration mean);
   void found_and_move(Client& client);
@@ -55,12 +52,14 @@ class ShardOperator {
   Surroundings world_;
   Cluster& cluster_;
   const Plan& plan_;
-  std::function<void(std::string)> wrong_;
+  World& judge_;
   OperatorMachine machine_;
   PlacementOperator placement_{machine_, cluster_, plan_};
   std::deque<const FaultAction*> orders_;
   int fibers_at_work_ = 0;
   bool stopped_ = false;
 };
+
+std::unique_ptr<Workload> make_shard_operator(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

@@ -1,18 +1,12 @@
 // How a protocol says that it has gone wrong.
 #pragma once
 
-#include <string>
-
-#include "consensus/types.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 
-// Thrown by a callback of a Behaviour, it ends the run with a violation of `property`. Any other
-// exception comes out of run(), without a result.
-struct ProtocolFailure {
-  std::string property;
-  std::string detail;
-  NodeId node{};  // whose callback it was; 0: nobody's
-};
+// Thrown by a callback of a Behaviour, it ends the run as its violation. Any other exception comes
+// out of run(), without a result.
+using ProtocolFailure = Violation;
 
 }  // namespace synchrodb::sim

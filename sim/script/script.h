@@ -8,11 +8,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "engine/router/client.h"
+#include "sim/base/script_error.h"
 #include "sim/kernel/true_time.h"
 #include "sim/oracle/oracle.h"
 #include "sim/random/streams.h"
@@ -20,12 +20,6 @@
 namespace synchrodb::sim {
 
 class ApplicationHost;
-
-// A script that does what no script may; the text says what, and what to do.
-class ScriptError : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
 
 // What a client does next.
 struct ScriptCall {

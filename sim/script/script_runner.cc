@@ -3,44 +3,66 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/plan/options.h"
+
 namespace synchrodb::sim {
 
-ScriptRunner::ScriptRunner(const Surroundings& world, Script& script, std::uint32_t nodes)
-    : world_(world), script_(script), nodes_(nodes) {}
-
-void ScriptRunner::set_nodes(const std::vector<NodeId>& nodes) {
-  for (const auto& client : clients_) client->set_nodes(nodes);
+ScriptRunner::ScriptRunner(World& world, ClusterSystem& system, const Plan& plan,
+                           const RunOptions& options)
+    : world_(world),
+      options_(options),
+      script_(*options.script),
+      nodes_(plan.nodes),
+      final_phase_(milliseconds(option_value(plan, "final-phase-ms"))) {
+  if (final_phase_ == Duration{}) final_phase_ = system.liveness_budget();
+  Cluster& cluster = system.cluster();
+  const std::vector<NodeId> endpoints = system.client_endpoints();
+  for (std::uint32_t i = 0; i < endpoints.size(); ++i) {
+    clients_.push_back(std::make_unique<ScriptClient>(
+        system.surroundings(), system.options_of_client(i), i, endpoints[i], cluster.ids()));
+  }
+  cluster.on_ids_changed = [this, &cluster] {
+    for (const auto& client : clients_) client->set_nodes(cluster.ids());
+  };
 }
 
-void ScriptRunner::host(ApplicationHost& host, std::function<void()> done) {
+void ScriptRunner::host(ApplicationHost& host, Done done) {
   on_done_ = std::move(done);
   script_.attach(host);
 }
 
 void ScriptRunner::wake() {
-  world_.kernel.cancel(alarm_);
-  alarm_ = world_.kernel.after(Duration{}, [this] { poll(); });
+  world_.kernel().cancel(alarm_);
+  alarm_ = world_.kernel().after(Duration{}, [this] { poll(); });
 }
 
 void ScriptRunner::start() {
-  script_.start(static_cast<std::uint32_t>(clients_.size()), world_.streams.stream("script"));
+  script_.start(static_cast<std::uint32_t>(clients_.size()), world_.streams().stream("script"));
   poll();
 }
 
-void ScriptRunner::start_final(std::function<void()> done) {
-  SYNCHRODB_ASSERT(idle(), "the final phase begins when every client is free");
+void ScriptRunner::check(Findings& findings) {
+  if (findings.violated() || !options_.check || options_.stop_at) return;
+  for (Violation& found : script_.judge()) findings.add(std::move(found));
+}
+
+void ScriptRunner::run_final_operations(const Done& done) {
+  world_.kernel().after(final_phase_, [this] {
+    if (done_ && !busy()) return;
+    world_.report_outage({"liveness", "the script's final phase did not end"});
+  });
   stopped_ = false;
   done_ = false;
-  on_done_ = std::move(done);
-  script_.final_phase(world_.kernel.now());
+  on_done_ = done;
+  script_.final_phase(world_.kernel().now());
   poll();
 }
 
 // Asks until the script has nothing more for this moment.
 void ScriptRunner::poll() {
-  world_.kernel.cancel(alarm_);
+  world_.kernel().cancel(alarm_);
   while (!stopped_ && !done_) {
-    const TrueTime now = world_.kernel.now();
+    const TrueTime now = world_.kernel().now();
     ScriptStep step = script_.next(now);
     switch (step.kind) {
       case ScriptStep::Kind::kCall:
@@ -48,10 +70,10 @@ void ScriptRunner::poll() {
         break;
       case ScriptStep::Kind::kSleep:
         // Time moves on, whatever the script thinks of it.
-        alarm_ = world_.kernel.at(std::max(step.until, now + Duration{1}), [this] { poll(); });
+        alarm_ = world_.kernel().at(std::max(step.until, now + Duration{1}), [this] { poll(); });
         return;
       case ScriptStep::Kind::kWait:
-        if (idle()) {
+        if (!busy()) {
           throw ScriptError(
               "the script waits for a call to end, but no call is under way: it would wait for "
               "ever; let it sleep, or be done");
@@ -66,10 +88,10 @@ void ScriptRunner::poll() {
 }
 
 void ScriptRunner::finish() {
-  if (done_ && idle() && on_done_) std::exchange(on_done_, nullptr)();
+  if (done_ && !busy() && on_done_) std::exchange(on_done_, nullptr)();
 }
 
-void ScriptRunner::check(std::uint32_t client, const ScriptCall& call) const {
+void ScriptRunner::check_call(std::uint32_t client, const ScriptCall& call) const {
   const auto refuse = [&](const std::string& why) {
     throw ScriptError("the script's call of client " + std::to_string(client) + ": " + why);
   };
@@ -107,9 +129,9 @@ void ScriptRunner::check(std::uint32_t client, const ScriptCall& call) const {
 }
 
 void ScriptRunner::begin(std::uint32_t client, ScriptCall call) {
-  check(client, call);
+  check_call(client, call);
   ++busy_;
-  ++calls_;
+  called_since_healing_ = world_.healed();
   clients_[client]->start(std::move(call),
                           [this, client](const Outcome& outcome) { ended(client, outcome); });
 }
@@ -119,11 +141,17 @@ void ScriptRunner::ended(std::uint32_t client, const Outcome& outcome) {
   if (outcome.kind == Outcome::Kind::kOk) ++count_.ok;
   if (outcome.kind == Outcome::Kind::kFailed) ++count_.fail;
   if (outcome.kind == Outcome::Kind::kUnknown) ++count_.info;
-  if (std::optional<ScriptCall> more = script_.completed(client, outcome, world_.kernel.now())) {
+  if (std::optional<ScriptCall> more = script_.completed(client, outcome, world_.kernel().now())) {
     begin(client, std::move(*more));
   } else {
     poll();
   }
+}
+
+std::unique_ptr<Workload> make_script(const WorkloadContext& context) {
+  if (context.options.script == nullptr || context.options.application) return nullptr;
+  return std::make_unique<ScriptRunner>(context.world, context.store, context.plan,
+                                        context.options);
 }
 
 }  // namespace synchrodb::sim

@@ -8,55 +8,53 @@
 
 #include "sim/script/script.h"
 #include "sim/script/script_client.h"
-#include "sim/workload/workload.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class ScriptRunner {
+class ScriptRunner : public Workload {
  public:
-  // `script` outlives this. `nodes`: how many a request may name.
-  ScriptRunner(const Surroundings& world, Script& script, std::uint32_t nodes);
+  // Plays RunOptions::script. All arguments outlive this.
+  ScriptRunner(World& world, ClusterSystem& system, const Plan& plan, const RunOptions& options);
 
-  void add_client(std::unique_ptr<ScriptClient> client) { clients_.push_back(std::move(client)); }
-  void set_nodes(const std::vector<NodeId>& nodes);
+  void start() override;
+  void stop() override { stopped_ = true; }
+  void check(Findings& findings) override;
+  // How the calls ended; `fail`: certainly not executed.
+  OperationCount count() const override { return count_; }
+  bool asks_in_vain() const override { return busy() || called_since_healing_; }
+  bool busy() const override { return busy_ > 0; }
+  void run_final_operations(const Done& done) override;
 
+ protected:
   // Before start(): the script is an application, and `done` is called when it has ended.
-  void host(ApplicationHost& host, std::function<void()> done);
-
-  // Event loop only, all of these.
-  void start();
+  void host(ApplicationHost& host, Done done);
   // The script is asked again at this moment, as the next event.
   void wake();
-  // Nothing new is begun; what is under way is finished.
-  void stop() { stopped_ = true; }
-  // Whether every client is free.
-  bool idle() const { return busy_ == 0; }
-  bool finished() const { return done_ && idle(); }
-  // The script is asked again, for its final phase; `done` is called when that is over.
-  void start_final(std::function<void()> done);
-
-  // How the calls ended; `fail`: certainly not executed.
-  const OperationCount& count() const { return count_; }
-  std::uint64_t calls() const { return calls_; }
 
  private:
   void poll();
   void begin(std::uint32_t client, ScriptCall call);
   void ended(std::uint32_t client, const Outcome& outcome);
-  void check(std::uint32_t client, const ScriptCall& call) const;
+  void check_call(std::uint32_t client, const ScriptCall& call) const;
   void finish();
 
-  Surroundings world_;
+  World& world_;
+  const RunOptions& options_;
   Script& script_;
-  std::uint32_t nodes_;
+  std::uint32_t nodes_;   // how many a request may name
+  Duration final_phase_;  // for so long it may last
   std::vector<std::unique_ptr<ScriptClient>> clients_;
   std::size_t busy_ = 0;
   bool stopped_ = false;
   bool done_ = false;  // with this phase
   EventId alarm_;
   OperationCount count_;
-  std::uint64_t calls_ = 0;
+  bool called_since_healing_ = false;
   std::function<void()> on_done_;
 };
+
+std::unique_ptr<Workload> make_script(const WorkloadContext& context);
+std::unique_ptr<Workload> make_application(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
+#include "sim/run/run.h"
 #include "sim/swarm/draw.h"
-#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "sim/cluster/view.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

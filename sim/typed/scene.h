@@ -7,7 +7,7 @@
 
 #include "engine/server/typed/typed_limits.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 
 namespace synchrodb::sim {
 

@@ -134,7 +134,7 @@ void TypedClients::check_service(const TypedClient& client) const {
                                           ", although no fault lasts");
 }
 
-std::optional<Violation> TypedClients::unsettled() const {
+std::optional<Violation> TypedClients::pending() const {
   if (!scene_.at_rest)
     return Violation{"liveness", "the last calls of the typed clients were not served"};
   if (watchers_ > 0) return Violation{"liveness", "a watch did not tell the last changes"};
@@ -148,6 +148,14 @@ std::optional<Violation> TypedClients::unsettled() const {
     }
   }
   return std::nullopt;
+}
+
+std::unique_ptr<Workload> make_typed_clients(const WorkloadContext& context) {
+  // A script over one group has its cluster to itself.
+  const bool alone = context.options.script != nullptr && context.one_group();
+  if (alone || option_value(context.plan, "typed-ms") == 0) return nullptr;
+  return std::make_unique<TypedClients>(context.store.surroundings(), context.store.cluster(),
+                                        context.plan, context.endpoint, context.store.patience());
 }
 
 }  // namespace synchrodb::sim

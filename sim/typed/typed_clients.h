@@ -12,21 +12,22 @@
 #include "sim/typed/call_drill.h"
 #include "sim/typed/session_drill.h"
 #include "sim/typed/watch_drill.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class TypedClients {
+class TypedClients final : public Workload {
  public:
   // The plan has the option typed-ms. `budget`: for so long a calm cluster may serve no call.
   // References outlive this, and this the run's fibers.
   TypedClients(const Surroundings& world, Cluster& cluster, const Plan& plan, NodeId endpoint,
                Duration budget);
 
-  void start();
+  void start() override;
   // The last phase begins: a write and a scan must be served, and the watches must tell all.
-  void stop() { scene_.stopping = true; }
+  void stop() override { scene_.stopping = true; }
   // What is not over yet, at the clients or at the nodes.
-  std::optional<Violation> unsettled() const;
+  std::optional<Violation> pending() const override;
 
  private:
   // `step` again and again, at about that interval, until stop().
@@ -55,5 +56,7 @@ class TypedClients {
   int writers_ = 0;  // fibers at work
   int watchers_ = 0;
 };
+
+std::unique_ptr<Workload> make_typed_clients(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

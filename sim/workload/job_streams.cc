@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/base/marks.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -35,10 +36,12 @@ const Reply* find_field(const Reply& map, std::string_view name) {
 }  // namespace
 
 JobStreams::JobStreams(std::uint32_t streams, std::function<std::int64_t()> now)
-    : streams_(std::min(streams, kMaxStreams)), now_(std::move(now)) {}
+    : Workers("add-job", "do-job", "look-at-stream"),
+      streams_(std::min(streams, kMaxStreams)),
+      now_(std::move(now)) {}
 
-JobStreams::End JobStreams::perform(RedisClient& connection, RandomStream& random,
-                                    std::int32_t process, Kind& kind) {
+JobStreams::End JobStreams::work(RedisClient& connection, RandomStream& random,
+                                 std::int32_t process, Kind& kind) {
   const std::size_t stream = random.below(streams_.size());
   const Ask ask = [&](const Argv& argv, Reply& reply) {
     std::vector<Reply> replies = connection.send({argv});
@@ -51,8 +54,8 @@ JobStreams::End JobStreams::perform(RedisClient& connection, RandomStream& rando
   return kind == Kind::kPush ? add(ask, random, stream) : work(ask, random, process, stream);
 }
 
-JobStreams::End JobStreams::perform(Client& client, RandomStream& random, std::int32_t process,
-                                    Kind kind) {
+JobStreams::End JobStreams::work(Client& client, RandomStream& random, std::int32_t process,
+                                 Kind kind) {
   const std::size_t stream = random.below(streams_.size());
   const Ask ask = [&](const Argv& argv, Reply& reply) {
     const Outcome outcome = argv.front() == "XRANGE"
@@ -251,7 +254,7 @@ void JobStreams::judge_entries(std::size_t stream, const Reply& entries, StreamI
 
 // ---- the end -----------------------------------------------------------------------------------
 
-JobStreams::End JobStreams::read_all(Client& client) {
+JobStreams::End JobStreams::read_all(Client& client, std::int32_t /*process*/) {
   const auto read = [&client](const Argv& argv, Reply& reply) {
     const Outcome outcome = client.read(argv, ReadConsistency::kLinearizable);
     reply = outcome.reply;
@@ -268,7 +271,7 @@ JobStreams::End JobStreams::read_all(Client& client) {
       if (!ok && !comes_too_early(page)) return End::kFailed;
       if (!ok) page = Reply::array({});
       judge_entries(stream, page, first, begin);
-      if (contradiction()) return End::kOk;
+      if (contradicted()) return End::kOk;
       if (page.elements().empty()) break;
       first = parse_stream_id(page.elements().back().elements()[0].text())->next().value();
     } while (page.elements().size() == kPage);
@@ -327,6 +330,12 @@ void JobStreams::judge_nothing(std::size_t stream, StreamId last_given) {
                         job_name(number) + " was there all the time");
     }
   }
+}
+
+std::unique_ptr<Workload> make_stream_clients(const WorkloadContext& context) {
+  if (!context.selects("streams")) return nullptr;
+  return make_clients(context,
+                      std::make_unique<JobStreams>(context.plan.workload.keys, context.clock()));
 }
 
 }  // namespace synchrodb::sim

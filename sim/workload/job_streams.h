@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "engine/types/stream_id.h"
-#include "sim/clients/workers.h"
+#include "sim/workload/workers.h"
 
 namespace synchrodb::sim {
 
@@ -21,10 +21,10 @@ class JobStreams final : public Workers {
   // `now`: true time in nanoseconds.
   JobStreams(std::uint32_t streams, std::function<std::int64_t()> now);
 
-  End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
-              Kind& kind) override;
-  End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
-  End read_all(Client& client) override;
+  End work(RedisClient& connection, RandomStream& random, std::int32_t process,
+           Kind& kind) override;
+  End work(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
+  End read_all(Client& client, std::int32_t process) override;
 
  private:
   using Argv = std::vector<std::string>;
@@ -75,5 +75,7 @@ class JobStreams final : public Workers {
   std::vector<Job> jobs_;
   std::vector<Nothing> nothing_;
 };
+
+std::unique_ptr<Workload> make_stream_clients(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

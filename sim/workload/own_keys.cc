@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "sim/base/marks.h"
-#include "sim/clients/workers.h"
 #include "sim/workload/any_write.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -72,10 +72,22 @@ OwnKeys::Owner& OwnKeys::owner_of(std::int32_t process) {
   return owner;
 }
 
-OwnKeys::End OwnKeys::perform(Client& client, RedisClient* connection, RandomStream& random,
-                              std::int32_t process, Kind kind) {
+std::string_view OwnKeys::draw_read(RandomStream& random, bool by_lease) const {
+  if (random.chance(1, 4)) return "store";  // nobody else writes what the client could read
+  return by_lease ? "lease-look" : "look";
+}
+
+OwnKeys::End OwnKeys::perform(Call& call) {
+  auto& [client, connection, random, process, kind] = call;
   Owner& owner = owner_of(process);
-  switch (kind) {
+  switch (kind_named<Kind>(kind, {{"store", Kind::kStore},
+                                  {"revise", Kind::kRevise},
+                                  {"move", Kind::kMove},
+                                  {"guard", Kind::kGuard},
+                                  {"look", Kind::kLook},
+                                  {"lease-look", Kind::kByLease},
+                                  {"scan", Kind::kScan},
+                                  {"any-write", Kind::kAnyWrite}})) {
     case Kind::kStore:
       return write(client, owner, draw_store(random, owner));
     case Kind::kRevise:
@@ -195,7 +207,7 @@ OwnKeys::End OwnKeys::read(Client& client, Owner& owner, const Argv& argv,
   return End::kOk;
 }
 
-OwnKeys::End OwnKeys::read_all(Client& client) {
+OwnKeys::End OwnKeys::read_all(Client& client, std::int32_t /*process*/) {
   for (Owner& owner : owners_) {
     const std::vector<std::string> keys = owner.keys.keys();
     if (owner.prefix.empty() || keys.empty()) continue;
@@ -414,8 +426,9 @@ void OwnKeys::compare(Owner& owner, const Argv& argv, const Reply& reply) {
              words_of(expected));
 }
 
-void OwnKeys::contradict(std::string what) {
-  if (!contradiction_) contradiction_ = std::move(what);
+std::unique_ptr<Workload> make_own_key_clients(const WorkloadContext& context) {
+  if (!context.selects("own-keys")) return nullptr;
+  return make_clients(context, std::make_unique<OwnKeys>(context.plan.workload.clients));
 }
 
 }  // namespace synchrodb::sim

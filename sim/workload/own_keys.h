@@ -10,15 +10,23 @@
 #include <string>
 #include <vector>
 
-#include "engine/router/client.h"
-#include "sim/clients/redis_client.h"
-#include "sim/clients/transactions.h"
+#include "sim/workload/operations.h"
 #include "sim/workload/reference.h"
 
 namespace synchrodb::sim {
 
-class OwnKeys {
+class OwnKeys final : public Operations {
  public:
+  explicit OwnKeys(std::uint32_t clients) : owners_(clients) {}
+
+  Route route_of(std::string_view kind) const override {
+    return kind == "guard" ? Route::kBoth : Route::kLibrary;
+  }
+  std::string_view draw_read(RandomStream& random, bool by_lease) const override;
+  End perform(Call& call) override;
+  End read_all(Client& client, std::int32_t process) override;
+
+ private:
   enum class Kind : std::uint8_t {
     kStore,    // SET and its relatives
     kRevise,   // what depends on the value, or on its time to live
@@ -29,20 +37,6 @@ class OwnKeys {
     kScan,
     kAnyWrite,  // of any type, on keys that are nobody's own
   };
-  using End = Transactions::End;
-
-  explicit OwnKeys(std::uint32_t clients) : owners_(clients) {}
-
-  // Each parks. `connection`: of the same client; null: nothing may depend on one node.
-  End perform(Client& client, RedisClient* connection, RandomStream& random, std::int32_t process,
-              Kind kind);
-  // Every key of every client. Nobody may be amid a command.
-  End read_all(Client& client);
-
-  // The first answer that was wrong.
-  const std::optional<std::string>& contradiction() const { return contradiction_; }
-
- private:
   using Argv = std::vector<std::string>;
   struct Owner {
     std::string prefix;
@@ -97,11 +91,11 @@ class OwnKeys {
   End meddle(Client& client, RandomStream& random, Owner& owner, const std::string& key,
              bool& touched);
   void compare(Owner& owner, const Argv& argv, const Reply& reply);
-  void contradict(std::string what);
 
   std::vector<Owner> owners_;
   std::int64_t next_value_ = 1;
-  std::optional<std::string> contradiction_;
 };
+
+std::unique_ptr<Workload> make_own_key_clients(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

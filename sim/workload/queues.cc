@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "sim/base/marks.h"
+#include "sim/plan/options.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -46,7 +48,8 @@ std::size_t number_of(const std::string& name, std::size_t none) {
 
 Queues::Queues(std::uint32_t queues, std::string tag, std::uint64_t receipt_percent,
                std::function<std::int64_t()> now)
-    : queues_(std::min(queues, kMaxQueues)),
+    : Workers("push", "take", "look-at-queue"),
+      queues_(std::min(queues, kMaxQueues)),
       tag_(std::move(tag)),
       receipt_percent_(receipt_percent),
       now_(std::move(now)) {}
@@ -84,8 +87,7 @@ Queues::Argv Queues::draw_take(RandomStream& random, const std::vector<std::size
   return argv;
 }
 
-Queues::End Queues::perform(RedisClient& connection, RandomStream& random, std::int32_t,
-                            Kind& kind) {
+Queues::End Queues::work(RedisClient& connection, RandomStream& random, std::int32_t, Kind& kind) {
   if (kind == Kind::kLook) {
     const std::int64_t begin = now_();
     const std::vector<Reply> replies =
@@ -112,7 +114,7 @@ Queues::End Queues::perform(RedisClient& connection, RandomStream& random, std::
   return judge_take(argv, replies.empty() ? nullptr : &replies.front(), std::move(tried), leaves);
 }
 
-Queues::End Queues::perform(Client& client, RandomStream& random, std::int32_t, Kind kind) {
+Queues::End Queues::work(Client& client, RandomStream& random, std::int32_t, Kind kind) {
   const std::vector<std::size_t> queues = draw_queues(random, queues_);
   if (kind == Kind::kLook) {
     const std::int64_t begin = now_();
@@ -228,7 +230,7 @@ void Queues::take(const std::string& element, const std::string& command, std::i
 
 // ---- the end -----------------------------------------------------------------------------------
 
-Queues::End Queues::read_all(Client& client) {
+Queues::End Queues::read_all(Client& client, std::int32_t /*process*/) {
   std::vector<Reply> lists;
   for (std::size_t queue = 0; queue <= queues_; ++queue) {
     const Outcome outcome =
@@ -300,6 +302,14 @@ void Queues::judge_nothing() {
                         element_name(i) + " was there all the time");
     }
   }
+}
+
+std::unique_ptr<Workload> make_queue_clients(const WorkloadContext& context) {
+  if (!context.selects("queues")) return nullptr;
+  const auto receipts = static_cast<std::uint64_t>(option_value(context.plan, "receipt-percent"));
+  return make_clients(context, std::make_unique<Queues>(context.plan.workload.keys,
+                                                        context.one_group() ? "" : "{q}", receipts,
+                                                        context.clock()));
 }
 
 }  // namespace synchrodb::sim

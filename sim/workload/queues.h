@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/clients/workers.h"
+#include "sim/workload/workers.h"
 
 namespace synchrodb::sim {
 
@@ -24,10 +24,10 @@ class Queues final : public Workers {
          std::function<std::int64_t()> now);
 
   // To take is BLPOP, BRPOP or BLMPOP; or BLMOVE, to where elements stay.
-  End perform(RedisClient& connection, RandomStream& random, std::int32_t process,
-              Kind& kind) override;
-  End perform(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
-  End read_all(Client& client) override;
+  End work(RedisClient& connection, RandomStream& random, std::int32_t process,
+           Kind& kind) override;
+  End work(Client& client, RandomStream& random, std::int32_t process, Kind kind) override;
+  End read_all(Client& client, std::int32_t process) override;
 
  private:
   using Argv = std::vector<std::string>;
@@ -71,5 +71,7 @@ class Queues final : public Workers {
   // Until then a leader may still serve one of those, whose node it takes for alive.
   std::int64_t rivals_until_ = 0;
 };
+
+std::unique_ptr<Workload> make_queue_clients(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

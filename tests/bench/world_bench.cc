@@ -2,7 +2,7 @@
 #include <benchmark/benchmark.h>
 #include <sys/resource.h>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

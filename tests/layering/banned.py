@@ -128,7 +128,7 @@ EXCEPTIONS = {
     ("sim/plugin/child.cc", "clock"): "the timeout of a plug-in that hangs",
     ("sim/plugin/child.cc", "environment"): "the child checks that its parent still lives",
     ("sim/plugin/child.cc", "socket"): "to the plug-in's process, one call at a time",
-    ("sim/world/run.cc", "clock"): "wall_seconds of the report; influences nothing",
+    ("sim/run/run.cc", "clock"): "wall_seconds of the report; influences nothing",
 }
 
 _HASH_TABLE = re.compile(

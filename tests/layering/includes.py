@@ -98,6 +98,14 @@ LAYERS = {
         ["sim", "engine", "consensus"],
         ["nlohmann/", "sys/", "unistd.h", "fcntl.h", "poll.h", "dlfcn.h"], FICKLE_STANDARD_HEADERS,
     ),
+    # The phases of a run know no system and no workload. Those include the world, so the folders
+    # below it cannot bring them in without a cycle.
+    "sim/world": Layer(
+        ["sim/world", "sim/verdict", "sim/kernel", "sim/plan", "sim/random", "sim/trace",
+         "consensus"],
+        (), FICKLE_STANDARD_HEADERS,
+    ),
+    "sim/verdict": Layer(["sim/verdict", "sim/kernel", "consensus"], (), FICKLE_STANDARD_HEADERS),
     "sim/check": Layer(["sim/check"], ["absl/", "nlohmann/"], FICKLE_STANDARD_HEADERS),
     "net": Layer(["net", "engine", "consensus"], [""]),
     "cmd/sim": Layer(["cmd/sim", "sim", "engine", "consensus"], [""]),

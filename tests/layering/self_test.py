@@ -67,6 +67,9 @@ class Includes(TreeCase):
         ("tests/check/a_test.cc", '#include "sim/plan/plan.h"'),
         ("tests/consensus/a_test.cc", '#include "engine/env/disk.h"'),
         ("tests/elsewhere/a_test.cc", '#include "consensus/raft/raft.h"'),
+        ("sim/world/a.cc", '#include "sim/systems/store.h"'),
+        ("sim/world/a.cc", '#include "sim/workload/keys.h"'),
+        ("sim/world/a.cc", '#include "engine/router/client.h"'),
         ("sim/script/a.cc", "#include <pybind11/pybind11.h>"),
         ("sim/run.cc", '#include "bindings/python/core/errors.h"'),
         ("engine/state/a.cc", "#include <Python.h>"),
@@ -83,7 +86,7 @@ class Includes(TreeCase):
         ("sim/check/a.cc", '#include "sim/check/history/history.h"\n#include <nlohmann/json.hpp>'),
         ("net/a.cc", '#include "engine/env/disk.h"\n#include <kj/async-io.h>'),
         ("tests/check/a_test.cc", '#include "sim/check/history/history.h"\n#include <gtest/gtest.h>'),
-        ("bindings/python/core/a.cc", '#include "sim/world/run.h"\n#include <pybind11/pybind11.h>'),
+        ("bindings/python/core/a.cc", '#include "sim/run/run.h"\n#include <pybind11/pybind11.h>'),
         ("bindings/python/core/client.cc", '#include "net/client/client.h"\n#include <kj/async.h>'),
     ]
 

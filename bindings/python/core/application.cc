@@ -9,8 +9,8 @@
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
 #include "bindings/python/core/recording.h"
+#include "sim/run/run.h"
 #include "sim/script/application_host.h"
-#include "sim/world/run.h"
 
 namespace synchrodb::python {
 namespace {

@@ -8,7 +8,7 @@
 #include "bindings/python/core/history.h"
 #include "bindings/python/core/recorder.h"
 #include "sim/explain/run_log.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::python {
 

@@ -1,5 +1,5 @@
 // One simulated run, and what it leaves.
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 #include <pybind11/stl.h>
 

@@ -10,7 +10,7 @@
 #include "bindings/python/core/protocol.h"
 #include "bindings/python/core/recording.h"
 #include "bindings/python/core/script_call.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::python {
 namespace {

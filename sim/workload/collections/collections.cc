@@ -5,7 +5,8 @@
 
 #include "sim/base/marks.h"
 #include "sim/clients/command_pattern.h"
-#include "sim/clients/workers.h"
+#include "sim/plan/options.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -18,15 +19,17 @@ std::string reply_at(const CommandPlaces::Place& place) {
 
 }  // namespace
 
-Collections::Collections(const Repertoire& repertoire, CommandDraw draw,
-                         std::function<Index()> committed,
-                         std::function<void(Index, const Outcome&)> on_read)
-    : repertoire_(repertoire),
-      draw_(std::move(draw)),
-      committed_(std::move(committed)),
-      on_read_(std::move(on_read)) {}
+Collections::Collections(const Repertoire& repertoire, CommandDraw draw, Oracles& oracles)
+    : repertoire_(repertoire), draw_(std::move(draw)), oracles_(oracles) {}
 
-Collections::End Collections::perform(Client& client, RandomStream& random, Kind kind) {
+Collections::End Collections::perform(Call& call) {
+  Client& client = call.client;
+  RandomStream& random = call.random;
+  const auto kind = kind_named<Kind>(call.kind, {{"command", Kind::kCommand},
+                                                 {"transaction", Kind::kTransaction},
+                                                 {"blocking-pop", Kind::kBlockingPop},
+                                                 {"query", Kind::kRead},
+                                                 {"lease-query", Kind::kLeaseRead}});
   if (kind != Kind::kRead && kind != Kind::kLeaseRead) return write(client, random, kind);
   return read(client, draw_.draw(random, repertoire_.reads),
               kind == Kind::kRead ? ReadConsistency::kLinearizable : ReadConsistency::kLease);
@@ -35,7 +38,7 @@ Collections::End Collections::perform(Client& client, RandomStream& random, Kind
 Collections::End Collections::write(Client& client, RandomStream& random, Kind kind) {
   // Somebody has to add elements, whatever the mix.
   const bool blocks = kind == Kind::kBlockingPop && random.chance(1, 3);
-  Write& write = writes_.emplace_back(Write{{}, committed_()});
+  Write& write = writes_.emplace_back(Write{{}, oracles_.last_position()});
   Request& request = write.request;
   request.transaction = kind == Kind::kTransaction;
   request.commands.push_back(
@@ -47,7 +50,7 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
   const Outcome outcome =
       blocks ? client.wait(request, {random.between(milliseconds(10), milliseconds(300))})
              : client.execute(request);
-  write.ceiling = committed_();
+  write.ceiling = oracles_.last_position();
   write.ended = true;
   if (draw_.sharded()) {
     // Each attempt has a name of its own, and only the last can have been executed.
@@ -71,22 +74,22 @@ Collections::End Collections::write(Client& client, RandomStream& random, Kind k
 }
 
 Collections::End Collections::read(Client& client, Argv argv, ReadConsistency consistency) {
-  const Index floor = committed_();
+  const Index floor = oracles_.last_position();
   const Outcome outcome = client.read(argv, consistency);
   if (comes_too_early(outcome.reply)) return End::kTooEarly;
   if (outcome.kind != Outcome::Kind::kOk) return End::kFailed;
   if (draw_.sharded()) {
-    reads_.push_back({floor, committed_(), std::move(argv), flatten(outcome.reply)});
+    reads_.push_back({floor, oracles_.last_position(), std::move(argv), flatten(outcome.reply)});
     return End::kOk;
   }
-  on_read_(floor, outcome);
+  oracles_.on_read(floor, outcome.group, outcome.index);
   // Where a plan tolerates an old index, the reply must still be that of a state it may have seen.
   const Index seen = std::max(floor, outcome.index);
   reads_.push_back({seen, seen, std::move(argv), flatten(outcome.reply)});
   return End::kOk;
 }
 
-Collections::End Collections::read_all(Client& client) {
+Collections::End Collections::read_all(Client& client, std::int32_t /*process*/) {
   Argv argv;
   for_each_word(repertoire_.reads.front(), [&](std::string_view word) { argv.emplace_back(word); });
   for (std::uint32_t key = 0; key < draw_.keys(); ++key) {
@@ -158,6 +161,23 @@ std::optional<std::string> Collections::judge(const Oracles& oracles) {
   std::stable_sort(placed.begin(), placed.end(),
                    [](const PlacedWrite& a, const PlacedWrite& b) { return a.index < b.index; });
   return replay(placed, std::move(reads_));
+}
+
+void Collections::check(Findings& findings) {
+  if (findings.violated()) return;
+  if (std::optional<std::string> wrong = judge(oracles_))
+    findings.add({"wrong-answer", std::move(*wrong)});
+}
+
+std::unique_ptr<Workload> make_collection_clients(const WorkloadContext& context) {
+  const WorkloadPlan& plan = context.plan.workload;
+  const Repertoire* repertoire = find_repertoire(plan.name);
+  if (repertoire == nullptr || !context.selects(plan.name)) return nullptr;
+  const auto value_bytes = static_cast<std::size_t>(option_value(context.plan, "value-bytes"));
+  return make_clients(context,
+                      std::make_unique<Collections>(
+                          *repertoire, CommandDraw(plan.keys, value_bytes, !context.one_group()),
+                          context.store.surroundings().oracles));
 }
 
 }  // namespace synchrodb::sim

@@ -3,37 +3,30 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "engine/router/client.h"
-#include "sim/clients/transactions.h"
 #include "sim/oracle/oracles.h"
 #include "sim/workload/collections/commands.h"
 #include "sim/workload/collections/replay.h"
+#include "sim/workload/operations.h"
 
 namespace synchrodb::sim {
 
-class Collections {
+class Collections final : public Operations {
  public:
-  enum class Kind : std::uint8_t { kCommand, kTransaction, kBlockingPop, kRead, kLeaseRead };
-  using End = Transactions::End;
+  Collections(const Repertoire& repertoire, CommandDraw draw, Oracles& oracles);
 
-  // `committed`: Oracles::last_position(). `on_read`: a read that began when `floor` was committed
-  // saw the state that its outcome names.
-  Collections(const Repertoire& repertoire, CommandDraw draw, std::function<Index()> committed,
-              std::function<void(Index floor, const Outcome&)> on_read);
-
-  // Both park.
-  End perform(Client& client, RandomStream& random, Kind kind);
-  End read_all(Client& client);
-
-  // The first contradiction, in words. Once, at the end; clients may still be amid their commands.
-  std::optional<std::string> judge(const Oracles& oracles);
+  std::string_view draw_read(RandomStream& /*random*/, bool by_lease) const override {
+    return by_lease ? "lease-query" : "query";
+  }
+  End perform(Call& call) override;
+  End read_all(Client& client, std::int32_t process) override;
+  void check(Findings& findings) override;
 
  private:
+  enum class Kind : std::uint8_t { kCommand, kTransaction, kBlockingPop, kRead, kLeaseRead };
   struct Write {
     Request request;     // the client library fills in its name before sending it
     Index floor;         // committed when it began
@@ -44,6 +37,8 @@ class Collections {
     bool ended = false;
   };
 
+  // The first contradiction, in words. Clients may still be amid their commands.
+  std::optional<std::string> judge(const Oracles& oracles);
   End write(Client& client, RandomStream& random, Kind kind);
   // From this position on, the writes that took effect cannot all be found.
   Index horizon_over_groups() const;
@@ -54,10 +49,11 @@ class Collections {
 
   const Repertoire& repertoire_;
   CommandDraw draw_;
-  std::function<Index()> committed_;
-  std::function<void(Index, const Outcome&)> on_read_;
+  Oracles& oracles_;
   std::deque<Write> writes_;
   std::vector<PlacedRead> reads_;
 };
+
+std::unique_ptr<Workload> make_collection_clients(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

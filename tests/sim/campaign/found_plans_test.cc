@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

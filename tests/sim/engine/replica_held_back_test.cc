@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "sim/plan/workload_table.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

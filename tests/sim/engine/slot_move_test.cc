@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "sim/plan/options.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "sim/plan/options.h"
+#include "sim/run/run.h"
 #include "sim/swarm/situations.h"
-#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "sim/rules/recovery_audit.h"
 #include "sim/rules/request_rules.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/machine.h"
 #include "tests/sim/support/plans.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/group_leaders.h"
 
 namespace synchrodb::sim {

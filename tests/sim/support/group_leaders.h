@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 

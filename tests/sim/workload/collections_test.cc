@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "sim/run/run.h"
 #include "sim/workload/collections/replay.h"
-#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sim/drills/calm.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

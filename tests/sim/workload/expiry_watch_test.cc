@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "sim/plan/plan.h"
+#include "sim/run/run.h"
 #include "sim/script/script.h"
-#include "sim/world/run.h"
 #include "tests/sim/support/group_leaders.h"
 #include "tests/sim/support/plans.h"
 

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "sim/run/run.h"
 #include "sim/workload/reference.h"
-#include "sim/world/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

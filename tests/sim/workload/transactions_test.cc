@@ -8,7 +8,7 @@
 
 #include "sim/disk/sim_disk.h"  // after sim/explain/, g++ warns that its kNone shadows theirs
 #include "sim/explain/explanation.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

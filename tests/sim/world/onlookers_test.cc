@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "sim/cluster/view.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/cluster/view.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

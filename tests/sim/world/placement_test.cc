@@ -6,7 +6,8 @@
 #include <set>
 #include <string_view>
 
-#include "sim/world/run.h"
+#include "consensus/options.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -7,7 +7,7 @@
 #include "sim/explain/run_log.h"
 #include "sim/protocol/behaviour.h"
 #include "sim/protocol/envelope.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

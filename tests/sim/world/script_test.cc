@@ -7,7 +7,7 @@
 #include <numeric>
 #include <tuple>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

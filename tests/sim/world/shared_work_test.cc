@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 #include "tests/sim/support/plans.h"
 
 namespace synchrodb::sim {

@@ -5,7 +5,7 @@
 
 #include "sim/cluster/work.h"
 #include "sim/kernel/kernel.h"
-#include "sim/world/run.h"
+#include "sim/run/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "sim/run/run.h"
 #include "sim/trace/trace.h"
-#include "sim/world/run.h"
 
 namespace synchrodb::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include "engine/router/client.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 
 namespace synchrodb::sim {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "sim/cluster/view.h"
-#include "sim/oracle/oracle.h"
 #include "sim/plan/plan.h"
+#include "sim/verdict/violation.h"
 
 namespace synchrodb::sim {
 

@@ -1,9 +1,8 @@
-// One simulated run: a plan in, a verdict out.
+// What the caller of a run adds to its plan: onlookers, and code of its own.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,54 +10,14 @@
 #include "sim/check/check.h"
 #include "sim/check/history/history.h"
 #include "sim/check/transactions/transaction_history.h"
-#include "sim/plan/plan.h"
 #include "sim/protocol/behaviour.h"
-#include "sim/script/script.h"
-#include "sim/script/watchers.h"
+#include "sim/systems/watchers.h"
 #include "sim/trace/observation.h"
 #include "sim/trace/trace.h"
 
 namespace synchrodb::sim {
 
-enum class Verdict : std::uint8_t { kOk, kViolation, kUnknown };
-const char* name_of(Verdict verdict);  // "ok", "violation", "unknown"
-
-struct FaultCount {
-  std::uint64_t offered = 0;    // occasions
-  std::uint64_t applied = 0;    // occasions on which the fault struck
-  std::uint64_t effective = 0;  // … and a value differed at the victim
-};
-
-struct RunResult {
-  std::uint64_t seed = 0;
-  Verdict verdict = Verdict::kOk;
-  std::string violated;  // the property, kebab case: "linearizability", "leader-completeness" …
-  std::string detail;    // what was seen, a few lines
-  // These four repeat the fields of the Violation. A campaign's row does not keep them.
-  NodeId violated_node;
-  GroupId violated_group;
-  std::optional<TrueTime> violated_at;
-  std::vector<std::uint32_t> violated_operations;
-  std::uint64_t digest = 0;
-  std::uint32_t nodes = 0;
-  double virtual_seconds = 0;
-  double wall_seconds = 0;
-  std::uint64_t events = 0;
-  std::uint64_t ok = 0;
-  std::uint64_t fail = 0;
-  std::uint64_t info = 0;
-  std::map<std::string, FaultCount> faults;
-  // How often each property of Plan::tolerated was contradicted, 0 included.
-  std::map<std::string, std::uint64_t> tolerated;
-  std::vector<std::string> marks;          // the SOMETIMES marks reached, sorted
-  std::vector<std::string> last_events;    // of a failing run
-  std::vector<std::uint64_t> checkpoints;  // rolling digest, with RunOptions::checkpoints
-  std::vector<FaultAction> begun;          // by RunOptions::nemeses, in order
-  // With run_with_coverage(): each abstract state, and when it was first reached, in nanoseconds.
-  std::map<std::uint64_t, std::int64_t> states;
-  // Of every machine, with RunOptions::stop_at; empty if the run ended before.
-  std::vector<NodeContents> contents;
-};
+class Script;
 
 // What clients saw, and how it is to be judged.
 struct RecordedHistory {
@@ -105,9 +64,5 @@ struct RunOptions {
   // judgements that need an end.
   std::optional<TrueTime> stop_at;
 };
-
-// Runs a valid plan to its end. Throws ScriptError, and what callbacks throw. Must be called from
-// the thread that made no other live world.
-RunResult run(const Plan& plan, const RunOptions& options = {});
 
 }  // namespace synchrodb::sim

@@ -1,4 +1,4 @@
-#include "sim/drills/upgraded.h"
+#include "sim/cluster/upgraded.h"
 
 #include "engine/requests/feature_level.h"
 

@@ -1,4 +1,4 @@
-#include "sim/operators/admin.h"
+#include "sim/nemesis/admin.h"
 
 #include <algorithm>
 #include <utility>

@@ -14,14 +14,14 @@
 #include "sim/cluster/process.h"
 #include "sim/kernel/sim_fibers.h"
 #include "sim/network/network.h"
-#include "sim/workload/workload.h"
+#include "sim/workload/operation_mix.h"
 
 namespace synchrodb::sim {
 
 class ClientFiber {
  public:
   // `number`: from 0; Jepsen's first process of this client. `endpoint`: its id on the network.
-  ClientFiber(const Surroundings& world, Workload& workload, const ClientOptions& options,
+  ClientFiber(const Surroundings& world, OperationMix& workload, const ClientOptions& options,
               RedisClientOptions redis, std::uint32_t number, NodeId endpoint,
               std::vector<NodeId> nodes);
 
@@ -51,7 +51,7 @@ class ClientFiber {
   std::optional<std::string> ask_for_the_rest(std::size_t& kinds_served);
 
   Surroundings world_;
-  Workload& workload_;
+  OperationMix& workload_;
   Owner owner_;
   SimClock clock_;
   SimFibers fibers_;

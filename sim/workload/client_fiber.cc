@@ -1,10 +1,10 @@
-#include "sim/world/client_fiber.h"
+#include "sim/workload/client_fiber.h"
 
 #include <utility>
 
 namespace synchrodb::sim {
 
-ClientFiber::ClientFiber(const Surroundings& world, Workload& workload,
+ClientFiber::ClientFiber(const Surroundings& world, OperationMix& workload,
                          const ClientOptions& options, RedisClientOptions redis,
                          std::uint32_t number, NodeId endpoint, std::vector<NodeId> nodes)
     : world_(world),

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/workload/connected_demand.h"
-#include "sim/workload/demand.h"
+#include "sim/clients/connected_demand.h"
+#include "sim/clients/demand.h"
 
 namespace synchrodb::sim {
 

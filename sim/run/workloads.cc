@@ -1,0 +1,44 @@
+#include "sim/run/workloads.h"
+
+#include <array>
+
+#include "sim/drills/drills.h"
+#include "sim/operators/backup_drill.h"
+#include "sim/operators/disaster_drill.h"
+#include "sim/operators/rolling_restart.h"
+#include "sim/operators/shard_operator.h"
+#include "sim/script/script_runner.h"
+#include "sim/typed/typed_clients.h"
+#include "sim/workload/collections/collections.h"
+#include "sim/workload/job_streams.h"
+#include "sim/workload/keys.h"
+#include "sim/workload/own_keys.h"
+#include "sim/workload/queues.h"
+#include "sim/workload/transaction_clients.h"
+
+namespace synchrodb::sim {
+
+std::span<const WorkloadRow> workload_rows() {
+  // Workloads start in this order. To reorder two that can meet in a run changes its digest.
+  static constexpr std::array kRows{
+      WorkloadRow{&make_typed_clients, 995},
+      WorkloadRow{&make_shard_operator, 999},
+      WorkloadRow{&make_backup_drill, 998},
+      WorkloadRow{&make_rolling_restart, 997},
+      WorkloadRow{&make_disaster_drill, 996},
+      WorkloadRow{&make_drills, 994},
+      // Exactly one of the rest is the plan's clients.
+      WorkloadRow{&make_script},
+      WorkloadRow{&make_application},
+      WorkloadRow{&make_key_clients},
+      WorkloadRow{&make_expiry_clients},
+      WorkloadRow{&make_transaction_clients},
+      WorkloadRow{&make_own_key_clients},
+      WorkloadRow{&make_queue_clients},
+      WorkloadRow{&make_stream_clients},
+      WorkloadRow{&make_collection_clients},
+  };
+  return kRows;
+}
+
+}  // namespace synchrodb::sim

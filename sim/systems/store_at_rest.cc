@@ -1,0 +1,79 @@
+// The end of the store's run: nobody writes any more, and all must come to the same state.
+#include <algorithm>
+#include <utility>
+
+#include "sim/cluster/cluster_maps.h"
+#include "sim/liveness/placement_at_rest.h"
+#include "sim/plan/options.h"
+#include "sim/systems/store.h"
+
+namespace synchrodb::sim {
+
+std::optional<Violation> Store::pending() {
+  for (GroupId group = kMetaGroup; group.value <= cluster_.groups(); group = group.next()) {
+    if (std::optional<Violation> open = unsettled(group)) return open;
+  }
+  if (std::optional<Violation> left = duties_left()) return left;
+  if (cluster_.groups() == 1) return std::nullopt;
+  if (std::optional<std::string> flaw = outdated_cluster_map(cluster_))
+    return Violation{"liveness", std::move(*flaw)};
+  return std::nullopt;
+}
+
+std::optional<Violation> Store::duties_left() {
+  if (calm_since() == kEndOfTime) return std::nullopt;
+  if (std::optional<Violation> unready = readiness_.unready_member()) return unready;
+  const StateMachine& first = cluster_.leader(kMetaGroup)->replica(kMetaGroup)->state_machine();
+  if (first.feature_level() < kFeatureLevel && !nemesis_.last_struck())
+    return Violation{"liveness", "every member is upgraded, and the feature level has not risen"};
+  const bool evens_out = option_value(plan_, "auto-rebalance") != 0 && cluster_.groups() > 1;
+  if (evens_out && !first.shards().directory.rebalance(first.shards().map).empty())
+    return Violation{"liveness", "the slots were not rebalanced"};
+  return cluster_.placement().selective ? unfinished_placement(cluster_) : std::nullopt;
+}
+
+std::optional<Violation> Store::unsettled(GroupId group) {
+  Violation apart =
+      in_group(group, oracles_.groups(), {"liveness", "the members did not reach the same state"});
+  const Process* leader = cluster_.leader(group);
+  if (leader == nullptr) return apart;
+  const Protocol& leading = *leader->protocol(group);
+  const ProtocolStatus at_leader = leading.status();
+  if (leading.configuration().joint())
+    return Violation{"liveness", "a change of the members was never completed"};
+  if (at_leader.commit < at_leader.last) return apart;
+  // A member that is down never catches up, and the one that it replaces stays.
+  const std::vector<NodeId> wanted = cluster_.wanted(group).members();
+  const auto runs = [this](NodeId id) {
+    const Process* process = cluster_.find(id);
+    return process != nullptr && process->running();
+  };
+  if (group != kMetaGroup && std::ranges::all_of(wanted, runs) &&
+      leading.configuration().members() != wanted) {
+    return Violation{"liveness", "group " + std::to_string(group.value) +
+                                     " did not get the members that it should have"};
+  }
+  for (const NodeId id : leading.configuration().members()) {
+    const Process* process = cluster_.find(id);
+    if (process == nullptr || !process->running()) continue;
+    const Protocol* protocol = process->protocol(group);
+    if (protocol == nullptr || protocol->status().applied < at_leader.commit) return apart;
+    if (process->replica(group)->snapshot_in_progress())
+      return in_group(group, oracles_.groups(),
+                      violation_at(id, "liveness", "never ended its snapshot"));
+  }
+  std::string left = left_over_in(leader->replica(group)->state_machine());
+  if (left.empty()) return std::nullopt;
+  return Violation{"liveness", std::move(left)};
+}
+
+void Store::check_at_rest() {
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    for (const Replica* replica : cluster_[i].replicas()) {
+      if (replica->mid_command() || replica->vacant()) continue;
+      oracles_.of(replica->group()).compare_contents(i, replica->state_machine());
+    }
+  }
+}
+
+}  // namespace synchrodb::sim

@@ -1,0 +1,118 @@
+// The end of the store's faulty phase: who stays up.
+#include <algorithm>
+
+#include "sim/base/marks.h"
+#include "sim/plan/options.h"
+#include "sim/systems/store.h"
+
+namespace synchrodb::sim {
+
+void Store::end_faults() {
+  // Each upgrade kills a node, and the faults are over before their time.
+  if (nemesis_.last_struck()) cluster_.cancel_upgrades();
+  ClusterSystem::end_faults();
+}
+
+void Store::recover() {
+  if (world_.controlled_by_workload()) return ClusterSystem::recover();
+  const bool core_only = !nemesis_.damaged() && !plan_.beyond_budget && members_agree() &&
+                         (nemesis_.last_struck() || random_.bernoulli(500'000));
+  if (core_only) {
+    keep_only_a_core();
+  } else {
+    ClusterSystem::recover();
+  }
+  turn_off_removed();
+}
+
+// Without pre-vote or leader stickiness, a removed server that never learns of its removal goes on
+// to depose every leader (thesis 4.2.3): its operator turns it off.
+void Store::turn_off_removed() {
+  const RaftOptions raft = raft_options(plan_);
+  if (raft.pre_vote || raft.check_quorum || raft.lease == LeaseKind::kClassical) return;
+  const Process* leader = cluster_.leader(kMetaGroup);
+  if (leader != nullptr && admin_.idle() && cluster_.groups_agree()) {
+    const Protocol& protocol = *leader->protocol(kMetaGroup);
+    const SnapshotMeta committed = protocol.snapshot_meta(protocol.status().applied);
+    const bool settled = committed.configuration == protocol.configuration();
+    for (std::uint32_t i = 0; settled && i < cluster_.size(); ++i) {
+      Process& process = cluster_[i];
+      if (process.protocol(kMetaGroup) == nullptr ||
+          protocol.configuration().contains(process.id()))
+        continue;
+      SOMETIMES(true, "a removed machine was turned off");
+      process.crash(false);
+    }
+  }
+  if (!world_.finished()) kernel_.after(seconds(1), [this] { turn_off_removed(); });
+}
+
+// A core of the members is only known where nobody has, or is about to get, another configuration.
+bool Store::members_agree() {
+  if (option_value(plan_, "copies") > 0) return false;  // each group has a majority of its own
+  if (!admin_.idle() || (oracles_.groups() > 1 && admin_.changes_begun() > 0)) return false;
+  const Configuration members = cluster_.configuration(kMetaGroup);
+  if (members.joint()) return false;
+  for (const NodeId id : members.members()) {
+    const Process* process = cluster_.find(id);
+    const bool changes = admin_.changes_begun() > 0;
+    if (process == nullptr || process->protocol(kMetaGroup) == nullptr) {
+      if (changes) return false;
+      continue;
+    }
+    if (process->protocol(kMetaGroup)->configuration() != members) return false;
+    // A change that its operator has given up may still wait there.
+    if (changes && process->amid_long_command()) return false;
+  }
+  return true;
+}
+
+// A majority of each half of the configuration, drawn from those that have a vote; empty where they
+// are too few.
+std::vector<std::uint32_t> Store::choose_core() {
+  const Configuration members = cluster_.configuration(kMetaGroup);
+  std::vector<std::uint32_t> core;
+  for (const auto* half : {&members.voters, &members.outgoing}) {
+    std::vector<NodeId> order = *half;
+    std::erase_if(order, [this](NodeId id) {
+      const Process* process = cluster_.find(id);
+      const auto mends = [&](const Oracle& oracle) { return oracle.mending(process->index()); };
+      return process != nullptr && std::ranges::any_of(oracles_.all(), mends);
+    });
+    const std::size_t majority = half->empty() ? 0 : half->size() / 2 + 1;
+    if (order.size() < majority) return {};
+    random_.shuffle(order);
+    std::stable_partition(order.begin(), order.end(), [this](NodeId id) {
+      const Process* process = cluster_.find(id);
+      return nemesis_.last_struck() && process != nullptr &&
+             process->index() == *nemesis_.last_struck();
+    });
+    order.resize(majority);
+    for (const NodeId id : order) {
+      if (const Process* process = cluster_.find(id)) core.push_back(process->index());
+    }
+  }
+  return core;
+}
+
+void Store::keep_only_a_core() {
+  const std::vector<std::uint32_t> core = choose_core();
+  if (core.empty()) return ClusterSystem::recover();
+  const bool from_disk = nemesis_.last_struck() && random_.bernoulli(500'000);
+  for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    Process& process = cluster_[i];
+    const bool chosen = std::find(core.begin(), core.end(), i) != core.end();
+    if (chosen) {
+      if (from_disk) process.crash(true);
+      process.start();
+    } else {
+      process.crash(true);
+      process.retire();
+    }
+  }
+  SOMETIMES(true, "only a quorum was healed");
+  SOMETIMES(nemesis_.last_struck().has_value(),
+            "a run ended with a quorum, right after a rare event");
+}
+
+}  // namespace synchrodb::sim

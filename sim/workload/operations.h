@@ -1,0 +1,95 @@
+// What the clients of a built-in workload do. The clients themselves, their pace and their claim to
+// service are the same for all (clients.cc).
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "engine/requests/errors.h"
+#include "engine/router/client.h"
+#include "sim/clients/redis_client.h"
+#include "sim/clients/transactions.h"
+#include "sim/systems/run_options.h"
+#include "sim/verdict/findings.h"
+#include "sim/world/workload.h"
+
+namespace synchrodb::sim {
+
+struct WorkloadContext;
+
+// Whether a command was refused since some node does not know it yet: by the group, or by a leader
+// of the older release. OperationMix judges whether that was right.
+inline bool comes_too_early(const Reply& reply) {
+  const InternalError error = internal_error_in(reply);
+  return error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand;
+}
+
+class Operations {
+ public:
+  using End = Transactions::End;
+
+  // How an operation reaches the cluster, which decides when it is owed an answer.
+  enum class Route : std::uint8_t {
+    kLibrary,     // the client library asks every node
+    kConnection,  // a Redis connection asks one node
+    kBoth,
+  };
+
+  struct Call {
+    Client& client;
+    RedisClient* connection;  // of the same client; null: nothing may depend on one node
+    RandomStream& random;
+    std::int32_t process;  // Jepsen's
+    // A name of the workload's operations, or of draw_read(). perform() changes it if it does
+    // another kind instead.
+    std::string_view kind;
+  };
+
+  virtual ~Operations() = default;
+
+  virtual Route route_of(std::string_view /*kind*/) const { return Route::kLibrary; }
+  // The next kind of operation of a client that stays with one node.
+  virtual std::string_view draw_read(RandomStream& random, bool by_lease) const = 0;
+  // Both park. read_all() reads everything that was written, while no client is amid a command.
+  virtual End perform(Call& call) = 0;
+  virtual End read_all(Client& client, std::int32_t process) = 0;
+
+  // Null: each call counts as one operation, by its End.
+  virtual const OperationCount* own_count() const { return nullptr; }
+  // As Workload::check().
+  virtual void check(Findings& findings) {
+    if (contradiction_) findings.add({"wrong-answer", *contradiction_});
+  }
+  // Empty for those that judge each reply themselves.
+  virtual RecordedHistory history() const { return {{}, check::Model::kKeyValue}; }
+
+ protected:
+  // Reports a wrong reply. The first one counts.
+  void contradict(std::string what) {
+    if (!contradiction_) contradiction_ = std::move(what);
+  }
+  bool contradicted() const { return contradiction_.has_value(); }
+
+  template <class Kind>
+  static Kind kind_named(std::string_view name,
+                         std::initializer_list<std::pair<std::string_view, Kind>> kinds) {
+    for (const auto& [known, kind] : kinds) {
+      if (known == name) return kind;
+    }
+    SYNCHRODB_ASSERT(false, "the workload table names a kind of operation unknown here");
+  }
+
+ private:
+  std::optional<std::string> contradiction_;
+};
+
+// The plan's clients, which perform these operations.
+std::unique_ptr<Workload> make_clients(const WorkloadContext& context,
+                                       std::unique_ptr<Operations> operations);
+
+}  // namespace synchrodb::sim
