@@ -22,6 +22,7 @@ bool strikes_and_is_over(std::string_view fault) {
     case FaultKind::kReconfiguredRestart:
     case FaultKind::kSlotMove:
     case FaultKind::kWipedUnderOldName:
+    case FaultKind::kPowerOutage:
       return true;
     default:
       return false;

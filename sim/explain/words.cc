@@ -173,7 +173,11 @@ std::string words_of_message(const Happening& delivery) {
 std::string words_of(const FaultAction& action) {
   std::string words = action.fault + (action.message.empty() ? "" : " of " + action.message) +
                       " at " + seconds_text(action.at.ns);
-  if (!action.on.empty()) words += " (at the next " + action.on + ")";
+  if (action.on == kEndOfFaults) {
+    words = action.fault + " when the faulty phase ends";
+  } else if (!action.on.empty()) {
+    words += " (at the next " + action.on + ")";
+  }
   if (action.lasting.ns > 0) words += " for " + seconds_text(action.lasting.ns);
   if (!action.nodes.empty()) {
     words += " on";

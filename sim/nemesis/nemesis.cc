@@ -10,12 +10,6 @@
 namespace synchrodb::sim {
 namespace {
 
-// An action that describes the world rather than a fault of it.
-bool is_nature(const FaultAction& action) {
-  return action.at == Duration{} && action.lasting == Duration{} &&
-         (action.fault == "delay" || action.fault == "disk-latency");
-}
-
 std::int64_t value_of(const FaultAction& action, FaultKind kind, std::string_view name) {
   const auto it = action.parameters.find(std::string(name));
   if (it != action.parameters.end()) return it->second;
@@ -122,7 +116,7 @@ void Nemesis::start() {
     };
   }
   for (const FaultAction& action : plan_.faults) {
-    if (is_nature(action)) continue;
+    if (is_nature(action) || action.on == kEndOfFaults) continue;
     world_.kernel.at(world_.kernel.now() + action.at, [this, &action] {
       if (action.on.empty()) return begin(action);
       waiting_.push_back(&action);
@@ -133,8 +127,9 @@ void Nemesis::start() {
 }
 
 void Nemesis::await_moments() {
-  const bool any = std::any_of(plan_.faults.begin(), plan_.faults.end(),
-                               [](const FaultAction& action) { return !action.on.empty(); });
+  const bool any = std::any_of(
+      plan_.faults.begin(), plan_.faults.end(),
+      [](const FaultAction& action) { return !action.on.empty() && action.on != kEndOfFaults; });
   if (!any) return;
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     cluster_[i].on_event = [this](const Process& process, const char* event) {
@@ -202,7 +197,25 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
 void Nemesis::strike(FaultAction action) {
   action.at = Duration{world_.kernel.now().ns};
   struck_.push_back(std::move(action));
-  begin(struck_.back());
+  if (struck_.back().on != kEndOfFaults) begin(struck_.back());
+}
+
+const FaultAction* Nemesis::planned_outage(FaultKind kind) const {
+  const std::string_view name = spec_of(kind).name;
+  const auto planned = std::ranges::find(plan_.faults, name, &FaultAction::fault);
+  if (planned != plan_.faults.end()) return &*planned;
+  const auto struck = std::ranges::find(struck_, name, &FaultAction::fault);
+  return struck != struck_.end() ? &*struck : nullptr;
+}
+
+void Nemesis::record_outage(FaultKind kind, std::vector<std::uint32_t> victims) {
+  world_.counters.apply(kind);
+  if (victims.empty()) return;
+  world_.counters.strike(kind);
+  Active active;
+  active.kind = kind;
+  active.victims = std::move(victims);
+  trace(active, "fault-begins");
 }
 
 void Nemesis::end(std::uint64_t serial) {

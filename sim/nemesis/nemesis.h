@@ -44,6 +44,10 @@ class Nemesis {
   const std::deque<FaultAction>& struck() const { return struck_; }
   // Ends every fault: links, clocks and disks are as on the first day; stopped processes go on.
   void heal();
+  // The system carries out the faults of the family "outage", after heal(). Null: none is planned.
+  const FaultAction* planned_outage(FaultKind kind) const;
+  // Counts and traces an outage that is about to strike these machines.
+  void record_outage(FaultKind kind, std::vector<std::uint32_t> victims);
   bool healed() const { return healed_; }
   // From on_last() on: the machine at which happened what the last fault had waited for.
   std::optional<std::uint32_t> last_struck() const { return last_struck_; }

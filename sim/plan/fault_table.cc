@@ -16,6 +16,7 @@ constexpr std::array kBimodalDelayParameters{FaultParameter{"ppm", 20'000, 0, 1'
 constexpr std::array kLinkBiasParameters{FaultParameter{"max-us", 10'000, 0, 10'000'000},
                                          FaultParameter{"min-us", 0, 0, 10'000'000},
                                          FaultParameter{"among", 0, 0, 1}};
+constexpr std::array kMinorityOutageParameters{FaultParameter{"percent", 100, 0, 100}};
 constexpr std::array kLossParameters{FaultParameter{"ppm", 50'000, 0, 1'000'000}};
 constexpr std::array kDuplicationParameters{FaultParameter{"ppm", 50'000, 0, 1'000'000},
                                             FaultParameter{"late-us", 200'000, 0, 60'000'000}};
@@ -377,6 +378,19 @@ constexpr std::array kFaults{
               "the wall clock of an application's process is off",
               "expiry times that one machine writes and another compares with its own clock",
               kAppClockParameters},
+    FaultSpec{FaultKind::kPowerOutage,
+              "power-outage",
+              "outage",
+              "when the faulty phase ends, all machines lose their power at once, and whatever was "
+              "not synced; they start again",
+              "a data centre that loses its power: no replica keeps what none has synced",
+              {}},
+    FaultSpec{FaultKind::kMinorityOutage, "minority-outage", "outage",
+              "when the faulty phase ends, with this probability all machines but a bare majority "
+              "lose their power for good; not if a disk was damaged, members are changing, or "
+              "copies are limited",
+              "a zone that stays down: what was acknowledged must be on every majority",
+              kMinorityOutageParameters},
 };
 static_assert(kFaults.size() == static_cast<std::size_t>(FaultKind::kCount));
 

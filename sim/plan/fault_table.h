@@ -81,6 +81,9 @@ enum class FaultKind : std::uint8_t {
   kAppPause,
   kAppKill,
   kAppClock,
+  // outage: these strike when the faulty phase ends
+  kPowerOutage,
+  kMinorityOutage,
   kCount,
 };
 

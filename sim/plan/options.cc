@@ -113,20 +113,18 @@ constexpr std::array kOptions{
         "they never do"},
     OptionSpec{"rate-after-faults-percent", "percent", 100, 1, 100,
                "from two seconds after the last fault on, clients ask at this share of their rate"},
-    OptionSpec{
-        "end-after-ms", "ms", 0, 0, 600'000'000,
-        "the first fault after this time that waited for a moment of the protocol is the "
-        "last: once it is over, clients fall silent, only a bare majority stays up, and what "
-        "it knows is looked at; 0: faults end at their time"},
+    OptionSpec{"end-after-ms", "ms", 0, 0, 600'000'000,
+               "the first fault after this time that waited for a moment of the protocol is the "
+               "last: once it is over, clients fall silent and every key is read; a "
+               "minority-outage then always strikes, and in half of the runs restarts the majority "
+               "from its disks; 0: faults end at their time"},
     OptionSpec{"final-phase-ms", "ms", 0, 0, 3'600'000,
                "the time for the final operations of a Python workload or a plug-in; 0: twenty "
                "election timeouts, and at least 10 s"},
     OptionSpec{"audit-bytes-per-second", "bytes", 0, 0, 64 * kMiB,
                "copies of each disk, as a loss of power would leave it, are recovered and checked "
                "at this rate; the run itself does not change"},
-    OptionSpec{"end-in-outage", "", 0, 0, 1,
-               "when the faults end, all machines lose their power at once, and whatever was not "
-               "synced"},
+    OptionSpec{"end-in-outage", "", 0, 0, 1, "the same as the fault power-outage"},
     OptionSpec{"distinct-values", "values", 0, 0, 1'000'000,
                "so many different values are written to registers, again and again; 0: each is "
                "written once"},

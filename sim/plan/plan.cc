@@ -199,6 +199,16 @@ Result<> check_move(const std::string& field, const FaultAction& action, const P
                  "the plan has " + std::to_string(groups) + " groups (option groups)");
 }
 
+Result<> check_outage(const std::string& field, const FaultAction& action, FaultKind kind) {
+  FaultAction expected = outage(kind);
+  expected.parameters = action.parameters;
+  if (action == expected) return {};
+  return invalid(field, action.fault +
+                            " strikes when the faulty phase ends, and chooses its own victims: it "
+                            "needs \"at\": \"0s\" and \"on\": \"" +
+                            expected.on + "\", and takes no lasting, nodes or target");
+}
+
 Result<> check_action(const std::string& field, const FaultAction& action, const Plan& plan) {
   const std::optional<FaultKind> kind = find_fault(action.fault);
   if (!kind) {
@@ -227,6 +237,7 @@ Result<> check_action(const std::string& field, const FaultAction& action, const
     }
     if (Result<> r = check_range(where, value, parameter->low, parameter->high); !r) return r;
   }
+  if (spec.family == "outage") return check_outage(field, action, *kind);
   if (*kind == FaultKind::kSlotMove) {
     if (Result<> r = check_move(field, action, plan); !r) return r;
   }
@@ -390,6 +401,39 @@ std::int64_t parameter_of(const FaultAction& action, std::string_view name) {
   SYNCHRODB_ASSERT(false, "asked for a parameter that the fault does not have");
 }
 
+FaultAction outage(FaultKind kind) {
+  FaultAction action;
+  action.fault = spec_of(kind).name;
+  action.on = kEndOfFaults;
+  return action;
+}
+
+FaultAction swarm_minority_outage() {
+  FaultAction action = outage(FaultKind::kMinorityOutage);
+  action.parameters["percent"] = 50;
+  return action;
+}
+
+bool is_nature(const FaultAction& action) {
+  return action.at == Duration{} && action.lasting == Duration{} &&
+         (action.fault == "delay" || action.fault == "disk-latency");
+}
+
+void add_fault(Plan& plan, FaultAction action) {
+  const auto later = std::ranges::upper_bound(plan.faults, action.at, {}, &FaultAction::at);
+  plan.faults.insert(later, std::move(action));
+}
+
+void add_swarm_minority_outage(Plan& plan) {
+  if (plan.beyond_budget || plan.needs_protocol() || option_value(plan, "copies") > 0) return;
+  add_fault(plan, swarm_minority_outage());
+}
+
+void upgrade_from_version_1(Plan& plan) {
+  plan.version = kPlanVersion;
+  add_swarm_minority_outage(plan);
+}
+
 Plan branch(Plan plan, Duration at, std::uint64_t noise_key) {
   std::erase_if(plan.branches, [at](const PlanBranch& earlier) { return earlier.at > at; });
   plan.branches.push_back(PlanBranch{at, noise_key});
@@ -399,7 +443,7 @@ Plan branch(Plan plan, Duration at, std::uint64_t noise_key) {
 Result<> validate(const Plan& plan) {
   if (plan.version != kPlanVersion) {
     return invalid("version", std::to_string(plan.version) + " is not " +
-                                  std::to_string(kPlanVersion) + ", the one that this build reads");
+                                  std::to_string(kPlanVersion) + ", the one that this build runs");
   }
   if (Result<> r = check_range("nodes", plan.nodes, 1, kMaxNodes); !r) return r;
   if (Result<> r = check_time("time", plan.time); !r) return r;

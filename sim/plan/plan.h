@@ -14,11 +14,13 @@
 
 #include "consensus/types.h"
 #include "engine/base/result.h"
+#include "sim/plan/fault_table.h"
 #include "sim/plan/protocol_plan.h"
 
 namespace synchrodb::sim {
 
-inline constexpr int kPlanVersion = 1;
+// A plan of version 1 does not list its minority outage: see upgrade_from_version_1().
+inline constexpr int kPlanVersion = 2;
 
 // One fault at one moment. Names and parameters: fault_table.h.
 struct FaultAction {
@@ -33,7 +35,7 @@ struct FaultAction {
   std::string target;
   std::map<std::string, std::int64_t> parameters;  // absent ones take the table's default
   // Strikes not at `at`, but when this next happens on some node ("there"): one of moment_table().
-  // "": at `at`.
+  // "": at `at`. Faults of the family "outage", and only those, wait for kEndOfFaults.
   std::string on{};
   // Of `loss` and `reordering`: only messages of this type, on their way to a victim.
   std::string message{};
@@ -43,6 +45,15 @@ struct FaultAction {
 
 // The action's value of a parameter, or the table's default. Both names must be in the table.
 std::int64_t parameter_of(const FaultAction& action, std::string_view name);
+
+inline constexpr std::string_view kEndOfFaults = "faulty-phase-ends";
+// The action of a fault of the family "outage".
+FaultAction outage(FaultKind kind);
+// The minority outage of a swarm, which strikes every other run.
+FaultAction swarm_minority_outage();
+
+// Whether the action describes the network or the disks of the whole run, rather than a fault.
+bool is_nature(const FaultAction& action);
 
 // Moments of the protocol that a fault may wait for, as the event log names them.
 std::span<const std::string_view> moment_table();
@@ -122,6 +133,14 @@ struct Plan {
   bool operator==(const Plan&) const = default;
 };
 
+// Inserts the action after all that are not later.
+void add_fault(Plan& plan, FaultAction action);
+// Adds swarm_minority_outage(), unless it could never strike in this plan.
+void add_swarm_minority_outage(Plan& plan);
+// Every run of version 1 had the swarm's minority outage without listing it. The upgraded plan
+// lists it, and gives the same run.
+void upgrade_from_version_1(Plan& plan);
+
 // The plan with another future from `at`, 0 to the plan's time, on: one for each key. Branches of
 // the plan after `at` are dropped.
 Plan branch(Plan plan, Duration at, std::uint64_t noise_key);
@@ -159,8 +178,8 @@ Result<> validate(const PlanShape& shape);
 Result<> check_self_contained(const Plan& plan);
 
 // JSON with a fixed field order; times are texts such as "1.5s". read_plan rejects what validate()
-// rejects, unknown and repeated fields, another version and truncated text. A workload without a
-// mix takes default_mix().
+// rejects, unknown and repeated fields, a later version and truncated text, and upgrades version 1.
+// A workload without a mix takes default_mix().
 std::string write_plan(const Plan& plan);
 Result<Plan> read_plan(std::string_view json);
 

@@ -297,15 +297,14 @@ void write_protocol_parts(const Plan& plan, Json& json) {
   }
 }
 
-Plan read_fields(const Json& json, std::string& problem) {
+Plan read_fields(const Json& json, std::int64_t& version, std::string& problem) {
   Plan plan;
   Fields fields(json, "", problem);
-  std::int64_t version = 0;
   fields.require("version");
   fields.read("version", version);
-  if (problem.empty() && version != kPlanVersion) {
-    problem = "version: " + std::to_string(version) + " is not " + std::to_string(kPlanVersion) +
-              ", the one that this build reads";
+  if (problem.empty() && (version < 1 || version > kPlanVersion)) {
+    problem = "version: " + std::to_string(version) + " is not 1 to " +
+              std::to_string(kPlanVersion) + ", those that this build reads";
   }
   for (const char* name : {"noise_key", "nodes", "time", "faulty_time", "faults"}) {
     fields.require(name);
@@ -409,11 +408,17 @@ Result<Plan> read_plan(std::string_view text) {
   const Result<Json> json = parse(text);
   if (!json) return json.error();
   std::string problem;
-  Plan plan = read_fields(json.value(), problem);
+  std::int64_t version = 0;
+  Plan plan = read_fields(json.value(), version, problem);
   if (problem.empty()) {
     if (Result<> valid = validate(plan); !valid) problem = valid.error().message;
   }
   if (!problem.empty()) return refused(problem + place_of_field(text, problem));
+  if (version == 1) {
+    // Only after the validation above, whose errors count the faults as the text has them.
+    upgrade_from_version_1(plan);
+    if (Result<> valid = validate(plan); !valid) return valid.error();
+  }
   return plan;
 }
 

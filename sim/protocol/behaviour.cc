@@ -30,6 +30,7 @@ std::string unsuitable(const FaultAction& action, const Vocabulary& declared) {
     case FaultKind::kSlotMove:
     case FaultKind::kMemoryLimit:
     case FaultKind::kUnmountedDisk:
+    case FaultKind::kMinorityOutage:
       return "it is of the engine's members and log, which a protocol does not have";
     case FaultKind::kConnectionReset:
     case FaultKind::kConnectionStall:
@@ -55,6 +56,8 @@ Result<> validate_for_protocol(const Plan& plan) {
                  "options.groups: only the engine has groups, a protocol has none"};
   }
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
+    // A plan of version 1 gets this when it is read, and need not tell that it is for a protocol.
+    if (plan.faults[i] == swarm_minority_outage()) continue;
     const std::string why = unsuitable(plan.faults[i], plan.protocol);
     if (why.empty()) continue;
     return Error{ErrorCode::kInvalid, "faults[" + std::to_string(i) + "]: " + plan.faults[i].fault +

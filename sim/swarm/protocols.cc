@@ -31,10 +31,16 @@ std::set<FaultKind> permitted_faults(const PlanShape& shape) {
   }
   std::erase_if(kinds, [&](FaultKind kind) {
     const std::string_view family = spec_of(kind).family;
-    return !suits_protocols(action_of_kind(kind)) || family == "code" ||
+    return !suits_protocols(action_of_kind(kind)) || family == "code" || family == "outage" ||
            (family == "beyond" && !shape.beyond_budget);
   });
   return kinds;
+}
+
+bool names_power_outage(const PlanShape& shape) {
+  return std::ranges::any_of(shape.faults, [](const std::string& word) {
+    return std::ranges::count(select_faults(word), FaultKind::kPowerOutage) > 0;
+  });
 }
 
 class ProtocolSwarm {
@@ -224,11 +230,13 @@ Plan generate_protocol_plan(std::uint64_t seed, const PlanShape& shape,
   swarm.add_late_completions();
   swarm.add_ambushes();
   std::ranges::stable_sort(plan.faults, {}, &FaultAction::at);
+  if (names_power_outage(shape)) add_fault(plan, outage(FaultKind::kPowerOutage));
   return plan;
 }
 
 Result<> validate_for_protocol(const PlanShape& shape) {
-  if (!is_among("none", shape.faults) && permitted_faults(shape).empty()) {
+  if (!is_among("none", shape.faults) && permitted_faults(shape).empty() &&
+      !names_power_outage(shape)) {
     return Error{ErrorCode::kInvalid, "faults: none of these suits a protocol"};
   }
   Plan plan;

@@ -194,9 +194,21 @@ void begin_with_a_removal(Plan& plan) {
   removal.fault = spec_of(FaultKind::kMembershipChange).name;
   removal.at = std::min(seconds(2), plan.faulty_time / 4);
   removal.parameters = {{"kind", 2}, {"min-voters", 3}};
-  plan.faults.push_back(std::move(removal));
-  std::stable_sort(plan.faults.begin(), plan.faults.end(),
-                   [](const FaultAction& a, const FaultAction& b) { return a.at < b.at; });
+  add_fault(plan, std::move(removal));
+}
+
+// Whoever names some faults gets an outage only by naming it. draw_modes() decides on a swarm's
+// power outage, as an option that situations may drop.
+void draw_outages(const PlanShape& shape, const std::set<FaultKind>& enabled, Plan& plan) {
+  const bool drawn =
+      !shape.options.contains("end-in-outage") && plan.options.erase("end-in-outage") > 0;
+  if (shape.faults.empty() || shape.faults.front() == "all") {
+    if (drawn) add_fault(plan, outage(FaultKind::kPowerOutage));
+    return add_swarm_minority_outage(plan);
+  }
+  for (const FaultKind kind : select_faults("outage")) {
+    if (enabled.contains(kind)) add_fault(plan, outage(kind));
+  }
 }
 
 }  // namespace
@@ -245,6 +257,7 @@ Plan generate_plan(std::uint64_t seed, const PlanShape& asked) {
   if (asks_for_groups(shape)) draw_moves(seed, shape, plan);
   draw_typed_clients(seed, shape, plan);
   if (may_swarm(shape, FaultKind::kKnobs)) draw_drills(seed, shape, plan);
+  draw_outages(shape, enabled, plan);
   tolerate_what_options_allow(plan);
   // Bits can only flip in bytes.
   plan.encode_messages = enabled.contains(FaultKind::kBitFlip) || Draw(seed, "encode").chance(1, 8);

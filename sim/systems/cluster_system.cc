@@ -160,14 +160,20 @@ void ClusterSystem::poll() {
 void ClusterSystem::end_faults() {
   nemesis_.heal();
   surroundings_.work.long_command = {};
-  if (option_value(plan_, "end-in-outage") != 0) lose_power();
+  const bool planned = nemesis_.planned_outage(FaultKind::kPowerOutage) != nullptr;
+  if (planned || option_value(plan_, "end-in-outage") != 0) lose_power();
 }
 
 // Everywhere at once, and nothing is left of what was not synced.
 void ClusterSystem::lose_power() {
+  std::vector<std::uint32_t> running;
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].running()) running.push_back(i);
+  }
+  counters_.offer(FaultKind::kPowerOutage);
+  nemesis_.record_outage(FaultKind::kPowerOutage, running);
+  for (const std::uint32_t i : running) {
     Process& process = cluster_[i];
-    if (!process.running()) continue;
     if (!plan_.beyond_budget) process.disk().heal_younger_than(Nemesis::kTellable);
     process.set_crash_mode(CrashMode::kLoseAll, 512);
     process.crash(true);

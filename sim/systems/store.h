@@ -47,9 +47,10 @@ class Store final : public ClusterSystem {
   void watch_states();
 
   // store_healing.cc
+  bool minority_outage_strikes();
   bool members_agree();
   std::vector<std::uint32_t> choose_core();
-  void keep_only_a_core();
+  void keep_only(const std::vector<std::uint32_t>& core);
   void turn_off_removed();
 
   // store_at_rest.cc

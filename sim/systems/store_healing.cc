@@ -15,14 +15,23 @@ void Store::end_faults() {
 
 void Store::recover() {
   if (world_.controlled_by_workload()) return ClusterSystem::recover();
-  const bool core_only = !nemesis_.damaged() && !plan_.beyond_budget && members_agree() &&
-                         (nemesis_.last_struck() || random_.bernoulli(500'000));
-  if (core_only) {
-    keep_only_a_core();
-  } else {
+  const std::vector<std::uint32_t> core =
+      minority_outage_strikes() ? choose_core() : std::vector<std::uint32_t>{};
+  if (core.empty()) {
     ClusterSystem::recover();
+  } else {
+    keep_only(core);
   }
   turn_off_removed();
+}
+
+bool Store::minority_outage_strikes() {
+  const FaultAction* planned = nemesis_.planned_outage(FaultKind::kMinorityOutage);
+  if (planned == nullptr) return false;
+  counters_.offer(FaultKind::kMinorityOutage);
+  if (nemesis_.damaged() || plan_.beyond_budget || !members_agree()) return false;
+  const auto ppm = static_cast<std::uint32_t>(parameter_of(*planned, "percent") * 10'000);
+  return nemesis_.last_struck() || random_.bernoulli(ppm);
 }
 
 // Without pre-vote or leader stickiness, a removed server that never learns of its removal goes on
@@ -95,10 +104,15 @@ std::vector<std::uint32_t> Store::choose_core() {
   return core;
 }
 
-void Store::keep_only_a_core() {
-  const std::vector<std::uint32_t> core = choose_core();
-  if (core.empty()) return ClusterSystem::recover();
+void Store::keep_only(const std::vector<std::uint32_t>& core) {
   const bool from_disk = nemesis_.last_struck() && random_.bernoulli(500'000);
+  std::vector<std::uint32_t> victims;
+  for (const NodeId id : cluster_.configuration(kMetaGroup).members()) {
+    const Process* member = cluster_.find(id);
+    if (member != nullptr && (from_disk || std::ranges::count(core, member->index()) == 0))
+      victims.push_back(member->index());
+  }
+  nemesis_.record_outage(FaultKind::kMinorityOutage, std::move(victims));
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     Process& process = cluster_[i];
     const bool chosen = std::find(core.begin(), core.end(), i) != core.end();

@@ -4,7 +4,8 @@ import pytest
 import synchrodb as sdb
 from synchrodb import nemesis
 
-TIMED = [row["name"] for row in sdb.fault_table() if row["family"] not in ("code", "application")]
+TIMED = [row["name"] for row in sdb.fault_table()
+         if row["family"] not in ("code", "application", "outage")]
 # A stopped clock breaks leases, which the model does not promise to survive.
 OPTIONS = {"pause-clock-stopped": {"lease": 0}}
 

@@ -87,7 +87,10 @@ def test_a_campaign_opens_with_its_failures(version, store):
 def test_plans_keep_every_value_and_run(version):
     for number, written in enumerate(json.loads((version / "plans.json").read_text())):
         plan = sdb.Plan.from_json(json.dumps(written))
-        assert missing(written, json.loads(plan.to_json())) == [], number
+        read = json.loads(plan.to_json())
+        if written["version"] == 1:  # its minority outage was not listed
+            read["faults"] = [each for each in read["faults"] if each["fault"] != "minority-outage"]
+        assert missing({**written, "version": read["version"]}, read) == [], number
         assert sdb.simulate(plan).verdict == "ok", number
 
 

@@ -240,7 +240,7 @@ class Run(CliTest):
             ("the plan: is empty", ""),
             ("a comma after the last entry; remove it", text.rstrip()[:-1] + ",}"),
             ("the plan: must be an object", "[]"),
-            ("version: 2 is not 1", json.dumps({**plan, "version": 2})),
+            ("version: 3 is not 1 to 2", json.dumps({**plan, "version": 3})),
             ("nodes: 0 is outside 1 to 31", json.dumps({**plan, "nodes": 0})),
             ("faults[0].fault: unknown fault \"meteor\"",
              json.dumps({**plan, "faults": [{"fault": "meteor", "at": "1s"}]})),

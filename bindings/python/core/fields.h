@@ -114,6 +114,16 @@ std::string repr_of(const T& value, const std::vector<Field<T>>& fields, const c
   return std::string(class_name) + "(" + text + ")";
 }
 
+// What a class adds to its pickled fields, and how it reads the pickles of earlier versions.
+template <class T>
+struct Pickling {
+  static py::dict write(py::dict fields) { return fields; }
+  template <class SetFields>
+  static T read(const py::dict& state, SetFields set) {
+    return set(state);
+  }
+};
+
 // `fields` must live for ever. `finish(value, given)` completes and validates what was built from
 // the fields in `given`.
 template <class T, class Finish>
@@ -140,12 +150,15 @@ void bind_fields(py::class_<T>& cls, const std::vector<Field<T>>& fields, const 
   cls.def("__deepcopy__", [](const T& value, const py::dict&) { return value; });
   cls.def("__repr__",
           [all, class_name](const T& value) { return repr_of(value, *all, class_name); });
-  cls.def(py::pickle([all](const T& value) { return fields_as_dict(value, *all); },
-                     [all, class_name](const py::dict& state) {
-                       T value{};
-                       set_fields(value, *all, state, class_name);
-                       return value;
-                     }));
+  cls.def(
+      py::pickle([all](const T& value) { return Pickling<T>::write(fields_as_dict(value, *all)); },
+                 [all, class_name](const py::dict& state) {
+                   return Pickling<T>::read(state, [&](const py::dict& given) {
+                     T value{};
+                     set_fields(value, *all, given, class_name);
+                     return value;
+                   });
+                 }));
 }
 
 }  // namespace synchrodb::python

@@ -11,6 +11,25 @@
 #include "sim/swarm/protocols.h"
 
 namespace synchrodb::python {
+
+// A pickle without a version is of version 1.
+template <>
+struct Pickling<sim::Plan> {
+  static py::dict write(py::dict fields) {
+    fields["version"] = sim::kPlanVersion;
+    return fields;
+  }
+  template <class SetFields>
+  static sim::Plan read(const py::dict& state, SetFields set) {
+    const py::dict fields = state.attr("copy")();
+    const auto version = fields.attr("pop")("version", 1).template cast<int>();
+    if (version > sim::kPlanVersion) refuse_value("version", "the plan is of a later version");
+    sim::Plan plan = set(fields);
+    if (version == 1) sim::upgrade_from_version_1(plan);
+    return plan;
+  }
+};
+
 namespace {
 
 using sim::DrawOverride;

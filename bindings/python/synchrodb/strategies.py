@@ -60,6 +60,8 @@ def faults(draw: Any, *, nodes: int = 3, until: float = 20.0,
     FaultAction(fault='crash', nodes=(0,))
     """
     row = draw(st.sampled_from(_rows(families)))
+    if row["family"] == "outage":
+        return _core.FaultAction(fault=row["name"], on="faulty-phase-ends")
     at = draw(st.integers(0, max(int(until * 2) - 1, 0))) / 2
     momentary = row["name"] in nemesis.MOMENTARY
     lasting = 0 if momentary else draw(st.integers(1, 10)) / 2

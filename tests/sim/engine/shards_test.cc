@@ -89,6 +89,7 @@ TEST(Shards, TheLastOperationsHaveTimeToFindEveryLeader) {
   plan.workload = {"list-append", 1, 500, 16, {{"multi", 1}, {"mget", 1}}};
   plan.options = {{"groups", 8}, {"election-timeout-ms", 300}, {"heartbeat-ms", 50}};
   plan.options.insert({{"client-attempt-ms", 2'000}, {"client-attempt-growth", 2}});
+  plan.faults = {outage(FaultKind::kMinorityOutage)};
   const RunResult result = run(plan);
   EXPECT_EQ(result.verdict, Verdict::kOk) << result.detail;
   EXPECT_GT(result.virtual_seconds, 12.5) << "the search was quick: find another noise key";

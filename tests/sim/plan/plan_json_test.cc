@@ -159,7 +159,8 @@ TEST_P(PlanJsonHostile, TheMessageNamesTheField) {
 INSTANTIATE_TEST_SUITE_P(
     Fields, PlanJsonHostile,
     ::testing::Values(
-        Hostile{"/version", "2", "version: 2 is not 1"}, Hostile{"/version", "\"1\"", "version: "},
+        Hostile{"/version", "3", "version: 3 is not 1 to 2"},
+        Hostile{"/version", "\"1\"", "version: "},
         Hostile{"/version", "null", "version: is missing"},
         Hostile{"/version", "18446744073709551616", "version: "},
         Hostile{"/nodes", "0", "nodes: 0 is outside 1 to 31"},

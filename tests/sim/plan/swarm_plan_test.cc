@@ -20,15 +20,14 @@ namespace swarm_plan_test {
 
 constexpr std::uint64_t kSeeds = 1'000;
 
-bool is_nature(const FaultAction& action) {
-  return action.at.ns == 0 && action.lasting.ns == 0 &&
-         (action.fault == "delay" || action.fault == "disk-latency");
+bool is_timed(const FaultAction& action) {
+  return !is_nature(action) && action.on != kEndOfFaults;
 }
 
 std::set<std::string> faults_of(const Plan& plan) {
   std::set<std::string> names;
   for (const FaultAction& action : plan.faults) {
-    if (!is_nature(action)) names.insert(action.fault);
+    if (is_timed(action)) names.insert(action.fault);
   }
   return names;
 }
@@ -95,7 +94,7 @@ TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
   }
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "shards" || spec.family == "code" || spec.family == "beyond") continue;
-    if (spec.family == "application") continue;
+    if (spec.family == "application" || spec.family == "outage") continue;
     const std::uint64_t count = seen[std::string(spec.name)];
     EXPECT_GT(count, kPlans / 25) << spec.name;
     // One coin for the family, one for the fault.
@@ -117,6 +116,7 @@ TEST(Swarm, NothingBeyondTheBudgetUnlessAskedFor) {
   for (const Plan& plan : plans(shape)) seen.merge(faults_of(plan));
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "code" || spec.family == "shards") continue;  // these plans have one group
+    if (spec.family == "outage") continue;
     EXPECT_EQ(seen.contains(std::string(spec.name)), spec.family != "application") << spec.name;
   }
 }
@@ -258,10 +258,10 @@ TEST(Swarm, EpisodesLeavePausesAndEndWithTheFaultyPhase) {
     std::int64_t first = plan.time.ns;
     for (const FaultAction& action : plan.faults) {
       EXPECT_LE(action.at + action.lasting, plan.faulty_time);
-      if (!is_nature(action)) first = std::min(first, action.at.ns);
+      if (is_timed(action)) first = std::min(first, action.at.ns);
     }
     episodes += static_cast<double>(plan.faults.size());
-    if (first >= plan.time.ns / 2 && plan.faults.size() > 2) ++late;
+    if (first >= plan.time.ns / 2 && std::ranges::any_of(plan.faults, is_timed)) ++late;
   }
   EXPECT_GT(late, kSeeds / 20);
   EXPECT_LT(late, kSeeds / 5);
@@ -324,7 +324,9 @@ TEST(Swarm, FixingOnePartMovesNoOther) {
 TEST(Swarm, SituationsComeOftenEnough) {
   PlanShape shape;
   shape.draw_nodes = shape.draw_time = shape.draw_rate = true;
-  const auto awaits_moment = [](const FaultAction& action) { return !action.on.empty(); };
+  const auto awaits_moment = [](const FaultAction& action) {
+    return is_timed(action) && !action.on.empty();
+  };
   const auto far_leader = [](const FaultAction& action) {
     return action.fault == "link-bias" && action.target == "leader" &&
            parameter_of(action, "min-us") > 0;
@@ -359,7 +361,8 @@ TEST(Swarm, SituationsComeOftenEnough) {
     count("the leader is far", any_fault(plan, far_leader));
     count("several voters are replaced at once", any_fault(plan, replaces_several));
     count("clients keep to keys of their own", workload == "own-keys");
-    count("all lose their power at the end", drawn("end-in-outage"));
+    count("all lose their power at the end",
+          std::ranges::count(plan.faults, "power-outage", &FaultAction::fault) > 0);
     count("elections are quicker than usual", drawn("election-spread-ms"));
     count("a node comes back to a log that is gone", drawn("snapshot-growth-percent"));
   }

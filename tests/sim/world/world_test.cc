@@ -267,7 +267,7 @@ TEST(World, ARunMayEndRightAfterARareEvent) {
   plan.workload.mix = default_mix(plan.workload.name);
   FaultAction cut{"partition-isolate-leader", seconds(2), seconds(2), {}, "", {}};
   FaultAction crash{"crash", seconds(2), {}, {}, "there", {}, "became-leader"};
-  plan.faults = {cut, crash};
+  plan.faults = {outage(FaultKind::kMinorityOutage), cut, crash};
   EXPECT_GT(run(plan).virtual_seconds, 27);
   plan.options["end-after-ms"] = 1;
   ASSERT_TRUE(validate(plan)) << validate(plan).error().message;

@@ -16,7 +16,7 @@ from .schedule import Schedule, schedule
 #: Faults that strike and are over.
 MOMENTARY = {"bit-rot", "crash", "restart", "wipe-and-rejoin", "leadership-transfer",
              "snapshot-now", "reconfigured-restart", "slot-move", "wiped-under-old-name",
-             "app-kill"}
+             "app-kill", "power-outage"}
 _WHEN = ("every", "at", "random", "lasting", "targets")
 # Their victims stay the same in the whole run, so that the fault budget holds.
 _DAMAGING = {"bit-rot", "misdirected-write", "wipe-and-rejoin"}
@@ -47,6 +47,9 @@ class Fault(Nemesis):
     parameters: tuple[tuple[str, int], ...]
 
     def inject(self, setting, rng):
+        if rows_by_name()[self.name]["family"] == "outage":
+            return Injection(faults=[_core.FaultAction(fault=self.name, on="faulty-phase-ends",
+                                                       parameters=dict(self.parameters))])
         actions = []
         momentary = self.name in MOMENTARY
         for at, lasting in self.schedule.moments(setting.until, momentary, rng):
@@ -142,6 +145,9 @@ def fault(name: str, *, every: Seconds | None = None, at: Moments | None = None,
         refuse("name", f"unknown fault {name!r}{nearest(name, table)}")
     if name in ("buggify", "knobs"):
         refuse("name", f"{name} is not a timed fault: use nemesis.{name}()")
+    for argument, value in zip(_WHEN, (every, at, random, lasting, targets), strict=True):
+        if value is not None and table[name]["family"] == "outage":
+            refuse(argument, f"{name} strikes when the faulty phase ends, and chooses its victims")
     known = table[name]["parameters"]
     taken: list[tuple[str, int]] = []
     for key, value in parameters.items():

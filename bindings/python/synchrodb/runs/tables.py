@@ -53,6 +53,8 @@ def planned_intervals(plan: _core.Plan | None) -> list[dict[str, Any]]:
         return []
     strokes = []
     for action in plan.faults:
+        if action.on == "faulty-phase-ends":  # only a trace tells whether it struck
+            continue
         lasts = action.lasting > 0 or action.fault in MOMENTARY
         end = action.at + action.lasting if lasts else plan.faulty_time
         strokes.append({"fault": action.fault,
