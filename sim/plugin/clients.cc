@@ -138,9 +138,9 @@ std::vector<Violation> RegisterClients::judge() {
     return each.function != Function::kRead && each.outcome == check::Outcome::kOk;
   };
   if (judgement.verdict == check::Verdict::kUnknown) {
-    doubt_ = "the linearizability checker gave up: " + judgement.exhausted;
+    unknown_reason_ = "the linearizability checker gave up: " + judgement.exhausted;
   } else if (std::ranges::none_of(history_.operations(), wrote)) {
-    doubt_ = "no write succeeded";
+    unknown_reason_ = "no write succeeded";
   }
   return {};
 }

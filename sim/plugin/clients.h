@@ -24,10 +24,9 @@ class RegisterClients final : public Script {
                                       TrueTime now) override;
   void final_phase(TrueTime now) override;
   std::vector<Violation> judge() override;
+  std::string unknown_reason() const override { return unknown_reason_; }
 
   const check::History& history() const { return history_; }
-  // After judge(): why a run without a violation proves nothing. Empty if it is ok.
-  const std::string& doubt() const { return doubt_; }
 
  private:
   struct Client {
@@ -46,7 +45,7 @@ class RegisterClients final : public Script {
   std::set<std::uint32_t> keys_;
   bool final_ = false;
   check::History history_;
-  std::string doubt_;
+  std::string unknown_reason_;
 };
 
 }  // namespace synchrodb::sim

@@ -93,10 +93,6 @@ RunResult Plugin::run(const Plan& plan, RunOptions options) const {
   RegisterClients clients(plan, read_register_operations(plan.operations.value()).value());
   options.script = &clients;
   RunResult result = sim::run(plan, options);
-  if (result.verdict == Verdict::kOk && !clients.doubt().empty()) {
-    result.verdict = Verdict::kUnknown;
-    result.detail = clients.doubt();
-  }
   report_history(clients.history(), options, result);
   return result;
 }

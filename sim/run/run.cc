@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <exception>
+#include <set>
 #include <utility>
 
 #include "consensus/assert.h"
@@ -73,6 +74,27 @@ RunResult measure(World& world, ClusterSystem& system) {
   return result;
 }
 
+std::vector<std::string> faults_not_struck(const Plan& plan, const RunResult& result) {
+  std::set<std::string> planned;
+  for (const auto* actions : {&plan.faults, &result.begun}) {
+    for (const FaultAction& action : *actions) {
+      if (!is_nature(action)) planned.insert(action.fault);
+    }
+  }
+  if (!plan.buggify.empty()) planned.emplace(spec_of(FaultKind::kBuggify).name);
+  for (const auto& [name, count] : result.faults) {
+    if (count.effective > 0) planned.erase(name);
+  }
+  return {planned.begin(), planned.end()};
+}
+
+// Invariants test something by themselves, and a run that stops midway is not judged. The world
+// sees only the bytes of an application, so its script counts its operations.
+bool tested_nothing(const RunResult& result, const RunOptions& options) {
+  if (!options.invariants.empty() || options.stop_at || options.application) return false;
+  return result.ok + result.fail + result.info == 0;
+}
+
 void report_verdict(const Findings& findings, const RunOptions& options, RunResult& result) {
   result.verdict = findings.verdict();
   result.detail = findings.unknown_reason();
@@ -96,6 +118,8 @@ RunResult run_world(World& world, ClusterSystem& system, const Workloads& worklo
     world.run(system, workloads);
     findings = world.findings();
     result = measure(world, system);
+    if (tested_nothing(result, options))
+      findings.add_unknown("nothing was tested: no operation completed");
   } catch (...) {
     from_outside = std::current_exception();
   }
@@ -137,6 +161,7 @@ RunResult run(const Plan& plan, const RunOptions& options, std::span<const Workl
                                                   : run_store(world, plan, options, rows);
   result.seed = plan.seed;
   result.nodes = plan.nodes;
+  result.not_struck = faults_not_struck(plan, result);
   result.marks = reached_marks();
   result.wall_seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();

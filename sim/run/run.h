@@ -39,6 +39,8 @@ struct RunResult {
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
   std::map<std::string, FaultCount> faults;
+  // The faults that were planned and never effective, sorted. A campaign's row does not keep them.
+  std::vector<std::string> not_struck;
   // How often each property of Plan::tolerated was contradicted, 0 included.
   std::map<std::string, std::uint64_t> tolerated;
   std::vector<std::string> marks;          // the SOMETIMES marks reached, sorted

@@ -58,6 +58,8 @@ class ApplicationHost {
   std::vector<SocketChange> take_socket_changes();
   std::vector<FaultChange> take_fault_changes();
 
+  bool received_anything() const { return received_anything_; }
+
   // For the nemesis.
   void note(FaultChange change);
 
@@ -71,6 +73,7 @@ class ApplicationHost {
   std::set<std::uint64_t> changed_;
   std::vector<FaultChange> faults_;
   std::uint64_t last_connection_ = 0;
+  bool received_anything_ = false;
 };
 
 }  // namespace synchrodb::sim

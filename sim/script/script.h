@@ -71,6 +71,8 @@ class Script {
   virtual void final_phase(TrueTime now) = 0;
   // At the end, once: what the script holds against the run. The first one counts.
   virtual std::vector<Violation> judge() = 0;
+  // After judge(): why the run proves nothing, even without a violation. Empty: it does.
+  virtual std::string unknown_reason() const { return ""; }
 };
 
 }  // namespace synchrodb::sim

@@ -44,6 +44,7 @@ void ScriptRunner::start() {
 void ScriptRunner::check(Findings& findings) {
   if (findings.violated() || !options_.check || options_.stop_at) return;
   for (Violation& found : script_.judge()) findings.add(std::move(found));
+  findings.add_unknown(script_.unknown_reason());
 }
 
 void ScriptRunner::run_final_operations(const Done& done) {

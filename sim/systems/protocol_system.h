@@ -16,6 +16,7 @@ class ProtocolSystem final : public ClusterSystem {
   ProtocolSystem(World& world, const Plan& plan, const RunOptions& options);
 
   bool promises_service() const override { return false; }
+  bool answers_for_assertions() const override { return false; }
 
  private:
   Result<> can_run(const Plan& plan) const override;

@@ -28,6 +28,7 @@ class Store final : public ClusterSystem {
   std::optional<Violation> pending() override;
   void check_at_rest() override;
   void check() override;
+  bool answers_for_assertions() const override { return true; }
   void diagnose(Violation& violation) override;
 
   // For so long a majority that is well may serve nobody.

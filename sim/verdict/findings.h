@@ -28,8 +28,10 @@ class Findings {
   void add_broken_rule(Violation violation) {
     if (!broken_rule_) broken_rule_ = std::move(violation);
   }
-  // The run proves nothing, for this reason.
-  void add_unknown(std::string reason) { unknown_reason_ = std::move(reason); }
+  // The run proves nothing. Only the first reason counts; an empty one is none.
+  void add_unknown(std::string reason) {
+    if (unknown_reason_.empty()) unknown_reason_ = std::move(reason);
+  }
 
   bool violated() const { return violation_.has_value(); }
   bool rule_broken() const { return broken_rule_.has_value(); }

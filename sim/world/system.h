@@ -41,6 +41,9 @@ class System {
   // Ends every process.
   virtual void tear_down() = 0;
 
+  // Whether the system is code of this project. If not, a failed assertion or a leaked fiber is the
+  // simulator's own defect, and says nothing about the system.
+  virtual bool answers_for_assertions() const = 0;
   // Why nobody can be served, if that is no defect of the system.
   virtual std::optional<std::string> excuse_for_outage() const = 0;
   // Adds what the system can tell about the cause to the violation that ends the run.

@@ -9,6 +9,7 @@
 namespace synchrodb::sim {
 namespace {
 
+constexpr const char* kSimulatorFailed = "the simulator failed, not the system under test: ";
 constexpr Duration kSystemPollInterval = milliseconds(250);
 constexpr Duration kRestPollInterval = milliseconds(100);
 // A run of a broken engine must end too.
@@ -71,7 +72,8 @@ void World::play() {
     violate({"liveness", end == RunEnd::kEventLimit ? "the event limit was reached"
                                                     : "the run did not come to rest"});
   } catch (const AssertionFailed& failure) {
-    violate({"assertion", failure.describe()});
+    if (system_->answers_for_assertions()) return violate({"assertion", failure.describe()});
+    findings_.add_unknown(kSimulatorFailed + failure.describe());
   } catch (const Violation& thrown) {
     violate(thrown);
   }
@@ -193,15 +195,19 @@ void World::finish() {
 
 // Nothing may be left over: every fiber unwinds, and no destructor finds the world in disorder.
 void World::tear_down(Findings& findings) {
+  const auto report = [&](Violation disorder) {
+    if (system_->answers_for_assertions()) return findings.add(std::move(disorder));
+    findings.add_unknown(kSimulatorFailed + disorder.detail);
+  };
   try {
     for (Workload* workload : workloads_) workload->tear_down();
     system_->tear_down();
     kernel_.shutdown();
   } catch (const AssertionFailed& failure) {
-    if (findings.verdict() != Verdict::kViolation) findings.add({"assertion", failure.describe()});
+    if (findings.verdict() != Verdict::kViolation) report({"assertion", failure.describe()});
   }
   if (kernel_.live_fibers() != 0 && findings.verdict() == Verdict::kOk)
-    findings.add({"leak", std::to_string(kernel_.live_fibers()) + " fibers outlived the run"});
+    report({"leak", std::to_string(kernel_.live_fibers()) + " fibers outlived the run"});
 }
 
 // ---- Findings.

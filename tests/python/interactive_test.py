@@ -60,7 +60,7 @@ def test_time_runs_out():
     cluster = sdb.SimulatedCluster(3, time_limit=5)
     with pytest.raises(ValueError, match="time_limit: the run's 5 s are over"):
         cluster.sleep(60)
-    assert cluster.close().verdict == "ok"
+    assert cluster.close().verdict == "unknown"  # it had no operation
 
 
 def test_each_thread_gets_its_own_answers():

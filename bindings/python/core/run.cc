@@ -98,6 +98,8 @@ void bind_result(py::module_& module) {
       .def_readonly("fail", &RunResult::fail)
       .def_readonly("info", &RunResult::info)
       .def_property_readonly("faults", &faults_of)
+      .def_readonly("not_struck", &RunResult::not_struck,
+                    "The faults that were planned and never effective.")
       .def_readonly("tolerated", &RunResult::tolerated)
       .def_readonly("marks", &RunResult::marks)
       .def_property_readonly("last_events",
@@ -116,7 +118,8 @@ void bind_result(py::module_& module) {
       .def(py::pickle(
           [](const RunResult& result) {
             return py::make_tuple(sim::write_row(sim::Row{result, ""}), result.begun,
-                                  result.violated_node.value, result.violated_group.value);
+                                  result.violated_node.value, result.violated_group.value,
+                                  result.not_struck);
           },
           [](const py::tuple& state) {
             RunResult result = value_of(sim::read_row(state[0].cast<std::string>())).result;
@@ -124,6 +127,7 @@ void bind_result(py::module_& module) {
             if (state.size() == 2) return result;  // pickled by a released version
             result.violated_node = NodeId{state[2].cast<std::uint64_t>()};
             result.violated_group = GroupId{state[3].cast<std::uint64_t>()};
+            result.not_struck = state[4].cast<std::vector<std::string>>();
             return result;
           }));
 }

@@ -1,0 +1,82 @@
+// What the verdict of a run promises, whoever its clients and nodes are.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "sim/run/run.h"
+#include "tests/sim/support/plans.h"
+
+namespace synchrodb::sim {
+namespace {
+namespace verdict_test {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class Idle : public Script {
+ public:
+  void start(std::uint32_t, Stream) override {}
+  ScriptStep next(TrueTime) override { return {}; }
+  std::optional<ScriptCall> completed(std::uint32_t, const Outcome&, TrueTime) override {
+    return std::nullopt;
+  }
+  void final_phase(TrueTime) override {}
+  std::vector<Violation> judge() override { return {}; }
+};
+
+// Its nodes call `on_start` and then do nothing.
+struct Silent : Behaviour {
+  ProtocolEffects started(const ProtocolMoment&, const ProtocolContents&, bool, Stream) override {
+    on_start();
+    return {};
+  }
+  ProtocolEffects message(const ProtocolMoment&, std::uint32_t, const std::string&) override {
+    return {};
+  }
+  ProtocolEffects timer(const ProtocolMoment&, const std::string&) override { return {}; }
+  ProtocolEffects request(const ProtocolMoment&, std::uint64_t, const std::string&) override {
+    return {};
+  }
+  void stopped(std::uint32_t) override {}
+
+  std::function<void()> on_start = [] {};
+};
+
+TEST(Verdicts, ARunWithoutAnyOperationIsUnknown) {
+  for (const std::string_view kind : {"script", "protocol"}) {
+    Idle script;
+    Silent nodes;
+    RunOptions options;
+    options.script = &script;
+    if (kind == "protocol") options.behaviour = &nodes;
+    const RunResult result = run(plan_of("register"), options);
+    EXPECT_EQ(result.verdict, Verdict::kUnknown) << kind;
+    EXPECT_THAT(result.detail, HasSubstr("nothing was tested")) << kind;
+  }
+}
+
+TEST(Verdicts, AnAssertionOfTheSimulatorIsNotAProtocolsViolation) {
+  Idle script;
+  Silent nodes;
+  nodes.on_start = [] { SYNCHRODB_ASSERT(false, "a defect of the simulator"); };
+  RunOptions options;
+  options.script = &script;
+  options.behaviour = &nodes;
+  const RunResult result = run(plan_of("register"), options);
+  EXPECT_EQ(result.verdict, Verdict::kUnknown);
+  EXPECT_THAT(result.detail, HasSubstr("the simulator failed"));
+  EXPECT_THAT(result.detail, HasSubstr("a defect of the simulator"));
+}
+
+TEST(Verdicts, TheResultNamesThePlannedFaultsThatNeverStruck) {
+  Plan plan = plan_of("register");
+  plan.faults = {fault("delay", {}), fault("partition-isolate-leader", seconds(3), seconds(1)),
+                 fault("restart", seconds(5))};
+  plan.faults[2].on = "snapshot-installed";
+  const RunResult result = run(plan);
+  EXPECT_EQ(result.verdict, Verdict::kOk);
+  EXPECT_THAT(result.not_struck, ElementsAre("restart"));
+}
+
+}  // namespace verdict_test
+}  // namespace
+}  // namespace synchrodb::sim
