@@ -23,7 +23,6 @@ void Frontier::start(Problem& problem, std::size_t memory_limit, bool unlimited)
   now_ = 0;
   failed_at_ = kNeverCompleted;
   steps_ = 0;
-  largest_ = 1;
   choose_shape();
   scratch_.assign(shape_.words(), 0);
   expanding_.assign(shape_.words(), 0);
@@ -281,7 +280,6 @@ void Frontier::end_completion(std::uint32_t slot) {
   slot_step_[slot] = kNoStep;
   open_.erase(std::find(open_.begin(), open_.end(), slot));
   std::swap(frontier_, reached_);
-  largest_ = std::max(largest_, frontier_.size());
 }
 
 bool Frontier::complete(std::uint32_t step, std::uint64_t until) {

@@ -40,7 +40,6 @@ class Frontier {
   std::uint64_t steps() const { return steps_; }
   // After kInvalid: the completion that could not be explained.
   EventOrder failed_at() const { return failed_at_; }
-  std::size_t largest_frontier() const { return largest_; }
 
  private:
   using Config = std::uint64_t*;
@@ -107,7 +106,6 @@ class Frontier {
   EventOrder failed_at_ = kNeverCompleted;
   std::uint64_t steps_ = 0;
   std::size_t memory_limit_ = 0;
-  std::size_t largest_ = 0;
   bool unlimited_ = false;
 };
 

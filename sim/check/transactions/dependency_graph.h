@@ -45,7 +45,6 @@ class DependencyGraph {
   }
   // Empty where nothing is known of real time.
   Range realtime(TransactionId from) const { return ranges_.empty() ? Range{0, 0} : ranges_[from]; }
-  bool is_node(TransactionId id) const { return is_node_[id]; }
   std::size_t size() const { return is_node_.size(); }
   std::size_t edge_count() const { return edges_.size(); }
   bool complete() const { return complete_; }
