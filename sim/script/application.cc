@@ -37,7 +37,6 @@ class Application final : public ScriptRunner {
   bool controls_phases() const override { return true; }
   // An application has the plan's time for each of its phases, and for the waits between them.
   Duration extra_time() const override { return time_ * 4; }
-  bool was_answered() const override { return host_.received_anything(); }
   void tear_down() override { host_.close_all(); }
 
  private:

@@ -50,7 +50,6 @@ std::vector<ApplicationHost::SocketChange> ApplicationHost::take_socket_changes(
   for (const std::uint64_t connection : std::exchange(changed_, {})) {
     Socket& socket = socket_of(connection);
     changes.push_back({connection, socket.state(), socket.read_all()});
-    received_anything_ = received_anything_ || !changes.back().bytes.empty();
   }
   return changes;
 }

@@ -58,8 +58,6 @@ class ApplicationHost {
   std::vector<SocketChange> take_socket_changes();
   std::vector<FaultChange> take_fault_changes();
 
-  bool received_anything() const { return received_anything_; }
-
   // For the nemesis.
   void note(FaultChange change);
 
@@ -73,7 +71,6 @@ class ApplicationHost {
   std::set<std::uint64_t> changed_;
   std::vector<FaultChange> faults_;
   std::uint64_t last_connection_ = 0;
-  bool received_anything_ = false;
 };
 
 }  // namespace synchrodb::sim

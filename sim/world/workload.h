@@ -33,8 +33,6 @@ class Workload {
 
   // ---- For the clients whose operations the run counts.
   virtual OperationCount count() const { return {}; }
-  // A run in which no workload was ever answered has tested nothing.
-  virtual bool was_answered() const { return count().ok > 0; }
   virtual void slow_down_to(std::int64_t /*percent*/) {}
   // Whether a client has asked for something since the faults ended, and is owed an answer by now.
   virtual bool asks_in_vain() const { return false; }

@@ -46,7 +46,6 @@ class World {
   // How often each property of Plan::tolerated was contradicted.
   const std::map<std::string, std::uint64_t>& tolerated() const { return tolerated_; }
   OperationCount count() const;
-  bool anybody_answered() const { return any_workload(&Workload::was_answered); }
 
   // ---- For the system and the workloads.
   Kernel& kernel() { return kernel_; }
