@@ -6,7 +6,7 @@
 #include "engine/keyspace/databases.h"
 #include "engine/requests/feature_level.h"
 #include "engine/server/feeds/feeds.h"
-#include "sim/drills/upgraded.h"
+#include "sim/cluster/upgraded.h"
 
 namespace synchrodb::sim {
 
@@ -39,6 +39,10 @@ Commits DrillSite::commits() const {
 
 void DrillSite::violate(const char* property, std::string detail) const {
   world.contradicted({property, std::move(detail)});
+}
+
+void DrillSite::violate(const char* property, NodeId node, const std::string& what) const {
+  world.contradicted(violation_at(node, property, what));
 }
 
 bool has_applied(const Process& node, const Commits& commits) {

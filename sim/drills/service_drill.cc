@@ -6,8 +6,8 @@
 
 #include "engine/requests/feature_level.h"
 #include "sim/base/marks.h"
-#include "sim/clients/workers.h"
 #include "sim/drills/conversation.h"
+#include "sim/workload/operations.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -72,8 +72,8 @@ class ServiceDrill final : public Drill {
   }
 
   void refused(const Words& command, const char* although) const {
-    site_.violate("upgrade", client_->name() + " refused " + spelled(command) +
-                                 " as too new, although " + although);
+    site_.violate("upgrade", client_->id(),
+                  "refused " + spelled(command) + " as too new, although " + although);
   }
 
   DrillSite& site_;

@@ -23,12 +23,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "sim/clients/service.h"
 #include "sim/cluster/cluster.h"
 #include "sim/liveness/conditions.h"
-#include "sim/workload/workload.h"
 
 namespace synchrodb::sim {
 
@@ -37,12 +38,12 @@ class ServiceWatch {
   // All must outlive the watch. `patience`: how long after such a majority came about.
   // `log_leases`: a new leader waits out its predecessor's lease, so that time begins anew with
   // each completed leadership transfer.
-  ServiceWatch(Cluster& cluster, const Conditions& conditions, const Workload& workload,
+  ServiceWatch(Cluster& cluster, const Conditions& conditions, std::span<const Service> services,
                Duration patience, bool log_leases, std::uint64_t groups);
 
   // After each Conditions::look(). What was owed and not served, once for each outage; nothing: all
   // is well.
-  std::optional<std::string> look(TrueTime now);
+  std::optional<Violation> look(TrueTime now);
 
  private:
   // The looks, in a row but for short pauses, at which a connected client asked in vain.
@@ -70,8 +71,8 @@ class ServiceWatch {
     std::map<NodeId, TrueTime> unsettled;  // a node without the group, or with other members in it
   };
 
-  std::optional<std::string> unserved_client(TrueTime now);
-  std::optional<std::string> leaderless_group(TrueTime now);
+  std::optional<Violation> unserved_client(TrueTime now);
+  std::optional<Violation> leaderless_group(TrueTime now);
   // Whether a majority of its voters follows one leader, which runs and reaches them.
   bool is_led(GroupId group, TrueTime now) const;
   void note_unsettled(GroupId group, Leadership& leadership, TrueTime now) const;
@@ -97,7 +98,7 @@ class ServiceWatch {
 
   Cluster& cluster_;
   const Conditions& conditions_;
-  const Workload& workload_;
+  std::span<const Service> services_;
   Duration patience_;
   bool log_leases_;
   std::vector<Asking> connected_;   // for each service

@@ -16,24 +16,28 @@
 #include "sim/cluster/bare_server.h"
 #include "sim/cluster/cluster.h"
 #include "sim/operators/backup.h"
+#include "sim/workload/context.h"
 
 namespace synchrodb::sim {
 
-class DisasterDrill {
+class DisasterDrill final : public Workload {
  public:
   // As the option `disaster`.
   enum class Way : std::uint8_t { kRestore = 1, kRecoverInPlace, kRecoverToBackup, kMountVolumes };
-  static constexpr Duration kLongest = seconds(90);
 
   // Both outlive this.
   DisasterDrill(const Surroundings& world, Cluster& cluster, NodeId endpoint, Way way)
       : world_(world), cluster_(cluster), machine_(world, endpoint, "disaster"), way_(way) {}
 
-  // The cluster must be at rest. `done` is called unless a property has failed.
-  void start(std::function<void()> done);
+  Duration extra_time() const override { return seconds(90); }
+  void run_after_rest(const Done& done) override;
 
  private:
   using Keys = std::map<std::string, std::string>;
+
+  // Makes the error that ends the drill with a violation at this node.
+  Error blame(NodeId node, const std::string& what);
+  Error not_kept_out(const BareServer& server, const std::string& what);
 
   // Each returns what went wrong, and parks.
   Result<> run();
@@ -41,7 +45,7 @@ class DisasterDrill {
   Result<> recover_in_place(BareServer& survivor);
   Result<Backup> recover_to_backup(BareServer& survivor);
   Result<> judge(const Keys& before);
-  Result<> compare_keys(const Keys& before) const;
+  Result<> compare_keys(const Keys& before);
   Result<> await_ready(const BareServer& server);
   Result<> write_and_read(const BareServer& server);
   Result<> add_member();
@@ -64,6 +68,7 @@ class DisasterDrill {
   Cluster& cluster_;
   OperatorMachine machine_;
   Way way_;
+  NodeId blamed_;
   bool keeps_groups_ = false;  // the restore has the option `copies`
   Configuration old_members_;
   // A member that was added before its first start has an empty folder, and may join any cluster.
@@ -72,5 +77,7 @@ class DisasterDrill {
   std::deque<BareServer> servers_;
   std::vector<BareServer*> members_;  // of the new cluster
 };
+
+std::unique_ptr<Workload> make_disaster_drill(const WorkloadContext& context);
 
 }  // namespace synchrodb::sim

@@ -7,7 +7,7 @@
 
 #include "engine/server/typed/typed_limits.h"
 #include "sim/cluster/cluster.h"
-#include "sim/operators/operator_machine.h"
+#include "sim/cluster/operator_machine.h"
 
 namespace synchrodb::sim {
 
@@ -36,6 +36,9 @@ struct TypedScene {
   }
   void wrong(const char* property, std::string what) const {
     world.contradicted({property, std::move(what)});
+  }
+  void wrong(const char* property, NodeId node, const std::string& what) const {
+    world.contradicted(violation_at(node, property, what));
   }
 };
 

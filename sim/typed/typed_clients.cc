@@ -134,19 +134,28 @@ void TypedClients::check_service(const TypedClient& client) const {
                                           ", although no fault lasts");
 }
 
-std::string TypedClients::unsettled() const {
-  if (!scene_.at_rest) return "the last calls of the typed clients were not served";
-  if (watchers_ > 0) return "a watch did not tell the last changes";
+std::optional<Violation> TypedClients::pending() const {
+  if (!scene_.at_rest)
+    return Violation{"liveness", "the last calls of the typed clients were not served"};
+  if (watchers_ > 0) return Violation{"liveness", "a watch did not tell the last changes"};
   for (std::uint32_t i = 0; i < scene_.cluster.size(); ++i) {
     const ServerParts* parts = scene_.cluster[i].parts();
     if (parts == nullptr) continue;
     const TypedService& service = *parts->typed;
     if (service.calls() + service.call_bytes() + service.watches() > 0) {
-      return host_of(scene_.cluster[i].id()) +
-             " keeps room for typed calls or watches that are over";
+      return violation_at(scene_.cluster[i].id(), "liveness",
+                          "keeps room for typed calls or watches that are over");
     }
   }
-  return "";
+  return std::nullopt;
+}
+
+std::unique_ptr<Workload> make_typed_clients(const WorkloadContext& context) {
+  // A script over one group has its cluster to itself.
+  const bool alone = context.options.script != nullptr && context.one_group();
+  if (alone || option_value(context.plan, "typed-ms") == 0) return nullptr;
+  return std::make_unique<TypedClients>(context.store.surroundings(), context.store.cluster(),
+                                        context.plan, context.endpoint, context.store.patience());
 }
 
 }  // namespace synchrodb::sim
