@@ -13,7 +13,7 @@ PACKAGE = "synchrodb"
 FOLDER = "bindings/python"
 # They import by computed names, which this check cannot follow; no module imports the first.
 # The last imports only the libraries of an application.
-MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb._aliases", "synchrodb.apps.guest.zygote"}
+MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb._aliases", "synchrodb.guests.python.zygote"}
 
 
 def module_files(root):

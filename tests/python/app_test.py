@@ -192,7 +192,7 @@ def test_a_violation_names_its_line(simulate, code, violated, cause):
     ("import ctypes; ctypes.string_at(0)", "the interpreter crashed: Segmentation fault"),
     ("r.blpop('never')", "time limit of 3 s\n  main/main waits at main.py:2"),
     ("r.execute_command('JSON.GET', 'k')", "the server does not offer a command"),
-    ("import synchrodb.apps.guest.scheduler as s; s.scheduler.random = None; time.sleep(1)",
+    ("import synchrodb.guests.python.scheduler as s; s.scheduler.random = None; time.sleep(1)",
      "the simulator failed, not the program"),
 ])
 def test_what_is_no_verdict_on_the_program_is_unknown(simulate, code, words):

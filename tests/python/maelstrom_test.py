@@ -16,7 +16,7 @@ from synchrodb.__main__ import main
 from synchrodb.examples import maelstrom_node
 from synchrodb.maelstrom.processes import SHIM
 from synchrodb.maelstrom.services import services
-from synchrodb.servers.supervisor import descendants
+from synchrodb.guests.supervisor import descendants
 
 NODES = Path(__file__).with_name("maelstrom_nodes")
 PARTITION = sdb.nemesis.partition("isolate-one", at=0.5, lasting=1)
@@ -153,7 +153,7 @@ def test_the_shim_is_installed_with_the_package():
 
 
 def test_the_command_shrinks_a_failure_and_prints_how_to_repeat_it(capsys, tmp_path, monkeypatch):
-    monkeypatch.setattr("synchrodb.program_command._SHRINK_RUNS", 5)
+    monkeypatch.setattr("synchrodb.cli.program_command._SHRINK_RUNS", 5)
     words = ["maelstrom", "-w", "broadcast", maelstrom_node.__file__, "--node-count", "2",
              "--time-limit", "2", "--recovery", "1", "--nemesis", "partition", "--nemesis-interval",
              "0.6", "--seeds", "1", "--jobs", "1", "--store", str(tmp_path)]

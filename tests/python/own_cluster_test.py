@@ -16,7 +16,7 @@ from synchrodb.examples import own_cluster
 from synchrodb.examples.own_cluster import Registers
 from synchrodb.servers.processes import quiet_ports
 from synchrodb.servers.roaming import RoamingClient
-from synchrodb.servers.supervisor import MAX_LOG_BYTES
+from synchrodb.guests.supervisor import MAX_LOG_BYTES
 from synchrodb.workloads import Outcome, transaction, watch, write
 
 REGISTER = sdb.Test(nodes=2, time_limit=1, workload=sdb.workloads.register(keys=1, clients=2))

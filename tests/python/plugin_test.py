@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from synchrodb.servers.supervisor import descendants
+from synchrodb.guests.supervisor import descendants
 
 ROOT = Path(__file__).resolve().parents[2]
 SIM = Path(os.environ["SYNCHRODB_SIM"])

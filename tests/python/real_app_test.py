@@ -7,7 +7,7 @@ import time
 import pytest
 import redis
 import synchrodb as sdb
-from synchrodb.apps.guest import real
+from synchrodb.guests.python import real
 
 
 def client():

@@ -66,10 +66,11 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
         workloads,
     )
     from .analysis.statistics import Rate
-    from .apps.app import App, Program
+    from .apps.app import App
     from .checkers.judging import check
     from .client import Client
     from .exploration.campaigns import Campaign, campaign
+    from .guests.programs import Program
     from .histories.history import History
     from .histories.table import Table
     from .maelstrom import Maelstrom
@@ -115,7 +116,7 @@ _LAZY = {
     "Maelstrom": "maelstrom",
     "Nemesis": "nemesis",
     "NotRepeatable": "simulation.repeats",
-    "Program": "apps.app",
+    "Program": "guests.programs",
     "Protocol": "protocol",
     "Rate": "analysis.statistics",
     "RedisCluster": "systems.redis_cluster",

@@ -17,7 +17,8 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-from . import _core, app_command, maelstrom_command
+from . import _core
+from .cli import app_command, maelstrom_command
 
 _OK, _VIOLATION, _USAGE, _UNKNOWN, _FAILED, _INTERRUPTED = 0, 1, 2, 3, 4, 130
 _CODES = {"ok": _OK, "violation": _VIOLATION, "unknown": _UNKNOWN, "error": _FAILED}

@@ -1,4 +1,4 @@
-"""Import paths of released versions, for modules that have moved into subpackages.
+"""Import paths and names of released versions, for modules that have moved or changed.
 
 An old path gives the very module of the new one, so patches of either are seen through both, and
 pickles that name the old path load. The package itself imports only the new paths.
@@ -10,14 +10,21 @@ True
 
 import importlib
 import sys
-from importlib.machinery import ModuleSpec
+from collections.abc import Sequence
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
+from typing import Any
 
 _BY_PACKAGE = {
     "analysis": "anomaly lanes placement statistics",
     "checkers": "judging",
+    "cli": "app_command maelstrom_command program_command",
     "display": "described markup",
     "exploration": "campaigns distribution pool worker",
+    "guests": "apps.children apps.endings servers.supervisor",
+    "guests.python": " ".join(f"apps.guest.{name}" for name in (
+        "channel entry event_loop frames machine real reports scheduler simulated sockets stdio "
+        "threads zygote").split()),
     "histories": "history table",
     "plot": "report.diagram",
     "runs": "explaining reproducing run shrinking travel",
@@ -29,37 +36,72 @@ _BY_PACKAGE = {
 #: The new path of each old one, both below `synchrodb`.
 MOVED = {old: f"{package}.{old.rpartition('.')[2]}"
          for package, modules in _BY_PACKAGE.items() for old in modules.split()}
+MOVED["apps.guest"] = "guests.python"
 
-# Names that a moved module offered by importing them, and does not import any more: their homes.
-_REEXPORTED = {
-    "explaining": {"Run": "runs.run"},
-    "judging": {"transactions": "checkers"},
-    "real": {"LocalCluster": "servers.cluster", "Table": "histories.table"},
-    "real_nemesis": {"LocalCluster": "servers.cluster"},
-    "real_recording": {"LocalCluster": "servers.cluster"},
-    "shrinking": {"Run": "runs.run", "simulate": "runs.run"},
-    "travel": {"Nodes": "protocol", "Run": "runs.run", "scripted": "protocol"},
+# The names that a module once had, by its present path. Each word is `[name=]module[:attribute]`;
+# without `name=`, the last part is the name.
+_FORMER_NAMES = {
+    "apps.app": "_released:entries_of guests.programs:Program guests.programs:libraries_of "
+                "guests.programs:packed",
+    "checkers.judging": "checkers.transactions:transactions",
+    "guests.children": "apps.app:App",
+    "guests.endings": "_released:entries_of apps.app:App",
+    "maelstrom.processes": "apps.app:App",
+    "runs.explaining": "runs.run:Run",
+    "runs.shrinking": "runs.run:Run runs.run:simulate",
+    "runs.travel": "protocol:Nodes runs.run:Run simulation.scripted",
+    "servers.real": "histories.table:Table servers.cluster:LocalCluster",
+    "servers.real_nemesis": "servers.cluster:LocalCluster",
+    "servers.real_recording": "servers.cluster:LocalCluster",
 }
 _PREFIX = "synchrodb."
+
+
+def _homes(module: str) -> dict[str, str]:
+    words = _FORMER_NAMES.get(module.removeprefix(_PREFIX), "").split()
+    return {name or home.replace(":", ".").rpartition(".")[2]: home
+            for name, _, home in (word.rpartition("=") for word in words)}
+
+
+def _former(module: str, name: str) -> Any:
+    if name not in _homes(module):
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+    path, _, attribute = _homes(module)[name].partition(":")
+    home = importlib.import_module(_PREFIX + path)
+    return getattr(home, attribute) if attribute else home
+
+
+class _LoaderWithFormerNames(SourceFileLoader):
+    """Gives a module its former names on first use; importing them at once would be a cycle."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        vars(module)["__getattr__"] = lambda name: _former(module.__name__, name)
+        super().exec_module(module)
 
 
 class _Importer:
     """Finder and loader of the old paths. Importing `importlib.abc` for its base classes would
     take longer than importing this package."""
 
-    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
-        if name.startswith(_PREFIX) and name.removeprefix(_PREFIX) in MOVED:
+    def find_spec(self, name: str, path: Sequence[str] | None = None,
+                  target: object = None) -> ModuleSpec | None:
+        if not name.startswith(_PREFIX):
+            return None
+        if name.removeprefix(_PREFIX) in MOVED:
             return ModuleSpec(name, self, origin=__file__)  # type: ignore[arg-type]
-        return None
+        spec = PathFinder.find_spec(name, path) if _homes(name) else None
+        if spec is None or not isinstance(spec.loader, SourceFileLoader):
+            return None
+        spec.loader = _LoaderWithFormerNames(name, spec.loader.path)
+        return spec
 
     def create_module(self, spec: ModuleSpec) -> None:
         return None
 
     def exec_module(self, placeholder: ModuleType) -> None:
-        old = placeholder.__name__.removeprefix(_PREFIX)
-        module = importlib.import_module(_PREFIX + MOVED[old])
-        for name, home in _REEXPORTED.get(old, {}).items():
-            setattr(module, name, getattr(importlib.import_module(_PREFIX + home), name))
+        new = _PREFIX + MOVED[placeholder.__name__.removeprefix(_PREFIX)]
+        module = importlib.import_module(new)
+        vars(module).update({name: _former(new, name) for name in _homes(new)})  # for `import *`
         sys.modules[placeholder.__name__] = module  # an import returns what it finds here
 
     def get_code(self, name: str) -> CodeType:

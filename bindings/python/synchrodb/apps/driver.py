@@ -10,10 +10,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import _core
-from . import endings
-from .app import App, name_of
-from .children import Child, Zygote
-from .endings import Finding
+from ..guests import endings
+from ..guests.children import Child, Zygote
+from ..guests.endings import Finding
+from ..guests.programs import name_of
+from .app import App
 from .fault_words import fault_words, parameter
 from .transcript import Conversation, Event
 

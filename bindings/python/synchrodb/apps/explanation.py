@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 from ..display.markup import escaped
-from .endings import Sources, place
+from ..guests.endings import Sources, place
 from .transcript import Event
 
 #: Events shown before and after each one that is out of the ordinary, and at the end.

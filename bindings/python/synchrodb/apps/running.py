@@ -10,12 +10,12 @@ from collections.abc import Iterable
 from typing import Any
 
 from .. import _core
+from ..guests import endings
+from ..guests.children import zygote_for
 from ..histories.history import History
 from ..runs.run import Run, recorded_tables
 from ..simulation.repeats import SAMPLE, NotRepeatable
-from . import endings
 from .app import App
-from .children import zygote_for
 from .driver import Driver
 from .explanation import AppExplanation
 from .fault_words import parameter

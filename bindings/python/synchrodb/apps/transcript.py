@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from .guest.frames import Frame
+from ..guests.python.frames import Frame
 
 _MAX_SHOWN = 60
 _BARE = re.compile(r"[\w:.*$>@/+=#{}()\[\]-]+", re.ASCII)

@@ -12,8 +12,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from .. import _core
-from ..apps.app import App, Program
-from ..apps.children import zygote_for
+from ..apps.app import App
+from ..guests.children import zygote_for
+from ..guests.programs import Program
 from ..protocol import Protocol
 from ..runs.run import SAMPLE_EVERY, Run
 from .clients import MaelstromWorkload, node_name

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple, NoReturn
 
 from .. import _core
-from ..apps.guest.stdio import MAX_STEP_BYTES
+from ..guests.python.stdio import MAX_STEP_BYTES
 from ..protocol import Protocol
 from .clients import DEST, SRC, Body, MaelstromWorkload, node_name
 from .processes import MAX_LOG_BYTES, Broken, Process

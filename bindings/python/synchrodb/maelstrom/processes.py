@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from .. import _core
-from ..apps import endings
-from ..apps.app import App, packed
-from ..apps.children import Child, Zygote
-from ..apps.guest import machine, stdio
-from ..servers.supervisor import LOG, OLDER_LOG, Supervised
+from ..guests import endings
+from ..guests.children import Child, Zygote
+from ..guests.programs import Guest, packed
+from ..guests.python import machine, stdio
+from ..guests.supervisor import LOG, OLDER_LOG, Supervised
 
-SHIM = Path(__file__).with_name("shim.cjs")
+SHIM = Path(endings.__file__).with_name("shim.cjs")
 MAX_LOG_BYTES = 1 << 20
 #: A step in virtual time may take this many seconds of real time, beyond three `cpu_limit`s.
 _MAX_BLOCKED = 30
@@ -84,11 +84,11 @@ class Process:
 
 
 class PythonProcess(Process):
-    """A process of the application layer, whose standard streams are simulated."""
+    """A Python program in virtual time, whose standard streams are simulated."""
 
-    def __init__(self, zygote: Zygote, app: App, seed: int, number: int) -> None:
+    def __init__(self, zygote: Zygote, app: Guest, seed: int, number: int) -> None:
         self._app, self._log = app, bytearray()
-        entry = functools.partial(stdio.run, packed(app.processes[0]))
+        entry = functools.partial(stdio.run, packed(app.entries[0]))
         self._child = Child(zygote, app, entry, url="", seed=seed, number=number,
                             hostname=f"node{number}")
         self._started = False
@@ -104,7 +104,7 @@ class PythonProcess(Process):
         return second._replace(output=first.output + second.output)
 
     def _step(self, now: int, wall: int, data: bytes) -> Step:
-        self._child.send((now, wall - machine._EPOCH_NS - now,
+        self._child.send((now, wall - machine.EPOCH_NS - now,
                           [(stdio.STDIN, "open", data)] if data else []))
         limit = 3 * self._app.cpu_limit + _MAX_BLOCKED
         answer = self._child.receive(limit)

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
 from .. import _core
+from ..guests.supervisor import Supervised
 from ..workloads.base import read
 from . import clock_shift
 from .external_faults import ExternalFaults
@@ -30,7 +31,6 @@ from .proxy import Proxy
 from .resp import Session
 from .roaming import NodeClient, RoamingClient
 from .server import ClusterError
-from .supervisor import Supervised
 
 #: A timeout, not a measure: a busy machine is no failure.
 START_SECONDS = 60.0

@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
+from ..guests.supervisor import LOG, OLDER_LOG, Supervised
 from . import clock_shift
 from .proxy import ADVERTISED_HOST, LISTEN_HOST
 from .real_faults import Link
-from .supervisor import LOG, OLDER_LOG, Supervised
 
 if TYPE_CHECKING:
     from .base import Cluster

@@ -8,12 +8,12 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
-from ..apps import endings
 from ..apps.app import App
-from ..apps.children import Child, Zygote, zygote_for
 from ..apps.driver import process_names
-from ..apps.endings import Finding
 from ..apps.fault_words import parameter
+from ..guests import endings
+from ..guests.children import Child, Zygote, zygote_for
+from ..guests.endings import Finding
 from ..runs.run import Run
 from .real_faults import OF_APPLICATIONS, unsupported
 from .real_nemesis import RealNemesis

@@ -1,4 +1,4 @@
-"""The processes of an application, from the tester's side."""
+"""The processes of a Python program, from the tester's side."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import _core
-from .app import App, libraries_of, packed
-from .guest import channel
+from .programs import Guest, libraries_of, packed
+from .python import channel
 
 #: Zygotes that are kept for later runs.
 _MAX_IDLE = 4
@@ -32,7 +32,7 @@ def _key(arguments: tuple[str, ...]) -> tuple[Any, ...]:
 
 
 class Zygote:
-    """A process that forks the processes of one run at a time (`guest/zygote.py`)."""
+    """A process that forks the processes of one run at a time (`python/zygote.py`)."""
 
     def __init__(self, arguments: tuple[str, ...]) -> None:
         self.key = _key(arguments)
@@ -41,7 +41,7 @@ class Zygote:
                        "PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
         with theirs:
             self._process = subprocess.Popen(
-                [sys.executable, "-P", "-m", f"{__package__}.guest.zygote", str(theirs.fileno()),
+                [sys.executable, "-P", "-m", f"{__package__}.python.zygote", str(theirs.fileno()),
                  *arguments], pass_fds=[theirs.fileno()], env=environment)
 
     def _ask(self, request: Any, descriptor: int | None = None) -> int:
@@ -71,7 +71,7 @@ class Zygote:
 
 
 @contextlib.contextmanager
-def zygote_for(app: App, world: str) -> Iterator[Zygote]:
+def zygote_for(app: Guest, world: str) -> Iterator[Zygote]:
     """A zygote for one run in the `"simulated"` or the `"real"` world."""
     if world == "simulated" and importlib.util.find_spec("greenlet") is None:
         raise _core.Unsupported("an App needs the package greenlet (Debian: python3-greenlet)")
@@ -103,9 +103,9 @@ def _close_idle(keep: int = 0) -> None:
 
 
 class Child:
-    """A process that runs an entry of an application. `facts` complete its job."""
+    """A process that runs an entry of a guest. `facts` complete its job."""
 
-    def __init__(self, zygote: Zygote, app: App, entry: Any, **facts: Any) -> None:
+    def __init__(self, zygote: Zygote, app: Guest, entry: Any, **facts: Any) -> None:
         self._zygote = zygote
         self._exit_code: int | None = None
         self._channel, theirs = socket.socketpair()

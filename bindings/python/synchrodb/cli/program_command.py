@@ -9,12 +9,12 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import _core
+from .. import _core
 
 if TYPE_CHECKING:
-    from .exploration.campaigns import Campaign, Result
-    from .runs.run import Run
-    from .test import Test
+    from ..exploration.campaigns import Campaign, Result
+    from ..runs.run import Run
+    from ..test import Test
 
 _SHRINK_RUNS = 150
 
@@ -81,7 +81,7 @@ class ProgramCommand:
 
     def shrink(self, run: Run) -> Run:
         """Shrinks a failure, and prints the heading of its explanation."""
-        from .runs.reproducing import _plan_file
+        from ..runs.reproducing import _plan_file
 
         shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
         _show_progress("")

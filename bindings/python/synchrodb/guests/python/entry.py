@@ -87,7 +87,8 @@ def _post_mortem(error: BaseException) -> None:
                                                        own.tb_lineno))
 
 
-def _run_program(path: str, source: str, arguments: tuple[str, ...]) -> None:
+def run_program(path: str, source: str, arguments: tuple[str, ...]) -> None:
+    """Runs a file as the module `__main__`."""
     linecache.cache[path] = (len(source), None, source.splitlines(True), path)
     module = sys.modules["__main__"] = types.ModuleType("__main__")
     module.__file__ = path
@@ -120,7 +121,7 @@ def run(entry: tuple[Any, ...] | bytes) -> NoReturn:
     """Runs a program (path, source, arguments) or a pickled function, and ends the process."""
     try:
         try:
-            _run_function(entry) if isinstance(entry, bytes) else _run_program(*entry)
+            _run_function(entry) if isinstance(entry, bytes) else run_program(*entry)
         except SystemExit as error:
             if error.code not in (None, 0):
                 reporter.end("exit", status=str(error.code), chain=frames.raised(error))

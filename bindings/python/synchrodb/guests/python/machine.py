@@ -18,7 +18,7 @@ from typing import Any
 from .scheduler import scheduler
 
 #: The simulated nodes' wall clocks begin at 2026-01-01T00:00:00Z.
-_EPOCH_NS = 1_767_225_600 * 10**9
+EPOCH_NS = 1_767_225_600 * 10**9
 #: Above every id that Linux gives a real process.
 _FIRST_PID = 5_000_000
 
@@ -32,7 +32,7 @@ def _monotonic_ns() -> int:
 
 
 def _time_ns() -> int:
-    return _EPOCH_NS + _monotonic_ns() + scheduler.clock_offset
+    return EPOCH_NS + _monotonic_ns() + scheduler.clock_offset
 
 
 def _monotonic() -> float:

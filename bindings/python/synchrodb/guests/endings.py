@@ -7,9 +7,9 @@ import os
 from typing import Any, NamedTuple
 
 from .. import _core
-from .app import App, Program, entries_of
-from .guest import frames
-from .guest.frames import Frame
+from .programs import Guest, Program
+from .python import frames
+from .python.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
 _NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
@@ -25,10 +25,10 @@ class Finding(NamedTuple):
 
 
 class Sources:
-    """The lines of an application's code."""
+    """The lines of a guest's code."""
 
-    def __init__(self, app: App) -> None:
-        self._programs = {entry.file: entry.source.split("\n") for entry in entries_of(app)
+    def __init__(self, app: Guest) -> None:
+        self._programs = {entry.file: entry.source.split("\n") for entry in app.entries
                           if isinstance(entry, Program)}
 
     def line(self, site: Frame | None) -> str:
@@ -111,7 +111,7 @@ def _uncaught(sources: Sources, lane: str, ending: dict[str, Any]) -> Finding:
                    f"{cause}{': ' * bool(message)}{message}\n{told}")
 
 
-def finding_of(app: App, process: str, ending: dict[str, Any]) -> Finding | None:
+def finding_of(app: Guest, process: str, ending: dict[str, Any]) -> Finding | None:
     """None: the process has ended well. Raises if the program cannot run here at all."""
     kind, sources = ending["kind"], Sources(app)
     thread = ending.get("thread", "main")

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from . import _core
+from .. import _core
 from .program_command import ProgramCommand, add_campaign_arguments, changed_flags
 
 if TYPE_CHECKING:
-    from .exploration.campaigns import Campaign, Result
-    from .runs.run import Run
-    from .test import Test
+    from ..exploration.campaigns import Campaign, Result
+    from ..runs.run import Run
+    from ..test import Test
 
 DESCRIPTION = """\
 Runs Python programs that use Redis against a simulated cluster, in virtual time and under faults.
@@ -53,9 +53,10 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
 
 
 def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
-    from . import nemesis
-    from .apps.app import App, Program
-    from .test import Test
+    from .. import nemesis
+    from ..apps.app import App
+    from ..guests.programs import Program
+    from ..test import Test
 
     name = Path(asked.files[0]).stem
     app = App(processes=[Program(file, arguments) for file in asked.files] * asked.copies,
@@ -89,7 +90,7 @@ class _Command(ProgramCommand):
         return run.verdict
 
     def many_runs(self) -> str:
-        from .exploration.campaigns import campaign
+        from ..exploration.campaigns import campaign
 
         asked = self._asked
         self.test.simulate(asked.seeds[0])  # a program that cannot run at all fails here, once
@@ -120,7 +121,7 @@ class _Command(ProgramCommand):
         return groups
 
     def _explain(self, result: Result) -> None:
-        from .simulation.repeats import NotRepeatable
+        from ..simulation.repeats import NotRepeatable
 
         run = result.run
         if (run.digest, run.cause) != (result.row["digest"], result.cause):
@@ -135,7 +136,7 @@ class _Command(ProgramCommand):
             self._tell(self.shrink(run))
 
     def _tell(self, run: Run) -> None:
-        from .store import Store
+        from ..store import Store
 
         story = run.explain()
         self.say(story)
@@ -148,7 +149,7 @@ class _Command(ProgramCommand):
 
 def run(asked: argparse.Namespace, arguments: list[str], say: Callable[[object], None]) -> str:
     """Does what was asked; returns the verdict. `arguments`: the program's own."""
-    from .simulation.repeats import NotRepeatable
+    from ..simulation.repeats import NotRepeatable
 
     single = asked.seed is not None or asked.plan is not None
     if asked.debug and not single:

@@ -20,7 +20,7 @@ from .reports import reporter
 from .scheduler import scheduler
 
 #: The connection that has the descriptor 0.
-STDIN = -sockets._FIRST_DESCRIPTOR
+STDIN = -sockets.FIRST_DESCRIPTOR
 #: What a process may print without waiting.
 MAX_STEP_BYTES = 16 << 20
 _MAX_STEP_LOG_BYTES = 64 << 10
@@ -196,7 +196,7 @@ def run(program: tuple[Any, ...]) -> None:
 
     setattr(reporter, "fail", uncaught)
     try:
-        entry._run_program(*program)
+        entry.run_program(*program)
     except SystemExit:
         raise
     except BaseException as error:

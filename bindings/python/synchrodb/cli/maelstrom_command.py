@@ -10,12 +10,12 @@ import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from . import _core
+from .. import _core
 from .program_command import ProgramCommand, add_campaign_arguments, changed_flags, flag, read_text
 
 if TYPE_CHECKING:
-    from .runs.run import Run
-    from .test import Test
+    from ..runs.run import Run
+    from ..test import Test
 
 DESCRIPTION = """\
 Runs a node that was written for Maelstrom under its workloads. Python and Node programs run in
@@ -75,7 +75,7 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
 
 
 def _workload_of(asked: argparse.Namespace) -> Any:
-    from .maelstrom import WORKLOADS
+    from ..maelstrom import WORKLOADS
 
     if asked.workload not in WORKLOADS:
         raise _core.InvalidInput(f"--workload: give one of {', '.join(WORKLOADS)}")
@@ -94,7 +94,7 @@ def _workload_of(asked: argparse.Namespace) -> Any:
 
 
 def _nemesis_of(asked: argparse.Namespace) -> Any:
-    from . import nemesis
+    from .. import nemesis
 
     every = asked.nemesis_interval
     named: dict[str, Callable[[], Any]] = {
@@ -111,9 +111,9 @@ def _nemesis_of(asked: argparse.Namespace) -> Any:
 
 
 def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
-    from .checkers import AvailabilityChecker
-    from .maelstrom import Maelstrom
-    from .test import Test
+    from ..checkers import AvailabilityChecker
+    from ..maelstrom import Maelstrom
+    from ..test import Test
 
     workload, checker = _workload_of(asked), None
     if asked.availability is not None:
@@ -154,7 +154,7 @@ class _Command(ProgramCommand):
         return self._conclude(self.of_seed(self.test.simulate(seed)))
 
     def _many_runs(self, seeds: range) -> str:
-        from .exploration.campaigns import campaign
+        from ..exploration.campaigns import campaign
 
         first = self.test.simulate(seeds[0])
         if first.violated.startswith("node-"):  # each further seed may hang or flood as long
@@ -173,7 +173,7 @@ class _Command(ProgramCommand):
         return self._conclude(self.shrink(run))
 
     def _conclude(self, run: Run) -> str:
-        from .store import Store
+        from ..store import Store
 
         for node, log in run.logs.items() if self._asked.log_stderr else ():
             self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
@@ -201,7 +201,7 @@ class _Command(ProgramCommand):
 
 
 def _check(asked: argparse.Namespace, say: Callable[[object], None]) -> str:
-    from .checkers.judging import check
+    from ..checkers.judging import check
 
     text = read_text(asked.check)
     verdicts = [check(text, consistency=model.strip())

@@ -23,7 +23,7 @@ _NODE = re.compile(r"n([1-9]\d{0,8})")
 _NODE_PORTS = (7379, 7380)
 #: Looking at a socket takes about as long as reading a clock so many times.
 _POLL_WEIGHT = 50
-_FIRST_DESCRIPTOR = 1_000_000
+FIRST_DESCRIPTOR = 1_000_000
 
 _numbers = itertools.count(1)
 #: By number, those that the program has not closed.
@@ -177,7 +177,7 @@ class Socket:
 
     def fileno(self) -> int:
         """A number that no real descriptor has."""
-        return -1 if self.connection is None else _FIRST_DESCRIPTOR + self.connection.number
+        return -1 if self.connection is None else FIRST_DESCRIPTOR + self.connection.number
 
     def getpeername(self) -> tuple[Any, int]:
         """The address that it was connected to."""
@@ -205,10 +205,10 @@ def _descriptor(watched: Any) -> int:
 
 def _select(reading: Any, writing: Any, _: Any, timeout: float | None = None) -> tuple[Any, ...]:
     """As `select.select`. A connection can always be written to."""
-    if any(_descriptor(each) - _FIRST_DESCRIPTOR not in connections
+    if any(_descriptor(each) - FIRST_DESCRIPTOR not in connections
            for each in (*reading, *writing)):
         reporter.refuse("waiting for a descriptor that is no connection to the cluster")
-    watched = [(each, connections[_descriptor(each) - _FIRST_DESCRIPTOR]) for each in reading]
+    watched = [(each, connections[_descriptor(each) - FIRST_DESCRIPTOR]) for each in reading]
     waiters: list[Strand] = []
     for _, connection in watched:
         connection.on_change = lambda: scheduler.wake(*waiters)

@@ -1,1 +1,0 @@
-"""What runs inside the processes of an application. It imports nothing else of the package."""

@@ -1,0 +1,1 @@
+"""The commands `app` and `maelstrom`, which run a program of the user under many seeds."""

@@ -1,0 +1,1 @@
+"""Programs of others in processes of their own: applications, Maelstrom nodes and servers."""

@@ -1,0 +1,146 @@
+"""Python files and functions that run in processes of their own."""
+
+from __future__ import annotations
+
+import ast
+import functools
+import inspect
+import os
+import pickle
+import tokenize
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+from .. import _core
+
+
+@dataclass(frozen=True)
+class Program:
+    """A Python file that runs as `python3 FILE ARGUMENTS…` would run it. It is read once.
+
+    >>> from synchrodb.examples import own_cluster
+    >>> Program(own_cluster.__file__, ["--verbose"]).arguments
+    ('--verbose',)
+    """
+
+    path: str | os.PathLike[str]
+    arguments: Sequence[str] = ()
+    source: str = field(init=False, repr=False)
+    #: The absolute path, as frames name it.
+    file: str = field(init=False, repr=False)
+
+    def __post_init__(self) -> None:
+        path = os.fspath(self.path)
+        if isinstance(self.arguments, str):
+            raise TypeError("arguments: must be a list of texts, not one text")
+        try:
+            with tokenize.open(path) as file:
+                source = file.read()
+            compile(source, path, "exec", dont_inherit=True)
+        except OSError as error:
+            raise _core.InvalidInput(f"{path}: {error.strerror}") from None
+        except (SyntaxError, ValueError) as error:
+            raise _core.InvalidInput(f"{path}: is no Python program: {error}") from None
+        vars(self).update(path=path, arguments=tuple(map(str, self.arguments)), source=source,
+                          file=os.path.abspath(path))
+
+
+#: What a process runs: a function without arguments, which may be `async`, or a Python file.
+Entry = Callable[[], Any] | Program | str | os.PathLike[str]
+
+
+class Guest(Protocol):
+    """Python code of the user's that the tester hosts: an `App`, or a `Maelstrom` node."""
+
+    @property
+    def entries(self) -> Sequence[Entry]:
+        """All that its processes run."""
+
+    @property
+    def cpu_limit(self) -> float:
+        """Seconds of CPU time that a process may use without waiting."""
+
+    @property
+    def debug(self) -> bool:
+        """Whether its processes use the terminal and stop in pdb."""
+
+
+def as_entry(argument: str, entry: Any) -> Entry:
+    """A file as a `Program`, or a function that a process of its own can call."""
+    if isinstance(entry, (str, os.PathLike)):
+        return Program(entry)
+    if isinstance(entry, Program):
+        return entry
+    if not callable(entry):
+        raise TypeError(f"{argument}: must be a function or a Python file, not "
+                        f"{type(entry).__name__}")
+    if inspect.isgeneratorfunction(entry) or inspect.isasyncgenfunction(entry):
+        raise TypeError(f"{argument}: {name_of(entry)} is a generator, so calling it runs nothing")
+    try:
+        inspect.signature(entry).bind()
+    except TypeError as error:
+        raise TypeError(f"{argument}: {name_of(entry)} is called without arguments ({error}); "
+                        "give them with functools.partial") from None
+    except ValueError:
+        pass  # it has no signature
+    packed(entry)
+    return entry
+
+
+def _unwrapped(entry: Any) -> Any:
+    return _unwrapped(entry.func) if isinstance(entry, functools.partial) else entry
+
+
+def name_of(entry: Any) -> str:
+    """What a process is called in explanations."""
+    if isinstance(entry, Program):
+        return os.path.basename(entry.file).removesuffix(".py")
+    return str(getattr(_unwrapped(entry), "__name__", type(entry).__name__))
+
+
+def packed(entry: Any) -> tuple[Any, ...] | bytes:
+    """An entry as its process gets it."""
+    if isinstance(entry, Program):
+        return entry.file, entry.source, entry.arguments
+    import cloudpickle
+
+    try:
+        return bytes(cloudpickle.dumps(entry))
+    except (pickle.PicklingError, TypeError, AttributeError) as error:
+        raise _core.InvalidInput(
+            f"{name_of(entry)}: cannot be sent to a process of its own ({error}). It uses an "
+            "object such as a Redis client or a lock that was made outside it: make that inside "
+            "the function, or in a module that it imports") from None
+
+
+def libraries_of(app: Guest) -> tuple[str, ...]:
+    """The modules that a guest's files import. They are loaded once for all its runs."""
+    names: set[str] = set()
+    for entry in app.entries:
+        code = getattr(_unwrapped(entry), "__code__", None)
+        if isinstance(entry, Program):
+            names |= _imports(entry.source)
+        elif code is not None:
+            names |= _imports_of_file(code.co_filename)
+    return tuple(sorted(name for name in names if name.partition(".")[0] != "synchrodb"))
+
+
+@functools.cache
+def _imports_of_file(path: str) -> frozenset[str]:
+    try:
+        with tokenize.open(path) as file:
+            return _imports(file.read())
+    except (OSError, SyntaxError, ValueError):  # a notebook's cell has no file
+        return frozenset()
+
+
+@functools.cache
+def _imports(source: str) -> frozenset[str]:
+    names: set[str] = set()
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Import):
+            names.update(alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
+            names.add(node.module)
+    return frozenset(names)
