@@ -1,8 +1,11 @@
-"""The Python package has no import cycle, neither between modules nor between subpackages.
+"""The Python package has no import cycle, and no module touches another's private names.
 
-An import counts wherever it stands, in a function too. Only imports under `if TYPE_CHECKING:` are
-exempt, since they never run. A module directly in the package counts as a subpackage of its own.
-Python runs a package's `__init__.py` before its modules; that alone is no dependency.
+Cycles count between modules and between subpackages. An import counts wherever it stands: in a
+function, or under `if TYPE_CHECKING:`. A module directly in the package counts as a subpackage of
+its own. Python runs a package's `__init__.py` before its modules; that alone is no dependency.
+
+A private name is one with a leading underscore that a module of the package defines. Its own module
+may use it on any object, and a subclass on `self`.
 """
 
 import ast
@@ -14,6 +17,8 @@ FOLDER = "bindings/python"
 # They import by computed names, which this check cannot follow; no module imports the first.
 # The last imports only the libraries of an application.
 MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb._aliases", "synchrodb.guests.python.zygote"}
+# These import only each other, and patch private names of Python's own library.
+IN_GUESTS = "synchrodb.guests.python."
 
 
 def module_files(root):
@@ -24,13 +29,58 @@ def module_files(root):
             for path in sorted(paths)}
 
 
-def running(node):
-    """The nodes of a syntax tree, without those that only type checkers see."""
-    yield node
-    exempt = isinstance(node, ast.If) and ast.unparse(node.test).endswith("TYPE_CHECKING") \
-        and isinstance(node.test, (ast.Name, ast.Attribute))
-    for child in node.orelse if exempt else ast.iter_child_nodes(node):
-        yield from running(child)
+def is_private(name):
+    """Named tuples and IPython have public names that begin with an underscore."""
+    return (isinstance(name, str) and name.startswith("_") and not name.endswith("_")
+            and name != "_replace")
+
+
+def on_self(node):
+    return ast.unparse(node) in ("self", "cls", "super()", "vars(self)")
+
+
+def private_definitions(tree):
+    """The private functions, classes, variables and attributes of `self` that a module defines."""
+    names = set()
+    for node in ast.walk(tree):
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+            names.add(node.name)
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            names.add(node.id)
+        elif isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store):
+            names.update([node.attr] * on_self(node.value))
+    return set(filter(is_private, names))
+
+
+def names_used(node):
+    """The names that a node uses on an object other than `self`, also by way of a text."""
+    if isinstance(node, ast.Attribute) and not on_self(node.value):
+        return [node.attr]
+    if isinstance(node, ast.ImportFrom):
+        return [alias.name for alias in node.names]
+    if isinstance(node, ast.Subscript) and ast.unparse(node.value).startswith("vars("):
+        return [] if on_self(node.value) else [getattr(node.slice, "value", None)]
+    if not isinstance(node, ast.Call):
+        return []
+    function = ast.unparse(node.func)
+    if function in ("getattr", "setattr", "hasattr", "object.__setattr__") and node.args[1:]:
+        return [] if on_self(node.args[0]) else [getattr(node.args[1], "value", None)]
+    if function.startswith("vars(") and function != "vars(self).update":
+        return [keyword.arg for keyword in node.keywords]
+    return []
+
+
+def trespasses(trees):
+    """(module, line, name) of each use of a private name that only other modules define."""
+    defined = {module: private_definitions(tree) for module, tree in trees.items()}
+    modules = {module.rpartition(".")[2] for module in trees}  # such as _core
+    for module, tree in trees.items():
+        within = [other for other in trees
+                  if other.startswith(IN_GUESTS) or not module.startswith(IN_GUESTS)]
+        foreign = set().union(*map(defined.get, within)) - defined[module] - modules
+        for node in ast.walk(tree):
+            yield from ((module, node.lineno, name) for name in names_used(node)
+                        if is_private(name) and name in foreign)
 
 
 def imported(node, package, modules):
@@ -67,10 +117,14 @@ def check(root):
     modules = module_files(root)
     if not modules:
         return [f"{FOLDER}/{PACKAGE}: no modules"]
-    problems, edges = [], {}
+    trees = {module: ast.parse(path.read_text(encoding="utf-8"))
+             for module, path in modules.items()}
+    problems = [f"{modules[module].relative_to(root)}:{line}: {name} is private to another module"
+                for module, line, name in trespasses(trees)]
+    edges = {}
     for module, path in modules.items():
         package = module if path.stem == "__init__" else module.rpartition(".")[0]
-        for node in running(ast.parse(path.read_text(encoding="utf-8"))):
+        for node in ast.walk(trees[module]):
             place = f"{path.relative_to(root)}:{getattr(node, 'lineno', 0)}"
             if (isinstance(node, ast.Call) and ast.unparse(node.func).endswith("import_module")
                     and module not in MAY_COMPUTE_NAMES):

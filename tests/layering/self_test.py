@@ -286,18 +286,24 @@ class PythonImports(TreeCase):
         ("def f():\n    from ..high import a", "synchrodb.low.b -> synchrodb.high.a"),
         ("import synchrodb.top", "synchrodb.low.b -> synchrodb.top"),
         ("from ..high import other", "synchrodb.low -> synchrodb.high"),
-        ("if not TYPE_CHECKING:\n    from .. import top", "cycle"),
-        ("if TYPE_CHECKING:\n    pass\nelse:\n    from .. import top", "cycle"),
+        ("if TYPE_CHECKING:\n    from .. import top", "cycle"),
+        ("run._secret = 1", "_secret is private"),
+        ("run._hidden()", "_hidden is private"),
+        ("from ..private import _LIMIT", "_LIMIT is private"),
+        ("getattr(run, '_secret', None)", "_secret is private"),
+        ("vars(run).update(_secret=1)", "_secret is private"),
+        ("vars(run)['_secret']", "_secret is private"),
         ("from .. import Run", "root"),
         ("import synchrodb", "root"),
         ("from ..run import Run", "is no file"),
         ("importlib.import_module('synchrodb.top')", "hides"),
     ]
-    ALLOWED = ["import json", "from .. import _core", "if TYPE_CHECKING:\n    from .. import top",
-               '""">>> import synchrodb"""']
+    ALLOWED = ["import json", "from .. import _core", "self._hidden()", "point._replace(x=1)",
+               "class B:\n    _secret = 0\nB()._secret", '""">>> import synchrodb"""']
 
     def problems(self, text):
-        for name, source_text in {**self.TREE, "low/b": text}.items():
+        private = "_LIMIT = 1\nclass A:\n    def _hidden(self):\n        self._secret = 1"
+        for name, source_text in {**self.TREE, "private": private, "low/b": text}.items():
             self.plant(f"bindings/python/synchrodb/{name}.py", source_text)
         return imports.check(self.root)
 

@@ -75,7 +75,7 @@ def test_a_partition_costs_only_a_node_that_needs_its_peers_its_availability(wor
     ("grid", ["13", "024", "1", "04", "13"]), ("line", ["1", "02", "13", "24", "3"]),
     ("tree2", ["12", "034", "0", "1", "1"]), ("total", ["1234", "0234", "0134", "0124", "0123"])])
 def test_topologies(topology, neighbours):
-    told = maelstrom.broadcast(topology=topology)._for_run(5)._setup()[0]["topology"]
+    told = maelstrom.broadcast(topology=topology).for_run(5).setup_requests()[0]["topology"]
     assert ["".join(each).replace("n", "") for each in told.values()] == neighbours
 
 

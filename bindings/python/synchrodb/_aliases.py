@@ -17,7 +17,8 @@ from typing import Any
 
 _BY_PACKAGE = {
     "analysis": "anomaly lanes placement statistics",
-    "checkers": "judging",
+    "backends": "real servers.real servers.real_app",
+    "checkers": "judging simulation.outages",
     "cli": "app_command maelstrom_command program_command",
     "display": "described markup",
     "exploration": "campaigns distribution pool worker",
@@ -28,31 +29,50 @@ _BY_PACKAGE = {
     "histories": "history table",
     "plot": "report.diagram",
     "runs": "explaining reproducing run shrinking travel",
-    "servers": "cluster keyspace processes real real_faults real_nemesis real_recording resp "
-               "server",
+    "servers": "cluster keyspace processes real_faults real_nemesis real_recording resp server",
     "simulation": "interactive repeats scripted",
     "workloads": "interpreter",
 }
 #: The new path of each old one, both below `synchrodb`.
 MOVED = {old: f"{package}.{old.rpartition('.')[2]}"
          for package, modules in _BY_PACKAGE.items() for old in modules.split()}
-MOVED["apps.guest"] = "guests.python"
+MOVED |= {"apps.guest": "guests.python", "apps.running": "backends.application"}
 
 # The names that a module once had, by its present path. Each word is `[name=]module[:attribute]`;
 # without `name=`, the last part is the name.
 _FORMER_NAMES = {
     "apps.app": "_released:entries_of guests.programs:Program guests.programs:libraries_of "
-                "guests.programs:packed",
+                "guests.programs:packed workloads.base:Workload",
+    "backends.application": "AppRun=runs.run:Run _released:check_faults _released:simulate "
+                            "_released:state_at _released:workload_plan runs.run:Run "
+                            "runs.tables:recorded_tables simulation.repeats:NotRepeatable "
+                            "simulation.repeats:SAMPLE",
+    "backends.real": "_released:run_app _released:run_on apps.app:App checkers.base:Verdict "
+                     "histories.table:Table runs.run:Run runs.run:made "
+                     "servers.cluster:LocalCluster servers.real_faults:check_supported "
+                     "servers.real_faults:unsupported servers.resp:Session servers.server:named "
+                     "servers.server:server_options",
+    "backends.real_app": "_released:run_app runs.run:Run servers.real_faults:unsupported",
     "checkers.judging": "checkers.transactions:transactions",
     "guests.children": "apps.app:App",
     "guests.endings": "_released:entries_of apps.app:App",
+    "maelstrom.host": "Host=maelstrom.host:Maelstrom apps.app:App backends.base:SAMPLE_EVERY "
+                      "maelstrom.clients:MaelstromWorkload maelstrom.clients:node_name "
+                      "maelstrom.node:Node protocol:Protocol runs.run:Run",
     "maelstrom.processes": "apps.app:App",
     "runs.explaining": "runs.run:Run",
+    "runs.run": "_released:concluded _released:from_recording checkers.stats:stats",
     "runs.shrinking": "runs.run:Run runs.run:simulate",
     "runs.travel": "protocol:Nodes runs.run:Run simulation.scripted",
-    "servers.real": "histories.table:Table servers.cluster:LocalCluster",
     "servers.real_nemesis": "servers.cluster:LocalCluster",
     "servers.real_recording": "servers.cluster:LocalCluster",
+    "simulation.interactive": "_released:concluded _released:from_recording "
+                              "backends.scripted:RunRandom workloads.interpreter:Interpreter",
+    "simulation.scripted": "backends.scripted:RunRandom checkers.base:verdict_of "
+                           "checkers.outages:recovered checkers.stats:stats "
+                           "generators.planned:generator_for workloads.interpreter:Interpreter",
+    "test": "_released:from_recording applications=backends.application checkers.base:verdict_of "
+            "histories.history:History simulate_plan=runs.run:simulate told=runs.run:made",
 }
 _PREFIX = "synchrodb."
 

@@ -24,7 +24,7 @@ a dict, and by its first word, if it is a list.
 
 A failed `assert` in a node ends the run with a violation of `protocol-assertion`, another exception
 with one of `protocol-exception`; the detail has the traceback. A run at whose end the protocol no
-longer serves is unknown (`simulation.outages`). To make that a violation of `liveness`, give the
+longer serves is unknown (`checkers.outages`). To make that a violation of `liveness`, give the
 workload a `final_generator` that asks `until_ok`.
 """
 
@@ -36,9 +36,9 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, TypeVar
 
 from . import _core, workloads
+from .backends.scripted import RunRandom
 from .nemesis.swarms import for_protocols
 from .simulation import scripted
-from .simulation.scripted import RunRandom
 
 __all__ = ["Protocol", "always", "answer", "ask", "decode", "encode", "plan_for", "simulate"]
 
@@ -154,6 +154,7 @@ class Protocol:
     random: RunRandom
     storage: dict[str, Any]
 
+    _effects: list[Any]
     _vocabulary = _core.Vocabulary()
 
     def __init_subclass__(cls, roles: Sequence[str] | None = None,
@@ -297,9 +298,12 @@ class Nodes:
         """So many nodes of the same protocol, for another run."""
         return Nodes(self.protocol, nodes)
 
+    def _new_instance(self) -> Protocol:
+        return self.protocol.__new__(self.protocol)
+
     def started(self, at, contents, first, draw):
         """A process begins."""
-        instance = self.protocol.__new__(self.protocol)
+        instance = self._new_instance()
         instance.node, instance.nodes = at[0], self.count
         instance.random = RunRandom(draw)
         instance.storage = {name: decode(value) for name, value in contents.items()}

@@ -121,7 +121,7 @@ def _fail_app(item: Any, test: Any, run: Any) -> None:
         pytest.fail(f"seed {run.seed}: nothing can be said: {run.detail}\nTo repeat it: {again}",
                     pytrace=False)
     small = run.shrink(max_runs=150).run
-    small._reproduce = again
+    small.reproduce = again
     if item.config.getoption("usepdb", False):
         _debug_app(item, test, small.plan)
     if _current is not None:

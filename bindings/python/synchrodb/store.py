@@ -108,8 +108,9 @@ class Store:
         if self.folder.exists() and not self.folder.is_dir():
             raise _core.InvalidInput(f"folder: {self.folder} is not a folder")
 
-    def save(self, what: Any, name: str = "") -> Entry:
-        """Stores a `Run` or a `Campaign`. `name`: by default the test's, or its workload's."""
+    def save(self, what: Any, name: str = "", *, record: bool = True) -> Entry:
+        """Stores a `Run` or a `Campaign`. `name`: by default the test's, or its workload's.
+        `record=False`: a run with Python code is not run again for its event log and samples."""
         chosen = _slug(name or _name_of(what))
         parent = self.folder / chosen
         parent.mkdir(parents=True, exist_ok=True)
@@ -117,7 +118,7 @@ class Store:
         try:
             made.chmod(0o755)
             when = datetime.now(UTC)
-            write(what, made, name=chosen, when=when)
+            write(what, made, name=chosen, when=when, record=record)
             path = _moved(made, parent, when)
         except BaseException:
             shutil.rmtree(made, ignore_errors=True)
@@ -143,13 +144,14 @@ class Store:
         return f"<Store {self.folder}: {len(self)} entries>"
 
 
-def write(what: Any, folder: Path, *, name: str = "", when: datetime | None = None) -> None:
+def write(what: Any, folder: Path, *, name: str = "", when: datetime | None = None,
+          record: bool = True) -> None:
     """Writes the files of a `Run` or `Campaign` into a folder that is there; `Store.save` does
     this and more."""
     from .exploration.campaigns import Campaign
 
     if isinstance(what, Run):
-        summary = _write_run(what, folder)
+        summary = _write_run(what, folder, record)
     elif isinstance(what, Campaign):
         summary = _write_campaign(what, folder)
     else:
@@ -173,8 +175,8 @@ def load(path: str | os.PathLike) -> Any:
 # ---- Runs.
 
 
-def _write_run(run: Run, folder: Path) -> dict[str, Any]:
-    if run.repeatable and not run.plain:
+def _write_run(run: Run, folder: Path, record: bool) -> dict[str, Any]:
+    if record and run.repeatable and not run.plain:
         # Whoever loads it cannot run it again without the Python code.
         try:
             run.record()

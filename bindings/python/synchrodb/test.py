@@ -9,18 +9,21 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from . import _core, workloads
-from .apps import running as applications
 from .apps.app import App
-from .checkers.base import Checker, verdict_of
+from .backends.application import Application
+from .backends.base import Backend
+from .backends.builtin import Builtin
+from .backends.maelstrom import MaelstromNodes
+from .backends.protocol import ProtocolNodes
+from .backends.scripted import Scripted
+from .checkers.base import Checker
 from .generators import as_generator
-from .histories.history import History
+from .maelstrom.host import Maelstrom
 from .nemesis import Injection, Nemesis, compile, seconds
 from .nemesis.arguments import hyphenated
 from .nemesis.schedule import faulty_time, left_out
 from .protocol import Nodes, Protocol
-from .runs.run import Run, from_recording
-from .runs.run import made as told
-from .runs.run import simulate as simulate_plan
+from .runs.run import Run, execute, made
 from .simulation import repeats, scripted
 
 
@@ -39,9 +42,9 @@ class Test:
     cluster heals. `generator`, `checker`: instead of the
     workload's own. `options`: knobs by name, see `option_table()`. `invariants` and
     `live_nemeses`: Python functions that watch and strike as they see (`synchrodb.invariant`,
-    `synchrodb.live_nemesis`). `protocol`: a `synchrodb.Protocol` whose instances are the nodes,
-    instead of SynchroDB's engine; simulated only. `strategy`: which fiber runs next: `"fifo"`,
-    `"random"`, `"pct"`.
+    `synchrodb.live_nemesis`). `protocol`: a `synchrodb.Protocol` whose instances are the nodes, or
+    a `Maelstrom` program, instead of SynchroDB's engine; simulated only. `strategy`: which fiber
+    runs next: `"fifo"`, `"random"`, `"pct"`.
     `defect`: one of `defect_table()`. `beyond_budget`: faults may exceed what the model promises to
     survive; a nemesis that does says so itself. `tolerated`: names of `property_table()` whose
     contradictions in simulated worlds are counted (`Run.tolerated`), but neither end a run nor are
@@ -60,7 +63,7 @@ class Test:
     __test__ = False  # pytest: this is not a test case
 
     nodes: int = _Unset(5)
-    workload: workloads.Workload = field(default_factory=workloads.cas_register)
+    workload: workloads.Workload | App = field(default_factory=workloads.cas_register)
     nemesis: Nemesis | None = None
     time_limit: float | str = 60.0
     generator: Any = None
@@ -68,7 +71,7 @@ class Test:
     options: Mapping[str, int] = field(default_factory=dict)
     invariants: tuple = ()
     live_nemeses: tuple = ()
-    protocol: type | None = None
+    protocol: type | Maelstrom | None = None
     strategy: str = "fifo"
     defect: str = ""
     beyond_budget: bool = False
@@ -76,13 +79,14 @@ class Test:
     name: str = ""
 
     def __post_init__(self):
-        if not isinstance(self.workload, workloads.Workload):
+        if not isinstance(self.workload, (workloads.Workload, App)):
             raise TypeError("workload: must be a Workload, such as workloads.register(), not "
                             f"{type(self.workload).__name__}")
+        of_app = isinstance(self.workload, App)
         if isinstance(self.nodes, _Unset):
-            object.__setattr__(self, "nodes", 3 if isinstance(self.workload, App) else 5)
+            object.__setattr__(self, "nodes", 3 if of_app else 5)
         for name in ("generator", "checker", "invariants", "live_nemeses", "protocol"):
-            if isinstance(self.workload, App) and getattr(self, name):
+            if of_app and getattr(self, name):
                 raise _core.InvalidInput(f"{name}: a test of an App has none; the program decides "
                                          "what it sends, and its assertions judge the run")
         if self.nemesis is not None and not isinstance(self.nemesis, Nemesis):
@@ -94,12 +98,7 @@ class Test:
             raise TypeError(f"options: must be a dict, not {type(self.options).__name__}")
         object.__setattr__(self, "options", hyphenated("options", self.options))
         if self.protocol is not None:
-            if not (isinstance(self.protocol, type) and issubclass(self.protocol, Protocol)):
-                raise TypeError(f"protocol: must be a subclass of Protocol, not {self.protocol!r}")
-            if self.workload.builtin is not None:
-                raise _core.InvalidInput(
-                    f"workload: {self.workload.name} calls SynchroDB's engine; give one that asks "
-                    f"the nodes of {self.protocol.__name__}: its invoke yields protocol.ask(…)")
+            self._check_protocol()
         for name, kind, maker in (("invariants", scripted.Invariant, "invariant"),
                                   ("live_nemeses", scripted.LiveNemesis, "live_nemesis")):
             object.__setattr__(self, name, _made_by(maker, kind, name, getattr(self, name)))
@@ -113,6 +112,21 @@ class Test:
         object.__setattr__(self, "tolerated", self.plan(0).tolerated)
         for words in left_out(self.nemesis, self._faulty_time, self.time_limit):
             warnings.warn(f"nemesis: {words}", stacklevel=3)
+
+    def _check_protocol(self) -> None:
+        is_class = isinstance(self.protocol, type) and issubclass(self.protocol, Protocol)
+        if not is_class and not isinstance(self.protocol, Maelstrom):
+            raise TypeError(f"protocol: must be a subclass of Protocol, not {self.protocol!r}")
+        if self.workload.builtin is not None:
+            raise _core.InvalidInput(
+                f"workload: {self.workload.name} calls SynchroDB's engine; give one that asks the "
+                f"nodes of {self.protocol.__name__ if is_class else self.protocol}: its invoke "
+                "yields protocol.ask(…)")
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        # Version 0.3 wrapped a Maelstrom program in a class.
+        wrapper = state.get("protocol")
+        vars(self).update(state, protocol=getattr(wrapper, "__dict__", {}).get("_host", wrapper))
 
     def replace(self, **changes: Any) -> Test:
         """The same test with some fields changed.
@@ -129,12 +143,30 @@ class Test:
     def scripted(self) -> bool:
         """Whether Python code thinks out what clients do, rather than C++."""
         return (self.protocol is not None or self.generator is not None
-                or self.workload.builtin is None)
+                or getattr(self.workload, "builtin", None) is None)
 
     @property
     def plain(self) -> bool:
         """Whether its plans alone give its runs, without Python code."""
         return not (self.scripted or self.invariants or self.live_nemeses)
+
+    def backend(self) -> Backend:
+        """What runs its plans in the simulator.
+
+        >>> type(Test(workload=workloads.bank()).backend()).__name__
+        'Scripted'
+        """
+        if isinstance(self.workload, App):
+            return Application(self.workload)
+        if self.plain:
+            return Builtin(self.checker)
+        code = (self.workload if self.scripted else None, self.generator, self.checker,
+                self.invariants, self.live_nemeses)
+        if isinstance(self.protocol, Maelstrom):
+            return MaelstromNodes(*code, self.protocol)
+        if self.protocol is not None:
+            return ProtocolNodes(*code, Nodes(self.protocol, self.nodes))
+        return Scripted(*code)
 
     def plan(self, seed: int) -> _core.Plan:
         """What the simulator runs for a seed.
@@ -146,7 +178,8 @@ class Test:
         time, until = self.time_limit, self._faulty_time
         base = _core.PlanShape(nodes=self.nodes, time=time, faults=("none",),
                                options=self.options)
-        declared = getattr(self.protocol, "_vocabulary", _core.Vocabulary())
+        backend = self.backend()
+        declared = backend.vocabulary
 
         def inject() -> Injection:
             return compile(self.nemesis, nodes=self.nodes, until=until, time=time, seed=seed,
@@ -155,12 +188,14 @@ class Test:
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)
-        applications.check_faults(self.workload, injected.faults)
+        backend.check_faults(injected.faults, self.workload.name)
+        clients = (backend.workload_plan() if self.scripted
+                   else _core.WorkloadPlan(**self.workload.builtin))
         encoded = any(action.fault == "bit-flip" for action in injected.faults)
         return _core.Plan(
             seed=seed, noise_key=_core.generate_plan(seed, base).noise_key, nodes=self.nodes,
             time=time, faulty_time=until, strategy=self.strategy, encode_messages=encoded,
-            options={**injected.options, **self.options}, workload=self._workload_plan(),
+            options={**injected.options, **self.options}, workload=clients,
             faults=injected.faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
             beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated)
 
@@ -168,13 +203,6 @@ class Test:
     def _faulty_time(self) -> float:
         """When the last fault ends, in seconds."""
         return faulty_time(self.nemesis, self.time_limit)
-
-    def _workload_plan(self) -> _core.WorkloadPlan:
-        if isinstance(self.workload, App):
-            return applications.workload_plan(self.workload)
-        if not self.scripted:
-            return _core.WorkloadPlan(**self.workload.builtin)
-        return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
 
     def simulate(self, seed: int = 0, *, plan: _core.Plan | None = None, trace: bool = False,
                  messages: bool = False, sample_every: float | str | None = None) -> Run:
@@ -188,62 +216,17 @@ class Test:
         <Run: ok, seed 1, ...>
         """
         plan = self.plan(seed) if plan is None else plan
-        wishes = {"trace": trace, "messages": messages, "sample_every": sample_every}
-        if isinstance(self.workload, App):
-            made: Run = applications.simulate(self.workload, plan, **wishes)
-        elif self.plain:
-            made = self._run_builtin(plan, wishes)
-        elif self._host is not None:
-            made = self._host.simulate(self, plan, wishes)
-        else:
-            made = self._run_scripted(plan, wishes)
-            repeats.sample(self, made, lambda: self._run_scripted(plan, {}))
-        made.test = self
-        return told(made)
-
-    @property
-    def _host(self) -> Any:
-        """What starts and ends the nodes' processes, if the protocol is a `Maelstrom` program."""
-        return getattr(self.protocol, "_host", None)
-
-    def _run_builtin(self, plan: _core.Plan, wishes: dict) -> Run:
-        made = simulate_plan(plan, **wishes)
-        if self.checker is not None and made.verdict != "violation":
-            _judge(made, self.checker)
-        return made
-
-    def _run_scripted(self, plan: _core.Plan, wishes: dict) -> Run:
-        done = scripted.simulate(
-            plan, self.workload if self.scripted else None, generator=self.generator,
-            checker=self.checker, invariants=self.invariants, nemeses=self.live_nemeses,
-            nodes=self._protocol_nodes(plan), **wishes)
-        own = done.recording.history
-        history = History.from_events(done.history, order="lines") if own is None else History(own)
-        made = from_recording(done.recording, done.plan, history,
-                              lambda **again: self._run_scripted(plan, again),
-                              checked=done.verdict, script=done.script)
-        made._listable = done.listable
-        if self.checker is not None and not self.scripted and made.verdict != "violation":
-            _judge(made, self.checker)
-        return made
-
-    def _state_at(self, plan: _core.Plan, time: float | str) -> list:
-        if isinstance(self.workload, App):
-            return applications.state_at(self.workload, plan, time)
-        if self._host is not None:
-            return self._host.state_at(self, plan, time)
-        return scripted.state_at(plan, time, self.workload if self.scripted else None,
-                                 generator=self.generator, nodes=self._protocol_nodes(plan))
-
-    def _protocol_nodes(self, plan: _core.Plan) -> Nodes | None:
-        return None if self.protocol is None else Nodes(self.protocol, plan.nodes)
+        backend = self.backend()
+        run = execute(backend, plan, self, trace=trace, messages=messages, sample_every=sample_every)
+        repeats.sample(self, run, lambda: execute(backend, plan, self))
+        return made(run)
 
     def on(self, cluster: Any, seed: int = 0, *, timeout: float | str = 5.0,
            sample_every: float | str = 0.25, unsupported: Literal["refuse", "skip"] = "refuse",
            progress: Callable[[float, str], None] | None = None,
            own_keys: bool | None = None) -> Run:
         """Runs it on a `synchrodb.Cluster`, such as `LocalCluster(5)` or `Etcd(3)`, in real time.
-        What the arguments mean: see `synchrodb.servers.real.run_on`.
+        What the arguments mean: see `synchrodb.backends.real.RealServers`.
 
         >>> import synchrodb as sdb
         >>> test = Test(nodes=1, time_limit=1)
@@ -253,6 +236,19 @@ class Test:
         """
         return cluster.run(self, seed=seed, timeout=timeout, sample_every=sample_every,
                            unsupported=unsupported, progress=progress, own_keys=own_keys)
+
+    def run_on(self, cluster: Any, seed: int = 0, **how: Any) -> Run:
+        """What a cluster's `run` does, unless its class overrides that. `how`: as for `on`.
+
+        >>> import synchrodb as sdb
+        >>> Test(nodes=1, time_limit=1).run_on(sdb.LocalCluster(1)).world
+        'real'
+        """
+        from .backends.real import RealServers
+        from .backends.real_app import RealApplication
+
+        kind = RealApplication if isinstance(self.workload, App) else RealServers
+        return made(execute(kind(cluster, self, **how), self.plan(seed), self))
 
 
 def _made_by(maker: str, kind: type, argument: str, several: Any) -> tuple:
@@ -264,12 +260,3 @@ def _made_by(maker: str, kind: type, argument: str, several: Any) -> tuple:
             raise TypeError(f"{argument}[{position}]: must be made by synchrodb.{maker}, which "
                             f"says when it is called, not {type(each).__name__}")
     return several
-
-
-def _judge(made: Run, checker: Checker) -> None:
-    made.checked = verdict_of(checker, made.history)
-    if made.checked.valid is False:
-        made.verdict, made.violated = "violation", made.checked.checker
-        made.detail = made.checked.detail
-    elif made.checked.valid is None and made.verdict == "ok":
-        made.verdict, made.detail = "unknown", made.checked.detail

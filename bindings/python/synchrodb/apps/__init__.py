@@ -1,1 +1,1 @@
-"""Programs on Redis as workloads: `App`, its simulated runs, and their explanations."""
+"""Programs on Redis: `App`, what steps it in a simulated world, and its explanations."""

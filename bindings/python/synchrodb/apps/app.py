@@ -1,4 +1,4 @@
-"""An application as a workload: programs and functions that talk to Redis."""
+"""An application under test: programs and functions that talk to Redis."""
 
 from __future__ import annotations
 
@@ -7,13 +7,12 @@ from dataclasses import dataclass
 
 from .. import _core
 from ..guests.programs import Entry, as_entry, name_of
-from ..workloads.base import Workload
 
 
 @dataclass(frozen=True, kw_only=True)
-class App(Workload):
-    """A program that uses Redis, as a workload. It finds the cluster at `REDIS_URL`, or at
-    localhost:6379. Its failed assertion, uncaught exception or deadlock is the violation.
+class App:
+    """A program that uses Redis, as a test's `workload`. It finds the cluster at `REDIS_URL`, or
+    at localhost:6379. Its failed assertion, uncaught exception or deadlock is the violation.
 
     `setup` runs first, without faults. Then all `processes` run at once, under the faults, whose
     times count from this moment. `check` runs when they have ended and the cluster has healed.
@@ -56,8 +55,12 @@ class App(Workload):
             processes=tuple(as_entry(f"processes[{position}]", entry)
                             for position, entry in enumerate(self.processes)),
             setup=None if self.setup is None else as_entry("setup", self.setup),
-            check=None if self.check is None else as_entry("check", self.check),
-            clients=len(self.processes))
+            check=None if self.check is None else as_entry("check", self.check))
+
+    @property
+    def clients(self) -> int:
+        """How many processes run at once."""
+        return len(self.processes)
 
     @property
     def entries(self) -> list[Entry]:

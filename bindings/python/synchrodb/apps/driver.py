@@ -12,8 +12,8 @@ from typing import Any
 from .. import _core
 from ..guests import endings
 from ..guests.children import Child, Zygote
-from ..guests.endings import Finding
 from ..guests.programs import name_of
+from ..verdict import Finding, unknown
 from .app import App
 from .fault_words import fault_words, parameter
 from .transcript import Conversation, Event
@@ -115,7 +115,7 @@ class Driver:
         limit = self._now + max(round(self._plan.time * _SECOND), 15 * _SECOND)
         while len(ready := self._host.ready_nodes()) < nodes:
             if self._now >= limit:
-                self.finding = endings.unknown("the cluster did not become ready")
+                self.finding = unknown("the cluster did not become ready")
                 return
             yield self._now + _BETWEEN_LOOKS
         self._nodes.update(ready)
@@ -149,7 +149,7 @@ class Driver:
         sources = endings.Sources(self._app)
         if stuck:
             return endings.deadlock(sources, stopped)
-        return endings.unknown(
+        return unknown(
             f"the program did not end within the time limit of {self._plan.time:g} s",
             "\n".join(endings.waiting_lines(sources, *each) for each in stopped.items()))
 
@@ -171,7 +171,7 @@ class Driver:
         process.child.send((self._now, sum(process.clock_offsets.values()), news))
         answer = process.child.receive(None if self._app.debug else _MAX_SILENCE)
         if answer is None:
-            self.finding = endings.unknown(
+            self.finding = unknown(
                 "the program waits for something outside the simulator",
                 f"{process.name} was silent for {_MAX_SILENCE:g} s of real time")
             return

@@ -74,7 +74,7 @@ def check(history: History | str | bytes | Iterable[dict] | Any, *,
         if initial is not ...:
             raise _core.InvalidInput("initial: a Model of your own says how it begins")
         return unless_nothing_succeeded(judge(given, model, steps, memory_mib), given)
-    source = given._as_text() if isinstance(given, History) else (given, format, order)
+    source = given.as_text() if isinstance(given, History) else (given, format, order)
     told = _core.judge(*source, model=model, dialect=dialect, initial=_word_of(initial),
                        consistency=consistency, negative_balances=negative_balances,
                        steps=steps, memory_mib=memory_mib)

@@ -136,6 +136,7 @@ class _Command(ProgramCommand):
         words += ["--real-time"] * asked.real_time
         super().__init__(_test_of(asked, arguments), words, arguments, say)
         self._asked = asked
+        self._real_time = not self.test.backend().repeatable
 
     def run(self) -> str:
         asked = self._asked
@@ -143,13 +144,13 @@ class _Command(ProgramCommand):
             return self._conclude(self.run_plan(asked.plan))
         if asked.seed is not None:
             return self._one_run(asked.seed)
-        if not self.test._host.real_time:
+        if not self._real_time:
             return self._many_runs(asked.seeds or _SEEDS)
         verdicts = (self._one_run(seed) for seed in asked.seeds or [0])
         return next((verdict for verdict in verdicts if verdict != "ok"), "ok")
 
     def _one_run(self, seed: int) -> str:
-        if self.test._host.real_time:
+        if self._real_time:
             self.say(f"Seed {seed} runs in real time, and is not repeatable.")
         return self._conclude(self.of_seed(self.test.simulate(seed)))
 
@@ -179,7 +180,7 @@ class _Command(ProgramCommand):
             self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
             count = sum(run.counts.values())
-            each = vars(run)["_peer_messages"] / count
+            each = run.peer_messages / count
             self.say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
                      "between servers for each")
             return run.verdict
@@ -191,9 +192,8 @@ class _Command(ProgramCommand):
         else:
             self.say(f"{story}\nThis explanation counts nodes from n1, which is the programs' n0.")
         if not self._asked.no_store:
-            if run.violated == "node-hang":
-                run._replay = None  # the store would wait for the same hang, to record it
-            folder = Store(self._asked.store).save(run).path
+            # To record its event log, the store would wait for the same hang again.
+            folder = Store(self._asked.store).save(run, record=run.violated != "node-hang").path
             if story is not None:
                 story.html(folder / "explanation.html")
             self.say(f"The history and the nodes' logs are in {folder}")

@@ -61,13 +61,13 @@ class ProgramCommand:
 
     def of_seed(self, run: Run) -> Run:
         """A run that its seed repeats."""
-        run._reproduce = self._again("--seed", str(run.seed))
+        run.reproduce = self._again("--seed", str(run.seed))
         return run
 
     def run_plan(self, path: str) -> Run:
         """Runs the plan in a file."""
         run = self.test.simulate(plan=_core.Plan.from_json(read_text(path)))
-        run._reproduce = self._again("--plan", path)
+        run.reproduce = self._again("--plan", path)
         return run
 
     def summarize(self, done: Campaign, groups: list[list[Result]],
@@ -81,14 +81,14 @@ class ProgramCommand:
 
     def shrink(self, run: Run) -> Run:
         """Shrinks a failure, and prints the heading of its explanation."""
-        from ..runs.reproducing import _plan_file
+        from ..runs.reproducing import plan_file
 
         shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
         _show_progress("")
         self.say(f"\nSeed {run.seed}, shrunk from {shrunk.before['faults']} faults to "
                  f"{shrunk.size['faults']}:\n")
         small: Run = shrunk.run
-        small._reproduce = self._again("--plan", str(_plan_file(shrunk.plan)))
+        small.reproduce = self._again("--plan", str(plan_file(shrunk.plan)))
         return small
 
 

@@ -15,3 +15,14 @@ def described(value: Any) -> str:
     True
     """
     return re.sub(r" at 0x[0-9a-f]+", "", repr(value))
+
+
+def is_ours(code: Any) -> bool:
+    """Whether a class, a function, or the class of an object comes with this package.
+
+    >>> from synchrodb import workloads
+    >>> is_ours(workloads.bank()), is_ours(len)
+    (True, False)
+    """
+    module = getattr(code, "__module__", None) or type(code).__module__
+    return module.partition(".")[0] == "synchrodb"

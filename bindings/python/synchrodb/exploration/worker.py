@@ -46,7 +46,7 @@ def run_of(subject: Any, seed: int) -> Run:
         return subject.simulate(seed)
     made = simulate(plan_of(subject, seed))
     if isinstance(subject, _core.PlanShape):
-        made._reproduce = _core.reproduce_command(seed, subject)
+        made.reproduce = _core.reproduce_command(seed, subject)
     return made
 
 

@@ -4,24 +4,16 @@ from __future__ import annotations
 
 import linecache
 import os
-from typing import Any, NamedTuple
+from typing import Any
 
 from .. import _core
+from ..verdict import Finding, unknown
 from .programs import Guest, Program
 from .python import frames
 from .python.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
 _NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
-
-
-class Finding(NamedTuple):
-    """A run's verdict. `cause`: one line that failures of the same origin share."""
-
-    verdict: str
-    violated: str = ""
-    cause: str = ""
-    detail: str = ""
 
 
 class Sources:
@@ -78,11 +70,6 @@ def _relative(path: str) -> str:
 
 def _said(raised: dict[str, Any]) -> str:
     return f"{raised['type']}: {raised['message']}" if raised["message"] else str(raised["type"])
-
-
-def unknown(cause: str, detail: str = "") -> Finding:
-    """A run of which nothing can be said."""
-    return Finding("unknown", "", cause, f"{cause}\n{detail}".rstrip())
 
 
 def waiting_lines(sources: Sources, process: str, ending: dict[str, Any]) -> str:

@@ -76,6 +76,11 @@ class History:
         return history
 
     @property
+    def core(self) -> _core.History | None:
+        """The object in which C++ holds it; None if Python does."""
+        return self._core
+
+    @property
     def from_core(self) -> bool:
         """Whether C++ recorded or read it."""
         return self._core is not None
@@ -161,8 +166,12 @@ class History:
             return self._core.to_edn()
         return "".join(_edn_map(plain_event(event)) + "\n" for event in self.events)
 
-    def _as_text(self) -> tuple[str | bytes, str, str]:
-        """For the C++ checkers: a text, its format and its order."""
+    def as_text(self) -> tuple[str | bytes, str, str]:
+        """For the C++ checkers: a text, its format and its order.
+
+        >>> History.from_events([]).as_text()
+        ('', 'jsonl', 'lines')
+        """
         if self._source is not None:
             return self._source
         if self._core is not None:

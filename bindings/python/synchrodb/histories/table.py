@@ -37,9 +37,14 @@ class Table:
         """The names of the columns."""
         return tuple(self._columns)
 
-    def _with_defaults(self, **defaults: int) -> Table:
+    def with_defaults(self, **defaults: int) -> Table:
         """The same rows. Where it has no column of such a name, `table[name]` and `where` see that
-        value in every row; `columns`, rows and frames stay as they are."""
+        value in every row; `columns`, rows and frames stay as they are.
+
+        >>> import numpy
+        >>> Table({"time": numpy.array([5, 7])}).with_defaults(group=1)["group"].tolist()
+        [1, 1]
+        """
         made = copy.copy(self)
         made._defaults = defaults
         return made
@@ -100,7 +105,7 @@ class Table:
                 kept = kept[column[0][kept] == code]
             else:
                 kept = kept[column[kept] == value]
-        return Table(self._columns, kept)._with_defaults(**self._defaults)
+        return Table(self._columns, kept).with_defaults(**self._defaults)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:
         """The rows as dicts."""

@@ -94,16 +94,25 @@ class MaelstromWorkload(Workload):
         """The operations at the workload's rate, once the nodes have started."""
         return [sleep(_START_SECONDS), super().generator()]
 
-    def _for_run(self, nodes: int) -> MaelstromWorkload:
+    def for_run(self, nodes: int) -> MaelstromWorkload:
+        """A copy that knows the number of nodes, and may remember things for one run.
+
+        >>> from synchrodb import maelstrom
+        >>> bound = maelstrom.broadcast().for_run(3)
+        >>> [body["type"] for body in bound.setup_requests()]
+        ['topology']
+        >>> bound.validation_error({"type": "read"}, {"type": "read_ok"})
+        '"messages" is missing'
+        """
         bound = copy.copy(self)
         vars(bound).update(_nodes=nodes, _memory={})
         return bound
 
-    def _setup(self) -> list[Body]:
+    def setup_requests(self) -> list[Body]:
         """The requests that each process gets after `init`."""
         return []
 
-    def _complaint(self, request: Body, reply: Body) -> str:
+    def validation_error(self, request: Body, reply: Body) -> str:
         """What is wrong with the fields of a successful reply; empty: nothing."""
         field = self._REPLIES.get(request["type"])
         if field is None or field.name in reply and field.fits(reply[field.name]):

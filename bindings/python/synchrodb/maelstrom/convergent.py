@@ -116,7 +116,7 @@ class Broadcast(_Convergent):
             raise _core.InvalidInput(
                 f"topology: {self.topology!r} is none of {', '.join(TOPOLOGIES)}")
 
-    def _setup(self) -> list[Body]:
+    def setup_requests(self) -> list[Body]:
         linked, nodes = TOPOLOGIES[self.topology], range(self._nodes)
         return [{"type": "topology", "topology": {
             node_name(one): [node_name(other) for other in nodes if one != other

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from .. import _core
 from ..guests.python.stdio import MAX_STEP_BYTES
-from ..protocol import Protocol
+from ..protocol import Nodes, Protocol
 from .clients import DEST, SRC, Body, MaelstromWorkload, node_name
 from .processes import MAX_LOG_BYTES, Broken, Process
 from .services import services
@@ -59,7 +59,10 @@ class Session:
 
     def __init__(self, spawn: Callable[[int, int], Process], workload: Any, nodes: int,
                  max_rate: int) -> None:
-        self.workload = workload if isinstance(workload, MaelstromWorkload) else None
+        self.workload = (workload.for_run(nodes) if isinstance(workload, MaelstromWorkload)
+                         else None)
+        #: The workload that this run plays: Maelstrom's, or one of the user's own.
+        self.clients = self.workload or workload
         self.max_rate = max_rate
         self.indexes = {node_name(index): index for index in range(nodes)}
         self.services = services()
@@ -75,6 +78,10 @@ class Session:
         self._spawn, self._numbers = spawn, itertools.count()
         self._processes: dict[int, Process] = {}
 
+    def nodes(self) -> Nodes:
+        """The simulator's nodes, which relay to the processes."""
+        return _Relays(self)
+
     def start(self, index: int, seed: int) -> Process:
         """Starts a node's process, after ending its last one."""
         self.end(index)
@@ -87,6 +94,11 @@ class Session:
         if index in self._processes:
             log = self.logs.get(index, b"") + self._processes.pop(index).end()
             self.logs[index] = log[-MAX_LOG_BYTES:]
+
+    def logs_by_name(self) -> dict[str, str]:
+        """Each node's standard error, by the programs' name for it."""
+        return {node_name(index): log.decode(errors="replace")
+                for index, log in sorted(self.logs.items())}
 
     def output_of(self, index: int) -> str:
         """The last lines of a process that has ended."""
@@ -102,16 +114,31 @@ class Session:
         counts = collections.Counter(each.node.node for each in self.requests.values())
         for index, count in counts.most_common(1):
             first = next(each.body for each in self.requests.values() if each.node.node == index)
-            return (f"\n{_named(index)} left {count:,} of its requests unanswered, first "
+            return (f"{_named(index)} left {count:,} of its requests unanswered, first "
                     f"{_shown(json.dumps(first).encode())}{self.output_of(index)}")
         return ""
 
 
+class _Relays(Nodes):
+    """Gives each `Node` its session."""
+
+    def __init__(self, session: Session) -> None:
+        super().__init__(Node, len(session.indexes))
+        self._session = session
+
+    def fresh(self, nodes: int) -> Nodes:
+        return _Relays(self._session)
+
+    def _new_instance(self) -> Protocol:
+        node = Node()
+        node.session = self._session
+        return node
+
+
 class Node(Protocol):
-    """One life of a node. Each run makes a subclass that has its `session`."""
+    """One life of a node."""
 
     session: Session
-    _effects: list[Any]
 
     def on_start(self) -> None:
         self._name = node_name(self.node)
@@ -125,7 +152,7 @@ class Node(Protocol):
         #: Requests that wait until the node is set up.
         self._held: list[tuple[str, Body]] = []
         init = {"type": "init", "node_id": self._name, "node_ids": list(self.session.indexes)}
-        more = self.session.workload._setup() if self.session.workload else []
+        more = self.session.workload.setup_requests() if self.session.workload else []
         self._setup = [{**body, "msg_id": number} for number, body in enumerate([init, *more], 1)]
         self._ticks = 0
         self._inbox = [(_SETUP_CLIENT, self._setup[0])]
@@ -283,7 +310,7 @@ class Node(Protocol):
         elif reply.get("type") != expected:
             complaint = f'"type" must be "{expected}"'
         else:
-            complaint = workload._complaint(request, reply) if workload else ""
+            complaint = workload.validation_error(request, reply) if workload else ""
         if complaint:
             raise Broken("node-output", f"gave a malformed reply: {complaint}\n"
                          f"  request: {_shown(json.dumps(request).encode())}\n"

@@ -128,12 +128,12 @@ class _Transactions(MaelstromWorkload):
         outcome = yield from self._rpc(op, {"type": "txn", "txn": op["value"]})
         return completed(op, outcome, value=outcome.ok and outcome.reply["txn"])
 
-    def _complaint(self, request: Body, reply: Body) -> str:
+    def validation_error(self, request: Body, reply: Body) -> str:
         def matches(asked: list[Any], done: Any) -> bool:
             return isinstance(done, list) and len(done) == 3 and done[:2] == asked[:2] and (
                 self._READ.fits(done[2]) if asked[0] == "r" else done[2] == asked[2])
 
-        if (complaint := super()._complaint(request, reply)) or request["type"] != "txn":
+        if (complaint := super().validation_error(request, reply)) or request["type"] != "txn":
             return complaint
         if len(reply["txn"]) == len(request["txn"]) and all(
                 map(matches, request["txn"], reply["txn"])):

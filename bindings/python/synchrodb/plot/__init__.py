@@ -78,7 +78,7 @@ class Plots(_Bound):
         >>> run.plot.likelihood(times=[2, 4], futures=2).get_xlim()[0]
         0.0
         """
-        return likelihood(self._what._likelihood(**how), ax, run=self._what)
+        return likelihood(self._what.likelihood(**how), ax, run=self._what)
 
 
 class CampaignPlots(_Bound):

@@ -35,7 +35,7 @@ def report_of_run(run: Any, title: str = "") -> str:
     return document(
         f"{name}: {run.verdict}",
         f"<h1>{markup.escaped(name)} {markup.badge(run.verdict, run.violated)}</h1>",
-        command(run.reproduce), markup.block(_OUTDATED if run._is_outdated() else ""),
+        command(run.reproduce), markup.block(_OUTDATED if run.outdated else ""),
         markup.block(run.detail), markup.run_facts(run),
         section("Checkers", markup.verdict(checked) if checked is not None else ""),
         section("Anomaly", _anomaly(run)),

@@ -13,14 +13,11 @@ from __future__ import annotations
 import json
 import os
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from .. import _core
 from ..analysis.anomaly import anomaly
-from .replayable import check_repeatable, check_run
-
-if TYPE_CHECKING:
-    from .run import Run
+from .replayable import AnyRun, check_repeatable, check_run
 
 _FIRST_CLIENT = 1_001
 _LARGEST_PAGE = 4 << 20
@@ -66,7 +63,7 @@ class Explanation:
     [True, True, True]
     """
 
-    def __init__(self, core: _core.Explanation, unnamed: Run | None = None):
+    def __init__(self, core: _core.Explanation, unnamed: AnyRun | None = None):
         self._core = core
         self._facts = json.loads(core.json())
         # A run whose checker does not say which operations prove it: no chain leads to nowhere.
@@ -145,7 +142,7 @@ class Explanation:
         return markup.explanation(self, page if len(page) <= _LARGEST_PAGE else "")
 
 
-def explain(run: Run) -> Explanation:
+def explain(run: AnyRun) -> Explanation:
     """The story of a run that violates something; it is run once more for it.
 
     >>> import synchrodb as sdb
@@ -157,13 +154,13 @@ def explain(run: Run) -> Explanation:
     if run.verdict != "violation":
         raise _core.InvalidInput(
             f"run: there is nothing to explain: its verdict is {run.verdict}")
-    if (own := run._explanation()) is not None:
-        return own
+    if run.explainer is not None:
+        return run.explainer(run.violated, run.detail, run.reproduce)
     check_repeatable(run)
-    log = run._again(log=True)._log
+    log = run.again(log=True).causal_log
     # C++ finds by itself what contradicts linearizability; what else is wrong the checker says.
     named = run.checked is not None and run.checked.operations
-    operations = run.history._core if run.history.from_core and not named else _operations(run)
+    operations = run.history.core if run.history.from_core and not named else _operations(run)
     told = _core.explain(run.plan, run.violated, run.detail, run.reproduce, log, operations,
                          run.clients)
     judged = run.checked is not None and run.checked.checker == run.violated
@@ -171,7 +168,7 @@ def explain(run: Run) -> Explanation:
     return Explanation(told, run if unnamed else None)
 
 
-def _operations(run: Run) -> list[tuple]:
+def _operations(run: AnyRun) -> list[tuple]:
     """What C++ asks to know of operations that Python code thought out."""
     table = run.history.operations
     found = anomaly(run)

@@ -2,34 +2,35 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, TypeVar
 
 from .. import _core
+from ..backends.base import Backend
+
+#: A `Run`, for the modules that it imports.
+AnyRun = TypeVar("AnyRun", bound="Replayable")
 
 
 class Replayable:
-    """A run that can be simulated again: under another plan, or up to a moment."""
+    """A run that can be simulated again: as it was, or under another plan."""
 
     @property
     def repeatable(self) -> bool:
         """Whether it can be run again, which gives the same run."""
         raise NotImplementedError
 
-    def _under(self, plan: _core.Plan) -> Replayable:
+    @property
+    def backend(self) -> Backend:
+        """What runs its plan, and other plans in its place."""
+        raise NotImplementedError
+
+    def again(self: AnyRun, **record: Any) -> AnyRun:
+        """This run once more, with more recorded."""
+        raise NotImplementedError
+
+    def under(self: AnyRun, plan: _core.Plan) -> AnyRun:
         """The run of the same test or workload under another plan."""
         raise NotImplementedError
-
-    def _state_at(self, time: float | str) -> list[tuple[_core.NodeView, dict[str, str]]]:
-        """Each node's view and applied values at a moment."""
-        raise NotImplementedError
-
-    def _may_shrink_to(self, plan: _core.Plan) -> bool:
-        """False for a plan that is smaller only in what means nothing to this run's workload."""
-        return True
-
-    def _explanation(self) -> Any:
-        """Its story, if its workload tells it in its own way; else None."""
-        return None
 
 
 def check_run(run: Any) -> None:

@@ -7,12 +7,9 @@ import os
 import shlex
 import tempfile
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import Any
 
 from .. import _core
-
-if TYPE_CHECKING:
-    from ..test import Test
 
 
 def reproducing_command(plan: _core.Plan) -> str:
@@ -22,7 +19,7 @@ def reproducing_command(plan: _core.Plan) -> str:
     ... # doctest: +ELLIPSIS
     'synchrodb-sim run --plan ...json'
     """
-    return f"synchrodb-sim run --plan {shlex.quote(str(_plan_file(plan)))}"
+    return f"synchrodb-sim run --plan {shlex.quote(str(plan_file(plan)))}"
 
 
 def call_of_simulate(plan: _core.Plan) -> str:
@@ -33,10 +30,10 @@ def call_of_simulate(plan: _core.Plan) -> str:
     "simulate, as before but without nemeses, with plan=synchrodb.Plan.from_json(...)"
     """
     return ("simulate, as before but without nemeses, with "
-            f"plan=synchrodb.Plan.from_json(open({str(_plan_file(plan))!r}).read())")
+            f"plan=synchrodb.Plan.from_json(open({str(plan_file(plan))!r}).read())")
 
 
-def call_of_test(test: Test, plan: _core.Plan, result: _core.RunResult) -> str:
+def call_of_test(test: Any, plan: _core.Plan, result: _core.RunResult) -> str:
     """The call of a test that gives the run with this plan and result again.
 
     >>> import synchrodb as sdb
@@ -52,7 +49,7 @@ def call_of_test(test: Test, plan: _core.Plan, result: _core.RunResult) -> str:
         call = "test.replace(live_nemeses=())"
     elif asked == test.plan(asked.seed):
         return f"test.simulate(seed={asked.seed})"
-    file = str(_plan_file(asked))
+    file = str(plan_file(asked))
     return f"{call}.simulate(plan=synchrodb.Plan.from_json(open({file!r}).read()))"
 
 
@@ -70,7 +67,8 @@ def plan_as_asked(plan: _core.Plan, result: _core.RunResult) -> _core.Plan:
     return plan.replace(faults=faults)
 
 
-def _plan_file(plan: _core.Plan) -> Path:
+def plan_file(plan: _core.Plan) -> Path:
+    """Writes a plan to the temporary folder, under a name that its content decides."""
     text = plan.to_json()
     name = hashlib.sha256(text.encode()).hexdigest()[:16]
     folder = Path(tempfile.gettempdir()) / f"synchrodb-plans-{os.getuid()}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import warnings
@@ -11,16 +12,15 @@ from pathlib import Path
 from typing import Any
 
 from .. import _core
-from ..checkers.stats import stats
+from ..backends.base import SAMPLE_EVERY, Backend, Execution
+from ..backends.builtin import Builtin
 from ..histories.history import History
 from ..histories.table import Table
+from ..verdict import conclude
 from . import explaining, shrinking, travel
 from .replayable import Replayable
 from .reproducing import call_of_simulate, call_of_test, plan_as_asked, reproducing_command
 from .tables import planned_intervals, recorded_tables, traced_intervals, with_default_group
-
-#: What runs are sampled at when samples are asked for afterwards.
-SAMPLE_EVERY = 0.1
 
 _OUTDATED = "the run was stored by a version whose simulator ran its plan differently"
 
@@ -60,9 +60,21 @@ class Run(Replayable):
 
     #: Of an `App`: one line that runs which ended for the same reason share.
     cause = ""
+    #: Of a simulated `App`: all commands, messages, output and faults, in order.
+    events: list[Any] | None = None
+    #: Of Maelstrom's nodes: how many messages they sent each other and their services.
+    peer_messages = 0
+
+    # For shrinking and explaining.
+    #: Of a protocol: the events before the final phase, whose operations a plan can list.
+    listable: list[dict] | None = None
+    #: Makes the story from `violated`, `detail` and `reproduce`; None: the simulator tells it.
+    explainer: Callable[[str, str, str], Any] | None = None
+    #: Events and messages in one order, of a run that was made with `log=True`.
+    causal_log: _core.RunLog | None = None
 
     _outdated: bool | None = None  # None: not known yet
-    _listable: list[dict] | None = None  # as of `ScriptedRun`
+    _backend: Backend | None = None  # None: its test's, or the plan alone
 
     def __init__(self, *, verdict: str, violated: str = "", detail: str = "",
                  history: History | None = None, plan: _core.Plan | None = None,
@@ -71,7 +83,8 @@ class Run(Replayable):
                  test: Any = None, checked: Any = None, world: str = "simulated",
                  logs: dict[str, str] | None = None, digest: str = "",
                  faults: dict[str, dict[str, int]] | None = None,
-                 tolerated: dict[str, int] | None = None, script: str = ""):
+                 tolerated: dict[str, int] | None = None, script: str = "",
+                 backend: Backend | None = None):
         self.verdict = verdict
         self.violated = violated
         self.detail = detail
@@ -96,17 +109,13 @@ class Run(Replayable):
         self._recorded = with_default_group(
             {name: item for name, item in (recorded or {}).items() if item is not None})
         self._replay = replay
-        self._log = None  # of C++, for explain()
-        # Of a run without a test, but with Python code: what it is under another plan, and at a
-        # moment.
-        self._other: Callable[[_core.Plan], Run] | None = None
-        self._state: Callable[[Any], list] | None = None
+        self._backend = backend
         self._reproduce = reproduce
 
     def __getstate__(self) -> dict[str, Any]:
         """Without what only this process has: the test goes along by value, if it can."""
-        state: dict[str, Any] = {**self.__dict__, "_replay": None, "_log": None, "_other": None,
-                                 "_state": None}
+        state: dict[str, Any] = {**self.__dict__, "_replay": None, "_backend": None,
+                                 "causal_log": None}
         asked = self.plan
         if self.result is not None and asked is not None:
             asked = plan_as_asked(asked, self.result)
@@ -119,13 +128,17 @@ class Run(Replayable):
         if "_asked" not in state:  # version 0.1 pickled only runs without a replay, as they were
             state = {"key_prefix": "", **state, "test": _packed(state["test"]), "_asked": None}
         asked = state.pop("_asked")
-        self.__dict__.update(state)
+        if "_sources" in state:  # version 0.3 had a subclass for applications
+            from ..apps.explanation import AppExplanation
+
+            state["explainer"] = functools.partial(AppExplanation, events=state["events"],
+                                                   sources=state.pop("_sources"))
+        self.__dict__.update({"listable": state.pop("_listable", None), **state})
         self._recorded = with_default_group(self._recorded)
         self.test = test = _unpacked(state["test"])
-        if asked is not None and test is not None:
-            self._replay = lambda **wishes: test.simulate(plan=asked, **wishes)
-        elif asked is not None and state["test"] is None:
-            self._replay = lambda **wishes: simulate(asked, **wishes)
+        if asked is not None and (test is not None or state["test"] is None):
+            backend = Builtin() if test is None else test.backend()
+            self._replay = functools.partial(execute, backend, asked, test)
 
     # ---- What was recorded.
 
@@ -133,7 +146,7 @@ class Run(Replayable):
         if name not in self._recorded:
             if self._replay is None:
                 raise AttributeError(f"this run recorded no {name}")
-            self._recorded[name] = self._again(**wish)._recorded[name]
+            self._recorded[name] = self.again(**wish)._recorded[name]
         return self._recorded[name]
 
     def record(self) -> None:
@@ -148,17 +161,24 @@ class Run(Replayable):
         """
         if {"trace", "samples"} <= self._recorded.keys():
             return
-        again = self._again(trace=True, sample_every=SAMPLE_EVERY)
+        again = self.again(trace=True, sample_every=SAMPLE_EVERY)
         self._recorded = {**again._recorded, **self._recorded}
 
-    def _again(self, **wish: Any) -> Run:
-        """This run once more, with more recorded."""
-        if self._is_outdated():
+    def again(self, **record: Any) -> Run:
+        """This run once more, with more recorded: `trace`, `messages` or `sample_every`.
+
+        >>> import synchrodb as sdb
+        >>> run = sdb.Test(nodes=3, time_limit=5).simulate(seed=1)
+        >>> run.again(trace=True).digest == run.under(run.plan).digest == run.digest
+        True
+        >>> run.warn_if_outdated()  # this version made it
+        """
+        if self.outdated:
             raise _Outdated(f"{_OUTDATED}, so it has only what was recorded; "
                             "simulate(run.plan) gives this version's run")
         if self._replay is None:
             raise TypeError("this run cannot be repeated, so it has only what was recorded")
-        again = self._replay(**wish)
+        again = self._replay(**record)
         if again.digest != self.digest:
             raise _core.Error(
                 f"the run is not deterministic: digest {self.digest}, then {again.digest}; "
@@ -166,25 +186,20 @@ class Run(Replayable):
                 "context?")
         return again
 
-    def _under(self, plan: _core.Plan) -> Run:
-        if self._other is not None:
-            return self._other(plan)
-        if self.test is None:
-            return simulate(plan)
-        # What live nemeses began is in the plan; they would begin it a second time.
-        test = self.test.replace(live_nemeses=()) if self.test.live_nemeses else self.test
-        other = test.simulate(plan=plan)
-        other.test = self.test
-        return other
+    def under(self, plan: _core.Plan) -> Run:
+        """The run of the same test or workload under another plan."""
+        return made(execute(self.backend, plan, self.test))
 
-    def _state_at(self, time: float | str) -> list:
-        if self._state is not None:
-            return self._state(time)
-        if self.test is not None:
-            return self.test._state_at(self.plan, time)
-        return _core.contents(_core.run_script(self.plan, None, stop_at=time).result)
+    @property
+    def backend(self) -> Backend:
+        """What runs its plan, and other plans in its place. It has no live nemeses, since what
+        they began is in the plan."""
+        if self._backend is not None:
+            return self._backend.replaying()
+        return Builtin() if self.test is None else self.test.backend().replaying()
 
-    def _is_outdated(self) -> bool:
+    @property
+    def outdated(self) -> bool:
         """Whether it was loaded, and its plan gives another run in this version."""
         if self.result is not None or self._replay is None:
             return False
@@ -192,9 +207,9 @@ class Run(Replayable):
             self._outdated = self._replay().digest != self.digest
         return self._outdated
 
-    def _warn_if_outdated(self) -> None:
+    def warn_if_outdated(self) -> None:
         """Before something is derived from its plan. Python shows each text once."""
-        if self._is_outdated():
+        if self.outdated:
             warnings.warn(f"{self.digest}: {_OUTDATED}; this result is of this version's run",
                           stacklevel=3)
 
@@ -239,7 +254,7 @@ class Run(Replayable):
         """
         if self._replay is None:
             raise AttributeError("a run of real servers cannot be sampled again")
-        self._warn_if_outdated()
+        self.warn_if_outdated()
         return self._replay(sample_every=every)._recorded["samples"]
 
     # ---- What it says about itself.
@@ -336,7 +351,9 @@ class Run(Replayable):
     @property
     def plain(self) -> bool:
         """Whether its plan alone gives it again, without Python code."""
-        return (self.world == "simulated" and self.plan is not None and self._other is None
+        if self._backend is not None:
+            return self._backend.plain
+        return (self.world == "simulated" and self.plan is not None
                 and (not self.script if self.test is None else self.test.plain))
 
     @property
@@ -351,6 +368,10 @@ class Run(Replayable):
             return call_of_simulate(self.plan)
         assert self.result is not None  # real and loaded runs are told how to reproduce them
         return call_of_test(self.test, self.plan, self.result)
+
+    @reproduce.setter
+    def reproduce(self, command: str) -> None:
+        self._reproduce = command
 
     @property
     def plot(self) -> Any:
@@ -397,8 +418,8 @@ class Run(Replayable):
         """
         return travel.without(self, fault)
 
-    def _likelihood(self, **how: Any) -> list[travel.Likelihood]:
-        """The numbers of `plot.likelihood()`."""
+    def likelihood(self, **how: Any) -> list[travel.Likelihood]:
+        """The share of failing futures over time, see `synchrodb.likelihood`."""
         return travel.likelihood(self, **how)
 
     def shrink(self, **how: Any) -> Any:
@@ -411,8 +432,6 @@ class Run(Replayable):
 
     def row(self) -> dict[str, Any]:
         """The run as a row of a campaign."""
-        import json
-
         if self.result is None:
             return {"verdict": self.verdict, "violated": self.violated, "detail": self.detail,
                     "operations": self.counts}
@@ -420,6 +439,8 @@ class Run(Replayable):
         row["operations"] = self.counts
         if self.verdict != row["verdict"]:  # a checker of the test's own
             row.update(verdict=self.verdict, violated=self.violated, detail=self.detail)
+        if self.events is not None:
+            row.update(detail=self.detail, cause=self.cause)
         return row
 
     def __repr__(self) -> str:
@@ -473,51 +494,32 @@ def simulate(plan: _core.Plan, *, trace: bool = False, messages: bool = False,
     >>> run.verdict, len(run.trace) > 20
     ('ok', True)
     """
-    return _simulate(plan, check, trace=trace, messages=messages, sample_every=sample_every)
+    return made(execute(Builtin(check=check), plan, trace=trace, messages=messages,
+                        sample_every=sample_every))
 
 
-def _simulate(plan: _core.Plan, check: bool, **wishes: Any) -> Run:
-    recording = _core.run(plan, check=check, **wishes)
-    history = History(recording.history)
-    if recording.transactions:
-        history = History.from_events(map(json.loads, recording.transactions.splitlines()),
-                                      order="lines")
-    return made(from_recording(recording, plan, history,
-                               lambda **again: _simulate(plan, check, **again)))
+def execute(backend: Backend, plan: _core.Plan, test: Any = None, **record: Any) -> Run:
+    """Runs a plan on a backend. `test`: whose backend it is."""
+    return run_of(backend, plan, backend.execute(plan, **record), test)
+
+
+def run_of(backend: Backend, asked: _core.Plan, done: Execution, test: Any = None) -> Run:
+    """The `Run` of what a backend left when it was asked to run a plan."""
+    found, recording = conclude(done.findings), done.recording
+    run = Run(verdict=found.verdict, violated=found.violated, detail=found.detail,
+              history=done.history, plan=done.plan, result=recording and recording.result,
+              recorded=done.recorded if recording is None else recorded_tables(recording),
+              replay=functools.partial(execute, backend, asked, test) if backend.repeatable else None,
+              reproduce=done.reproduce, test=test, checked=done.checked, world=backend.world,
+              logs=done.logs, faults=done.faults, script=done.script, backend=backend)
+    run.cause, run.causal_log = found.cause, recording and recording.log
+    run.events, run.explainer, run.listable = done.events, done.explainer, done.listable
+    run.peer_messages, run.key_prefix = done.peer_messages, done.key_prefix
+    return run
 
 
 def made(run: Run) -> Run:
     """Tells `on_run` of a run; returns it."""
     if on_run is not None:
         on_run(run)
-    return run
-
-
-def from_recording(recording: Any, plan: _core.Plan, history: History,
-                   replay: Callable[..., Run], **more: Any) -> Run:
-    """A `Run` of what C++ recorded."""
-    result = recording.result
-    recorded = recorded_tables(recording)
-    run = Run(verdict=result.verdict, violated=result.violated, detail=result.detail,
-              history=history, plan=plan, result=result, recorded=recorded, replay=replay, **more)
-    run._log = recording.log
-    return concluded(run)
-
-
-def concluded(run: Run) -> Run:
-    """A run of a Python workload whose world found nothing wrong: unknown where its checker cannot
-    say, or where a kind of operation never succeeded. Returns it.
-
-    >>> run = concluded(Run(verdict="ok", script="mine", history=History.from_events([
-    ...     {"type": "invoke", "process": 0, "f": "read"},
-    ...     {"type": "fail", "process": 0, "f": "read"}])))
-    >>> run.verdict, run.detail
-    ('unknown', 'no read succeeded, of 1')
-    """
-    if run.verdict != "ok" or not run.script:
-        return run
-    verdicts = [run.checked, stats().check(run.history)]
-    doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
-    if doubts:
-        run.verdict, run.detail = "unknown", "\n".join(dict.fromkeys(doubts))
     return run

@@ -13,18 +13,15 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any, Generic
 
 from .. import _core
 from ..generators.planned import with_operations
-from .replayable import check_repeatable
-
-if TYPE_CHECKING:
-    from .run import Run
+from .replayable import AnyRun, check_repeatable
 
 
 @dataclass
-class Shrunk:
+class Shrunk(Generic[AnyRun]):
     """What `shrink` found.
 
     ``run``: of the smallest plan. ``property``: that it violates. ``runs``: how many it took.
@@ -33,7 +30,7 @@ class Shrunk:
     made smaller, after how many runs, and the size then.
     """
 
-    run: Run
+    run: AnyRun
     property: str
     runs: int
     complete: bool
@@ -56,7 +53,7 @@ class Shrunk:
         return self.run.explain()
 
 
-def again(run: Run, plan: _core.Plan) -> Run:
+def again(run: AnyRun, plan: _core.Plan) -> AnyRun:
     """The test, or the workload, that a run was of, under another plan.
 
     >>> import synchrodb as sdb
@@ -65,11 +62,11 @@ def again(run: Run, plan: _core.Plan) -> Run:
     True
     """
     check_repeatable(run)
-    return run._under(plan)
+    return run.under(plan)
 
 
-def shrink(run: Run, *, max_runs: int = 2_000, operations: bool = True,
-           on_progress: Callable[[int, int, str, dict], None] | None = None) -> Shrunk:
+def shrink(run: AnyRun, *, max_runs: int = 2_000, operations: bool = True,
+           on_progress: Callable[[int, int, str, dict], None] | None = None) -> Shrunk[AnyRun]:
     """The smallest plan under which the run's test violates the same property.
 
     ``on_progress`` is called after each run with how many there were and may be, what is being made
@@ -80,10 +77,10 @@ def shrink(run: Run, *, max_runs: int = 2_000, operations: bool = True,
     ``operations=False`` if they depend on each other, as on one that creates the accounts.
     """
     check_repeatable(run)
-    run._warn_if_outdated()
+    run.warn_if_outdated()
 
-    def attempt(plan: _core.Plan) -> Run:
-        if not run._may_shrink_to(plan):
+    def attempt(plan: _core.Plan) -> AnyRun:
+        if not run.backend.may_shrink_to(run.plan, plan):
             return type(run)(verdict="unknown")
         made = again(run, plan)
         # A smaller world may trip a protocol elsewhere, as one with too few nodes does.
@@ -98,11 +95,11 @@ def shrink(run: Run, *, max_runs: int = 2_000, operations: bool = True,
                   before, path[-1][2] if path else before, path)
 
 
-def _listing_operations(run: Run) -> _core.Plan:
+def _listing_operations(run: AnyRun) -> _core.Plan:
     """The run's plan with its operations, if that fails in the same way; else as it is."""
     if not run.script or run.cause or run.plan.operations is not None:
         return run.plan
-    events = (run if run.result is not None else again(run, run.plan))._listable
+    events = (run if run.result is not None else again(run, run.plan)).listable
     if events is None:
         return run.plan
     try:
@@ -113,7 +110,7 @@ def _listing_operations(run: Run) -> _core.Plan:
     return listed.plan if same else run.plan
 
 
-def _raised_at(run: Run) -> list[str]:
+def _raised_at(run: AnyRun) -> list[str]:
     """The innermost frame of the exception with which a protocol ended a run, if one did; the cause
     of an application's failure."""
     if run.cause:
@@ -123,7 +120,7 @@ def _raised_at(run: Run) -> list[str]:
     return [line for line in run.detail.splitlines() if line.startswith('  File "')][-1:]
 
 
-def _size(size: dict[str, Any], run: Run) -> dict[str, Any]:
+def _size(size: dict[str, Any], run: AnyRun) -> dict[str, Any]:
     """Without what only the plan's own workload has, where Python code stands in for it."""
     if not run.script:
         return size

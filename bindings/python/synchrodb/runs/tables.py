@@ -20,7 +20,7 @@ def recorded_tables(recording: Any) -> dict[str, Table]:
 
 def with_default_group(recorded: dict[str, Any]) -> dict[str, Any]:
     """A trace or messages that name no groups are those of group 1."""
-    return {name: table._with_defaults(group=1)
+    return {name: table.with_defaults(group=1)
             if name in ("trace", "messages") and isinstance(table, Table) else table
             for name, table in recorded.items()}
 

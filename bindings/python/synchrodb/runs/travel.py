@@ -14,15 +14,12 @@ True
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from .. import _core
 from ..analysis.lanes import end_of
-from .replayable import check_repeatable
+from .replayable import AnyRun, check_repeatable
 from .shrinking import again
-
-if TYPE_CHECKING:
-    from .run import Run
 
 
 class NodeAt(NamedTuple):
@@ -33,29 +30,29 @@ class NodeAt(NamedTuple):
     values: dict[str, str]
 
 
-def _plan_of(run: Run) -> _core.Plan:
+def _plan_of(run: AnyRun) -> _core.Plan:
     check_repeatable(run)
-    run._warn_if_outdated()
+    run.warn_if_outdated()
     return run.plan
 
 
-def at(run: Run, time: float | str) -> list[NodeAt]:
+def at(run: AnyRun, time: float | str) -> list[NodeAt]:
     """Every machine at a moment, by replay up to it: founding members first.
 
     ``time``: seconds from the start of the run, or a text such as ``"12.3s"``.
     """
-    _plan_of(run)
-    return [NodeAt(view, values) for view, values in run._state_at(time)]
+    plan = _plan_of(run)
+    return [NodeAt(view, values) for view, values in run.backend.state_at(plan, time)]
 
 
-def branch(run: Run, at: float | str, seeds: Iterable[int] = range(10)) -> list[Run]:
+def branch(run: AnyRun, at: float | str, seeds: Iterable[int] = range(10)) -> list[AnyRun]:
     """Other futures from the same past: up to ``at`` the very same run, then, for each seed, other
     delays, losses, crashes while writing … The plan's faults stay."""
     plan = _plan_of(run)
     return [again(run, plan.branch(at, seed)) for seed in seeds]
 
 
-def without(run: Run, fault: Any) -> Run:
+def without(run: AnyRun, fault: Any) -> AnyRun:
     """The same run minus a fault: a `FaultAction` of its plan, its position there, or a fault's
     name, for all of that name. Whatever does not depend on it stays as it was."""
     plan = _plan_of(run)
@@ -90,7 +87,7 @@ class Likelihood(NamedTuple):
         return self.failing / self.futures
 
 
-def likelihood(run: Run, times: Iterable[float] | None = None, futures: int = 20) -> list[Likelihood]:
+def likelihood(run: AnyRun, times: Iterable[float] | None = None, futures: int = 20) -> list[Likelihood]:
     """The share of failing futures over time: when the failure became certain.
 
     ``times``: from which moments; ten of the run by default. A failing run has a share of 1 from

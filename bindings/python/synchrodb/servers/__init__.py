@@ -1,1 +1,1 @@
-"""Real servers on this machine: their processes, their faults, and the tests that run on them."""
+"""Real servers on this machine: their processes, their clients and their faults."""

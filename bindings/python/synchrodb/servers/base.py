@@ -28,6 +28,7 @@ from .node import ProxiedNode
 from .node_group import NodeGroup
 from .processes import is_taken, quiet_ports, wait_until
 from .proxy import Proxy
+from .real_faults import Link
 from .resp import Session
 from .roaming import NodeClient, RoamingClient
 from .server import ClusterError
@@ -406,35 +407,61 @@ class Cluster(NodeGroup):
             raise ClusterError("the cluster is not started")
         return self._proxy
 
-    def _require(self, fault: str) -> None:
+    def require_fault(self, fault: str) -> None:
+        """Raises unless the cluster is started and can have this fault."""
         self._network()
-        if why := self._refusal(_core.FaultAction(fault=fault)):
+        if why := self.fault_refusal(_core.FaultAction(fault=fault)):
             raise _core.Unsupported(f"{type(self).__name__} cannot have {fault}: {why}")
 
-    # ---- Tests. `real.py` uses the private methods.
+    def set_proxy_link(self, source: int, target: int, link: Link) -> None:
+        """Sets what the proxy does to the messages from `source` to `target`."""
+        self._network().set_link(source, self._node(target).id, link)
+
+    # ---- What a test's backend (`backends/real.py`) asks.
 
     def run(self, test: Any, seed: int = 0, **how: Any) -> Any:
-        """Runs a `Test` here, in real time: what `test.on(cluster)` does; see `real.py`."""
-        from .real import run_on
+        """Runs a `Test` here, in real time: what `test.on(cluster)` does.
 
-        return run_on(self, test, seed, **how)
+        A subclass rarely needs the methods that follow:
 
-    def _refusal(self, action: Any) -> str:
+        >>> cluster = Cluster(2)
+        >>> cluster.fault_refusal(_core.FaultAction(fault="crash")), cluster.faults_not_held({})
+        ('', '')
+        >>> cluster.keyspace_for_run(False), len(cluster.injectable_nodes())
+        (None, 2)
+        >>> cluster.as_expression(2)
+        'Cluster(2)'
+        >>> cluster.workload_client(0, timeout=1).close()
+        >>> import synchrodb as sdb
+        >>> cluster.accept_test(sdb.Test(options={"lease": 1}), sdb.Plan())
+        Traceback (most recent call last):
+        synchrodb.Unsupported: options: lease of the test are SynchroDB's; ...
+        >>> cluster.require_fault("crash")
+        Traceback (most recent call last):
+        synchrodb.servers.server.ClusterError: the cluster is not started
+        >>> cluster.set_proxy_link(1, 2, Link(drop=True))
+        Traceback (most recent call last):
+        synchrodb.servers.server.ClusterError: the cluster is not started
+        >>> cluster.close()
+        """
+        return test.run_on(self, seed, **how)
+
+    def fault_refusal(self, action: Any) -> str:
         """Why this system cannot have a fault of a plan; empty if it can."""
         return self._faults.refusal(action)
 
-    def _accept(self, test: Any, plan: _core.Plan) -> None:
+    def accept_test(self, test: Any, plan: _core.Plan) -> None:
         """Takes a test's options, or refuses them."""
         if test.options:
             raise _core.Unsupported(f"options: {', '.join(test.options)} of the test are "
                                     f"SynchroDB's; give {type(self).__name__} its own options")
 
-    def _session(self, number: int, timeout: float) -> NodeClient:
+    def workload_client(self, number: int, timeout: float) -> NodeClient:
         """The workload's client of this number."""
         return RoamingClient(lambda node: self.client(node, timeout), list(self.nodes.values()),
                              number)
 
-    def _keyspace(self, wanted: bool | None) -> Keyspace | None:
+    def keyspace_for_run(self, wanted: bool | None) -> Keyspace | None:
         """The keys of a run that begins; None: as the workload names them."""
         needed = self.holds_data() if wanted is None else wanted
         self._tested = True
@@ -442,7 +469,7 @@ class Cluster(NodeGroup):
 
     def _described(self) -> list[Any]:
         """The reply to COMMAND, which says which words are keys."""
-        session = self._session(0, 5)
+        session = self.workload_client(0, 5)
 
         def replies() -> list[Any]:
             outcome = session.outcome(read("COMMAND"))
@@ -460,7 +487,7 @@ class Cluster(NodeGroup):
                 "keys of its own; use a new cluster for each test, or own_keys=False")
         return reply
 
-    def _doubt(self, faults: Mapping[str, Mapping[str, int]]) -> str:
+    def faults_not_held(self, faults: Mapping[str, Mapping[str, int]]) -> str:
         """Why a run with these fault counts proves nothing; empty if it does."""
         bypassed = self._proxy is not None and not self._proxy.used and len(self.nodes) > 1
         if bypassed and any(count["applied"] and self._faults.needs_proxy(name)
@@ -469,7 +496,7 @@ class Cluster(NodeGroup):
                     "had no effect")
         return ""
 
-    def _expression(self, nodes: int) -> str:
+    def as_expression(self, nodes: int) -> str:
         """Python code that makes such a cluster."""
         kind = type(self)
         ours = kind.__module__.startswith("synchrodb.systems.")

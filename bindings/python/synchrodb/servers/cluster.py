@@ -28,7 +28,7 @@ from .processes import Process, is_taken
 from .processes import wait_until as wait_until
 from .real_faults import SUPPORTED
 from .resp import Session
-from .server import PROBE, ClusterError, Node, find_server, named
+from .server import PROBE, ClusterError, Node, find_server, named, server_options
 
 
 class LocalCluster(Cluster):
@@ -378,12 +378,10 @@ class LocalCluster(Cluster):
 
         return self.wait(answer, "a node lists the keys")[0]
 
-    def _refusal(self, action: Any) -> str:
+    def fault_refusal(self, action: Any) -> str:
         return "" if action.fault in SUPPORTED else "needs the simulator"
 
-    def _accept(self, test: Any, plan: _core.Plan) -> None:
-        from .real import server_options
-
+    def accept_test(self, test: Any, plan: _core.Plan) -> None:
         wanted = server_options(dict(plan.options))
         there = named(self.options)
         missing = {name: value for name, value in wanted.items() if there.get(name) != value}
@@ -395,7 +393,7 @@ class LocalCluster(Cluster):
         if not self.started:
             self.options = {**there, **wanted}
 
-    def _session(self, number: int, timeout: float) -> Session:
+    def workload_client(self, number: int, timeout: float) -> Session:
         """One node after the other, each client beginning elsewhere; dead ones too: clients do not
         know. Members may come and go meanwhile."""
         turn = itertools.count(number)
@@ -406,7 +404,7 @@ class LocalCluster(Cluster):
 
         return Session(choose, timeout)
 
-    def _expression(self, nodes: int) -> str:
+    def as_expression(self, nodes: int) -> str:
         return f"synchrodb.LocalCluster({nodes})"
 
 

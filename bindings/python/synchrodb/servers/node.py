@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import socket
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
 from ..guests.supervisor import LOG, OLDER_LOG, Supervised
 from . import clock_shift
 from .proxy import ADVERTISED_HOST, LISTEN_HOST
 from .real_faults import Link
-
-if TYPE_CHECKING:
-    from .base import Cluster
 
 _MAX_OFFSET_YEARS = 100
 
@@ -89,7 +86,7 @@ class ProxiedNode(BaseNode):
     keeps_faults = True
     host, advertised_host = LISTEN_HOST, ADVERTISED_HOST
 
-    def __init__(self, cluster: Cluster, node_id: int, ports: dict[str, int]) -> None:
+    def __init__(self, cluster: Any, node_id: int, ports: dict[str, int]) -> None:
         super().__init__(cluster, node_id)
         #: By the names in the cluster's `ports`.
         self.ports = ports
@@ -150,19 +147,19 @@ class ProxiedNode(BaseNode):
     def set_link(self, target: int, drop: bool, delay_ms: int, loss_ppm: int) -> None:
         """Sets what its messages to `target` suffer; 0: to every node."""
         if 0 < loss_ppm < 1_000_000:
-            self.cluster._require("loss")
+            self.cluster.require_fault("loss")
         if delay_ms < 0:
             raise _core.InvalidInput(f"delay_ms: {delay_ms} is negative")
         link = Link(drop or loss_ppm > 0, delay_ms)
         if link != Link():
-            self.cluster._require("partition-halves" if link.drop else "delay")
-        for other in [self.cluster._node(target).id] if target else self.cluster.nodes:
+            self.cluster.require_fault("partition-halves" if link.drop else "delay")
+        for other in [target] if target else self.cluster.nodes:
             if other != self.id:
-                self.cluster._network().set_link(self.id, other, link)
+                self.cluster.set_proxy_link(self.id, other, link)
 
     def set_clock_offset(self, nanoseconds: int) -> None:
         """Shifts its wall clock from the true time."""
-        self.cluster._require("clock-offset")
+        self.cluster.require_fault("clock-offset")
         if abs(nanoseconds) > _MAX_OFFSET_YEARS * 365 * 86_400 * 10**9:
             raise _core.InvalidInput(f"offset: more than {_MAX_OFFSET_YEARS} years")
         clock_shift.set_offset(self.folder, nanoseconds)

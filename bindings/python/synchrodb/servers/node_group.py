@@ -93,21 +93,21 @@ class NodeGroup:
 
     def isolate(self, node_id: int) -> None:
         """Both ways, from all other nodes."""
-        for other in self._injectable():
+        for other in self.injectable_nodes():
             if other.id != node_id:
                 self.cut(other.id, node_id)
                 self.cut(node_id, other.id)
 
     def heal(self) -> None:
         """Restores all links."""
-        for node in self._injectable():
+        for node in self.injectable_nodes():
             node.injector().set_link(0, False, 0, 0)
 
     def clock(self, node_id: int, offset: float = 0.0) -> None:
         """Moves its wall clock by so many seconds from the true time; its monotonic clock stays."""
         self._node(node_id).injector().set_clock_offset(round(offset * 1e9))
 
-    def _injectable(self) -> list[Any]:
+    def injectable_nodes(self) -> list[Any]:
         """The nodes whose faults can be changed at this moment."""
         return [node for node in list(self.nodes.values()) if node.keeps_faults or node.running]
 

@@ -90,7 +90,7 @@ def unsupported(plan: _core.Plan, cluster: Any = None) -> dict[str, str]:
              if action.fault not in SUPPORTED}
     if cluster is not None:
         wrong.update({action.fault: why for action in of_servers
-                      if (why := cluster._refusal(action))})
+                      if (why := cluster.fault_refusal(action))})
     if plan.buggify:
         wrong["buggify"] = "its sites are switched on in the simulator alone"
     if plan.defect:
@@ -168,7 +168,7 @@ def check_supported(plan: _core.Plan, cluster: Any = None) -> None:
         named = "; ".join(f"{name}: {why}" for name, why in wrong.items())
         servers = "real servers" if cluster is None else f"real servers of {type(cluster).__name__}"
         possible = [name for name in SUPPORTED
-                    if cluster is None or not cluster._refusal(_core.FaultAction(fault=name))]
+                    if cluster is None or not cluster.fault_refusal(_core.FaultAction(fault=name))]
         raise _core.Unsupported(
             f"nemesis: {servers} cannot do this: {named}. They can do "
             f"{', '.join(possible)}. unsupported=\"skip\" leaves the others out")

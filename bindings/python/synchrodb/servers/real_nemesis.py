@@ -14,12 +14,13 @@ import time
 import traceback
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
 from ..analysis.placement import SLOTS
 from ..nemesis import MOMENTARY
 from ..workloads.base import ErrorReply
+from .base import Cluster
 from .real_faults import (
     DEADLY,
     Disk,
@@ -33,9 +34,6 @@ from .real_faults import (
 )
 from .real_faults import SUPPORTED as SUPPORTED
 from .server import named
-
-if TYPE_CHECKING:
-    from .base import Cluster
 
 
 class RealNemesis:
@@ -80,7 +78,7 @@ class RealNemesis:
         self._wiped: set[int] = set()  # and came back under their old ids
         # What describes the world rather than a fault of it: it stays when all else heals.
         self._nature = [Stroke(action, self._founders, 0) for action in plan.faults
-                        if is_nature(action) and not cluster._refusal(action)]
+                        if is_nature(action) and not cluster.fault_refusal(action)]
         for action in plan.faults:
             if not is_nature(action):
                 self._at(action.at, lambda action=action: self._begin(action))
@@ -163,7 +161,7 @@ class RealNemesis:
             self.counts.setdefault(fault, {"offered": 0, "applied": 0, "effective": 0})[what] += 1
 
     def _begin(self, action: Any) -> None:
-        if self._healing or self._cluster._refusal(action):
+        if self._healing or self._cluster.fault_refusal(action):
             return
         self._serial += 1
         stroke = Stroke(action, self._victims(action), self._serial)
@@ -475,7 +473,7 @@ class RealNemesis:
         to and fro."""
         level = not any(each.action.fault == "clock-strobe" for each in self._active)
         with self._lock:
-            for node in self._cluster._injectable():
+            for node in self._cluster.injectable_nodes():
                 try:
                     self._reconcile_node(node)
                 except (_core.Error, OSError):

@@ -6,18 +6,16 @@ import contextlib
 import itertools
 import threading
 import time
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
 from .. import _core
 from ..analysis.placement import SLOTS
 from ..histories.table import Table
+from .base import Cluster
 from .real_nemesis import RealNemesis
 from .server import Node
-
-if TYPE_CHECKING:
-    from .base import Cluster
 
 
 class Recorder:
@@ -37,6 +35,9 @@ class Recorder:
         with self._lock:
             when = self.now() if at is None else at
             self.events.append((when, node, event, subject, term, index, 0, extra, group))
+
+    def tables(self) -> dict[str, Table]:
+        return {"trace": self.trace(), "samples": self.sampled()}
 
     def trace(self) -> Table:
         rows = sorted(self.events, key=lambda row: row[0])

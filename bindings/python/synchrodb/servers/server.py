@@ -6,16 +6,13 @@ import os
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
 from ..client import tls_options
 from ..nemesis.arguments import hyphenated
 from .node import BaseNode
 from .processes import Process, quiet_ports
-
-if TYPE_CHECKING:
-    from .cluster import LocalCluster
 
 #: The key that is written to see whether a node serves.
 PROBE = "harness:probe"
@@ -74,6 +71,45 @@ def server_flags(options: Mapping[str, Any]) -> list[str]:
     return flags
 
 
+# Options of the simulator that are options of the server too, under these names.
+_OPTIONS = {
+    "heartbeat-ms": "heartbeat-interval-ms", "election-timeout-ms": "election-timeout-ms",
+    "pre-vote": "pre-vote", "check-quorum": "check-quorum", "lease": "lease",
+    "fast-failover": "fast-failover",
+    "lease-duration-ms": "lease-duration-ms", "clock-drift-bound-ppm": "clock-drift-bound-ppm",
+    "max-entries-per-message": "max-entries-per-message",
+    "max-bytes-per-message": "max-bytes-per-message",
+    "max-inflight-messages": "max-inflight-messages", "max-inflight-bytes": "max-inflight-bytes",
+    "append-linger-us": "append-linger-us", "thrifty-reads": "thrifty-reads",
+    "read-linger-us": "read-linger-us", "read-round-interval-us": "read-round-interval-us",
+    "max-uncommitted-bytes": "max-uncommitted-bytes", "compaction-tail": "compaction-tail",
+    "confirm-after-ms": "wal-confirm-after-ms", "max-pending-requests": "max-pending-requests",
+    "groups": "groups", "copies": "copies", "repair-after-ms": "repair-after-ms",
+}
+_SWITCHES = {"pre-vote", "fast-failover", "check-quorum", "thrifty-reads"}
+_LEASES = ("none", "log", "classical")
+
+
+def server_options(options: dict[str, int]) -> dict[str, Any]:
+    """A test's options as those of servers; `Unsupported` names those that only the simulator has.
+
+    >>> server_options({"pre-vote": 0, "lease": 2})
+    {'pre-vote': False, 'lease': 'classical'}
+    """
+    made: dict[str, Any] = {}
+    for name, value in options.items():
+        if name not in _OPTIONS:
+            raise _core.Unsupported(f"options: servers have no {name}, which only the simulator "
+                                    f"has; they have {', '.join(_OPTIONS)}")
+        made[_OPTIONS[name]] = (bool(value) if name in _SWITCHES
+                                else _LEASES[value] if name == "lease" else value)
+    if not made.get("copies"):
+        made.pop("copies", None)
+    elif "groups" in made:
+        made["groups"] -= 1  # servers count the groups that have slots, and group 1 has none
+    return made
+
+
 def _ports(port: int | None) -> list[int]:
     """The ports for Redis clients, RPC and HTTP; free ones where `port` does not decide them."""
     wanted = [] if port is None else [port, port + _RPC_OFFSET, port + _HTTP_OFFSET]
@@ -84,7 +120,7 @@ def _ports(port: int | None) -> list[int]:
 class Node(BaseNode):
     """One server process and its folder."""
 
-    def __init__(self, cluster: LocalCluster, node_id: int, arguments: list[str],
+    def __init__(self, cluster: Any, node_id: int, arguments: list[str],
                  port: int | None = None):
         super().__init__(cluster, node_id)
         #: For Redis clients, for RPC and for HTTP.

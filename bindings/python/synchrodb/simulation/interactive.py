@@ -16,17 +16,19 @@ import itertools
 import queue
 import threading
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from .. import _core
+from ..backends.base import Backend, Execution, State
+from ..backends.scripted import Script
 from ..checkers.base import Checker, Verdict, verdict_of
 from ..generators.base import Context, Generator, Pending
 from ..histories.history import History
 from ..nemesis.arguments import hyphenated, seconds
-from ..runs.run import Run, concluded, from_recording
+from ..runs.run import Run, run_of
 from ..workloads.base import Call, ErrorReply, Outcome, Workload
-from ..workloads.interpreter import WAIT, Interpreter
-from .scripted import RunRandom
+from ..workloads.interpreter import WAIT
 
 _SECOND = 1_000_000_000
 #: Faults begin at multiples of this (nanoseconds).
@@ -89,50 +91,35 @@ class _Next(Generator):
         return {**ordered, "time": context.time}, self
 
 
-class _Player:
-    """What the world asks (as `scripted._Script`): carries out orders, in the world's thread."""
+class _Player(Script):
+    """Carries out orders, in the world's thread."""
 
     def __init__(self, workload: _Direct, checker: Checker | None, take: Callable[[], _Order],
                  reply: Callable[[Any], None]):
-        self._workload, self._checker = workload, checker
-        self._take, self._reply = take, reply
         self._next = _Next()
-        self._interpreter: Interpreter | None = None
+        super().__init__(workload, self._next, checker)
+        self._take, self._reply = take, reply
         self._until: int | None = None  # asleep until then
         self._awaited: int | None = None  # the client whose operation is waited for
-        self._closed = self._final = False
+        self._closed = False
         self._actions: list[_core.FaultAction] = []
-        self.verdict: Verdict | None = None
-        self.now = 0
-
-    @property
-    def history(self) -> list[dict]:
-        return [] if self._interpreter is None else self._interpreter.history
 
     @property
     def free(self) -> tuple[int, ...]:
-        return () if self._interpreter is None else tuple(self._interpreter.free)
+        return tuple(self.interpreter.free) if hasattr(self, "interpreter") else ()
 
-    @property
-    def _started(self) -> Interpreter:
-        assert self._interpreter is not None, "start() comes first"
-        return self._interpreter
-
-    def start(self, clients: int, draw: Callable[[], int]) -> None:
-        self._interpreter = Interpreter(self._workload, clients, RunRandom(draw), self._next)
-
-    def completed(self, client: int, outcome: Outcome, now: int) -> Call | None:
-        self.now = now
-        return self._started.completed(client, outcome, now)
+    def should_have_operations(self) -> bool:
+        """A program that makes no call only watches the nodes, and those were checked."""
+        return bool(self.history)
 
     def next(self, now: int) -> Any:
         self.now = now
-        if self._final:
-            return self._started.next(now)
+        if self.final_from is not None:
+            return self.interpreter.next(now)
         while not self._closed:
             if self._until is not None and now < self._until:
                 return self._until
-            if self._awaited is not None and self._awaited not in self._started.free:
+            if self._awaited is not None and self._awaited not in self.interpreter.free:
                 return WAIT
             self._answer()
             step = self._obey(self._take(), now)
@@ -154,10 +141,10 @@ class _Player:
         if order.kind == "close":
             self._closed = True
         elif order.kind == "perform":
-            if order.client not in self._started.free:
+            if order.client not in self.interpreter.free:
                 raise _core.InvalidInput(f"client: {order.client} has an operation under way")
             self._next.ordered = {**(order.operation or {}), "client": order.client}
-            step = self._started.next(now)
+            step = self.interpreter.next(now)
             self._awaited = order.client if order.wait else None
             return step if isinstance(step, tuple) else None
         else:
@@ -171,18 +158,29 @@ class _Player:
         begun, self._actions = self._actions, []
         return begun
 
-    def final_phase(self, now: int) -> None:
-        self.now, self._final = now, True
-        self._started.final_phase(now)
 
-    def judge(self) -> list[tuple[str, str]]:
-        self._started.give_up(self.now)
-        if self._checker is None:
-            return []
-        self.verdict = verdict_of(self._checker, self.history)
-        if self.verdict.valid is not False:
-            return []
-        return [(self.verdict.checker, self.verdict.detail)]
+@dataclass(frozen=True)
+class _Program(Backend):
+    """The orders that a `SimulatedCluster` got, to be carried out again."""
+
+    workload: _Direct
+    checker: Checker | None
+    orders: tuple[_Order, ...]
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        recording, player = self._play(plan, **record)
+        return player.execution(plan, recording)
+
+    def _play(self, plan: _core.Plan, **how: Any) -> tuple[_core.Recording, _Player]:
+        orders = iter([*self.orders, _Order("close")])
+        player = _Player(self.workload, self.checker, lambda: next(orders), lambda _: None)
+        return _core.run_script(plan, player, (), _watched(player), **how), player
+
+    def replaying(self) -> _Program:
+        return replace(self, orders=tuple(order._replace(action=None) for order in self.orders))
+
+    def state_at(self, plan: _core.Plan, time: float | str) -> State:
+        return _core.contents(self._play(plan, stop_at=time)[0].result)
 
 
 class SimulatedCluster:
@@ -327,7 +325,9 @@ class SimulatedCluster:
                 self._thread.join()
                 if self._failure is not None:
                     raise self._failure
-                self._run = self._made(self._recording, self._player, self._plan)
+                program = _Program(self._workload, self._checker, tuple(self._program))
+                self._run = run_of(program, self._plan,
+                                   self._player.execution(self._plan, self._recording))
             return self._run
 
     @property
@@ -384,32 +384,6 @@ class SimulatedCluster:
         if not 0 <= client < clients:
             raise _core.InvalidInput(f"client: {client} is outside 0 to {clients - 1}")
         return client
-
-    # ---- The same program again.
-
-    def _made(self, recording: Any, player: _Player, plan: _core.Plan, strikes: bool = True) -> Run:
-        whole = plan.replace(faults=[*plan.faults, *_core.begun(recording.result)])
-        run = from_recording(recording, whole, History.from_events(player.history, order="lines"),
-                             lambda **wishes: self._played(plan, strikes, wishes),
-                             checked=player.verdict)
-        run.script = self._workload.name
-        # A program that makes no call only watches the nodes, and those were checked.
-        if player.history:
-            concluded(run)
-        # Under another plan, which has the faults that orders began.
-        run._other = lambda other: self._played(other, False, {})
-        run._state = lambda time: _core.contents(self._play(plan, strikes, stop_at=time)[0].result)
-        return run
-
-    def _played(self, plan: _core.Plan, strikes: bool, wishes: dict[str, Any]) -> Run:
-        """The same orders again."""
-        return self._made(*self._play(plan, strikes, **wishes), plan, strikes)
-
-    def _play(self, plan: _core.Plan, strikes: bool, **how: Any) -> tuple[Any, _Player]:
-        program = [order if strikes else order._replace(action=None) for order in self._program]
-        orders = iter([*program, _Order("close")])
-        player = _Player(self._workload, self._checker, lambda: next(orders), lambda _: None)
-        return _core.run_script(plan, player, (), _watched(player), **how), player
 
 
 def _watched(player: _Player) -> list[tuple[Any, Any, Callable[[Any], Any]]]:

@@ -1,8 +1,8 @@
 """One seed, one run: whether that holds for Python code that takes part in a run.
 
-A sample of the runs with a user's own code is run a second time, in a forked process, so that no
-side effect of it is seen twice. If that gives another run, `NotRepeatable` warns and says where the
-two part.
+A sample of the runs with a user's own code is run a second time. Unless that code has processes of
+its own, this happens in a forked process, so that no side effect of it is seen twice. If that gives
+another run, `NotRepeatable` warns and says where the two part.
 """
 
 from __future__ import annotations
@@ -14,24 +14,19 @@ import signal
 import sys
 import time
 import warnings
+import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from ..runs.run import Run
-    from ..test import Test
+from ..backends.base import Backend
+from ..display.described import is_ours
+from ..runs.run import Run
 
 #: The first run of each piece of code, and then one of so many, is run twice.
 SAMPLE = 32
 _MOST_WORDS = 2_000
 _runs: Counter[tuple[int, ...]] = Counter()
-
-_REMEDY = (
-    "Python code that takes part in runs draws its random numbers from what it is handed alone "
-    "(`context.random` in a workload's operations, `rng` in a nemesis's `inject`), looks at no "
-    "clock, and keeps no state from one run to the next: state of a run begins in "
-    "`Workload.operations`, which each run calls anew")
 
 
 class NotRepeatable(UserWarning):
@@ -43,39 +38,29 @@ class NotRepeatable(UserWarning):
     """
 
 
-def is_ours(code: Any) -> bool:
-    """Whether a class, a function, or the class of an object comes with this package.
-
-    >>> from synchrodb import workloads
-    >>> is_ours(workloads.bank()), is_ours(len)
-    (True, False)
-    """
-    module = getattr(code, "__module__", None) or type(code).__module__
-    return module.partition(".")[0] == "synchrodb"
-
-
-def _own_code(test: Test) -> list[Any]:
-    """What a test's user wrote and a run calls."""
-    code = [type(test.workload), test.generator, test.protocol,
-            *(each.check for each in test.invariants),
-            *(each.strike for each in test.live_nemeses)]
-    return [each for each in code if each is not None and not is_ours(each)]
-
-
-def sample(test: Test, run: Run, again: Callable[[], Run]) -> None:
-    """Warns if `again()` gives another run than `run`; looks only now and then."""
-    code = _own_code(test)
-    if not code:
+def sample(test: Any, run: Run, again: Callable[[], Run]) -> None:
+    """Warns if `again()` gives another run than `run` of this test; looks only now and then."""
+    backend = test.backend()
+    if not _is_due(backend.own_code(run.verdict)):
         return
-    key = tuple(map(id, code))
-    _runs[key] += 1
-    if _runs[key] % SAMPLE != 1:
-        return
+
+    def compare() -> str:
+        return str(backend.difference(run, again()))
+
     patience = 5 + 10 * (run.result.wall_seconds if run.result is not None else 0)
-    difference = _in_a_fork(lambda: _difference(run, again()), patience)
-    if difference:
-        warnings.warn(f"seed {run.seed} gives different runs: {difference}. {_REMEDY}",
-                      NotRepeatable, stacklevel=4)
+    if difference := compare() if backend.isolated else _in_a_fork(compare, patience):
+        warnings.warn(f"seed {run.seed} gives different runs: {difference}. "
+                      f"{backend.rules_of_repeating}", NotRepeatable, stacklevel=3)
+
+
+def _is_due(code: list[Any]) -> bool:
+    key = tuple(map(id, code))
+    if key not in _runs:
+        for each in code:  # other code may get its id later; a Counter ignores a missing key
+            with contextlib.suppress(TypeError):
+                weakref.finalize(each, _runs.__delitem__, key)
+    _runs[key] += 1
+    return bool(code) and _runs[key] % SAMPLE == 1
 
 
 def check_faults(nemesis: Any, faults: Iterable[Any], again: Callable[[], Iterable[Any]]) -> None:
@@ -83,24 +68,8 @@ def check_faults(nemesis: Any, faults: Iterable[Any], again: Callable[[], Iterab
     own = [] if nemesis is None else [part for part in nemesis.parts() if not is_ours(part)]
     if own and list(faults) != list(again()):
         names = ", ".join(sorted({type(part).__name__ for part in own}))
-        warnings.warn(f"nemesis: {names} gives other faults for the same seed. {_REMEDY}",
-                      NotRepeatable, stacklevel=4)
-
-
-def _difference(run: Run, other: Run) -> str:
-    """Where two runs part, in words; empty: they are the same."""
-    if run.digest == other.digest and run.history == other.history:
-        return ""
-    for one, two in zip(run.history, other.history, strict=False):
-        if one != two:
-            return f"event {one['index']} is {_said(one)}, and then {_said(two)}"
-    return (f"their digests are {run.digest} and {other.digest}, with "
-            f"{len(run.history):,} and {len(other.history):,} events")
-
-
-def _said(event: dict[str, Any]) -> str:
-    shown = {name: event[name] for name in ("time", "type", "process", "f", "key", "value")}
-    return repr(shown)[:300]
+        warnings.warn(f"nemesis: {names} gives other faults for the same seed. "
+                      f"{Backend.rules_of_repeating}", NotRepeatable, stacklevel=4)
 
 
 def _in_a_fork(work: Callable[[], str], patience: float) -> str:

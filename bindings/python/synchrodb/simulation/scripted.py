@@ -1,7 +1,6 @@
 """Runs Python workloads, invariants and nemeses in simulated worlds.
 
-`simulate` is what `synchrodb.Test` stands on; use that, unless a plan and a workload are all that
-there is.
+Use `synchrodb.Test`, unless a plan and a workload are all that there is.
 
 >>> import synchrodb as sdb
 >>> plan = sdb.generate_plan(1, sdb.PlanShape(nodes=3, time=10, faults=["none"], clients=3))
@@ -12,62 +11,18 @@ there is.
 
 from __future__ import annotations
 
-import random as _random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from .. import _core
-from ..checkers.base import Checker, Verdict, verdict_of
-from ..checkers.stats import stats
-from ..generators.planned import generator_for
+from ..backends.base import Execution
+from ..backends.protocol import ProtocolNodes
+from ..backends.scripted import Scripted
+from ..checkers.base import Checker, Verdict
 from ..nemesis.arguments import listed
+from ..runs.run import run_of
 from ..workloads.base import Workload
-from ..workloads.interpreter import Interpreter
-from .outages import recovered
-
-
-class RunRandom(_random.Random):
-    """A run's random numbers, from the world's own stream: another future of the run (a plan's
-    branches) is another future of these too.
-
-    >>> numbers = iter([1 << 63, 0])
-    >>> RunRandom(lambda: next(numbers)).random()
-    0.5
-    """
-
-    def __new__(cls, draw):
-        return super().__new__(cls)
-
-    def __init__(self, draw: Callable[[], int]):
-        self._draw = draw
-        super().__init__()
-
-    def seed(self, *_, **__):
-        """Nothing: the numbers are the run's."""
-
-    def random(self):
-        """In [0, 1)."""
-        return (self._draw() >> 11) * 2.0**-53
-
-    def getrandbits(self, k):
-        """So many bits."""
-        if k <= 64:
-            return self._draw() >> (64 - k) if k else 0
-        bits = 0
-        for _ in range(-(-k // 64)):
-            bits = bits << 64 | self._draw()
-        return bits & ((1 << k) - 1)
-
-    def randrange(self, start: int, *more: Any, **named: Any) -> int:
-        """As ``random.Random``'s, and the same numbers. The usual call, with one bound, takes a
-        shortcut: workloads make several for each operation."""
-        if more or named or type(start) is not int or not 0 < start < 1 << 64:
-            return super().randrange(start, *more, **named)
-        surplus = 64 - start.bit_length()
-        while (drawn := self._draw() >> surplus) >= start:
-            pass
-        return drawn
 
 
 class Invariant(NamedTuple):
@@ -137,8 +92,6 @@ class ScriptedRun:
     ``history``: events, as `Interpreter.history`. ``verdict``: the checker's, None without one.
     ``plan``: what ran, with the actions that nemeses began: without them it gives this run again.
     ``script``: the Python workload's name; empty: the plan's own workload ran.
-    ``again``: plays another plan, or this one with other wishes, without the nemeses; ``state``:
-    what `state_at` says of it.
 
     >>> import synchrodb as sdb
     >>> plan = sdb.generate_plan(1, sdb.PlanShape(nodes=3, time=5, faults=["none"], clients=2))
@@ -153,10 +106,10 @@ class ScriptedRun:
     history: list[dict] = field(default_factory=list)
     verdict: Verdict | None = None
     script: str = ""
-    again: Callable[..., ScriptedRun] | None = field(default=None, repr=False)
-    state: Callable[[Any], list] | None = field(default=None, repr=False)
     #: Of a protocol: the events before the final phase, whose operations a plan can list.
     listable: list[dict] | None = field(default=None, repr=False)
+    backend: Scripted | None = field(default=None, repr=False)
+    execution: Execution | None = field(default=None, repr=False)
 
     @property
     def result(self) -> Any:
@@ -166,18 +119,16 @@ class ScriptedRun:
     @property
     def run(self) -> Any:
         """As a `synchrodb.Run`: figures, time travel, shrinking, explaining."""
-        from ..histories.history import History
-        from ..runs.run import from_recording
+        return run_of(self.backend, self.plan, self.execution)
 
-        own = self.recording.history
-        history = History.from_events(self.history, order="lines") if own is None else History(own)
-        made = from_recording(self.recording, self.plan, history,
-                              lambda **wishes: self.again(self.plan, **wishes).run,
-                              checked=self.verdict, script=self.script)
-        made._other = lambda plan: self.again(plan).run
-        made._state = self.state
-        made._listable = self.listable
-        return made
+    def again(self, plan: _core.Plan, **wishes: Any) -> ScriptedRun:
+        """Plays another plan, or this one with other wishes, without the nemeses."""
+        nodes = getattr(self.backend, "nodes", None)
+        return _played(self.backend, plan, nodes and nodes.fresh(plan.nodes), wishes)
+
+    def state(self, time: float | str) -> list:
+        """What `state_at` says of it."""
+        return self.backend.state_at(self.plan, time)
 
     def at(self, time: float | str) -> list[Any]:
         """Every machine at a moment, as `Run.at`."""
@@ -200,47 +151,6 @@ class ScriptedRun:
         return self.run.explain()
 
 
-class _Script:
-    """What the world asks: an interpreter that comes into being when the run begins."""
-
-    def __init__(self, workload, generator, checker):
-        self.workload = workload
-        self.generator = generator
-        self.checker = checker
-        self.interpreter = None
-        self.verdict = None
-        self.now = 0
-        self.final_from = None
-
-    def start(self, clients, draw):
-        self.interpreter = Interpreter(self.workload, clients, RunRandom(draw), self.generator)
-
-    def next(self, now):
-        self.now = now
-        return self.interpreter.next(now)
-
-    def completed(self, client, outcome, now):
-        self.now = now
-        return self.interpreter.completed(client, outcome, now)
-
-    def final_phase(self, now):
-        self.final_from = len(self.history)
-        self.interpreter.final_phase(now)
-
-    def judge(self):
-        self.interpreter.give_up(self.now)
-        if self.checker is None:
-            return []
-        self.verdict = verdict_of(self.checker, self.interpreter.history)
-        if self.verdict.valid is not False:
-            return []
-        return [(self.verdict.checker, self.verdict.detail)]
-
-    @property
-    def history(self):
-        return [] if self.interpreter is None else self.interpreter.history
-
-
 def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
              checker: Checker | None = None, invariants: Iterable[Invariant] = (),
              nemeses: Iterable[LiveNemesis] = (), nodes: Any = None,
@@ -255,59 +165,18 @@ def simulate(plan, workload: Workload | None = None, *, generator: Any = None,
     """
     if workload is not None and not isinstance(workload, Workload):
         raise TypeError(f"workload: must be a Workload, not {type(workload).__name__}")
-    script = None
-    if workload is not None:
-        chosen = workload.checker() if checker is None else checker
-        script = _Script(workload, generator_for(plan, generator), chosen)
-    invariants = tuple(invariants)
-    watched = [(each.every, each.at, _with_memory(_named(each), nodes)) for each in invariants]
-    striking = [(each.every, each.at, _with_memory(each.strike, nodes)) for each in nemeses]
-    try:
-        recording = _core.run_script(plan, script, watched, striking, nodes=nodes, **wishes)
-    except BaseException as error:
-        if script is not None:
-            error.history = script.history
-        raise
-    plan = plan.replace(faults=[*plan.faults, *_core.begun(recording.result)])
-    history = [] if script is None else script.history
-    # The world knows what the engine promises, but not whether a protocol's answer is a success.
-    if nodes is not None and recording.result.verdict == "ok":
-        verdicts = [script.verdict, stats().check(history),
-                    recovered(history, plan.faulty_time, recording.result.virtual_seconds)]
-        doubts = [said.detail for said in verdicts if said is not None and said.valid is None]
-        if doubts:
-            recording.doubt("\n".join(dict.fromkeys(doubts)))
-
-    def again(other, **more):
-        return simulate(other, workload, generator=generator, checker=checker,
-                        invariants=invariants, nodes=_fresh(nodes, other), **more)
-
-    def state(time):
-        return state_at(plan, time, workload, generator=generator, nodes=_fresh(nodes, plan))
-
-    return ScriptedRun(recording, plan, history, None if script is None else script.verdict,
-                       "" if workload is None else workload.name, again, state,
-                       None if nodes is None else history[:script.final_from])
+    backend = _backend(nodes, workload, generator, checker, tuple(invariants), tuple(nemeses))
+    return _played(backend, plan, nodes, wishes)
 
 
-def _fresh(nodes, plan):
-    return None if nodes is None else nodes.fresh(plan.nodes)
+def _backend(nodes: Any, *code: Any) -> Scripted:
+    return Scripted(*code) if nodes is None else ProtocolNodes(*code, nodes=nodes)
 
 
-def _with_memory(function: Callable[[Any], Any], nodes: Any) -> Callable[[Any], Any]:
-    def look(view: Any) -> Any:
-        view.memory.update(sorted(nodes.live.items()))
-        return function(view)
-
-    return function if nodes is None else look
-
-
-def _named(each: Invariant):
-    def check(view):
-        said = each.check(view)
-        return (each.name, said) if isinstance(said, str) else said
-
-    return check
+def _played(backend: Scripted, plan: _core.Plan, nodes: Any, wishes: dict) -> ScriptedRun:
+    done, events = backend.play(plan, nodes, **wishes)
+    return ScriptedRun(done.recording, done.plan, events, done.checked, done.script, done.listable,
+                       backend.replaying(), done)
 
 
 def state_at(plan, at, workload: Workload | None = None, *, generator: Any = None,
@@ -319,5 +188,4 @@ def state_at(plan, at, workload: Workload | None = None, *, generator: Any = Non
     >>> [view.index for view, values in state_at(plan, 5) if view.running]
     [0, 1, 2]
     """
-    script = None if workload is None else _Script(workload, generator_for(plan, generator), None)
-    return _core.contents(_core.run_script(plan, script, stop_at=at, nodes=nodes).result)
+    return _backend(nodes, workload, generator).state_at(plan, at)

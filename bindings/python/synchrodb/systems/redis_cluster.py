@@ -114,7 +114,7 @@ class RedisCluster(RedisServers):
                 return self._node_at(master[1])
         return None
 
-    def _keyspace(self, wanted: bool | None) -> Keyspace | None:
+    def keyspace_for_run(self, wanted: bool | None) -> Keyspace | None:
         if wanted is False:
             return None
         return Keyspace(f"{_TAG}run-{secrets.token_hex(4)}:", self._described())

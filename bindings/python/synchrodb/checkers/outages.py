@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..checkers.base import Operation, Verdict, operations
-from ..checkers.stats import ANOTHER_VALUE
+from .base import Operation, Verdict, operations
+from .stats import ANOTHER_VALUE
 
 _SECOND = 1_000_000_000
 # Operations also fail where all is well, such as those that find a lock taken. A last streak of

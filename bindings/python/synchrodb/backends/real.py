@@ -16,69 +16,27 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
-from ..apps.app import App
-from ..checkers.base import Verdict, verdict_of
+from ..checkers.base import verdict_of
 from ..checkers.stats import stats
+from ..client import seconds
 from ..histories.history import History
-from ..runs.run import Run, made
-from ..workloads.base import Call
+from ..servers import real_faults
+from ..servers.base import Cluster
+from ..servers.keyspace import Keyspace
+from ..servers.real_nemesis import RealNemesis
+from ..servers.real_recording import Recorder, Sampler
+from ..servers.roaming import NodeClient
+from ..servers.server import ClusterError
+from ..verdict import conclude, doubt, of_checker, remark
+from ..workloads.base import Call, Workload
 from ..workloads.interpreter import WAIT, Interpreter
-from .keyspace import Keyspace
-from .real_app import run_app
-from .real_faults import check_supported, unsupported
-from .real_nemesis import RealNemesis
-from .real_recording import Recorder, Sampler
-from .resp import Session as Session
-from .roaming import NodeClient
-from .server import ClusterError
-from .server import named as named
-
-if TYPE_CHECKING:
-    from .base import Cluster
+from .base import Backend, Execution
 
 _FINAL_PATIENCE = 60.0
 _LOOK = 0.2
-
-# Options of the simulator that are options of the server too, under these names.
-_OPTIONS = {
-    "heartbeat-ms": "heartbeat-interval-ms", "election-timeout-ms": "election-timeout-ms",
-    "pre-vote": "pre-vote", "check-quorum": "check-quorum", "lease": "lease",
-    "fast-failover": "fast-failover",
-    "lease-duration-ms": "lease-duration-ms", "clock-drift-bound-ppm": "clock-drift-bound-ppm",
-    "max-entries-per-message": "max-entries-per-message",
-    "max-bytes-per-message": "max-bytes-per-message",
-    "max-inflight-messages": "max-inflight-messages", "max-inflight-bytes": "max-inflight-bytes",
-    "append-linger-us": "append-linger-us", "thrifty-reads": "thrifty-reads",
-    "read-linger-us": "read-linger-us", "read-round-interval-us": "read-round-interval-us",
-    "max-uncommitted-bytes": "max-uncommitted-bytes", "compaction-tail": "compaction-tail",
-    "confirm-after-ms": "wal-confirm-after-ms", "max-pending-requests": "max-pending-requests",
-    "groups": "groups", "copies": "copies", "repair-after-ms": "repair-after-ms",
-}
-_SWITCHES = {"pre-vote", "fast-failover", "check-quorum", "thrifty-reads"}
-_LEASES = ("none", "log", "classical")
-
-
-def server_options(options: dict[str, int]) -> dict[str, Any]:
-    """A test's options as those of servers; `Unsupported` names those that only the simulator has.
-
-    >>> server_options({"pre-vote": 0, "lease": 2})
-    {'pre-vote': False, 'lease': 'classical'}
-    """
-    made: dict[str, Any] = {}
-    for name, value in options.items():
-        if name not in _OPTIONS:
-            raise _core.Unsupported(f"options: servers have no {name}, which only the simulator "
-                                    f"has; they have {', '.join(_OPTIONS)}")
-        made[_OPTIONS[name]] = (bool(value) if name in _SWITCHES
-                                else _LEASES[value] if name == "lease" else value)
-    if not made.get("copies"):
-        made.pop("copies", None)
-    elif "groups" in made:
-        made["groups"] -= 1  # servers count the groups that have slots, and group 1 has none
-    return made
 
 
 class _Client(threading.Thread):
@@ -118,7 +76,7 @@ class _Driver:
         self.interpreter = Interpreter(workload, workload.clients, draw, test.generator)
         self.results: queue.SimpleQueue = queue.SimpleQueue()
         self.clients = [
-            _Client(number, cluster._session(number, timeout), self.results)
+            _Client(number, cluster.workload_client(number, timeout), self.results)
             for number in range(workload.clients)]
         self.open = 0
         self._progress = progress
@@ -246,11 +204,8 @@ class _Driver:
                            f"{len(events):,} events")
 
 
-def run_on(cluster: Cluster, test: Any, seed: int = 0, *, timeout: float | str = 5.0,
-           sample_every: float | str = 0.25, unsupported: str = "refuse",
-           progress: Callable[[float, str], None] | None = None,
-           own_keys: bool | None = None) -> Run:
-    """Runs a `Test` on a cluster; see the module's head.
+class RealServers(Backend):
+    """A `Test` on a cluster; see the module's head. Refuses a test that cannot run there.
 
     The seed fixes the plan of faults, their victims as far as they are drawn, and what clients ask
     for; not the timing. `timeout`: seconds for each command. `sample_every`: how often nodes are
@@ -259,93 +214,91 @@ def run_on(cluster: Cluster, test: Any, seed: int = 0, *, timeout: float | str =
     started is started, and ended afterwards; its folder is kept where the verdict is not ok, and
     whenever something is raised: that exception's attribute `history` has what was recorded.
     """
-    from ..client import seconds
 
-    patience = seconds(timeout, "timeout")
-    interval = seconds(sample_every, "sample_every")
-    plan = _checked(cluster, test, seed, unsupported)
-    ours = not cluster.started
-    if ours:
-        cluster.start()
-    run = None
-    driver = None
-    try:
-        if unsupported == "refuse":
-            check_supported(plan, cluster)  # only running servers show if clocks can be shifted
-        keyspace = cluster._keyspace(own_keys)
-        if isinstance(test.workload, App):
-            if keyspace is not None:
-                raise _core.Unsupported("own_keys: an App's keys get no prefix, so it needs an empty "
-                                        "cluster; own_keys=False lets it use the data that is there")
-            run = run_app(cluster, test, plan, interval, progress)
-            return made(run)
-        driver = _Driver(cluster, test, plan, timeout=patience, sample_every=interval,
-                         progress=progress, stays=not ours, keyspace=keyspace)
-        driver.run()
-        run = _run_of(driver, test, cluster, seed)
-        run.key_prefix = "" if keyspace is None else keyspace.prefix
-        return made(run)
-    except BaseException as error:
-        error.history = [] if driver is None else driver.interpreter.history
-        _keep_history(cluster, error.history)
-        raise
-    finally:
+    world = "real"
+
+    def __init__(self, cluster: Cluster, test: Any, *, timeout: float | str = 5.0,
+                 sample_every: float | str = 0.25, unsupported: str = "refuse",
+                 progress: Callable[[float, str], None] | None = None,
+                 own_keys: bool | None = None) -> None:
+        self._cluster, self._test = cluster, test
+        self._timeout = seconds(timeout, "timeout")
+        self._sample_every = seconds(sample_every, "sample_every")
+        self._refuses = unsupported == "refuse"
+        self._progress, self._own_keys = progress, own_keys
+        if unsupported not in ("refuse", "skip"):
+            raise _core.InvalidInput(f"unsupported: {unsupported!r} is neither 'refuse' nor 'skip'")
+        if test.protocol is not None:
+            raise _core.Unsupported("protocol: real servers speak SynchroDB's own; a Protocol runs "
+                                    "in the simulator")
+        for name in ("invariants", "live_nemeses"):
+            if getattr(test, name):
+                raise _core.Unsupported(f"{name}: see the inside of all nodes at once, which needs "
+                                        "the simulator")
+        if getattr(type(test.workload), "invoke", None) is Workload.invoke:
+            raise _core.Unsupported(f"workload: {test.workload.name!r} is the simulator's own; use "
+                                    "one of synchrodb.workloads that has Python code (register, …)")
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        cluster = self._cluster
+        cluster.adapt_to(plan.nodes)
+        if plan.nodes != len(cluster.nodes):
+            raise _core.InvalidInput(f"nodes: the test has {plan.nodes}, the cluster "
+                                     f"{len(cluster.nodes)}")
+        self._check_supported(plan)
+        cluster.accept_test(self._test, plan)
+        ours, ok = not cluster.started, False
         if ours:
-            cluster.close(keep=run is None or run.verdict != "ok")
+            cluster.start()
+        events: list[dict] = []
+        try:
+            self._check_supported(plan)  # only running servers show if clocks can be shifted
+            done = self._drive(plan, cluster.keyspace_for_run(self._own_keys), not ours, events)
+            self._complete(done)
+            ok = conclude(done.findings).verdict == "ok"
+            return done
+        except BaseException as error:
+            error.history = events
+            _keep_history(cluster, events)
+            raise
+        finally:
+            if ours:
+                cluster.close(keep=not ok)
 
+    def _check_supported(self, plan: _core.Plan) -> None:
+        if self._refuses:
+            real_faults.check_supported(plan, self._cluster)
 
-def _checked(cluster: Cluster, test: Any, seed: int, what_of_others: str) -> _core.Plan:
-    """The plan, unless this test cannot run on this cluster."""
-    from ..workloads.base import Workload
+    def _drive(self, plan: _core.Plan, keyspace: Keyspace | None, stays: bool,
+               events: list[dict]) -> Execution:
+        """Runs the clients and the faults; leaves the history in `events`, whatever is raised."""
+        test = self._test
+        driver = _Driver(self._cluster, test, plan, timeout=self._timeout, stays=stays,
+                         sample_every=self._sample_every, progress=self._progress, keyspace=keyspace)
+        try:
+            driver.run()
+        finally:
+            events += driver.interpreter.history
+        history = History.from_events(events, order="lines")
+        checker = test.workload.checker() if test.checker is None else test.checker
+        checked = None if checker is None else verdict_of(checker, history)
+        return Execution(plan, [of_checker(checked), of_checker(stats().check(history))], history,
+                         checked=checked, script=test.workload.name if test.scripted else "",
+                         recorded=driver.recorder.tables(), faults=driver.nemesis.counts,
+                         key_prefix="" if keyspace is None else keyspace.prefix)
 
-    if what_of_others not in ("refuse", "skip"):
-        raise _core.InvalidInput(f"unsupported: {what_of_others!r} is neither 'refuse' nor 'skip'")
-    if test.protocol is not None:
-        raise _core.Unsupported("protocol: real servers speak SynchroDB's own; a Protocol runs in "
-                                "the simulator")
-    for name in ("invariants", "live_nemeses"):
-        if getattr(test, name):
-            raise _core.Unsupported(f"{name}: see the inside of all nodes at once, which needs the "
-                                    "simulator")
-    if type(test.workload).invoke is Workload.invoke and not isinstance(test.workload, App):
-        raise _core.Unsupported(f"workload: {test.workload.name!r} is the simulator's own; use one "
-                                "of synchrodb.workloads that has Python code (register, …)")
-    cluster.adapt_to(test.nodes)
-    if test.nodes != len(cluster.nodes):
-        raise _core.InvalidInput(f"nodes: the test has {test.nodes}, the cluster "
-                                 f"{len(cluster.nodes)}")
-    plan = test.plan(seed)
-    if what_of_others == "refuse":
-        check_supported(plan, cluster)
-    cluster._accept(test, plan)
-    return plan
-
-
-def _run_of(driver: _Driver, test: Any, cluster: Cluster, seed: int) -> Run:
-    history = History.from_events(driver.interpreter.history, order="lines")
-    checker = test.workload.checker() if test.checker is None else test.checker
-    told: Verdict | None = None if checker is None else verdict_of(checker, history)
-    verdict, violated, detail = "ok", "", ""
-    if told is not None and told.valid is False:
-        verdict, violated, detail = "violation", told.checker, told.detail
-    elif told is not None and told.valid is None:
-        verdict, detail = "unknown", told.detail
-    logs = {**{f"node-{node.id}": node.log() for node in cluster.gone.values()}, **cluster.logs()}
-    answers = stats().check(history)  # here every workload is one in Python
-    if verdict != "violation" and answers.valid is None and answers.detail != detail:
-        verdict, detail = "unknown", "\n".join(filter(None, [detail, answers.detail]))
-    doubt = cluster._doubt(driver.nemesis.counts)
-    if verdict != "violation" and doubt:
-        verdict, detail = "unknown", "\n".join(filter(None, [detail, doubt]))
-    left_out = unsupported(driver.plan, cluster)
-    if left_out:
-        detail = "\n".join(filter(None, [detail, f"left out: {', '.join(left_out)}"]))
-    how = ', unsupported="skip"' if left_out else ""
-    return Run(verdict=verdict, violated=violated, detail=detail, history=history,
-               plan=driver.plan, test=test, checked=told, world="real", logs=logs,
-               faults=driver.nemesis.counts, script=test.workload.name if test.scripted else "",
-               recorded={"trace": driver.recorder.trace(), "samples": driver.recorder.sampled()},
-               reproduce=f"test.on({cluster._expression(test.nodes)}, seed={seed}{how})")
+    def _complete(self, done: Execution) -> None:
+        """Adds what the cluster has to say."""
+        cluster = self._cluster
+        gone = {f"node-{node.id}": node.log() for node in cluster.gone.values()}
+        done.logs = {**gone, **cluster.logs(), **done.logs}
+        done.findings.append(doubt(cluster.faults_not_held(done.faults)))
+        how = ""
+        if left_out := real_faults.unsupported(done.plan, cluster):
+            done.findings.append(remark(f"left out: {', '.join(left_out)}"))
+            how = ', unsupported="skip"'
+        done.reproduce = (f"test.on({cluster.as_expression(done.plan.nodes)}, "
+                          f"seed={done.plan.seed}{how})")
 
 
 def _keep_history(cluster: Cluster, events: list[dict]) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import signal
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
 from ..apps.app import App
@@ -13,15 +13,16 @@ from ..apps.driver import process_names
 from ..apps.fault_words import parameter
 from ..guests import endings
 from ..guests.children import Child, Zygote, zygote_for
-from ..guests.endings import Finding
-from ..runs.run import Run
-from .real_faults import OF_APPLICATIONS, unsupported
-from .real_nemesis import RealNemesis
-from .real_recording import Recorder, Sampler
-from .server import ClusterError
-
-if TYPE_CHECKING:
-    from .base import Cluster
+from ..histories.history import History
+from ..servers.base import Cluster
+from ..servers.keyspace import Keyspace
+from ..servers.real_faults import OF_APPLICATIONS
+from ..servers.real_nemesis import RealNemesis
+from ..servers.real_recording import Recorder, Sampler
+from ..servers.server import ClusterError
+from ..verdict import Finding, unknown
+from .base import Execution
+from .real import RealServers
 
 _BETWEEN_LOOKS = 0.01
 
@@ -80,7 +81,7 @@ class _Driver:
             while living := [each for each in processes if not each.done]:
                 now = time.monotonic() - began
                 if now > self._plan.time:
-                    return endings.unknown(
+                    return unknown(
                         f"the program did not end within the time limit of {self._plan.time:g} s",
                         f"still running: {', '.join(each.name for each in living)}")
                 if faulty and now > self._plan.faulty_time:
@@ -142,27 +143,25 @@ class _Driver:
         return endings.finding_of(self._app, process.name, ending)
 
 
-def run_app(cluster: Cluster, test: Any, plan: _core.Plan, sample_every: float,
-            progress: Callable[[float, str], None] | None) -> Run:
-    """Runs a test of an `App` on a cluster that has started."""
-    with zygote_for(test.workload, "real") as zygote:
-        driver = _Driver(cluster, test.workload, plan, zygote, progress)
-        sampler = Sampler(cluster, driver.nemesis, driver.recorder, sample_every)
-        sampler.start()
-        try:
-            finding = driver.run()
-        finally:
-            driver.nemesis.close()
-            sampler.stopping.set()
-            sampler.join(10)
-    left_out = unsupported(plan, cluster)
-    skipped = f"\nleft out: {', '.join(left_out)}" if left_out else ""
-    how = ', unsupported="skip"' if left_out else ""
-    run = Run(verdict=finding.verdict, violated=finding.violated,
-              detail=(finding.detail + skipped).strip(), plan=plan, test=test, world="real",
-              logs={**cluster.logs(), **driver.output}, faults=driver.nemesis.counts,
-              script=test.workload.name,
-              recorded={"trace": driver.recorder.trace(), "samples": driver.recorder.sampled()},
-              reproduce=f"test.on({cluster._expression(test.nodes)}, seed={plan.seed}{how})")
-    run.cause = finding.cause
-    return run
+class RealApplication(RealServers):
+    """A `Test` of an `App` on a cluster."""
+
+    def _drive(self, plan: _core.Plan, keyspace: Keyspace | None, stays: bool,
+               events: list[dict]) -> Execution:
+        if keyspace is not None:
+            raise _core.Unsupported("own_keys: an App's keys get no prefix, so it needs an empty "
+                                    "cluster; own_keys=False lets it use the data that is there")
+        app = self._test.workload
+        with zygote_for(app, "real") as zygote:
+            driver = _Driver(self._cluster, app, plan, zygote, self._progress)
+            sampler = Sampler(self._cluster, driver.nemesis, driver.recorder, self._sample_every)
+            sampler.start()
+            try:
+                finding = driver.run()
+            finally:
+                driver.nemesis.close()
+                sampler.stopping.set()
+                sampler.join(10)
+        return Execution(plan, [finding], History.from_events([]), script=app.name,
+                         logs=driver.output, recorded=driver.recorder.tables(),
+                         faults=driver.nemesis.counts)

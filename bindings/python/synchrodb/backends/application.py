@@ -1,0 +1,97 @@
+"""An application against the simulated store."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from .. import _core
+from ..apps.app import App
+from ..apps.driver import Driver
+from ..apps.explanation import AppExplanation
+from ..apps.fault_words import parameter
+from ..apps.transcript import Event, history_events
+from ..guests import endings
+from ..guests.children import zygote_for
+from ..histories.history import History
+from ..verdict import unknown
+from .base import Backend, Execution, State
+
+
+@dataclass(frozen=True)
+class Application(Backend):
+    """The history of its runs has an operation for each command."""
+
+    app: App
+    isolated = True
+    rules_of_repeating = (
+        "The simulator decides time, random numbers and the order of threads. It does not decide "
+        "what files hold, what C extensions do, id(), or the order of a set of objects that have "
+        "no __hash__ of their own")
+
+    def workload_plan(self) -> _core.WorkloadPlan:
+        """A client of the simulated network for each process."""
+        return _core.WorkloadPlan(clients=self.app.clients, rate=1, keys=1)
+
+    def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
+        for action in faults:
+            if action.fault.startswith("app-") and parameter(action, "process") >= self.app.clients:
+                raise _core.InvalidInput(f"nemesis: {action.fault} strikes process "
+                                         f"{parameter(action, 'process')}, but the App has "
+                                         f"processes 0 to {self.app.clients - 1}")
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        recording, driver = self._play(plan, **record)
+        result, finding, events = recording.result, driver.finding, driver.events
+        if result.verdict != "ok" or finding is None:
+            finding = unknown("the simulated cluster failed, not the program",
+                              f"{result.violated}: {result.detail}")
+        history = History(events=[{"index": index, **event}
+                                  for index, event in enumerate(history_events(events))])
+        explainer = functools.partial(AppExplanation, events=events,
+                                      sources=endings.Sources(self.app))
+        return Execution(plan, [finding], history, recording, script=self.app.name, events=events,
+                         explainer=explainer)
+
+    def _play(self, plan: _core.Plan, **record: Any) -> tuple[_core.Recording, Driver]:
+        self.check_faults(plan.faults, self.app.name)
+        with zygote_for(self.app, "simulated") as zygote:
+            driver = Driver(self.app, plan, zygote)
+            recording = _core.run_application(plan, driver.step, **record)
+            driver.close()
+        return recording, driver
+
+    def state_at(self, plan: _core.Plan, time: float | str) -> State:
+        return _core.contents(self._play(plan, stop_at=time)[0].result)
+
+    def may_shrink_to(self, plan: _core.Plan, smaller: _core.Plan) -> bool:
+        return smaller.workload == plan.workload and smaller.time == plan.time
+
+    def own_code(self, verdict: str) -> list[Any]:
+        # An unknown run may have waited for minutes, and one in the debugger waits for a person.
+        return [] if verdict == "unknown" or self.app.debug else [self.app]
+
+    def difference(self, run: Any, other: Any) -> str:
+        return difference(run, other)
+
+
+def difference(run: Any, other: Any) -> str:
+    """Where two `Run`s of an application first differ; empty: they are the same."""
+    def said(event: Event | None) -> str:
+        if event is None:
+            return "nothing more"
+        return (f"{event.text} by {event.lane} at {endings.place(event.site)} "
+                f"({event.time / 1e9:.6f} s)")
+
+    commands = ([event for event in each.events if event.kind == "command"]
+                for each in (run, other))
+    for one, two in itertools.zip_longest(*commands):
+        if said(one) != said(two):
+            return f"one sends {said(one)}, the other {said(two)}"
+    if (run.verdict, run.cause) != (other.verdict, other.cause):
+        return f"one ends with {run.cause or 'success'}, the other with {other.cause or 'success'}"
+    return "" if run.digest == other.digest else (
+        "they differ in the later part of a long value, or in the order of their connections")

@@ -1,0 +1,128 @@
+"""What a backend is, and what it leaves of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+from .. import _core
+from ..apps.transcript import Event
+from ..checkers.base import Verdict
+from ..histories.history import History
+from ..histories.table import Table
+from ..verdict import Finding
+
+#: The interval of samples that nobody chose, in seconds.
+SAMPLE_EVERY = 0.1
+
+#: Each node's view and applied values.
+State = list[tuple[_core.NodeView, dict[str, str]]]
+
+
+@dataclass
+class Execution:
+    """What a backend leaves of one run. `Run` has the fields of the same names."""
+
+    #: With the faults that began during the run.
+    plan: _core.Plan
+    #: For `verdict.conclude`; of several violations the first counts.
+    findings: list[Finding | None]
+    history: History
+    #: What the simulator kept; None on real servers.
+    recording: _core.Recording | None = None
+    checked: Verdict | None = None
+    script: str = ""
+    logs: dict[str, str] = field(default_factory=dict)
+    listable: list[dict[str, Any]] | None = None
+    events: list[Event] | None = None
+    explainer: Callable[[str, str, str], Any] | None = None
+    peer_messages: int = 0
+    # Only real servers need these; the recording has them otherwise.
+    recorded: dict[str, Table] = field(default_factory=dict)
+    faults: dict[str, dict[str, int]] = field(default_factory=dict)
+    key_prefix: str = ""
+    reproduce: str = ""
+
+
+class Backend:
+    """One kind of system under test, with the code that drives and judges it.
+
+    A backend holds no state of a run. It reports findings and never makes a verdict. To add one,
+    subclass this, choose it in `Test.backend`, and list it in tests/python/promises_test.py.
+    """
+
+    #: `"simulated"` or `"real"`.
+    world = "simulated"
+    #: Whether the plan alone gives the run, without Python code.
+    plain = False
+    #: Whether the user's code runs in other processes, so that a second run changes nothing here.
+    isolated = False
+    #: What its user must keep to for runs to repeat.
+    rules_of_repeating = (
+        "Python code that takes part in runs draws its random numbers from what it is handed alone "
+        "(`context.random` in a workload's operations, `rng` in a nemesis's `inject`), looks at no "
+        "clock, and keeps no state from one run to the next: state of a run begins in "
+        "`Workload.operations`, which each run calls anew")
+
+    # ---- Making a plan.
+
+    @property
+    def vocabulary(self) -> _core.Vocabulary:
+        """The roles, events and message types at which faults can aim."""
+        return _core.Vocabulary()
+
+    def workload_plan(self) -> _core.WorkloadPlan:
+        """The plan's clients, where the plan's own workload does not run."""
+        raise NotImplementedError
+
+    def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
+        """Refuses faults that have nothing to strike here."""
+        for action in faults:
+            if action.fault.startswith("app-"):
+                raise _core.InvalidInput(f"nemesis: {action.fault} strikes the processes of an "
+                                         f"App, but the workload is {workload}")
+
+    # ---- Running it.
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        """Runs a plan. `record`: `trace`, `messages`, `sample_every` and `log`."""
+        raise NotImplementedError
+
+    # ---- Running it again.
+
+    @property
+    def repeatable(self) -> bool:
+        """Whether a plan gives the same run each time."""
+        return self.world == "simulated"
+
+    def replaying(self) -> Backend:
+        """The backend for an execution's plan, which lists the faults that this one began."""
+        return self
+
+    def state_at(self, plan: _core.Plan, time: float | str) -> State:
+        """Every machine at a moment of an execution's plan."""
+        raise NotImplementedError
+
+    def may_shrink_to(self, plan: _core.Plan, smaller: _core.Plan) -> bool:
+        """False for a plan that is smaller only in what means nothing here."""
+        return True
+
+    def own_code(self, verdict: str) -> list[Any]:
+        """The user's code that may keep a run from repeating; empty: no second run is needed."""
+        return []
+
+    def difference(self, run: Any, other: Any) -> str:
+        """Where two `Run`s of one plan part, in words; empty: they are the same."""
+        if run.digest == other.digest and run.history == other.history:
+            return ""
+        for one, two in zip(run.history, other.history, strict=False):
+            if one != two:
+                return f"event {one['index']} is {_said(one)}, and then {_said(two)}"
+        return (f"their digests are {run.digest} and {other.digest}, with "
+                f"{len(run.history):,} and {len(other.history):,} events")
+
+
+def _said(event: dict[str, Any]) -> str:
+    shown = {name: event[name] for name in ("time", "type", "process", "f", "key", "value")}
+    return repr(shown)[:300]

@@ -1,0 +1,41 @@
+"""The store under the workload that its plan names, all in C++."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from typing import Any
+
+from .. import _core
+from ..checkers.base import Checker, verdict_of
+from ..histories.history import History
+from ..verdict import of_checker, of_world
+from .base import Backend, Execution, State
+
+
+@dataclass(frozen=True)
+class Builtin(Backend):
+    """`checker` judges the history after the simulator's own, which `check=False` leaves out."""
+
+    checker: Checker | None = None
+    check: bool = True
+    plain = True
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        return judged(plan, _core.run(plan, check=self.check, **record), self.checker)
+
+    def state_at(self, plan: _core.Plan, time: float | str) -> State:
+        return _core.contents(_core.run_script(plan, None, stop_at=time).result)
+
+
+def judged(plan: _core.Plan, recording: _core.Recording, checker: Checker | None) -> Execution:
+    """The execution of a plan's own workload."""
+    history = History(recording.history)
+    if recording.transactions:
+        history = History.from_events(map(json.loads, recording.transactions.splitlines()),
+                                      order="lines")
+    checked = None
+    if checker is not None and recording.result.verdict != "violation":
+        checked = verdict_of(checker, history)
+    return Execution(plan, [of_world(recording.result), of_checker(checked)], history, recording,
+                     checked)

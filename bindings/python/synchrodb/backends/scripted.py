@@ -1,0 +1,201 @@
+"""The store under Python code: a workload, invariants and live nemeses."""
+
+from __future__ import annotations
+
+import random as _random
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import Any
+
+from .. import _core
+from ..checkers.base import Checker, Verdict, verdict_of
+from ..checkers.stats import stats
+from ..display.described import is_ours
+from ..generators.planned import generator_for
+from ..histories.history import History
+from ..verdict import Finding, of_checker, of_world
+from ..workloads.base import Call, Outcome, Workload
+from ..workloads.interpreter import Interpreter
+from .base import Backend, Execution, State
+from .builtin import judged
+
+Events = list[dict[str, Any]]
+
+
+class RunRandom(_random.Random):
+    """A run's random numbers, from the world's own stream: another future of the run (a plan's
+    branches) is another future of these too.
+
+    >>> numbers = iter([1 << 63, 0])
+    >>> RunRandom(lambda: next(numbers)).random()
+    0.5
+    """
+
+    def __new__(cls, draw: Callable[[], int]) -> RunRandom:
+        return super().__new__(cls)
+
+    def __init__(self, draw: Callable[[], int]) -> None:
+        self._draw = draw
+        super().__init__()
+
+    def seed(self, *_: Any, **__: Any) -> None:
+        """Nothing: the numbers are the run's."""
+
+    def random(self) -> float:
+        """In [0, 1)."""
+        return (self._draw() >> 11) * 2.0**-53
+
+    def getrandbits(self, k: int) -> int:
+        """So many bits."""
+        if k <= 64:
+            return self._draw() >> (64 - k) if k else 0
+        bits = 0
+        for _ in range(-(-k // 64)):
+            bits = bits << 64 | self._draw()
+        return bits & ((1 << k) - 1)
+
+    def randrange(self, start: int,  # type: ignore[override]
+                  *more: Any, **named: Any) -> int:
+        """As ``random.Random``'s, and the same numbers. The usual call, with one bound, takes a
+        shortcut: workloads make several for each operation."""
+        if more or named or type(start) is not int or not 0 < start < 1 << 64:
+            return super().randrange(start, *more, **named)
+        surplus = 64 - start.bit_length()
+        while (drawn := self._draw() >> surplus) >= start:
+            pass
+        return drawn
+
+
+class Script:
+    """What the world asks of a workload (`_core.run_script`), for one run."""
+
+    #: It comes into being when the run begins.
+    interpreter: Interpreter
+
+    def __init__(self, workload: Workload, generator: Any, checker: Checker | None) -> None:
+        self._workload, self._generator, self._checker = workload, generator, checker
+        #: The interpreter's own list.
+        self.history: Events = []
+        self.verdict: Verdict | None = None
+        self.now = 0
+        #: Where the final phase begins in the history.
+        self.final_from: int | None = None
+
+    def start(self, clients: int, draw: Callable[[], int]) -> None:
+        self.interpreter = Interpreter(self._workload, clients, RunRandom(draw), self._generator)
+        self.history = self.interpreter.history
+
+    def next(self, now: int) -> Any:
+        self.now = now
+        return self.interpreter.next(now)
+
+    def completed(self, client: int, outcome: Outcome, now: int) -> Call | None:
+        self.now = now
+        return self.interpreter.completed(client, outcome, now)
+
+    def final_phase(self, now: int) -> None:
+        self.final_from = len(self.history)
+        self.interpreter.final_phase(now)
+
+    def judge(self) -> list[tuple[str, str]]:
+        self.interpreter.give_up(self.now)
+        if self._checker is None:
+            return []
+        self.verdict = verdict_of(self._checker, self.history)
+        if self.verdict.valid is not False:
+            return []
+        return [(self.verdict.checker, self.verdict.detail)]
+
+    def execution(self, plan: _core.Plan, recording: _core.Recording) -> Execution:
+        """What came of it. The world's result has the checker's violation, but not its doubt."""
+        findings: list[Finding | None] = [of_world(recording.result)]
+        if recording.result.verdict == "ok" and self.should_have_operations():
+            findings += map(of_checker, [self.verdict, stats().check(self.history)])
+        return Execution(with_begun(plan, recording), findings,
+                         History.from_events(self.history, order="lines"), recording, self.verdict,
+                         self._workload.name)
+
+    def should_have_operations(self) -> bool:
+        """Whether a history without a success makes the run unknown."""
+        return True
+
+
+def with_begun(plan: _core.Plan, recording: _core.Recording) -> _core.Plan:
+    """The plan with the faults that Python code began during its run."""
+    return plan.replace(faults=[*plan.faults, *_core.begun(recording.result)])
+
+
+@dataclass(frozen=True)
+class Scripted(Backend):
+    """`workload`: None for the plan's own. `generator` and `checker` replace the workload's."""
+
+    workload: Workload | None = None
+    generator: Any = None
+    checker: Checker | None = None
+    invariants: tuple[Any, ...] = ()
+    nemeses: tuple[Any, ...] = ()
+
+    def workload_plan(self) -> _core.WorkloadPlan:
+        assert self.workload is not None
+        return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
+
+    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+        return self.play(plan, self._nodes_for(plan), **record)[0]
+
+    def play(self, plan: _core.Plan, nodes: Any, **record: Any) -> tuple[Execution, Events]:
+        """Runs a plan on a protocol's nodes, or with None on the store. Also returns the events
+        as the workload made them; an exception has them as its attribute `history`."""
+        script = None
+        if self.workload is not None:
+            checker = self.workload.checker() if self.checker is None else self.checker
+            script = Script(self.workload, generator_for(plan, self.generator), checker)
+        watched = [(each.every, each.at, _with_memory(_named(each), nodes))
+                   for each in self.invariants]
+        striking = [(each.every, each.at, _with_memory(each.strike, nodes))
+                    for each in self.nemeses]
+        try:
+            recording = _core.run_script(plan, script, watched, striking, nodes=nodes, **record)
+        except BaseException as error:
+            if script is not None:
+                vars(error).update(history=script.history)
+            raise
+        if script is None:
+            return judged(with_begun(plan, recording), recording, self.checker), []
+        return self._execution(plan, recording, script), script.history
+
+    def _nodes_for(self, plan: _core.Plan) -> Any:
+        return None
+
+    def _execution(self, plan: _core.Plan, recording: _core.Recording, script: Script) -> Execution:
+        return script.execution(plan, recording)
+
+    def replaying(self) -> Scripted:
+        return replace(self, nemeses=())
+
+    def state_at(self, plan: _core.Plan, time: float | str) -> State:
+        script = None
+        if self.workload is not None:
+            script = Script(self.workload, generator_for(plan, self.generator), None)
+        recording = _core.run_script(plan, script, stop_at=time, nodes=self._nodes_for(plan))
+        return _core.contents(recording.result)
+
+    def own_code(self, verdict: str) -> list[Any]:
+        code = [None if self.workload is None else type(self.workload), self.generator,
+                *(each.check for each in self.invariants), *(each.strike for each in self.nemeses)]
+        return [each for each in code if each is not None and not is_ours(each)]
+
+
+def _with_memory(function: Callable[[Any], Any], nodes: Any) -> Callable[[Any], Any]:
+    def look(view: Any) -> Any:
+        view.memory.update(sorted(nodes.live.items()))
+        return function(view)
+
+    return function if nodes is None else look
+
+
+def _named(invariant: Any) -> Callable[[Any], Any]:
+    def check(view: Any) -> Any:
+        said = invariant.check(view)
+        return (invariant.name, said) if isinstance(said, str) else said
+
+    return check
