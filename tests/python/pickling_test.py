@@ -27,7 +27,7 @@ def test_a_run_survives(test):
     # And can do all that it could.
     assert again.test == test and len(again.trace) == len(run.trace)
     assert again.at(4)[0].view.index == 0
-    assert pickle.loads(pickle.dumps(sdb.simulate(run.plan))).repeatable
+    assert pickle.loads(pickle.dumps(sdb.simulate(run.plan.replace(needs=())))).repeatable
 
 
 def test_runs_of_other_processes():

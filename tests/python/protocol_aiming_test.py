@@ -36,7 +36,7 @@ def test_a_bug_is_found_shrunk_and_explained(bug):
     assert swarm(MultiPaxos).simulate(plan=plan).verdict != "violation"
     story = shrunk.explain().text
     assert 'prepare {"ballot":' in story and 'promise {"ballot":' in story
-    with pytest.raises(sdb.InvalidInput, match="for a protocol"):
+    with pytest.raises(sdb.InvalidInput, match=f"protocol: {bug.__name__}"):
         sdb.simulate(plan)
 
 

@@ -27,7 +27,9 @@ def test_a_run_comes_back_as_it_was(store, workload):
     again = store.save(run).load()
     assert (again.verdict, again.violated, again.detail) == (run.verdict, run.violated, run.detail)
     assert (again.digest, again.faults, again.counts) == (run.digest, run.faults, run.counts)
-    assert again.plan == run.plan and again.reproduce == run.reproduce
+    assert again.plan == run.plan
+    assert again.reproduce == (f"synchrodb-sim run --plan {store.latest.path}/plan.json"
+                               if run.plain else run.reproduce)
     assert json.loads(json.dumps(again.history.events, default=str)) is not None
     if run.history.from_core:
         assert again.history.to_json_lines() == run.history.to_json_lines()
@@ -45,6 +47,13 @@ def test_what_was_not_recorded_comes_from_running_it_again(store):
     run = TEST.simulate(2)
     again = store.save(run).load()
     assert again.recorded == {} and len(again.trace) == len(run.trace)
+
+
+def test_a_stored_violation_is_explained_after_loading(store):
+    shape = sdb.PlanShape(time=30, beyond_budget=True, faults=["lying-sync", "crash"])
+    runs = (sdb.simulate(sdb.generate_plan(seed, shape)) for seed in range(300))
+    run = next(run for run in runs if run.verdict == "violation")
+    assert store.save(run).load().explain().chain == run.explain().chain
 
 
 def test_a_run_that_needs_its_code_is_not_repeated(store):

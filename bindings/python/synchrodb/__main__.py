@@ -1,4 +1,5 @@
-"""The command line: `python3 -m synchrodb app FILE.py`, `maelstrom`, `run`, `report`, `serve`.
+"""The command line: `python3 -m synchrodb app FILE.py`, `maelstrom`, `run`, `replay`, `report`,
+`serve`.
 
 Exit codes: 0 ok, 1 a violation, 2 what was asked for makes no sense, 3 nothing can be said,
 4 Python code or a server failed, 130 Ctrl-C.
@@ -28,6 +29,9 @@ Runs a file that defines `test`, a synchrodb.Test: once, or for many seeds, simu
 servers; what comes of it is kept in the store. Of a file that defines a function `main` instead,
 that is called, with the other arguments as its command line; the Run or Campaign that it returns,
 or a list of these, is kept."""
+_REPLAY = """\
+Simulates a run of a store again, with the Python code that was stored with it. That code is
+executed: replay only what you trust."""
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -55,6 +59,8 @@ def _parser() -> argparse.ArgumentParser:
     run.add_argument("--trace", action="store_true", help="keep the event log and messages too")
     _add_store(run)
     run.add_argument("--no-store", action="store_true", help="keep nothing")
+    replay = commands.add_parser("replay", help="run a stored run again", description=_REPLAY)
+    replay.add_argument("path", metavar="FOLDER", help="of a run in a store")
     report = commands.add_parser("report", help="HTML of a run, a campaign or a store")
     report.add_argument("path", metavar="PATH", help="a folder: of the store, or the store itself")
     report.add_argument("--output", metavar="FILE.html",
@@ -212,36 +218,38 @@ def _say(what: object) -> None:
         raise _Usage(f"cannot write to standard output: {error.strerror}") from None
 
 
+def _say_verdict(done: Any) -> None:
+    _say(repr(done)[1:-1])
+    if getattr(done, "detail", ""):
+        _say(done.detail)
+
+
 def _concluded(asked: argparse.Namespace, done: Any) -> int:
     """Says what came of it, keeps it; the exit code."""
     from .runs.run import Run
+    from .store import Store
 
-    _say(repr(done)[1:-1])
-    if isinstance(done, Run):
-        verdict = done.verdict
-        if done.detail:
-            _say(done.detail)
-        if verdict == "violation":
-            _say(f"reproduce: {_reproduce(asked, done)}")
-    else:
-        verdict = done.verdict
+    _say_verdict(done)
+    if not isinstance(done, Run):
         for failure in done.violations[:5]:
             _say(f"  {failure!r}: {' '.join(failure.detail.split())[:200]}")
             _say(f"    reproduce: {_again(asked, failure)}")
         for error in done.errors[:5]:
             _say(f"  {error!r}: {error.detail.splitlines()[-1][:200]}")
             _say(f"    reproduce: {_again(asked, error)}")
-    if not asked.no_store:
-        from .store import Store
+    folder = None if asked.no_store else Store(asked.store).save(done).path
+    if isinstance(done, Run) and done.verdict == "violation":
+        _say(f"reproduce: {_reproduce(asked, done, folder)}")
+    if folder is not None:
+        _say(f"kept in {folder}")
+    return _CODES[done.verdict]
 
-        _say(f"kept in {Store(asked.store).save(done).path}")
-    return _CODES[verdict]
 
+def _reproduce(asked: argparse.Namespace, run: Any, folder: Path | None) -> str:
+    from .runs.reproducing import in_folder
 
-def _reproduce(asked: argparse.Namespace, run: Any) -> str:
-    if run.reproduce.startswith("synchrodb-sim "):
-        return run.reproduce
-    return _again(asked, run)
+    command = run.reproduce if run.reproduce.startswith("synchrodb-sim ") else _again(asked, run)
+    return command if folder is None else in_folder(command, folder)
 
 
 def _again(asked: argparse.Namespace, what: Any) -> str:
@@ -259,7 +267,15 @@ def _again(asked: argparse.Namespace, what: Any) -> str:
     return shlex.join(words)
 
 
-# ---- report, serve
+# ---- replay, report, serve
+
+
+def _replay(asked: argparse.Namespace) -> int:
+    from .store import Entry
+
+    run = Entry(asked.path).replay()
+    _say_verdict(run)
+    return _CODES[run.verdict]
 
 
 def _report(asked: argparse.Namespace) -> int:
@@ -299,7 +315,7 @@ def main(arguments: list[str] | None = None) -> int:
             return _CODES[maelstrom_command.run(asked, words[end + 1:], _say)]
         if asked.command == "run":
             return _run(asked, rest)
-        return _report(asked) if asked.command == "report" else _serve(asked)
+        return {"replay": _replay, "report": _report, "serve": _serve}[asked.command](asked)
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
         return _INTERRUPTED

@@ -5,7 +5,8 @@ It is there wherever the package is installed; elsewhere: `pytest -p synchrodb.p
 - A test with the argument `synchrodb_seed` runs once for each seed: `--synchrodb-seeds=100` for 0
   to 99, or `40..60` (the end not included), or a single one as `=7`. Without the option: 10.
 - `synchrodb_check(run)` fails the test unless the run is ok; `synchrodb_run(test_or_plan, seed)`
-  runs and checks in one. Whatever violates is kept as a folder in `--synchrodb-store` (by default
+  runs and checks in one, and `synchrodb_run(test, plan="plan.json")` does so for the saved plan of
+  a failure. Whatever violates is kept as a folder in `--synchrodb-store` (by default
   `.synchrodb` beside pytest's root), with its plan.
 - A test marked `synchrodb_app` is an application (`synchrodb.App`): it runs in the simulator for each
   seed, and its first failure is shrunk and explained. The marker takes `seeds`, and the fields of a
@@ -26,6 +27,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import inspect
+import os
 import shlex
 from pathlib import Path
 from typing import Any
@@ -159,12 +161,14 @@ class Violations:
             pytest.fail(f"{run!r}: nothing can be said\n{run.detail}", pytrace=False)
         return run
 
-    def run(self, what: Any, seed: int = 0) -> Any:
-        """Simulates a `Test` for a seed, or a `Plan`, and checks it."""
+    def run(self, what: Any, seed: int = 0, plan: Any = None) -> Any:
+        """Simulates a `Test` for a seed or a saved plan, or a saved plan alone, and checks it."""
         __tracebackhide__ = True
-        from .runs.run import simulate
+        from .store import simulate_saved
 
-        return self.check(simulate(what) if isinstance(what, _core.Plan) else what.simulate(seed))
+        if isinstance(what, (_core.Plan, str, os.PathLike)):
+            return self.check(simulate_saved(what))
+        return self.check(what.simulate(seed) if plan is None else simulate_saved(plan, what))
 
 
 _violations = pytest.StashKey[Violations]()
@@ -183,8 +187,9 @@ def synchrodb_check() -> Any:
 
 @pytest.fixture(scope="session")
 def synchrodb_run() -> Any:
-    """`synchrodb_run(test, seed=…)` or `synchrodb_run(plan)`: simulates, and checks."""
-    return lambda what, seed=0: _current.run(what, seed)
+    """`synchrodb_run(test, seed=…)`, `synchrodb_run(test, plan=…)` or `synchrodb_run(plan)`:
+    simulates, and checks. A plan is a `Plan`, its file, or an entry's folder."""
+    return lambda what, seed=0, *, plan=None: _current.run(what, seed, plan)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -210,11 +215,18 @@ def pytest_runtest_makereport(item: Any, call: Any) -> Any:
     if call.when != "call" or not report.failed or violations is None or violations.last is None:
         return
     run = violations.last
-    lines = [repr(run)]
+    lines, command = [repr(run)], run.reproduce
     if not item.config.getoption("--synchrodb-no-store"):
-        lines.append(f"kept in: {_kept(item, run)}")
-    if run.reproduce:
-        lines.append(f"reproduce: {run.reproduce}")
+        from .runs.reproducing import in_folder
+
+        folder = _kept(item, run)
+        lines.append(f"kept in: {folder}")
+        command = in_folder(command, folder)
+        if run.repeatable and (run.test is not None or not run.plan.needs):
+            test = "test, plan=" * bool(run.plan.needs)
+            lines.append(f"as a regression test: synchrodb_run({test}{str(folder / 'plan.json')!r})")
+    if command:
+        lines.append(f"reproduce: {command}")
     report.sections.append(("SynchroDB", "\n".join(lines)))
 
 

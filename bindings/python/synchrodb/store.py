@@ -6,7 +6,8 @@
         latest -> 20240131T120000.000Z
         20240131T120000.000Z/
           entry.json       what it is, in a few words: see `Entry.summary`
-          plan.json        what ran; `synchrodb-sim run --plan` takes it
+          plan.json        what ran; it names the Python code that it needs, if any
+          test.*.pickle    that code, for `Entry.replay`; nothing else loads it
           history.jsonl    what clients asked and were told; `synchrodb-sim check` takes it
           history.edn      the same, for Jepsen's tools
           verdict.json     the verdict, what was violated, what was seen, what each checker said
@@ -31,10 +32,13 @@ An entry appears with all its files or not at all.
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import os
+import pickle
 import re
 import shutil
+import sys
 import tempfile
 import uuid
 import warnings
@@ -44,12 +48,16 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
+from .backends.builtin import Builtin
 from .histories.history import History, plain_event
 from .histories.table import Table
-from .runs.run import Run
+from .runs.reproducing import REPLAY, in_folder
+from .runs.run import Run, execute, packed_test, simulate
 
 _TABLES = ("trace", "samples", "messages")
 _VERSION = 1
+# A pickle of functions has their bytecode, which only one version of Python can run.
+_TEST_FILE = f"test.{sys.implementation.cache_tag}.pickle"
 
 
 class Entry:
@@ -58,7 +66,8 @@ class Entry:
     `summary` is what `entry.json` says: `kind` (`"run"`, `"campaign"`), `name` (the test's),
     `time` (ISO 8601), `verdict`, `violated`, `detail`, `world` (`"simulated"`, `"real"`), `seed`,
     `digest`, `operations` (counts by type), `reproduce`, `faults`, `tolerated`, `script`; of a campaign:
-    `seeds`, `failures`, `unknowns`, `violated` (counts by property), `wall_seconds`.
+    `seeds`, `failures`, `unknowns`, `violated` (counts by property), `wall_seconds`. Files that
+    `reproduce` names are relative to the entry's folder.
     """
 
     def __init__(self, path: str | os.PathLike):
@@ -94,6 +103,52 @@ class Entry:
     def load(self) -> Any:
         """The `Run` or `Campaign`, as it was stored."""
         return load(self.path)
+
+    @property
+    def carries_test(self) -> bool:
+        """Whether it has its test's code, for this version of Python."""
+        return (self.path / _TEST_FILE).exists()
+
+    def replay(self) -> Run:
+        """Simulates a stored run again, with the Python code that was stored with it. That code is
+        executed, so replay only entries that you trust. To try other code, use `simulate_saved`.
+
+        >>> import tempfile
+        >>> import synchrodb as sdb
+        >>> run = sdb.Test(nodes=3, time_limit=5, workload=sdb.workloads.bank()).simulate(seed=1)
+        >>> Store(tempfile.mkdtemp()).save(run).replay().digest == run.digest
+        True
+        """
+        said = self.summary
+        if self.kind != "run" or not (self.path / "plan.json").exists():
+            raise _core.InvalidInput(f"{self.path}: is no run with a plan")
+        if said["world"] != "simulated":
+            raise _core.InvalidInput(f"{self.path}: a run on real servers does not repeat; for the "
+                                     f"same faults, call {said['reproduce']}")
+        test = self._test()
+        run = simulate_saved(self.path, test)
+        same = run.digest == said["digest"]
+        if test is not None and test.live_nemeses:  # their turns count in a digest, and they rest
+            same = (run.verdict, run.counts) == (said["verdict"], said["operations"])
+        if not same:
+            run.detail = (f"{run.detail}\nThis is another run than the stored one, whose verdict is "
+                          f"{said['verdict']}: the simulator or the test's code differs.").lstrip()
+        return run
+
+    def _test(self) -> Any:
+        needs = read_plan(self.path).needs
+        if not needs and not self.summary["scripted"]:
+            return None
+        try:
+            return pickle.loads((self.path / _TEST_FILE).read_bytes())
+        except FileNotFoundError:
+            why = "it was stored without its Python code, or by another version of Python"
+        except Exception as error:  # noqa: BLE001 (unpickling imports and runs the user's code)
+            why = f"its test cannot be loaded here ({type(error).__name__}: {error})"
+        raise _core.InvalidInput("\n".join([
+            f"{self.path}: {why}. It needs",
+            *(f"  {line}" for line in needs or [self.summary["test"] or "its Test"]),
+            "Run it with its Test in Python: synchrodb.store.simulate_saved(folder, test)"]))
 
     def __repr__(self) -> str:
         return f"<{self.kind} {self.name}, {self.summary['time']}: {self.path}>"
@@ -172,6 +227,33 @@ def load(path: str | os.PathLike) -> Any:
     return _read_run(entry) if entry.kind == "run" else _read_campaign(entry)
 
 
+def read_plan(path: str | os.PathLike) -> _core.Plan:
+    """The plan in a file, or in an entry's folder."""
+    file = Path(path, "plan.json") if Path(path).is_dir() else Path(path)
+    try:
+        return _core.Plan.from_json(file.read_text(errors="replace"))
+    except OSError as error:
+        raise _core.InvalidInput(f"{file}: {error.strerror}") from None
+
+
+def simulate_saved(plan: _core.Plan | str | os.PathLike, test: Any = None) -> Run:
+    """Runs the plan of an earlier run: a `Plan`, its file, or an entry's folder. `test` brings the
+    Python code that the plan needs. Its live nemeses rest, since their faults are in the plan.
+
+    >>> import tempfile
+    >>> import synchrodb as sdb
+    >>> test = sdb.Test(nodes=3, time_limit=5, workload=sdb.workloads.bank())
+    >>> entry = Store(tempfile.mkdtemp()).save(test.simulate(seed=1))
+    >>> simulate_saved(entry.path, test).verdict, read_plan(entry.path).needs[0][:14]
+    ('ok', 'workload bank:')
+    """
+    if not isinstance(plan, _core.Plan):
+        plan = read_plan(plan)
+    if test is None:
+        return simulate(plan)
+    return (test.replace(live_nemeses=()) if test.live_nemeses else test).simulate(plan=plan)
+
+
 # ---- Runs.
 
 
@@ -199,10 +281,24 @@ def _write_run(run: Run, folder: Path, record: bool) -> dict[str, Any]:
     keyed = {event["f"] for event in history if event["key"] is not None}
     return {"kind": "run", "verdict": run.verdict, "violated": run.violated, "detail": run.detail,
             "world": run.world, "seed": run.seed, "digest": run.digest, "operations": run.counts,
-            "reproduce": run.reproduce, "faults": run.faults, "tolerated": run.tolerated,
-            "script": run.script,
+            "reproduce": _write_test(run, folder), "faults": run.faults,
+            "tolerated": run.tolerated, "script": run.script,
             "test": repr(run.test or ""),
             "scripted": run.plan is not None and not run.plain, "keyed": sorted(keyed)}
+
+
+def _write_test(run: Run, folder: Path) -> str:
+    """Keeps the Python code that a run needs. Returns what repeats the run in that folder."""
+    command = in_folder(run.reproduce, ".")
+    if run.world != "simulated" or run.plan is None or run.plain and not run.plan.needs:
+        return command
+    packed = None
+    with contextlib.suppress(Exception):  # whatever an object raises to refuse; `replay` says so
+        packed = packed_test(run.test)
+    if packed:
+        (folder / _TEST_FILE).write_bytes(packed)
+    # A command that names the plan also names the user's files, which are not in the folder.
+    return f"{REPLAY} ." if packed and "plan.json" in command else command
 
 
 def _read_run(entry: Entry) -> Run:
@@ -217,14 +313,12 @@ def _read_run(entry: Entry) -> Run:
     verdict = json.loads((path / "verdict.json").read_text())
     replay = None
     if plan is not None and said["world"] == "simulated" and not said["scripted"]:
-        def replay(**wishes):
-            from .runs.run import simulate
-
-            return simulate(plan, **wishes)
+        # All that its plan can need is a checker, which changes no event.
+        replay = functools.partial(execute, Builtin(), plan.replace(needs=()))
 
     return Run(verdict=verdict["verdict"], violated=verdict["violated"], detail=verdict["detail"],
                history=_read_history(path / "history.jsonl", set(said["keyed"])), plan=plan,
-               recorded=recorded, replay=replay, reproduce=said["reproduce"],
+               recorded=recorded, replay=replay, reproduce=in_folder(said["reproduce"], path),
                checked=_heard(verdict["checked"]), world=said["world"], logs=logs,
                digest=said["digest"], faults=said["faults"], tolerated=said.get("tolerated"),
                script=said.get("script", ""))

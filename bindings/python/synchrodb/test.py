@@ -197,7 +197,8 @@ class Test:
             time=time, faulty_time=until, strategy=self.strategy, encode_messages=encoded,
             options={**injected.options, **self.options}, workload=clients,
             faults=injected.faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
-            beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated)
+            beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated,
+            needs=backend.needs())
 
     @property
     def _faulty_time(self) -> float:
@@ -208,7 +209,8 @@ class Test:
                  messages: bool = False, sample_every: float | str | None = None) -> Run:
         """Runs it in a simulated world. The same seed gives the same run.
 
-        `plan`: this one instead of `self.plan(seed)`, such as a shrunk one. The others record at
+        `plan`: this one instead of `self.plan(seed)`, such as a shrunk one; it is refused if it
+        `needs` a workload, a checker or other code that this test lacks. The others record at
         once what a `Run` else records when it is asked.
 
         >>> Test(nodes=3, time_limit=10).simulate(seed=1)

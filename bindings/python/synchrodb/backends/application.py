@@ -16,9 +16,11 @@ from ..apps.fault_words import parameter
 from ..apps.transcript import Event, history_events
 from ..guests import endings
 from ..guests.children import zygote_for
+from ..guests.programs import name_of
 from ..histories.history import History
 from ..verdict import unknown
 from .base import Backend, Execution, State
+from .needs import need
 
 
 @dataclass(frozen=True)
@@ -31,6 +33,11 @@ class Application(Backend):
         "The simulator decides time, random numbers and the order of threads. It does not decide "
         "what files hold, what C extensions do, id(), or the order of a set of objects that have "
         "no __hash__ of their own")
+
+    def needs(self) -> list[str]:
+        phases = {"setup": self.app.setup, "check": self.app.check}
+        return [need("application", ", ".join(map(name_of, self.app.processes))),
+                *(need(phase, name_of(entry)) for phase, entry in phases.items() if entry)]
 
     def workload_plan(self) -> _core.WorkloadPlan:
         """A client of the simulated network for each process."""

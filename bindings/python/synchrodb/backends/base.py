@@ -11,7 +11,8 @@ from ..apps.transcript import Event
 from ..checkers.base import Verdict
 from ..histories.history import History
 from ..histories.table import Table
-from ..verdict import Finding
+from ..verdict import Finding, remark
+from .needs import compare
 
 #: The interval of samples that nobody chose, in seconds.
 SAMPLE_EVERY = 0.1
@@ -38,6 +39,8 @@ class Execution:
     events: list[Event] | None = None
     explainer: Callable[[str, str, str], Any] | None = None
     peer_messages: int = 0
+    #: The history as a Python workload made it, for `ScriptedRun`.
+    workload_events: list[dict[str, Any]] = field(default_factory=list)
     # Only real servers need these; the recording has them otherwise.
     recorded: dict[str, Table] = field(default_factory=dict)
     faults: dict[str, dict[str, int]] = field(default_factory=dict)
@@ -72,6 +75,10 @@ class Backend:
         """The roles, events and message types at which faults can aim."""
         return _core.Vocabulary()
 
+    def needs(self) -> list[str]:
+        """The code that it adds to a plan, as lines of `needs.need`."""
+        raise NotImplementedError
+
     def workload_plan(self) -> _core.WorkloadPlan:
         """The plan's clients, where the plan's own workload does not run."""
         raise NotImplementedError
@@ -85,8 +92,22 @@ class Backend:
 
     # ---- Running it.
 
+    def run(self, plan: _core.Plan, **how: Any) -> Execution:
+        """`execute`, unless the plan needs code that this backend lacks. The execution's plan names
+        the code that repeats it."""
+        differences = compare(plan, self.needs())
+        done = self.execute(plan.replace(needs=()) if plan.needs else plan, **how)
+        done.findings += map(remark, differences)
+        self.name_needs(done)
+        return done
+
+    def name_needs(self, done: Execution) -> None:
+        """Writes into an execution's plan what repeats it."""
+        if needs := self.replaying().needs():
+            done.plan = done.plan.replace(needs=needs)
+
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
-        """Runs a plan. `record`: `trace`, `messages`, `sample_every` and `log`."""
+        """Runs a plan without needs. `record`: `trace`, `messages`, `sample_every`, `log`."""
         raise NotImplementedError
 
     # ---- Running it again.

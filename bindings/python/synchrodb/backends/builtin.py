@@ -10,6 +10,7 @@ from .. import _core
 from ..checkers.base import Checker, verdict_of
 from ..histories.history import History
 from ..verdict import of_checker, of_world
+from . import needs
 from .base import Backend, Execution, State
 
 
@@ -20,6 +21,9 @@ class Builtin(Backend):
     checker: Checker | None = None
     check: bool = True
     plain = True
+
+    def needs(self) -> list[str]:
+        return needs.of_checker(self.checker)
 
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         return judged(plan, _core.run(plan, check=self.check, **record), self.checker)

@@ -8,6 +8,7 @@ from typing import Any
 from .. import _core
 from ..verdict import conclude, remark
 from .base import SAMPLE_EVERY, Execution, State
+from .needs import need
 from .protocol import ProtocolNodes
 from .scripted import Scripted
 
@@ -21,7 +22,10 @@ class MaelstromNodes(Scripted):
 
     program: Any = None
 
-    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
+    def needs(self) -> list[str]:
+        return [need("protocol", self.program), *super().needs()]
+
+    def execute(self, plan: _core.Plan, nodes: Any = None, **record: Any) -> Execution:
         if self.program.real_time:  # what is not recorded at once is lost
             _refuse_faults(plan)
             record = {"trace": True, "messages": True,

@@ -10,6 +10,7 @@ from ..checkers.outages import recovered
 from ..display.described import is_ours
 from ..verdict import conclude, of_checker
 from .base import Execution
+from .needs import need
 from .scripted import Script, Scripted
 
 
@@ -22,6 +23,9 @@ class ProtocolNodes(Scripted):
     @property
     def vocabulary(self) -> _core.Vocabulary:
         return self.nodes.vocabulary
+
+    def needs(self) -> list[str]:
+        return [need("protocol", self.nodes.protocol.__name__), *super().needs()]
 
     def _nodes_for(self, plan: _core.Plan) -> Any:
         return self.nodes.fresh(plan.nodes)

@@ -239,6 +239,10 @@ class RealServers(Backend):
             raise _core.Unsupported(f"workload: {test.workload.name!r} is the simulator's own; use "
                                     "one of synchrodb.workloads that has Python code (register, …)")
 
+    def needs(self) -> list[str]:
+        """What the simulator needs to run the same plan."""
+        return self._test.backend().needs()
+
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         cluster = self._cluster
         cluster.adapt_to(plan.nodes)

@@ -16,6 +16,7 @@ from ..histories.history import History
 from ..verdict import Finding, of_checker, of_world
 from ..workloads.base import Call, Outcome, Workload
 from ..workloads.interpreter import Interpreter
+from . import needs
 from .base import Backend, Execution, State
 from .builtin import judged
 
@@ -113,7 +114,7 @@ class Script:
             findings += map(of_checker, [self.verdict, stats().check(self.history)])
         return Execution(with_begun(plan, recording), findings,
                          History.from_events(self.history, order="lines"), recording, self.verdict,
-                         self._workload.name)
+                         self._workload.name, workload_events=self.history)
 
     def should_have_operations(self) -> bool:
         """Whether a history without a success makes the run unknown."""
@@ -135,16 +136,25 @@ class Scripted(Backend):
     invariants: tuple[Any, ...] = ()
     nemeses: tuple[Any, ...] = ()
 
+    def needs(self) -> list[str]:
+        lines = []
+        if self.workload is not None:
+            lines.append(needs.need(f"workload {self.workload.name}", self.workload))
+        if self.generator is not None:
+            lines.append(needs.need("generator", self.generator))
+        lines += needs.of_checker(self.checker)
+        lines += [needs.need(f"invariant {each.name}", _schedule(each)) for each in self.invariants]
+        return lines + [needs.need(f"live nemesis {needs.function_name(each.strike)}",
+                                   _schedule(each)) for each in self.nemeses]
+
     def workload_plan(self) -> _core.WorkloadPlan:
         assert self.workload is not None
         return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
 
-    def execute(self, plan: _core.Plan, **record: Any) -> Execution:
-        return self.play(plan, self._nodes_for(plan), **record)[0]
-
-    def play(self, plan: _core.Plan, nodes: Any, **record: Any) -> tuple[Execution, Events]:
-        """Runs a plan on a protocol's nodes, or with None on the store. Also returns the events
-        as the workload made them; an exception has them as its attribute `history`."""
+    def execute(self, plan: _core.Plan, nodes: Any = None, **record: Any) -> Execution:
+        """`nodes`: a protocol's, instead of fresh ones. An exception has the events up to then as
+        its attribute `history`."""
+        nodes = self._nodes_for(plan) if nodes is None else nodes
         script = None
         if self.workload is not None:
             checker = self.workload.checker() if self.checker is None else self.checker
@@ -160,8 +170,8 @@ class Scripted(Backend):
                 vars(error).update(history=script.history)
             raise
         if script is None:
-            return judged(with_begun(plan, recording), recording, self.checker), []
-        return self._execution(plan, recording, script), script.history
+            return judged(with_begun(plan, recording), recording, self.checker)
+        return self._execution(plan, recording, script)
 
     def _nodes_for(self, plan: _core.Plan) -> Any:
         return None
@@ -183,6 +193,10 @@ class Scripted(Backend):
         code = [None if self.workload is None else type(self.workload), self.generator,
                 *(each.check for each in self.invariants), *(each.strike for each in self.nemeses)]
         return [each for each in code if each is not None and not is_ours(each)]
+
+
+def _schedule(watcher: Any) -> str:
+    return f"at {list(watcher.at)}" if watcher.every is None else f"every {watcher.every}"
 
 
 def _with_memory(function: Callable[[Any], Any], nodes: Any) -> Callable[[Any], Any]:

@@ -136,15 +136,13 @@ class _Command(ProgramCommand):
             self._tell(self.shrink(run))
 
     def _tell(self, run: Run) -> None:
-        from ..store import Store
-
-        story = run.explain()
-        self.say(story)
-        if not self._asked.debug:
+        asked = self._asked
+        folder = None if asked.no_store or asked.debug else self.keep(run, asked.store, True)
+        self.say(run.explain())
+        if not asked.debug:
             self.say("Add --debug for pdb.")
-        if not self._asked.no_store and not self._asked.debug:
-            folder = Store(self._asked.store).save(run).path
-            self.say(f"With a lane for each thread: {story.html(folder / 'explanation.html')}")
+        if folder is not None:
+            self.say(f"With a lane for each thread: {folder / 'explanation.html'}")
 
 
 def run(asked: argparse.Namespace, arguments: list[str], say: Callable[[object], None]) -> str:

@@ -174,8 +174,6 @@ class _Command(ProgramCommand):
         return self._conclude(self.shrink(run))
 
     def _conclude(self, run: Run) -> str:
-        from ..store import Store
-
         for node, log in run.logs.items() if self._asked.log_stderr else ():
             self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
@@ -186,16 +184,13 @@ class _Command(ProgramCommand):
             return run.verdict
         explained = (run.verdict == "violation" and run.repeatable
                      and not run.violated.startswith("node-"))
-        story = run.explain() if explained else None
-        if story is None:
-            self.say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
+        folder = None if self._asked.no_store else self.keep(run, self._asked.store, explained)
+        if explained:
+            self.say(f"{run.explain()}\nThis explanation counts nodes from n1, which is the "
+                     "programs' n0.")
         else:
-            self.say(f"{story}\nThis explanation counts nodes from n1, which is the programs' n0.")
-        if not self._asked.no_store:
-            # To record its event log, the store would wait for the same hang again.
-            folder = Store(self._asked.store).save(run, record=run.violated != "node-hang").path
-            if story is not None:
-                story.html(folder / "explanation.html")
+            self.say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
+        if folder is not None:
             self.say(f"The history and the nodes' logs are in {folder}")
         return run.verdict
 

@@ -55,6 +55,7 @@ class ProgramCommand:
                  say: Callable[[object], None]) -> None:
         self.test, self.say = test, say
         self._words, self._rest = words, ["--", *arguments] if arguments else []
+        self._has_plan_file = False  # whether the user has named one
 
     def _again(self, *how: str) -> str:
         return shlex.join(["python3", "-m", "synchrodb", *self._words, *how, *self._rest])
@@ -67,7 +68,7 @@ class ProgramCommand:
     def run_plan(self, path: str) -> Run:
         """Runs the plan in a file."""
         run = self.test.simulate(plan=_core.Plan.from_json(read_text(path)))
-        run.reproduce = self._again("--plan", path)
+        run.reproduce, self._has_plan_file = self._again("--plan", path), True
         return run
 
     def summarize(self, done: Campaign, groups: list[list[Result]],
@@ -90,6 +91,20 @@ class ProgramCommand:
         small: Run = shrunk.run
         small.reproduce = self._again("--plan", str(plan_file(shrunk.plan)))
         return small
+
+    def keep(self, run: Run, store: str, explained: bool) -> Path:
+        """Stores a run, and its explanation as a page. Its command then names a plan that stays."""
+        from ..runs.reproducing import in_folder
+        from ..store import Store
+
+        # To record its event log, the store would wait for the same hang again.
+        entry = Store(store).save(run, record=run.violated != "node-hang")
+        command = run.reproduce if self._has_plan_file else in_folder(run.reproduce, entry.path)
+        if explained:
+            run.reproduce = entry.summary["reproduce"]
+            run.explain().html(entry.path / "explanation.html")
+        run.reproduce = command
+        return entry.path
 
 
 def _show_progress(words: str) -> None:

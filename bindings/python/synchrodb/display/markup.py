@@ -152,7 +152,8 @@ def plan_facts(made: Any, clients: str = "") -> str:
                                      f"operations per second, {kind.keys} keys"),
              ("mix", "" if clients else mix), ("options", options), ("strategy", made.strategy),
              ("buggify", ", ".join(made.buggify)), ("defect", made.defect),
-             ("branches", len(made.branches) or None), ("tolerated", ", ".join(made.tolerated))]
+             ("branches", len(made.branches) or None), ("tolerated", ", ".join(made.tolerated)),
+             ("needs", "; ".join(made.needs))]
     return facts(pairs) + faults(made.faults)
 
 

@@ -62,7 +62,7 @@ class Maelstrom:
     synchrodb.InvalidInput: no-such-node: No such file or directory
     """
 
-    name: str
+    file: str
     command: tuple[str, ...]
     #: The program, if it is Python in virtual time.
     entries: tuple[Program, ...]
@@ -92,19 +92,18 @@ class Maelstrom:
         elif not os.access(path, os.X_OK):
             raise _core.InvalidInput(
                 f"{path}: is not executable, and neither Python nor JavaScript")
-        vars(self).update(name=os.path.basename(path), command=tuple(command),
+        vars(self).update(file=os.path.abspath(path), command=tuple(command),
                           entries=tuple(entries), real_time=real_time or not language,
                           cpu_limit=cpu_limit, max_rate=max_rate, checksum=checksum)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        if "app" in state:  # version 0.3 held a Python program as an App, and had no name
+        if "app" in state:  # version 0.3 held a Python program as an App
             app = state.pop("app")
-            state.update(entries=app.processes if app else (),
-                         name=os.path.basename(state["command"][0]))
+            state.update(entries=app.processes if app else (), file=state["command"][0])
         vars(self).update(state)
 
     def __repr__(self) -> str:
-        return f"Maelstrom({self.name!r})"
+        return f"Maelstrom({os.path.basename(self.file)!r})"
 
     @contextlib.contextmanager
     def session(self, workload: Any, nodes: int) -> Iterator[Session]:
@@ -115,6 +114,8 @@ class Maelstrom:
         ...     list(session.indexes)
         ['n0', 'n1']
         """
+        if not self.entries and not os.path.isfile(self.file):  # as after `Entry.replay` elsewhere
+            raise _core.NotFound(f"{self.file}: the program is not on this machine")
         with contextlib.ExitStack() as stack:
             session = Session(self._spawner(stack), workload, nodes, self.max_rate)
             for index in range(nodes):

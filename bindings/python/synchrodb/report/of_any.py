@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ..exploration.campaigns import Campaign
+from ..runs.reproducing import REPLAY, in_folder
 from ..runs.run import Run
 from ..store import Entry, Store
 from .of_campaign import report_of_campaign
@@ -31,7 +32,11 @@ def report(what: Any) -> str:
     title = ""
     if isinstance(what, Entry):
         title = f"{what.name}, {what.summary['time']}"
-        what = what.load()
+        entry, what = what, what.load()
+        if isinstance(what, Run):
+            # The page travels with its folder, so it names no place of this machine.
+            what.reproduce = in_folder(what.reproduce, ".")
+            return report_of_run(what, title, in_store=[f"{REPLAY} ."] * entry.carries_test)
     if isinstance(what, Run):
         return report_of_run(what, title)
     if isinstance(what, Campaign):

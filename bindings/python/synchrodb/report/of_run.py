@@ -21,9 +21,9 @@ _OUTDATED = ("Another version stored this run. This version's simulator runs its
              "so the report shows only what was recorded.")
 
 
-def report_of_run(run: Any, title: str = "") -> str:
+def report_of_run(run: Any, title: str = "", in_store: list[str] | None = None) -> str:
     """The page of a run: what was found and how to see it again, what was injected, the anomaly,
-    figures, logs.
+    figures, logs. `in_store`: of a stored run, more commands that repeat it in its folder.
 
     >>> import synchrodb as sdb
     >>> page = report_of_run(sdb.Test(nodes=3, time_limit=8).simulate(seed=1))
@@ -35,7 +35,10 @@ def report_of_run(run: Any, title: str = "") -> str:
     return document(
         f"{name}: {run.verdict}",
         f"<h1>{markup.escaped(name)} {markup.badge(run.verdict, run.violated)}</h1>",
-        command(run.reproduce), markup.block(_OUTDATED if run.outdated else ""),
+        *map(command, dict.fromkeys([run.reproduce, *(in_store or ())])),
+        '<p class="soft">Paths are relative to this run\'s folder in the store.</p>'
+        if in_store is not None else "",
+        markup.block(_OUTDATED if run.outdated else ""),
         markup.block(run.detail), markup.run_facts(run),
         section("Checkers", markup.verdict(checked) if checked is not None else ""),
         section("Anomaly", _anomaly(run)),

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shlex
 import tempfile
 from pathlib import Path
 from typing import Any
 
 from .. import _core
+
+#: Runs an entry of a store again.
+REPLAY = "python3 -m synchrodb replay"
 
 
 def reproducing_command(plan: _core.Plan) -> str:
@@ -42,15 +46,42 @@ def call_of_test(test: Any, plan: _core.Plan, result: _core.RunResult) -> str:
     >>> call_of_test(test, run.plan, run.result)
     'test.simulate(seed=1)'
     """
-    asked = plan_as_asked(plan, result)
+    asked, own = plan_as_asked(plan, result), test.plan(plan.seed)
     call = "test"
     if test.live_nemeses and not _core.begun(result):
         # They did not strike, or were left out since what they would begin is in the plan.
         call = "test.replace(live_nemeses=())"
-    elif asked == test.plan(asked.seed):
+    elif asked.replace(needs=own.needs) == own:
         return f"test.simulate(seed={asked.seed})"
     file = str(plan_file(asked))
     return f"{call}.simulate(plan=synchrodb.Plan.from_json(open({file!r}).read()))"
+
+
+def in_folder(command: str, folder: str | os.PathLike) -> str:
+    """A command or call of this package, with its files taken from an entry of a store.
+
+    >>> in_folder("synchrodb-sim run --plan '/tmp/a b/1.json'", "store/latest")
+    'synchrodb-sim run --plan store/latest/plan.json'
+    >>> in_folder("test.simulate(seed=1)", "store/latest"), in_folder(f"{REPLAY} .", "latest")
+    ('test.simulate(seed=1)', 'python3 -m synchrodb replay latest')
+    """
+    def word(path: Path) -> str:
+        return shlex.quote(f"./{path}" if str(path).startswith("-") else str(path))
+
+    if command.startswith(f"{REPLAY} "):
+        return f"{REPLAY} {word(Path(folder))}"
+    file = Path(folder, "plan.json")
+    if not command.startswith(("synchrodb-sim ", "python3 ")):
+        return re.sub(r"(?<=from_json\(open\().*(?=\)\.read\(\))", lambda _: repr(str(file)),
+                      command)
+    try:
+        words = shlex.split(command)
+    except ValueError:  # somebody's own text
+        return command
+    if "--plan" not in words[:words.index("--") if "--" in words else -1]:
+        return command
+    after = words.index("--plan") + 1
+    return " ".join([shlex.join(words[:after]), word(file), *map(shlex.quote, words[after + 1:])])
 
 
 def plan_as_asked(plan: _core.Plan, result: _core.RunResult) -> _core.Plan:

@@ -119,14 +119,14 @@ class Run(Replayable):
         asked = self.plan
         if self.result is not None and asked is not None:
             asked = plan_as_asked(asked, self.result)
-        state["test"] = _packed(self.test)
+        state["test"] = packed_test(self.test)
         again = self.repeatable and (self.test is not None or self.plain)
         state["_asked"] = asked if again else None
         return state
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         if "_asked" not in state:  # version 0.1 pickled only runs without a replay, as they were
-            state = {"key_prefix": "", **state, "test": _packed(state["test"]), "_asked": None}
+            state = {"key_prefix": "", **state, "test": packed_test(state["test"]), "_asked": None}
         asked = state.pop("_asked")
         if "_sources" in state:  # version 0.3 had a subclass for applications
             from ..apps.explanation import AppExplanation
@@ -362,7 +362,7 @@ class Run(Replayable):
         `test`. A plan that no seed gives is written to a file of the temporary folder for it."""
         if self._reproduce or self.plan is None:
             return self._reproduce
-        if self.plain and (self.test is None or self.test.checker is None):
+        if self.plain and not self.plan.needs:
             return reproducing_command(self.plan)
         if self.test is None:
             return call_of_simulate(self.plan)
@@ -456,8 +456,8 @@ class Run(Replayable):
         return markup.run(self)
 
 
-def _packed(test: Any) -> bytes | None:
-    """A test by value, with the classes that a notebook or a script defines; None: it cannot be."""
+def packed_test(test: Any) -> bytes | None:
+    """A test by value, with the classes that a notebook or a script defines; empty: it cannot be."""
     import pickle
 
     if test is None:
@@ -483,7 +483,7 @@ def _unpacked(packed: bytes | None) -> Any:
 
 def simulate(plan: _core.Plan, *, trace: bool = False, messages: bool = False,
              sample_every: float | str | None = None, check: bool = True) -> Run:
-    """Runs a plan with the workload that it names.
+    """Runs a plan with the workload that it names. One that `needs` Python code is refused.
 
     `trace`, `messages` and `sample_every` (seconds, or a text such as `"200ms"`) record at once
     what a `Run` else records when it is asked. `check=False` leaves the history unjudged. The
@@ -500,7 +500,7 @@ def simulate(plan: _core.Plan, *, trace: bool = False, messages: bool = False,
 
 def execute(backend: Backend, plan: _core.Plan, test: Any = None, **record: Any) -> Run:
     """Runs a plan on a backend. `test`: whose backend it is."""
-    return run_of(backend, plan, backend.execute(plan, **record), test)
+    return run_of(backend, plan, backend.run(plan, **record), test)
 
 
 def run_of(backend: Backend, asked: _core.Plan, done: Execution, test: Any = None) -> Run:

@@ -21,6 +21,7 @@ from typing import Any, NamedTuple
 
 from .. import _core
 from ..backends.base import Backend, Execution, State
+from ..backends.needs import need
 from ..backends.scripted import Script
 from ..checkers.base import Checker, Verdict, verdict_of
 from ..generators.base import Context, Generator, Pending
@@ -166,6 +167,9 @@ class _Program(Backend):
     workload: _Direct
     checker: Checker | None
     orders: tuple[_Order, ...]
+
+    def needs(self) -> list[str]:
+        return [need("the orders to a SimulatedCluster", f"{len(self.orders):,}")]
 
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         recording, player = self._play(plan, **record)
@@ -326,8 +330,9 @@ class SimulatedCluster:
                 if self._failure is not None:
                     raise self._failure
                 program = _Program(self._workload, self._checker, tuple(self._program))
-                self._run = run_of(program, self._plan,
-                                   self._player.execution(self._plan, self._recording))
+                done = self._player.execution(self._plan, self._recording)
+                program.name_needs(done)
+                self._run = run_of(program, self._plan, done)
             return self._run
 
     @property

@@ -123,8 +123,7 @@ class ScriptedRun:
 
     def again(self, plan: _core.Plan, **wishes: Any) -> ScriptedRun:
         """Plays another plan, or this one with other wishes, without the nemeses."""
-        nodes = getattr(self.backend, "nodes", None)
-        return _played(self.backend, plan, nodes and nodes.fresh(plan.nodes), wishes)
+        return _played(self.backend, plan, None, wishes)
 
     def state(self, time: float | str) -> list:
         """What `state_at` says of it."""
@@ -174,9 +173,9 @@ def _backend(nodes: Any, *code: Any) -> Scripted:
 
 
 def _played(backend: Scripted, plan: _core.Plan, nodes: Any, wishes: dict) -> ScriptedRun:
-    done, events = backend.play(plan, nodes, **wishes)
-    return ScriptedRun(done.recording, done.plan, events, done.checked, done.script, done.listable,
-                       backend.replaying(), done)
+    done = backend.run(plan, nodes=nodes, **wishes)
+    return ScriptedRun(done.recording, done.plan, done.workload_events, done.checked, done.script,
+                       done.listable, backend.replaying(), done)
 
 
 def state_at(plan, at, workload: Workload | None = None, *, generator: Any = None,
