@@ -201,7 +201,7 @@ def test_what_is_no_verdict_on_the_program_is_unknown(simulate, code, words):
 
 
 def test_polling_lets_time_pass(simulate):
-    assert simulate("end = time.time() + 0.05\nwhile time.time() < end: pass").ok
+    assert simulate("end = time.time() + 0.05\nwhile time.time() < end: pass\nr.ping()").ok
 
 
 @pytest.mark.parametrize("code, name", [
@@ -335,7 +335,7 @@ def test_the_marker_runs_an_ordinary_test_over_seeds(tmp_path):
 
         @pytest.mark.synchrodb_app(seeds=50, nemesis=None)
         async def test_lucky():
-            assert random.random() < 0.5, "unlucky"
+            assert redis.Redis().ping() and random.random() < 0.5, "unlucky"
         """))
     done = subprocess.run([sys.executable, "-m", "pytest", "-p", "synchrodb.pytest_plugin",
                            "--synchrodb-no-store"], cwd=tmp_path, capture_output=True, text=True,

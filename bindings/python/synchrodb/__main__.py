@@ -219,9 +219,12 @@ def _say(what: object) -> None:
 
 
 def _say_verdict(done: Any) -> None:
+    """Of a run or a campaign."""
     _say(repr(done)[1:-1])
     if getattr(done, "detail", ""):
         _say(done.detail)
+    if done.verdict != "violation":
+        _say(done.tested)
 
 
 def _concluded(asked: argparse.Namespace, done: Any) -> int:

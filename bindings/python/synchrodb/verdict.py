@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from . import _core
 from .checkers.base import Verdict
+from .display import markup
 
 
 class Finding(NamedTuple):
@@ -20,6 +21,11 @@ class Finding(NamedTuple):
     violated: str = ""
     cause: str = ""
     detail: str = ""
+
+
+#: The final reads of a store to which nobody has written prove nothing.
+IDLE_CLIENTS = Finding("unknown", detail="nothing was tested: no operation began before the final "
+                                         "reads")
 
 
 def conclude(findings: Iterable[Finding | None]) -> Finding:
@@ -65,3 +71,31 @@ def of_checker(said: Verdict | None) -> Finding | None:
     if said.valid is None:
         return Finding("unknown", detail=said.detail)
     return Finding("violation", said.checker, detail=said.detail)
+
+
+def what_was_tested(operations: Mapping[str, int], faults: Mapping[str, Mapping[str, int]],
+                    planned: Iterable[str], kinds: Mapping[str, str]) -> str:
+    """What a verdict is worth, in a few lines.
+
+    `operations` and `faults`: as a `Run` counts them. `planned`: the names of the plan's faults.
+    `kinds`: the kind of each fault that could have been tried.
+
+    >>> print(what_was_tested({"ok": 1200, "info": 3}, {"crash": {"offered": 2, "applied": 2}},
+    ...                       ["crash", "loss"], {"crash": "process", "disk-full": "disk"}))
+    operations: 1,200 ok, 0 failed, 3 unknown
+    faults that struck: crash
+    faults that were planned but never struck: loss
+    faults not tried: disk
+    """
+    # Without their counts, which are of strokes for some faults and of messages for others.
+    # The simulator counts any option of a test as the fault "knobs".
+    struck = [name for name, count in faults.items() if count["applied"] and name != "knobs"]
+    missed = sorted({*planned, *(faults.keys() & kinds.keys())} - {*struck})
+    untried = sorted({*kinds.values()} - {kinds.get(name) for name in struck})
+    # Of an application beside real servers, no command is recorded.
+    counted = markup.counts(dict(operations)) if any(operations.values()) else "none recorded"
+    lines = {
+        "operations": [counted],
+        "faults that struck": struck or ["none"],
+        "faults that were planned but never struck": missed, "faults not tried": untried}
+    return "\n".join(f"{label}: {', '.join(words)}" for label, words in lines.items() if words)

@@ -26,6 +26,9 @@ _BETWEEN_LOOKS = _SECOND // 20
 _TIMEOUTS_TO_SETTLE = 4
 #: Seconds of real time. A process that neither answers nor uses the CPU waits outside the run.
 _MAX_SILENCE = 120.0
+NOTHING_TESTED = unknown(
+    "nothing was tested: the program had no command answered",
+    "Does it only define a function that nothing calls, or talk to another server?")
 
 
 def process_names(app: App) -> list[str]:
@@ -94,6 +97,7 @@ class Driver:
         yield from self._await_cluster(self._plan.nodes)
         if app.setup is not None:
             yield from self._run([_Process("setup", app.setup, 0)])
+        of_setup = len(self.events)
         if self.finding is None:
             self._host.begin_faults()
             yield from self._sleep(1)  # faults at time 0 come first
@@ -104,7 +108,9 @@ class Driver:
             yield from self._sleep(election * _TIMEOUTS_TO_SETTLE if self._cluster_struck else 1)
             yield from self._await_cluster(1)
             yield from self._run([_Process("check", app.check, 0)])
-        self.finding = self.finding or Finding("ok")
+        answered = any(event.reply is not None and not event.is_handshake
+                       for event in self.events[of_setup:])
+        self.finding = self.finding or (Finding("ok") if answered else NOTHING_TESTED)
 
     def _sleep(self, nanoseconds: int) -> Iterator[int]:
         until = self._now + nanoseconds

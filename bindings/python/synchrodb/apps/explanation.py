@@ -18,8 +18,6 @@ _MAX_PAGE_EVENTS = 5_000
 _LATE_NS = 100_000_000
 _BLOCKING = {"blpop", "brpop", "blmove", "blmpop", "brpoplpush", "bzpopmin", "bzpopmax", "bzmpop",
              "xread", "xreadgroup", "wait"}
-#: What clients send by themselves on each new connection.
-_HANDSHAKE = {"hello", "client", "select", "auth"}
 #: Lock tokens and the hashes of scripts are shown by their ends.
 _TOKEN = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{20,}([0-9a-f]{4})\b")
 _MAX_WIDTH = 120
@@ -53,7 +51,7 @@ def remark(event: Event) -> str:
 
 
 def _is_routine(event: Event) -> bool:
-    return event.kind == "command" and event.words[0].lower() in _HANDSHAKE and not remark(event)
+    return event.is_handshake and not remark(event)
 
 
 def _key_positions(events: list[Event]) -> list[int]:

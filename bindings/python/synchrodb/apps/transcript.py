@@ -16,6 +16,7 @@ _BARE = re.compile(r"[\w:.*$>@/+=#{}()\[\]-]+", re.ASCII)
 _SUBSCRIBING = {b"subscribe", b"psubscribe", b"ssubscribe", b"unsubscribe", b"punsubscribe",
                 b"sunsubscribe"}
 _MESSAGES = {b"message", b"pmessage", b"smessage"}
+_HANDSHAKE = {"hello", "client", "select", "auth"}
 
 
 @dataclass
@@ -42,6 +43,11 @@ class Event:
     def lane(self) -> str:
         """The process, and its thread unless that is the main one."""
         return self.process if self.thread in ("", "main") else f"{self.process}/{self.thread}"
+
+    @property
+    def is_handshake(self) -> bool:
+        """Whether it is a command that clients send by themselves on each new connection."""
+        return self.kind == "command" and self.words[0].lower() in _HANDSHAKE
 
 
 class _Incomplete(Exception):

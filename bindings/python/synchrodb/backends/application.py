@@ -18,6 +18,7 @@ from ..guests import endings
 from ..guests.children import zygote_for
 from ..guests.programs import name_of
 from ..histories.history import History
+from ..nemesis.applications import APP_SWARM_FAULTS
 from ..verdict import unknown
 from .base import Backend, Execution, State
 from .needs import need
@@ -43,6 +44,10 @@ class Application(Backend):
         """A client of the simulated network for each process."""
         return _core.WorkloadPlan(clients=self.app.clients, rate=1, keys=1)
 
+    def fault_kinds(self) -> dict[str, str]:
+        """By the names that `--faults` takes."""
+        return {name: name for name in APP_SWARM_FAULTS}
+
     def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
         for action in faults:
             if action.fault.startswith("app-") and parameter(action, "process") >= self.app.clients:
@@ -53,7 +58,9 @@ class Application(Backend):
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         recording, driver = self._play(plan, **record)
         result, finding, events = recording.result, driver.finding, driver.events
-        if result.verdict != "ok" or finding is None:
+        # A world in which nobody was answered may be unknown; the program's ending says more.
+        idle = result.verdict == "unknown" and all(event.reply is None for event in events)
+        if result.verdict != "ok" and not idle or finding is None:
             finding = unknown("the simulated cluster failed, not the program",
                               f"{result.violated}: {result.detail}")
         history = History(events=[{"index": index, **event}

@@ -11,6 +11,7 @@ from ..apps.transcript import Event
 from ..checkers.base import Verdict
 from ..histories.history import History
 from ..histories.table import Table
+from ..nemesis.faults import rows_by_name
 from ..verdict import Finding, remark
 from .needs import compare
 
@@ -82,6 +83,12 @@ class Backend:
     def workload_plan(self) -> _core.WorkloadPlan:
         """The plan's clients, where the plan's own workload does not run."""
         raise NotImplementedError
+
+    def fault_kinds(self) -> dict[str, str]:
+        """The faults that a test could try here, each with the kind by which summaries name it."""
+        return {name: "partition" if name.startswith("partition-") else row["family"]
+                for name, row in rows_by_name().items()
+                if row["family"] not in ("application", "beyond", "code")}
 
     def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
         """Refuses faults that have nothing to strike here."""

@@ -9,9 +9,13 @@ from typing import Any
 from .. import _core
 from ..checkers.base import Checker, verdict_of
 from ..histories.history import History
-from ..verdict import of_checker, of_world
+from ..nemesis.schedule import ASKING
+from ..verdict import IDLE_CLIENTS, of_checker, of_world
 from . import needs
 from .base import Backend, Execution, State
+
+#: With so many operations due, some have begun. Reading a history takes longer than its run.
+_SURELY_BUSY = 30
 
 
 @dataclass(frozen=True)
@@ -41,5 +45,12 @@ def judged(plan: _core.Plan, recording: _core.Recording, checker: Checker | None
     checked = None
     if checker is not None and recording.result.verdict != "violation":
         checked = verdict_of(checker, history)
-    return Execution(plan, [of_world(recording.result), of_checker(checked)], history, recording,
-                     checked)
+    idle = IDLE_CLIENTS if _is_idle(plan, history) else None
+    return Execution(plan, [of_world(recording.result), of_checker(checked), idle], history,
+                     recording, checked)
+
+
+def _is_idle(plan: _core.Plan, history: History) -> bool:
+    if plan.workload.rate * plan.time > _SURELY_BUSY or not len(history):
+        return False  # some workloads keep no history
+    return bool(history.events[0]["time"] >= round(plan.time * ASKING * 1e9))

@@ -21,6 +21,7 @@ class MaelstromNodes(Scripted):
     """`program`: a `Maelstrom`. In each run, its session has nodes that relay to its processes."""
 
     program: Any = None
+    on_store = False
 
     def needs(self) -> list[str]:
         return [need("protocol", self.program), *super().needs()]

@@ -19,6 +19,7 @@ class ProtocolNodes(Scripted):
     """`nodes`: a `protocol.Nodes`, of which each run gets fresh ones."""
 
     nodes: Any = None
+    on_store = False
 
     @property
     def vocabulary(self) -> _core.Vocabulary:

@@ -30,7 +30,7 @@ from ..servers.real_nemesis import RealNemesis
 from ..servers.real_recording import Recorder, Sampler
 from ..servers.roaming import NodeClient
 from ..servers.server import ClusterError
-from ..verdict import conclude, doubt, of_checker, remark
+from ..verdict import IDLE_CLIENTS, conclude, doubt, of_checker, remark
 from ..workloads.base import Call, Workload
 from ..workloads.interpreter import WAIT, Interpreter
 from .base import Backend, Execution
@@ -79,6 +79,7 @@ class _Driver:
             _Client(number, cluster.workload_client(number, timeout), self.results)
             for number in range(workload.clients)]
         self.open = 0
+        self.idle = False  # whether no operation began before the final phase
         self._progress = progress
         self._next_look = 0.0
 
@@ -99,6 +100,7 @@ class _Driver:
             self._finish()
             self.cluster.wait_until_serving()
             self.cluster.wait_until_settled()
+            self.idle = not self.interpreter.history
             self.interpreter.final_phase(self.recorder.now())
             self._drive(self._seconds() + _FINAL_PATIENCE, quiet_end=True)
             self._finish()
@@ -286,7 +288,9 @@ class RealServers(Backend):
         history = History.from_events(events, order="lines")
         checker = test.workload.checker() if test.checker is None else test.checker
         checked = None if checker is None else verdict_of(checker, history)
-        return Execution(plan, [of_checker(checked), of_checker(stats().check(history))], history,
+        findings = [of_checker(checked), of_checker(stats().check(history)),
+                    IDLE_CLIENTS if driver.idle and events else None]
+        return Execution(plan, findings, history,
                          checked=checked, script=test.workload.name if test.scripted else "",
                          recorded=driver.recorder.tables(), faults=driver.nemesis.counts,
                          key_prefix="" if keyspace is None else keyspace.prefix)

@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import _core
 from ..apps.app import App
-from ..apps.driver import process_names
+from ..apps.driver import NOTHING_TESTED, process_names
 from ..apps.fault_words import parameter
 from ..guests import endings
 from ..guests.children import Child, Zygote, zygote_for
@@ -48,6 +48,7 @@ class _Driver:
         self._url = cluster.redis_url()
         self.recorder = Recorder()
         self.output: dict[str, str] = {}
+        self._connected = False  # whether a process has, after the setup
         of_servers = [each for each in plan.faults if not each.fault.startswith("app-")]
         self.nemesis = RealNemesis(cluster, plan.replace(faults=of_servers), self.recorder.note)
 
@@ -56,13 +57,14 @@ class _Driver:
         finding = self._alone("setup", app.setup)
         if finding is not None:
             return finding
+        self._connected = False
+        workers = [_Process(name, app.processes[position],
+                            [each for each in self._plan.faults if each.fault in OF_APPLICATIONS
+                             and parameter(each, "process") == position])
+                   for position, name in enumerate(process_names(app))]
         self.nemesis.start(time.monotonic())
         try:
-            finding = self._phase([
-                _Process(name, app.processes[position], [
-                    each for each in self._plan.faults if each.fault in OF_APPLICATIONS
-                    and parameter(each, "process") == position])
-                for position, name in enumerate(process_names(app))], faulty=True)
+            finding = self._phase(workers, faulty=True)
         finally:
             self.nemesis.heal()
         if finding is None and app.check is not None:
@@ -70,7 +72,7 @@ class _Driver:
             self._cluster.wait_until_settled()
             self._url = self._cluster.redis_url()
             finding = self._alone("check", app.check)
-        return finding or Finding("ok")
+        return finding or (Finding("ok") if self._connected else NOTHING_TESTED)
 
     def _alone(self, name: str, entry: Any) -> Finding | None:
         return None if entry is None else self._phase([_Process(name, entry, [])], faulty=False)
@@ -139,7 +141,9 @@ class _Driver:
             return None
         actions, _, ending = answer
         process.done = True
-        self.output[f"app-{process.name}"] = "".join(f"{action[1]}\n" for action in actions)
+        self.output[f"app-{process.name}"] = "".join(f"{action[1]}\n" for action in actions
+                                                     if action[0] == "print")
+        self._connected |= ("connect",) in actions
         return endings.finding_of(self._app, process.name, ending)
 
 

@@ -13,7 +13,7 @@ from ..checkers.stats import stats
 from ..display.described import is_ours
 from ..generators.planned import generator_for
 from ..histories.history import History
-from ..verdict import Finding, of_checker, of_world
+from ..verdict import IDLE_CLIENTS, Finding, of_checker, of_world
 from ..workloads.base import Call, Outcome, Workload
 from ..workloads.interpreter import Interpreter
 from . import needs
@@ -110,8 +110,10 @@ class Script:
     def execution(self, plan: _core.Plan, recording: _core.Recording) -> Execution:
         """What came of it. The world's result has the checker's violation, but not its doubt."""
         findings: list[Finding | None] = [of_world(recording.result)]
-        if recording.result.verdict == "ok" and self.should_have_operations():
+        if recording.result.verdict != "violation" and self.should_have_operations():
             findings += map(of_checker, [self.verdict, stats().check(self.history)])
+            if self.history and self.final_from == 0:
+                findings.append(IDLE_CLIENTS)
         return Execution(with_begun(plan, recording), findings,
                          History.from_events(self.history, order="lines"), recording, self.verdict,
                          self._workload.name, workload_events=self.history)
@@ -135,6 +137,8 @@ class Scripted(Backend):
     checker: Checker | None = None
     invariants: tuple[Any, ...] = ()
     nemeses: tuple[Any, ...] = ()
+    #: Whether the nodes are SynchroDB's.
+    on_store = True
 
     def needs(self) -> list[str]:
         lines = []
@@ -150,6 +154,11 @@ class Scripted(Backend):
     def workload_plan(self) -> _core.WorkloadPlan:
         assert self.workload is not None
         return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
+
+    def fault_kinds(self) -> dict[str, str]:
+        """A protocol cannot have the faults that only the store has."""
+        return {name: kind for name, kind in super().fault_kinds().items()
+                if self.on_store or _core.suits_protocols(_core.FaultAction(fault=name))}
 
     def execute(self, plan: _core.Plan, nodes: Any = None, **record: Any) -> Execution:
         """`nodes`: a protocol's, instead of fresh ones. An exception has the events up to then as

@@ -71,11 +71,21 @@ class _Command(ProgramCommand):
     """One invocation."""
 
     def __init__(self, asked: argparse.Namespace, arguments: list[str],
-                 say: Callable[[object], None]) -> None:
+                 say: Callable[[object], None], warned: list[warnings.WarningMessage]) -> None:
         files = [f"./{file}" if file.startswith("-") else file for file in asked.files]
         words = ["app", *files, *changed_flags(asked, _DEFAULTS)]
         super().__init__(_test_of(asked, arguments), words, arguments, say)
-        self._asked = asked
+        self._asked, self._warned = asked, warned
+
+    @property
+    def doubts(self) -> list[object]:
+        """How runs of one seed have differed so far."""
+        from ..simulation.repeats import NotRepeatable
+
+        return [each.message for each in self._warned if issubclass(each.category, NotRepeatable)]
+
+    def _unless_in_doubt(self, verdict: str) -> str:
+        return "unknown" if self.doubts and verdict == "ok" else verdict
 
     def one_run(self) -> str:
         asked = self._asked
@@ -83,11 +93,13 @@ class _Command(ProgramCommand):
             run = self.of_seed(self.test.simulate(asked.seed))
         else:
             run = self.run_plan(asked.plan)
-        if run.verdict == "violation":
+        verdict = self._unless_in_doubt(run.verdict)
+        self.say_verdict(run, verdict)
+        if verdict == "violation":
             self._tell(run)
         else:
-            self.say(f"{run.verdict}: {run.detail or f'{sum(run.counts.values()):,} commands'}")
-        return run.verdict
+            self.say(f"{run.detail}\n{run.tested}".lstrip())
+        return verdict
 
     def many_runs(self) -> str:
         from ..exploration.campaigns import campaign
@@ -109,15 +121,19 @@ class _Command(ProgramCommand):
             result.run  # raises what it raised there
         for group in groups[:1]:
             self.say(f"\n{group[0].detail}")
-        return "unknown" if groups else "ok"
+        return self._unless_in_doubt("unknown" if groups else "ok")
 
     def _summarize(self, done: Campaign) -> list[list[Result]]:
         """Prints the seeds by cause, failed assertions first; returns these groups."""
         kinds = list(_KINDS)
         groups = sorted(done.causes.values(), key=lambda group: kinds.index(
             group[0].violated if group[0].violated in _KINDS else ""))
+        verdict = done.verdict
+        if verdict == "violation" and not done.violated.keys() & _KINDS.keys():
+            verdict = "unknown"  # only the simulator has failed
         self.summarize(done, groups,
-                       lambda first: f"{_KINDS.get(first.violated, 'unknown')}: {first.cause}")
+                       lambda first: f"{_KINDS.get(first.violated, 'unknown')}: {first.cause}",
+                       self._unless_in_doubt(verdict))
         return groups
 
     def _explain(self, result: Result) -> None:
@@ -152,11 +168,10 @@ def run(asked: argparse.Namespace, arguments: list[str], say: Callable[[object],
     single = asked.seed is not None or asked.plan is not None
     if asked.debug and not single:
         raise _core.InvalidInput("--debug: needs one run: give --seed or --plan")
-    command = _Command(asked, arguments, say)
     with warnings.catch_warnings(record=True) as warned:
         warnings.simplefilter("always", NotRepeatable)
+        command = _Command(asked, arguments, say, warned)
         verdict = command.one_run() if single else command.many_runs()
-    doubts = [each.message for each in warned if issubclass(each.category, NotRepeatable)]
-    if doubts:
-        say(f"The program does not repeat: {doubts[0]}")
-    return "unknown" if doubts and verdict == "ok" else verdict
+    if command.doubts:
+        say(f"The program does not repeat: {command.doubts[0]}")
+    return verdict

@@ -11,7 +11,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
-from .program_command import ProgramCommand, add_campaign_arguments, changed_flags, flag, read_text
+from .program_command import (
+    ProgramCommand,
+    add_campaign_arguments,
+    changed_flags,
+    flag,
+    read_text,
+    show_progress,
+)
 
 if TYPE_CHECKING:
     from ..runs.run import Run
@@ -141,25 +148,35 @@ class _Command(ProgramCommand):
     def run(self) -> str:
         asked = self._asked
         if asked.plan is not None:
-            return self._conclude(self.run_plan(asked.plan))
+            return self._one_run(self.run_plan(asked.plan))
         if asked.seed is not None:
-            return self._one_run(asked.seed)
+            return self._one_run(self._simulate(asked.seed))
         if not self._real_time:
             return self._many_runs(asked.seeds or _SEEDS)
-        verdicts = (self._one_run(seed) for seed in asked.seeds or [0])
+        verdicts = (self._one_run(self._simulate(seed)) for seed in asked.seeds or [0])
         return next((verdict for verdict in verdicts if verdict != "ok"), "ok")
 
-    def _one_run(self, seed: int) -> str:
+    def _simulate(self, seed: int) -> Run:
         if self._real_time:
-            self.say(f"Seed {seed} runs in real time, and is not repeatable.")
-        return self._conclude(self.of_seed(self.test.simulate(seed)))
+            show_progress(f"seed {seed} runs in real time")
+        run = self.test.simulate(seed)
+        show_progress("")
+        return self.of_seed(run)
+
+    def _one_run(self, run: Run) -> str:
+        self.say_verdict(run)
+        if run.verdict != "violation":
+            self.say(run.tested)
+        if self._real_time and run.ok:
+            self.say(f"Seed {run.seed} runs in real time, and is not repeatable.")
+        return self._conclude(run)
 
     def _many_runs(self, seeds: range) -> str:
         from ..exploration.campaigns import campaign
 
-        first = self.test.simulate(seeds[0])
+        first = self._simulate(seeds[0])
         if first.violated.startswith("node-"):  # each further seed may hang or flood as long
-            return self._conclude(self.of_seed(first))
+            return self._one_run(first)
         done = campaign(self.test, seeds, jobs=self._asked.jobs)
         self.summarize(done, list(done.causes.values()), lambda result: result.cause)
         worst = next(iter(done.violations or done.errors or done.unknowns), None)
@@ -178,9 +195,10 @@ class _Command(ProgramCommand):
             self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
             count = sum(run.counts.values())
-            each = run.peer_messages / count
-            self.say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
-                     "between servers for each")
+            self.say(f"Seed {run.seed} has {count:,} operations, with "
+                     f"{run.peer_messages / count:.1f} messages between servers for each")
+            if run.detail:
+                self.say(run.detail)
             return run.verdict
         explained = (run.verdict == "violation" and run.repeatable
                      and not run.violated.startswith("node-"))

@@ -72,20 +72,29 @@ class ProgramCommand:
         return run
 
     def summarize(self, done: Campaign, groups: list[list[Result]],
-                  cause: Callable[[Result], str]) -> None:
-        """Prints how many seeds passed, and each group of failures with its first seed."""
+                  cause: Callable[[Result], str], verdict: str = "") -> None:
+        """Prints the verdict, by default the campaign's; each group of failures with its first
+        seed; and, unless there is a violation, what was tested."""
+        verdict = verdict or done.verdict
         passed = len(done) - sum(map(len, groups))
-        self.say(f"{len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
+        self.say(f"{verdict}: {len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
         for group in groups:
             self.say(f"{len(group):6,}  {cause(group[0])}\n"
                      f"        {self._again('--seed', str(group[0].seed))}")
+        if verdict != "violation":
+            self.say(done.tested)
+
+    def say_verdict(self, run: Run, verdict: str = "") -> None:
+        """The first line about a single run. `verdict`: instead of the run's."""
+        what = f"violation of {run.violated}" if run.violated else verdict or run.verdict
+        self.say(f"{what}: seed {run.seed}, {sum(run.counts.values()):,} operations")
 
     def shrink(self, run: Run) -> Run:
         """Shrinks a failure, and prints the heading of its explanation."""
         from ..runs.reproducing import plan_file
 
         shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
-        _show_progress("")
+        show_progress("")
         self.say(f"\nSeed {run.seed}, shrunk from {shrunk.before['faults']} faults to "
                  f"{shrunk.size['faults']}:\n")
         small: Run = shrunk.run
@@ -107,10 +116,11 @@ class ProgramCommand:
         return entry.path
 
 
-def _show_progress(words: str) -> None:
+def show_progress(words: str) -> None:
+    """Replaces a terminal's current line."""
     if sys.stderr.isatty():
         print(f"\r{words}\x1b[K", end="", file=sys.stderr, flush=True)
 
 
 def _show_shrinking(runs: int, most: int, _: str, size: dict[str, Any]) -> None:
-    _show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")
+    show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")

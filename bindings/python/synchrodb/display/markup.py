@@ -101,14 +101,16 @@ def run(made: Any) -> str:
 
 def run_facts(made: Any) -> str:
     """What a `Run` is, as a table."""
-    pairs = [("seed", made.seed), ("world", made.world), ("operations", counts(made.counts)),
-             ("digest", made.digest)]
+    pairs = [("seed", made.seed), ("world", made.world), *tested(made), ("digest", made.digest)]
     if made.result is not None:
         pairs.append(("virtual time", f"{made.result.virtual_seconds:.1f} s, simulated in "
                                       f"{made.result.wall_seconds:.3f} s"))
-    bitten = [name for name, count in made.faults.items() if count["applied"]]
-    pairs += [("faults", ", ".join(bitten)), ("reproduce", made.reproduce)]
-    return facts(pairs)
+    return facts([*pairs, ("reproduce", made.reproduce)])
+
+
+def tested(made: Any) -> list[tuple[str, str]]:
+    """What a `Run` or a `Campaign` has tested, as pairs for `facts`."""
+    return [line.partition(": ")[::2] for line in made.tested.splitlines()]
 
 
 def faults(actions: Iterable[Any], applied: dict[str, dict[str, int]] | None = None) -> str:
@@ -191,7 +193,7 @@ def campaign(done: Any, most: int = 20) -> str:
     pairs = [("failing", repr(done.rate())),
              ("violated", ", ".join(f"{name} {count:,}" for name, count in done.violated.items())),
              ("unknown", f"{len(done.unknowns):,}" if done.unknowns else None),
-             ("raised an exception", f"{len(done.errors):,}" if done.errors else None)]
+             ("raised an exception", f"{len(done.errors):,}" if done.errors else None), *tested(done)]
     left = len(done.failures) - len(rows)
     failures = table(("seed", "violated", "seen"), rows) if rows else ""
     return (f"<div>{badge(done.verdict)}: {len(done):,} seeds in {done.wall_seconds:.1f} s"

@@ -8,12 +8,14 @@ import pickle
 import sys
 import time
 import warnings
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
 from .. import _core
 from ..analysis.statistics import Rate
+from ..backends.builtin import Builtin
 from ..display.described import described
 from ..runs.explaining import Explanation
 from ..runs.reproducing import reproducing_command
@@ -21,6 +23,7 @@ from ..runs.run import Run
 from ..runs.shrinking import Shrunk
 from ..simulation.repeats import NotRepeatable
 from ..test import Test
+from ..verdict import what_was_tested
 from .campaign_file import CampaignFile
 from .pool import fingerprint_in_process, run_in_processes
 from .worker import plan_of, run_of
@@ -177,6 +180,23 @@ class Campaign:
         return dict(sorted(counts.items()))
 
     @property
+    def tested(self) -> str:
+        """What its verdict rests on, over all seeds, as `Run.tested`."""
+        operations: Counter[str] = Counter()
+        faults: dict[str, Counter[str]] = defaultdict(Counter)
+        for result in self.results:
+            operations.update(result.row.get("operations", {}))
+            for name, count in result.row.get("faults", {}).items():
+                faults[name].update(count)
+        backend, planned = Builtin(), ()
+        if isinstance(self.subject, Test):
+            backend = self.subject.backend()
+        if self.results and self.subject is not None:
+            planned = self.results[0].plan.faults
+        return what_was_tested(operations, dict(sorted(faults.items())),
+                               [action.fault for action in planned], backend.fault_kinds())
+
+    @property
     def causes(self) -> dict[str, list[Result]]:
         """The seeds that are not ok by their `cause`, the most frequent first."""
         groups: dict[str, list[Result]] = {}
@@ -220,7 +240,7 @@ class Campaign:
     def __repr__(self) -> str:
         errors = f"; {len(self.errors):,} raised an exception" if self.errors else ""
         unknowns = f"; {len(self.unknowns):,} unknown" if self.unknowns else ""
-        return (f"<Campaign: {len(self):,} seeds in {self.wall_seconds:.1f} s; "
+        return (f"<Campaign: {self.verdict}, {len(self):,} seeds in {self.wall_seconds:.1f} s; "
                 f"failing {self.rate()}{errors}{unknowns}>")
 
     def _repr_html_(self) -> str:

@@ -81,6 +81,8 @@ _STRIKES: dict[str, tuple[str, _Draw]] = {
         "lasting": _between(rng, 1, 30),
         "parameters": {"offset-ms": rng.choice([-1, 1]) * rng.choice([500, 5_000, 120_000])}}),
 }
+#: The faults of which `app_swarm` draws.
+APP_SWARM_FAULTS = tuple(_STRIKES)
 
 
 @dataclass(frozen=True)

@@ -36,7 +36,8 @@ def report_of_campaign(campaign: Any, title: str = "") -> str:
         markup.facts([
             ("failing", repr(campaign.rate())), ("wall time", f"{campaign.wall_seconds:.1f} s"),
             ("unknown", f"{len(campaign.unknowns):,}" if campaign.unknowns else None),
-            ("raised an exception", f"{len(campaign.errors):,}" if campaign.errors else None)]),
+            ("raised an exception", f"{len(campaign.errors):,}" if campaign.errors else None),
+            *markup.tested(campaign)]),
         section("Verdicts", figure(plot.verdicts, campaign, 1.2 + 0.34 * (
                     2 + len(campaign.violated))),
                 figure(plot.rates, campaign, 1.3 + 0.36 * (1 + len(campaign.violated)))),

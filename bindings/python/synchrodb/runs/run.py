@@ -16,7 +16,7 @@ from ..backends.base import SAMPLE_EVERY, Backend, Execution
 from ..backends.builtin import Builtin
 from ..histories.history import History
 from ..histories.table import Table
-from ..verdict import conclude
+from ..verdict import conclude, what_was_tested
 from . import explaining, shrinking, travel
 from .replayable import Replayable
 from .reproducing import call_of_simulate, call_of_test, plan_as_asked, reproducing_command
@@ -327,6 +327,21 @@ class Run(Replayable):
         # With a Python workload the world counts calls: an operation may be several.
         types = [event["type"] for event in self.history]
         return {name: types.count(name) for name in ("ok", "fail", "info")}
+
+    @property
+    def tested(self) -> str:
+        """What its verdict rests on: the operations, and the faults that struck or were not tried.
+
+        >>> import synchrodb as sdb
+        >>> test = sdb.Test(nodes=3, time_limit=5, nemesis=sdb.nemesis.partition(at=1, lasting=1))
+        >>> print(test.simulate(seed=1).tested)
+        operations: ... ok, ... failed, ... unknown
+        faults that struck: partition-halves
+        faults not tried: clock, cluster, connection, disk, network, ...
+        """
+        backend = self.backend if self.test is None else self.test.backend()
+        planned = [] if self.plan is None else [action.fault for action in self.plan.faults]
+        return what_was_tested(self.counts, self.faults, planned, backend.fault_kinds())
 
     @property
     def clients(self) -> str:

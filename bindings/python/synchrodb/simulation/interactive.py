@@ -111,7 +111,7 @@ class _Player(Script):
 
     def should_have_operations(self) -> bool:
         """A program that makes no call only watches the nodes, and those were checked."""
-        return bool(self.history)
+        return bool(self.history) and self.final_from != 0
 
     def next(self, now: int) -> Any:
         self.now = now

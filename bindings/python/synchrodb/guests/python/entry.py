@@ -14,7 +14,7 @@ import threading
 import types
 from typing import Any, NoReturn
 
-from . import frames
+from . import frames, futures
 from .reports import reporter, whereabouts
 
 _MAX_PRINTS = 10_000
@@ -115,6 +115,7 @@ def _shut_down() -> None:
                      if not thread.daemon and thread is not threading.current_thread()]:
         others[0].join()
     atexit._run_exitfuncs()
+    futures.report_unseen()
 
 
 def run(entry: tuple[Any, ...] | bytes) -> NoReturn:

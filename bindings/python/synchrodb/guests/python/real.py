@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import socket
+import sys
 import threading
 import urllib.parse
 from typing import Any, NoReturn
@@ -13,6 +14,8 @@ from . import entry
 from .reports import reporter
 
 _DEFAULT_ADDRESSES = {(host, 6379) for host in ("localhost", "127.0.0.1", "::1")}
+#: Audit events after which a command may have been sent. A subprocess's own are not seen.
+_REACHING_OUT = {"socket.connect", "subprocess.Popen", "os.system", "os.fork", "os.posix_spawn"}
 
 
 def _redirect(url: str) -> None:
@@ -30,6 +33,11 @@ def _redirect(url: str) -> None:
     setattr(socket.socket, "connect", redirected)
 
 
+def _audit(event: str, _: Any) -> None:
+    if event in _REACHING_OUT and ("connect",) not in reporter.actions[-1:]:
+        reporter.actions.append(("connect",))
+
+
 def _uncaught(raised: Any) -> None:
     if not isinstance(raised.exc_value, SystemExit):
         reporter.fail(raised.exc_value)
@@ -38,5 +46,6 @@ def _uncaught(raised: Any) -> None:
 def serve(job: dict[str, Any]) -> NoReturn:
     """Runs a job until it ends."""
     _redirect(job["url"])
+    sys.addaudithook(_audit)
     threading.excepthook = _uncaught
     entry.run(job["entry"])

@@ -17,7 +17,7 @@ import socket
 import sys
 from typing import Any, NoReturn
 
-from . import channel, entry, frames, real
+from . import channel, entry, frames, futures, real
 from .reports import reporter
 
 #: What nearly every process would import.
@@ -84,6 +84,7 @@ def main() -> None:
 
         stand_ins.install()
         simulated = stand_ins
+    futures.install()
     _import_libraries(libraries)
     if simulated:
         simulated.adapt_libraries()
