@@ -23,6 +23,7 @@ from ..checkers.base import verdict_of
 from ..checkers.stats import stats
 from ..client import seconds
 from ..histories.history import History
+from ..nemesis import Stack, Swarm, compile
 from ..servers import real_faults
 from ..servers.base import Cluster
 from ..servers.keyspace import Keyspace
@@ -273,7 +274,16 @@ class RealServers(Backend):
 
     def _check_supported(self, plan: _core.Plan) -> None:
         if self._refuses:
-            real_faults.check_supported(plan, self._cluster)
+            real_faults.check_supported(plan, self._cluster, self._ignored_arguments(plan))
+
+    def _ignored_arguments(self, plan: _core.Plan) -> dict[str, str]:
+        """Of the test's nemesis. What a swarm draws is no argument of the user's."""
+        parts = [] if self._test.nemesis is None else self._test.nemesis.parts()
+        given = Stack(tuple(part for part in parts if not isinstance(part, Swarm)))
+        injected = compile(given, nodes=plan.nodes, until=plan.faulty_time, time=plan.time,
+                           seed=plan.seed, processes=plan.workload.clients)
+        return real_faults.without_effect(injected.faults,
+                                          getattr(self._cluster, "fault_injection", False))
 
     def _drive(self, plan: _core.Plan, keyspace: Keyspace | None, stays: bool,
                events: list[dict]) -> Execution:
@@ -302,7 +312,7 @@ class RealServers(Backend):
         done.logs = {**gone, **cluster.logs(), **done.logs}
         done.findings.append(doubt(cluster.faults_not_held(done.faults)))
         how = ""
-        if left_out := real_faults.unsupported(done.plan, cluster):
+        if left_out := real_faults.unsupported(done.plan, cluster) | self._ignored_arguments(done.plan):
             done.findings.append(remark(f"left out: {', '.join(left_out)}"))
             how = ', unsupported="skip"'
         done.reproduce = (f"test.on({cluster.as_expression(done.plan.nodes)}, "

@@ -24,6 +24,7 @@ _DAMAGING = {"bit-rot", "misdirected-write", "wipe-and-rejoin"}
 CLUSTER_WIDE = {"partition-halves", "partition-majority-minority", "partition-isolate-leader",
                  "partition-bridge", "partition-ring", "partition-random", "membership-change",
                  "leadership-transfer", "slot-move", "app-pause", "app-kill", "app-clock"}
+_NO_VICTIM = CLUSTER_WIDE - {"partition-bridge", "leadership-transfer", "membership-change"}
 _ONE_VICTIM = {"partition-isolate-one", "one-way-loss", "disk-stall", "sync-failure", "disk-full",
                "disk-error", "crash", "restart", "pause-clock-running", "pause-clock-stopped",
                "slow-node", "reconfigured-restart", "clock-bound-violated", "wiped-under-old-name",
@@ -161,6 +162,9 @@ def fault(name: str, *, every: Seconds | None = None, at: Moments | None = None,
         refuse("lasting", f"{name} strikes and is over; for how long a fault is felt see its "
                           f"parameters: {', '.join(known).replace('-', '_') or 'none'}")
     chosen = None if targets is None else checked_targets(targets)
+    if chosen is not None and name in _NO_VICTIM and (name, chosen) != (
+            "partition-isolate-leader", "leader"):
+        refuse("targets", f"{name} has no victim that could be chosen")
     return Fault(name, schedule(every, at, random, lasting), chosen, tuple(taken))
 
 

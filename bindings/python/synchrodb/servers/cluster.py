@@ -383,6 +383,8 @@ class LocalCluster(Cluster):
 
     def accept_test(self, test: Any, plan: _core.Plan) -> None:
         wanted = server_options(dict(plan.options))
+        if getattr(test.workload, "consistency", None) == "lease":
+            wanted["reads"] = "lease"  # a Redis client cannot ask for it
         there = named(self.options)
         missing = {name: value for name, value in wanted.items() if there.get(name) != value}
         if self.started and missing:

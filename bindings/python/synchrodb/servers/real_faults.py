@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import functools
 import random as _random
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -39,7 +40,7 @@ class Disk(NamedTuple):
 #: What there is on real servers, and how; the rest of the fault table needs the simulator.
 SUPPORTED = {
     "delay": "every message of the victims' links min-us + mean-us later, in whole milliseconds",
-    "link-bias": "each link slower by a delay of its own, up to max-us",
+    "link-bias": "each link slower by a delay of its own, from min-us to max-us",
     "loss": "messages of the victims' links vanish",
     "one-way-loss": "the same, one way",
     "partition-halves": "links cut", "partition-majority-minority": "links cut",
@@ -66,6 +67,14 @@ SUPPORTED = {
 }
 #: Of the processes of an `App`, beside any cluster.
 OF_APPLICATIONS = {"app-pause": "SIGSTOP", "app-kill": "kill -9"}
+#: Parameters that real servers cannot vary, and the values that describe what they do.
+FIXED = {
+    "crash": {"while-writing-percent": (0,), "later-us": (0,)},
+    "disk-full": {"free-bytes": (0,)}, "disk-stall": {"ppm": (1_000_000,)},
+    "lost-writes": {"ppm": (1_000_000,)}, "lying-sync": {"ppm": (1_000_000,)},
+    "sync-failure": {"ppm": (1_000_000,)}, "membership-change": {"kind": (0, 1, 2)},
+    "wipe-and-rejoin": {"down-ms": ()},
+}
 
 
 def is_nature(action: Any) -> bool:
@@ -95,6 +104,30 @@ def unsupported(plan: _core.Plan, cluster: Any = None) -> dict[str, str]:
         wrong["buggify"] = "its sites are switched on in the simulator alone"
     if plan.defect:
         wrong["defect"] = "servers have no deliberate defects"
+    if plan.strategy != "fifo":
+        wrong["strategy"] = "only the simulator chooses which fiber runs next"
+    return wrong
+
+
+def without_effect(actions: Iterable[Any], loses_power: bool) -> dict[str, str]:
+    """The arguments of these faults that real servers would ignore, and why. `loses_power`:
+    whether kill -9 loses what was not synced.
+
+    >>> without_effect([_core.FaultAction(fault="disk-stall", parameters={"ppm": 5})], True)
+    {'ppm of disk-stall': 'it is always 1000000 there'}
+    """
+    wrong = {}
+    for action in actions:
+        fixed = {**FIXED.get(action.fault, {}), "power-loss": (int(loses_power),)}
+        for name, value in action.parameters.items():
+            if name in fixed and value not in fixed[name]:
+                wrong[f"{name.replace('-', '_')} of {action.fault}"] = (
+                    f"it is always {' or '.join(map(str, fixed[name]))} there" if fixed[name]
+                    else "needs the simulator")
+        if action.on or action.message:
+            wrong[f"the aim of {action.fault}"] = "needs the simulator"
+        if action.fault == "membership-change" and (action.nodes or action.target):
+            wrong["targets of membership-change"] = "the member is drawn there"
     return wrong
 
 
@@ -111,6 +144,11 @@ class Stroke:
     victims: list[int]
     serial: int
     links: Links = field(default_factory=frozenset)
+
+    @property
+    def is_aimed(self) -> bool:
+        """Whether the plan says whom it strikes."""
+        return bool(self.victims and (self.action.nodes or self.action.target))
 
     def parameter(self, name: str) -> int:
         """As the plan says, or the fault table."""
@@ -153,7 +191,7 @@ def partition(kind: str, ids: list[int], draw: _random.Random, *, one: int = 0,
         size = draw.randint(1, largest) if largest else 0
         return between(ids[:size], ids[size:])
     if kind == "partition-bridge":
-        rest = ids[:-1]
+        rest = [other for other in ids if other != (one or ids[-1])]
         return between(rest[:len(rest) // 2], rest[len(rest) // 2:])
     # Itself and so many neighbours on either side are the smallest majority that is symmetric.
     reach = (count // 2 + 1) // 2
@@ -161,9 +199,10 @@ def partition(kind: str, ids: list[int], draw: _random.Random, *, one: int = 0,
                      if i != j and min((j - i) % count, (i - j) % count) > reach)
 
 
-def check_supported(plan: _core.Plan, cluster: Any = None) -> None:
-    """Raises `Unsupported`, naming what of a plan cannot be had on real servers."""
-    wrong = unsupported(plan, cluster)
+def check_supported(plan: _core.Plan, cluster: Any = None,
+                    more: Mapping[str, str] | None = None) -> None:
+    """Raises `Unsupported`, naming what of a plan cannot be had on real servers, and `more`."""
+    wrong = {**unsupported(plan, cluster), **(more or {})}
     if wrong:
         named = "; ".join(f"{name}: {why}" for name, why in wrong.items())
         servers = "real servers" if cluster is None else f"real servers of {type(cluster).__name__}"
@@ -188,7 +227,9 @@ def wanted_link(active: list[Stroke], source: int, target: int, *, bias: float) 
         if fault == "delay":
             delay_us = each.parameter("min-us") + each.parameter("mean-us")
         elif fault == "link-bias":
-            delay_us += bias * each.parameter("max-us")
+            if not each.parameter("among") or {source, target} <= set(each.victims):
+                least = min(each.parameter("min-us"), most := each.parameter("max-us"))
+                delay_us += least + bias * (most - least)
         elif fault == "loss":
             arrives *= 1 - each.parameter("ppm") / 1e6
         elif fault == "one-way-loss":

@@ -328,6 +328,8 @@ class RealNemesis:
             follow = stroke.parameter("follow-ms") / 1000
             if follow:
                 self._after(max(follow, 0.1), lambda: self._follow(stroke.serial, one, follow))
+        if kind == "partition-bridge" and not stroke.is_aimed:
+            one = 0
         percent = stroke.parameter("percent") if kind == "partition-random" else 0
         stroke.links = partition(kind, ids, self._draw, one=one, percent=percent)
         return bool(stroke.links)
@@ -360,7 +362,8 @@ class RealNemesis:
     def _transfer(self, stroke: Stroke) -> bool:
         leader = self._cluster.leader_or_none()
         if leader is not None:
-            self._cluster.nodes[leader].administration(10).transfer_leader(0)
+            self._cluster.nodes[leader].administration(10).transfer_leader(
+                stroke.victims[0] if stroke.is_aimed and stroke.victims[0] != leader else 0)
         return leader is not None
 
     def _move_slots(self, stroke: Stroke) -> bool:

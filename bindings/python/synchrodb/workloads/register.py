@@ -8,6 +8,12 @@ from dataclasses import dataclass
 from ..generators import mix
 from .base import Workload, completed, completed_read, failed, read, write
 
+_BEHAVIOUR = ("operations", "generator", "final_generator", "invoke", "checker", "_key", "_read")
+
+
+class _Default(int):
+    """A number that nobody chose."""
+
 
 @dataclass(frozen=True)
 class Register(Workload):
@@ -65,8 +71,10 @@ class Register(Workload):
 
     @property
     def builtin(self):
-        """C++ has it, but for reads of another consistency."""
-        if self.scripted or self.consistency != "linearizable":
+        """C++ has it, unless an argument or a subclass asks for what only this code does."""
+        ours = CasRegister if isinstance(self, CasRegister) else Register
+        changed = any(getattr(type(self), name) is not getattr(ours, name) for name in _BEHAVIOUR)
+        if changed or self.scripted or self.consistency != "linearizable":
             return None
         return {"name": self.name, "keys": self.keys, "rate": self.rate, "clients": self.clients}
 
@@ -75,12 +83,20 @@ class Register(Workload):
 class CasRegister(Register):
     """Reads, writes, and compare-and-set among a few values, as in Jepsen's first tests.
 
-    >>> CasRegister(scripted=True).builtin is None
-    True
+    ``values``: how many. Giving it implies ``scripted``, since the workload of C++ never writes a
+    value twice.
+
+    >>> CasRegister(scripted=True).builtin, CasRegister(values=2).builtin
+    (None, None)
     """
 
-    values: int = 5
+    values: int = _Default(5)
     name = "cas-register"
+
+    def __post_init__(self):
+        super().__post_init__()
+        if not isinstance(self.values, _Default):
+            object.__setattr__(self, "scripted", True)
 
     def operations(self):
         """Reads, writes and compare-and-sets, as many of each."""
