@@ -27,7 +27,7 @@ from .keyspace import Keyspace
 from .node import ProxiedNode
 from .node_group import NodeGroup
 from .processes import is_taken, quiet_ports, wait_until
-from .proxy import Proxy
+from .proxy import LISTEN_HOST, Proxy
 from .real_faults import Link
 from .resp import Session
 from .roaming import NodeClient, RoamingClient
@@ -451,7 +451,9 @@ class Cluster(NodeGroup):
         return self._faults.refusal(action)
 
     def accept_test(self, test: Any, plan: _core.Plan) -> None:
-        """Takes a test's options, or refuses them."""
+        """Before a run: takes a test's options, or refuses them."""
+        if self._proxy is not None:
+            self._proxy.struck, self._proxy.bypassed = set(), set()
         if test.options:
             raise _core.Unsupported(f"options: {', '.join(test.options)} of the test are "
                                     f"SynchroDB's; give {type(self).__name__} its own options")
@@ -489,12 +491,22 @@ class Cluster(NodeGroup):
 
     def faults_not_held(self, faults: Mapping[str, Mapping[str, int]]) -> str:
         """Why a run with these fault counts proves nothing; empty if it does."""
-        bypassed = self._proxy is not None and not self._proxy.used and len(self.nodes) > 1
-        if bypassed and any(count["applied"] and self._faults.needs_proxy(name)
-                            for name, count in faults.items()):
+        proxy = self._proxy
+        if proxy is None or len(self.nodes) < 2 or not any(
+                count["applied"] and self._faults.needs_proxy(name)
+                for name, count in faults.items()):
+            return ""
+        if not proxy.used:
             return ("no node connected to another's advertised address, so the network faults "
                     "had no effect")
-        return ""
+        reasons = [f"node {source} reached node {target} at {LISTEN_HOST}, not at its advertised "
+                   "address, so the network faults of that link had no effect"
+                   for source, target in sorted(proxy.bypassed)]
+        # Short connections may pass between two polls, but such a node is never seen at the proxy.
+        return "\n".join(reasons or [
+            f"node {node} had no connection with another through an advertised address, so the "
+            "network faults of its links had no effect"
+            for node in sorted(proxy.struck - proxy.relayed)])
 
     def as_expression(self, nodes: int) -> str:
         """Python code that makes such a cluster."""

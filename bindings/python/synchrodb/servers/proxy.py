@@ -5,6 +5,9 @@ proxy listens there, and asks the kernel which node's process made each connecti
 privilege, no namespace and no help from the server.
 
 TCP never loses the middle of a stream, so a cut link holds its bytes until it is healed.
+
+A node that dials a peer at `LISTEN_HOST` evades the faults. While a link has one, the proxy looks
+for such connections.
 """
 
 from __future__ import annotations
@@ -17,13 +20,14 @@ from collections.abc import Callable, Coroutine, Mapping
 from typing import Any
 
 from .real_faults import Link
-from .sockets import has_socket, socket_inode
+from .sockets import connections_to, has_socket, socket_inode
 
 LISTEN_HOST, ADVERTISED_HOST = "127.0.0.2", "127.0.0.1"
 
 # Senders that are no known node. A client suffers no fault. A sender that closed its socket before
 # the proxy could ask may be any node, so it suffers the faults of all.
 _CLIENT, _UNKNOWN = 0, -1
+_BYPASS_POLL_SECONDS = 0.05
 _CHUNK_BYTES, _MAX_CHUNKS = 1 << 16, 256
 
 _Chunks = asyncio.Queue[tuple[float, bytes]]  # when each was sent; an empty one ends the stream
@@ -40,20 +44,31 @@ class Proxy:
         self._changed = asyncio.Event()
         #: Whether a node has ever connected to another one through the proxy.
         self.used = False
+        #: The nodes that have had a connection with another one through the proxy.
+        self.relayed: set[int] = set()
+        #: The nodes of the links that have had a fault, and the links (from, to) that evaded one.
+        self.struck: set[int] = set()
+        self.bypassed: set[tuple[int, int]] = set()
+        self._nodes_by_port: dict[int, int] = {}
+        self._owners: dict[int, int] = {}  # of the sockets that dial LISTEN_HOST, by inode
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="proxy", daemon=True)
         self._thread.start()
+        self._loop.call_soon_threadsafe(self._spawn, self._watch_for_bypasses())
 
     def listen(self, node_id: int, port: int) -> None:
         """Relays this port to a node. `OSError` if it is taken."""
         listener = socket.create_server((ADVERTISED_HOST, port))
         listener.setblocking(False)
         self._listeners.append(listener)
+        self._nodes_by_port[port] = node_id
         self._loop.call_soon_threadsafe(self._spawn, self._accept(listener, node_id, port))
 
     def set_link(self, source: int, target: int, link: Link) -> None:
         """Cuts, delays or heals one direction, at once."""
         self._links = {**self._links, (source, target): link}  # the loop may be reading the old one
+        if link != Link():
+            self.struck |= {source, target}
         self._loop.call_soon_threadsafe(self._wake)
 
     def close(self) -> None:
@@ -99,6 +114,30 @@ class Proxy:
                 async with asyncio.timeout(None if link.drop else left):
                     await self._changed.wait()
 
+    async def _watch_for_bypasses(self) -> None:
+        while True:
+            changed = self._changed
+            if any(link != Link() for link in self._links.values()):
+                with contextlib.suppress(OSError):  # a process that hides its sockets
+                    self._note_bypasses()
+                await asyncio.sleep(_BYPASS_POLL_SECONDS)
+            else:
+                await changed.wait()
+
+    def _note_bypasses(self) -> None:
+        targets = {inode: self._nodes_by_port[port]
+                   for inode, port in connections_to(LISTEN_HOST).items()
+                   if port in self._nodes_by_port}
+        processes = self._processes() if targets.keys() - self._owners.keys() else {}
+        self._owners = {
+            inode: self._owners[inode] if inode in self._owners else next(
+                (node for node, pids in processes.items() if has_socket(pids, inode)), _CLIENT)
+            for inode in targets}
+        for inode, target in targets.items():
+            source = self._owners[inode]
+            if (self._link(source, target), self._link(target, source)) != (Link(), Link()):
+                self.bypassed.add((source, target))
+
     # ---- Connections.
 
     async def _accept(self, listener: socket.socket, target: int, port: int) -> None:
@@ -109,7 +148,9 @@ class Proxy:
                 await asyncio.sleep(0.1)
                 continue
             source = self._sender(address, port)
-            self.used = self.used or source not in (_CLIENT, target)
+            if source not in (_CLIENT, target):
+                self.used = True
+                self.relayed |= {source, target}
             self._spawn(self._relay(near, source, target, port))
 
     def _sender(self, address: tuple[str, int], port: int) -> int:
