@@ -59,6 +59,17 @@ def remark(words: str) -> Finding:
     return Finding("ok", detail=words)
 
 
+def excused(finding: Finding | None, reason: str) -> Finding | None:
+    """A violation as unknown, if there is a reason to blame the tester for it instead.
+
+    >>> excused(Finding("violation", "liveness", detail="no reply"), "the tester lagged").detail
+    'the tester lagged\\nThat may explain a violation of liveness: no reply'
+    """
+    if finding is None or finding.verdict != "violation" or not reason:
+        return finding
+    return unknown(reason, f"That may explain a violation of {finding.violated}: {finding.detail}")
+
+
 def of_world(result: _core.RunResult) -> Finding:
     """What the simulator's oracles and checkers have found."""
     return Finding(result.verdict, result.violated, detail=result.detail)

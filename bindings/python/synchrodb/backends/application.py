@@ -19,7 +19,7 @@ from ..guests.children import zygote_for
 from ..guests.programs import name_of
 from ..histories.history import History
 from ..nemesis.applications import APP_SWARM_FAULTS
-from ..verdict import unknown
+from ..verdict import excused, unknown
 from .base import Backend, Execution, State
 from .needs import need
 
@@ -63,6 +63,7 @@ class Application(Backend):
         if result.verdict != "ok" and not idle or finding is None:
             finding = unknown("the simulated cluster failed, not the program",
                               f"{result.violated}: {result.detail}")
+        finding = excused(finding, _refused_command(events))
         history = History(events=[{"index": index, **event}
                                   for index, event in enumerate(history_events(events))])
         explainer = functools.partial(AppExplanation, events=events,
@@ -90,6 +91,18 @@ class Application(Backend):
 
     def difference(self, run: Any, other: Any) -> str:
         return difference(run, other)
+
+
+def _refused_command(events: list[Event]) -> str:
+    """The first command that the program's own Redis might have taken, in words; or empty."""
+    for event in events:
+        reply = event.reply if event.error and event.reply else ""
+        where = endings.place(event.site)
+        if not event.is_handshake and any(words in reply for words in endings.NOT_OFFERED):
+            return f"the server does not offer a command: {event.words[0].upper()} at {where}"
+        if event.is_handshake and (reply.startswith("WRONGPASS") or "any password" in reply):
+            return f"the simulated server does not have the program's user or password, at {where}"
+    return ""
 
 
 def difference(run: Any, other: Any) -> str:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .. import _core
-from ..verdict import conclude, remark
+from ..verdict import conclude, excused, remark
 from .base import SAMPLE_EVERY, Execution, State
 from .needs import need
 from .protocol import ProtocolNodes
@@ -14,6 +14,10 @@ from .scripted import Scripted
 
 #: Final reads need more than the default, since they wait for recovery first.
 _FINAL_PHASE = {"final-phase-ms": 40_000}
+#: Seconds by which the tester may fall behind a program in real time. With more, the program's
+#: timeouts fire without a fault, and these properties say nothing of it.
+_MAX_LAG = 0.5
+_OF_TIMING = ("availability", "liveness", "node-exit", "node-flood", "node-hang")
 
 
 @dataclass(frozen=True)
@@ -35,6 +39,8 @@ class MaelstromNodes(Scripted):
             done = self._relays(session).execute(_with_final_phase(plan), **record)
         done.plan = done.plan.replace(options=plan.options)
         done.logs, done.peer_messages = session.logs_by_name(), session.peer_messages
+        done.findings = [excused(each, _excuse(session, each.violated))
+                         for each in done.findings if each]
         found = conclude(done.findings)
         if found.verdict == "unknown" or found.violated in ("liveness", "availability"):
             done.findings.append(remark(session.unanswered()))
@@ -57,6 +63,15 @@ class MaelstromNodes(Scripted):
 
     def own_code(self, verdict: str) -> list[Any]:
         return []  # a second run would start all processes again
+
+
+def _excuse(session: Any, violated: str) -> str:
+    lag = max(session.lags.values(), default=0)
+    if violated in _OF_TIMING and lag > _MAX_LAG:
+        return f"the tester fell {lag:.1f} s behind real time"
+    if violated == "node-hang" and session.blocked:
+        return "a node waits for something outside the simulator, or the machine is too busy"
+    return ""
 
 
 def _with_final_phase(plan: _core.Plan) -> _core.Plan:

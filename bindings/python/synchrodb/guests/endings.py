@@ -13,7 +13,7 @@ from .python import frames
 from .python.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
-_NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
+NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
 
 
 class Sources:
@@ -91,7 +91,8 @@ def _uncaught(sources: Sources, lane: str, ending: dict[str, Any]) -> Finding:
     site = frames.site_in(reversed(last["frames"])) or ending["site"]
     cause = f"{last['type']} at {place(site)}"
     told = f"In {lane}:\n{sources.traceback(ending['chain'])}"
-    if last["type"] == "ResponseError" and any(words in last["message"] for words in _NOT_OFFERED):
+    if any(each["type"] == "ResponseError" and words in each["message"]
+           for each in ending["chain"] for words in NOT_OFFERED):
         return unknown(f"the server does not offer a command: {cause}", told)
     message = "".join(last["message"].splitlines()[:1])[:200]
     return Finding("violation", f"app-{ending['kind']}", cause,

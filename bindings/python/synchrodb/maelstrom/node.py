@@ -14,7 +14,7 @@ from .. import _core
 from ..guests.python.stdio import MAX_STEP_BYTES
 from ..protocol import Nodes, Protocol
 from .clients import DEST, SRC, Body, MaelstromWorkload, node_name
-from .processes import MAX_LOG_BYTES, Broken, Process
+from .processes import MAX_LOG_BYTES, Blocked, Broken, Process
 from .services import services
 
 #: The client that sends `init` and `topology`.
@@ -70,6 +70,10 @@ class Session:
         self.requests: dict[tuple[str, int], _Request] = {}
         self.msg_ids: collections.Counter[str] = collections.Counter()
         self.peer_messages = 0
+        #: By node, how many seconds virtual time has fallen behind real time since clients began.
+        self.lags: dict[int, float] = collections.defaultdict(float)
+        #: Whether the run ended because a process was `Blocked`.
+        self.blocked = False
         #: Why the program cannot run here at all.
         self.error: Exception | None = None
         #: By node, the standard error of its processes that have ended, and its last output.
@@ -180,6 +184,7 @@ class Node(Protocol):
                 action()
         except Broken as broken:
             self.session.end(self.node)
+            self.session.blocked |= isinstance(broken, Blocked)
             detail = f"{_named(self.node)} {broken}{self.session.output_of(self.node)}"
             self._effects[:] = [("fail", broken.violated, detail.encode(errors="backslashreplace"))]
         except (_core.Error, OSError) as error:
@@ -211,6 +216,8 @@ class Node(Protocol):
             self._inbox.clear()
             output, self._deadline, broken = self._process.step(
                 now, round(self.wall * 1e9), "".join(lines).encode())
+            if self.session.msg_ids:  # before that, nodes wait for each other to start
+                self.session.lags[self.node] += self._process.lag
             self._take(output)
             if broken is not None:
                 raise broken

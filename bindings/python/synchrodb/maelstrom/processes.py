@@ -58,8 +58,12 @@ def _exited(code: int) -> Broken:
                   f"was ended by a signal: {signal.strsignal(-code)}")
 
 
-def _blocked(seconds: float) -> Broken:
-    return Broken("node-hang", f"was blocked for {seconds:g} s of real time")
+class Blocked(Broken):
+    """A process in virtual time neither answers nor computes. The simulator may lack what it waits
+    for, or the machine may be too busy to run it."""
+
+    def __init__(self, seconds: float) -> None:
+        super().__init__("node-hang", f"was blocked for {seconds:g} s of real time")
 
 
 def _cpu_seconds(pids: list[int]) -> float:
@@ -73,6 +77,9 @@ def _cpu_seconds(pids: list[int]) -> float:
 
 class Process:
     """A program that runs a step at a time. Times are nanoseconds on the node's clocks."""
+
+    #: In real time: by how many seconds the tester was late for the last step, for good.
+    lag = 0.0
 
     def step(self, now: int, wall: int, data: bytes) -> Step:
         """Gives it input, and lets it run."""
@@ -109,7 +116,7 @@ class PythonProcess(Process):
         limit = 3 * self._app.cpu_limit + _MAX_BLOCKED
         answer = self._child.receive(limit)
         if answer is None:
-            return Step(b"", None, _blocked(limit))
+            return Step(b"", None, Blocked(limit))
         actions, deadline, ending = answer
         written = {action[0]: action[1] for action in actions}
         self._log += written.get(2, b"")
@@ -219,7 +226,7 @@ class NodeJsProcess(_Piped):
         if computed > self._cpu_limit:
             return Broken("node-hang", f"computed for {self._cpu_limit:g} s without waiting")
         limit = 3 * self._cpu_limit + _MAX_BLOCKED
-        return _blocked(limit) if elapsed > limit else None
+        return Blocked(limit) if elapsed > limit else None
 
 
 class RealProcess(_Piped):
@@ -241,7 +248,8 @@ class RealProcess(_Piped):
             due = self._last[1] + (now - self._last[0]) / 1e9
             time.sleep(max(0, due - time.monotonic()))
             broken = self._exchange(output, 0)
-        self._last = now, max(due, time.monotonic() - _MAX_CATCH_UP)
+        self.lag = max(0, time.monotonic() - _MAX_CATCH_UP - due)
+        self._last = now, due + self.lag
         busy = data or output or self._unsent
         self._interval = _FIRST_POLL_NS if busy else min(self._interval * 2, _LAST_POLL_NS)
         return Step(bytes(output), now + self._interval, broken)

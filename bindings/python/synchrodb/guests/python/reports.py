@@ -50,6 +50,8 @@ class Reporter:
         innermost = chain[-1]["frames"][-1:]
         if innermost and frames.is_guest(innermost[0][0]) and not isinstance(error, _IMITATED):
             self.end("internal", chain=chain)
+        if _is_lacking_in_stand_in(error):
+            self.end("internal", chain=chain)
         if isinstance(error, ImportError):
             self.end("unloadable", chain=chain)
         if self.post_mortem is not None:
@@ -61,6 +63,14 @@ class Reporter:
         if self.descriptor is None:
             raise PermissionError(f"{what} is not available in the simulator")
         self.end("refused", what=what)
+
+
+def _is_lacking_in_stand_in(error: BaseException) -> bool:
+    """Whether the program has asked an object of the simulator's for an attribute that it lacks.
+    Python raises that in the caller's frame. A typo looks the same, so nothing can be said."""
+    if not isinstance(error, AttributeError) or error.obj is None:
+        return False
+    return type(error.obj).__module__.startswith(f"{__package__}.")
 
 
 def whereabouts() -> tuple[str, frames.Frame | None]:

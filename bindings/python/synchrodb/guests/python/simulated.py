@@ -47,9 +47,11 @@ def adapt_libraries() -> None:
             setattr(getattr(sys.modules[module], name), "__hash__", threads.numbered_hash)
 
 
-def _audit(event: str, _: Any) -> None:
+def _audit(event: str, arguments: Any) -> None:
     if event in _REFUSED:
         reporter.refuse(event.removesuffix(".__new__"))
+    if event == "open" and str(arguments[0]).startswith(f"/proc/{os.getpid()}/"):
+        reporter.refuse("reading /proc by the process's id, which is made up,")
 
 
 def _refuse_the_rest() -> None:
