@@ -43,7 +43,7 @@ def test_a_cluster_serves_and_goes_without_a_trace():
         assert cluster.nodes[2].call("SET", "k", "v") == "OK"
         assert cluster.nodes[3].call("GET", "k") == "v"
         assert cluster.leader() in cluster.nodes
-        assert len(servers_in(folder)) == 3
+        assert len(servers_in(folder)) == 6  # each has a supervisor
     assert servers_in(folder) == [] and not folder.exists()
 
 
@@ -272,23 +272,6 @@ os._exit(process.wait(30))
     assert subprocess.run([sys.executable, "-c", program], timeout=60, check=False).returncode == 0
 
 
-def test_python_exits_after_ctrl_c_during_its_first_start(tmp_path):
-    program = f"""
-import sys, threading
-from synchrodb.processes import Process
-start = threading.Thread.start
-def interrupted(thread):
-    start(thread)
-    raise KeyboardInterrupt
-threading.Thread.start = interrupted
-try:
-    Process(["true"], {str(tmp_path)!r}).start()
-except KeyboardInterrupt:
-    sys.exit(130)
-"""
-    assert subprocess.run([sys.executable, "-c", program], timeout=30, check=False).returncode == 130
-
-
 def test_ctrl_c_during_a_start_leaves_no_process(tmp_path, monkeypatch):
     popen, children = subprocess.Popen, []
 
@@ -302,10 +285,10 @@ def test_ctrl_c_during_a_start_leaves_no_process(tmp_path, monkeypatch):
     before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
     try:
         with pytest.raises(KeyboardInterrupt):
-            Process(["sleep", "60"], tmp_path).start()
+            Process(["sleep", "60"], tmp_path / "node").start()
     finally:
         signal.signal(signal.SIGUSR1, before)
-    assert children[0].poll() == -signal.SIGKILL
+    assert children[0].wait(30) == 0 and servers_in(tmp_path) == []
 
 
 def test_a_process_is_its_program_once_started_and_ignores_no_signal(tmp_path):

@@ -22,6 +22,7 @@ import threading
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import IO
 
 #: A log file is rotated at this size, and one older file is kept.
 MAX_LOG_BYTES = 2 << 20
@@ -52,7 +53,10 @@ def _signal_descendants(pid: int, number: int) -> None:
 
 
 class Supervised:
-    """The programs of one node, which live and die together. Used like `processes.Process`."""
+    """The programs of one node, which live and die together."""
+
+    #: Whether only the end of their output is kept, in `LOG` and `OLDER_LOG`.
+    bounded_log = True
 
     def __init__(self, commands: Sequence[Sequence[object]], folder: Path,
                  environment: Mapping[str, str] | None = None) -> None:
@@ -61,6 +65,7 @@ class Supervised:
         self._environment = dict(environment or {})
         self._supervisor: subprocess.Popen[bytes] | None = None
         self._exit_code: int | None = None
+        self._first_pid = 0
         self._spawning, self._reading = threading.Lock(), threading.Lock()
 
     @property
@@ -70,21 +75,40 @@ class Supervised:
 
     def start(self) -> None:
         """Returns once all programs run. `OSError` if one cannot be executed."""
-        order = json.dumps([os.getpid(), self.commands, self._environment])
-        with self._reading:
-            with self._spawning, open(self.folder / LOG, "ab") as log:
+        order = [os.getpid(), self.commands, self._environment, self.bounded_log]
+        try:
+            with self._reading:
+                report = self._spawn(order)
+                started = json.loads(report.readline() or "0")
+                # To a forked copy of the tester, a running supervisor looks like one that ended.
+                os.set_blocking(report.fileno(), False)
+            if isinstance(started, list):
+                raise OSError(*started)
+        except BaseException:
+            self.kill()
+            raise
+        self._first_pid = started
+
+    def _spawn(self, order: list[object]) -> IO[bytes]:
+        """Starts the supervisor; returns its reports. It starts nothing before it has its order,
+        so one whose `Popen` is lost to Ctrl-C just ends."""
+        reading, writing = os.pipe()
+        with open(writing, "wb") as orders:
+            with (open(reading, "rb") as theirs, self._spawning,
+                  open(self.folder / LOG, "ab") as log):
                 # In a session of its own: Ctrl-C reaches only the tester, which stops the nodes.
                 self._supervisor = subprocess.Popen(
-                    [sys.executable, "-I", "-S", __file__, order], cwd=self.folder, bufsize=0,
-                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
-                    start_new_session=True)
-            assert self._supervisor.stdout is not None
-            error = json.loads(self._supervisor.stdout.readline() or "null")
-            # To a forked copy of the tester, a running supervisor looks like one that has ended.
-            os.set_blocking(self._supervisor.stdout.fileno(), False)
-        if error:
-            self.kill()
-            raise OSError(*error)
+                    [sys.executable, "-I", "-S", __file__], cwd=self.folder, bufsize=0,
+                    stdin=theirs, stdout=subprocess.PIPE, stderr=log, start_new_session=True)
+                self._exit_code = None
+            orders.write(json.dumps(order).encode() + b"\n")
+        assert self._supervisor.stdout is not None
+        return self._supervisor.stdout
+
+    @property
+    def pid(self) -> int:
+        """The id of the first program."""
+        return self._first_pid
 
     @property
     def pids(self) -> list[int]:
@@ -144,7 +168,7 @@ class Supervised:
 
 
 class _Supervisor:
-    """The other side. It prints two lines: the error of starting or null, then the exit code."""
+    """The other side. It prints the first program's id or an error, then the exit code."""
 
     def __init__(self, tester: int) -> None:
         self._tester = tester
@@ -158,16 +182,19 @@ class _Supervisor:
         signal.pthread_sigmask(signal.SIG_SETMASK, [])
         self._programs: dict[int, subprocess.Popen[bytes]] = {}
 
-    def start(self, commands: list[list[str]], environment: dict[str, str]) -> None:
+    def start(self, commands: list[list[str]], environment: dict[str, str],
+              bounded_log: bool) -> int:
         # A user's settings (ETCD_NAME …) are not for these servers.
         inherited = {name: value for name, value in os.environ.items()
                      if not name.startswith(("ETCD_", "SYNCHRODB_"))}
+        output = self._output_end if bounded_log else sys.stderr.fileno()
         for command in commands:
             program = subprocess.Popen(
-                command, env={**inherited, **environment}, stdout=self._output_end,
-                stderr=self._output_end,
+                command, env={**inherited, **environment}, stdin=subprocess.DEVNULL, stdout=output,
+                stderr=output,
                 preexec_fn=lambda: self._libc.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL))
             self._programs[program.pid] = program
+        return next(iter(self._programs), 0)
 
     def watch(self) -> int:
         """Returns an exit code when the node is to end. After SIGTERM, every program may finish."""
@@ -225,19 +252,20 @@ def _report(value: object) -> None:
 
 
 def _main(order: str) -> None:
-    tester, commands, environment = json.loads(order)
+    tester, *programs = json.loads(order)
     supervisor = _Supervisor(tester)
     try:
         try:
-            supervisor.start(commands, environment)
+            _report(supervisor.start(*programs))
         except OSError as error:
             _report([error.errno, error.strerror, error.filename])
             return
-        _report(None)
         _report(supervisor.watch())
     finally:
         supervisor.end()
 
 
 if __name__ == "__main__":
-    _main(sys.argv[1])
+    if line := sys.stdin.readline():
+        _main(line)
+    os._exit(0)  # whoever waits for the node's end need not wait for Python's
