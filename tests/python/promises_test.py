@@ -3,6 +3,7 @@
 import dataclasses
 import functools
 import importlib
+import math
 import os
 import pkgutil
 import random
@@ -292,6 +293,22 @@ def test_what_a_live_nemesis_began_strikes_once_in_the_saved_plan(tmp_path):
     entry = sdb.Store(tmp_path).save(run)
     for again in entry.replay(), Violations().run(test, plan=entry.path), sdb.simulate(run.plan):
         assert (again.history, again.faults, again.detail) == (run.history, run.faults, "")
+
+
+# ---- A run suffers only the faults that it lists.
+
+
+@each_backend
+def test_without_a_nemesis_no_machine_stops(name):
+    test = make(name)
+    for seed in range(6 if BACKENDS[name].run is simulated else 1):
+        run = BACKENDS[name].run(test, seed)
+        assert run.ok and "faults that struck: none" in run.tested
+        assert run.plan.faults == () and run.intervals == []
+        # The simulator ends each process after the last operation.
+        end = max((event["time"] for event in run.history), default=math.inf)
+        events = {row["event"] for row in run.trace if row["time"] < end}
+        assert not events & {"power-lost", "killed", "paused"}, seed
 
 
 # ---- An argument has its effect in both worlds, or is refused.
