@@ -10,10 +10,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import _core
-from . import endings
-from .app import App, name_of
-from .children import Child, Zygote
-from .endings import Finding
+from ..guests import endings
+from ..guests.children import Child, Zygote
+from ..guests.programs import name_of
+from ..verdict import Finding, unknown
+from .app import App
 from .fault_words import fault_words, parameter
 from .transcript import Conversation, Event
 
@@ -25,6 +26,9 @@ _BETWEEN_LOOKS = _SECOND // 20
 _TIMEOUTS_TO_SETTLE = 4
 #: Seconds of real time. A process that neither answers nor uses the CPU waits outside the run.
 _MAX_SILENCE = 120.0
+NOTHING_TESTED = unknown(
+    "nothing was tested: the program had no command answered",
+    "Does it only define a function that nothing calls, or talk to another server?")
 
 
 def process_names(app: App) -> list[str]:
@@ -93,6 +97,7 @@ class Driver:
         yield from self._await_cluster(self._plan.nodes)
         if app.setup is not None:
             yield from self._run([_Process("setup", app.setup, 0)])
+        of_setup = len(self.events)
         if self.finding is None:
             self._host.begin_faults()
             yield from self._sleep(1)  # faults at time 0 come first
@@ -103,7 +108,9 @@ class Driver:
             yield from self._sleep(election * _TIMEOUTS_TO_SETTLE if self._cluster_struck else 1)
             yield from self._await_cluster(1)
             yield from self._run([_Process("check", app.check, 0)])
-        self.finding = self.finding or Finding("ok")
+        answered = any(event.reply is not None and not event.is_handshake
+                       for event in self.events[of_setup:])
+        self.finding = self.finding or (Finding("ok") if answered else NOTHING_TESTED)
 
     def _sleep(self, nanoseconds: int) -> Iterator[int]:
         until = self._now + nanoseconds
@@ -114,7 +121,7 @@ class Driver:
         limit = self._now + max(round(self._plan.time * _SECOND), 15 * _SECOND)
         while len(ready := self._host.ready_nodes()) < nodes:
             if self._now >= limit:
-                self.finding = endings.unknown("the cluster did not become ready")
+                self.finding = unknown("the cluster did not become ready")
                 return
             yield self._now + _BETWEEN_LOOKS
         self._nodes.update(ready)
@@ -148,7 +155,7 @@ class Driver:
         sources = endings.Sources(self._app)
         if stuck:
             return endings.deadlock(sources, stopped)
-        return endings.unknown(
+        return unknown(
             f"the program did not end within the time limit of {self._plan.time:g} s",
             "\n".join(endings.waiting_lines(sources, *each) for each in stopped.items()))
 
@@ -170,7 +177,7 @@ class Driver:
         process.child.send((self._now, sum(process.clock_offsets.values()), news))
         answer = process.child.receive(None if self._app.debug else _MAX_SILENCE)
         if answer is None:
-            self.finding = endings.unknown(
+            self.finding = unknown(
                 "the program waits for something outside the simulator",
                 f"{process.name} was silent for {_MAX_SILENCE:g} s of real time")
             return

@@ -11,10 +11,10 @@ from collections.abc import Callable
 from typing import Any, NamedTuple, NoReturn
 
 from .. import _core
-from ..apps.guest.stdio import MAX_STEP_BYTES
-from ..protocol import Protocol
+from ..guests.python.stdio import MAX_STEP_BYTES
+from ..protocol import Nodes, Protocol
 from .clients import DEST, SRC, Body, MaelstromWorkload, node_name
-from .processes import MAX_LOG_BYTES, Broken, Process
+from .processes import MAX_LOG_BYTES, Blocked, Broken, Process
 from .services import services
 
 #: The client that sends `init` and `topology`.
@@ -59,7 +59,10 @@ class Session:
 
     def __init__(self, spawn: Callable[[int, int], Process], workload: Any, nodes: int,
                  max_rate: int) -> None:
-        self.workload = workload if isinstance(workload, MaelstromWorkload) else None
+        self.workload = (workload.for_run(nodes) if isinstance(workload, MaelstromWorkload)
+                         else None)
+        #: The workload that this run plays: Maelstrom's, or one of the user's own.
+        self.clients = self.workload or workload
         self.max_rate = max_rate
         self.indexes = {node_name(index): index for index in range(nodes)}
         self.services = services()
@@ -67,6 +70,10 @@ class Session:
         self.requests: dict[tuple[str, int], _Request] = {}
         self.msg_ids: collections.Counter[str] = collections.Counter()
         self.peer_messages = 0
+        #: By node, how many seconds virtual time has fallen behind real time since clients began.
+        self.lags: dict[int, float] = collections.defaultdict(float)
+        #: Whether the run ended because a process was `Blocked`.
+        self.blocked = False
         #: Why the program cannot run here at all.
         self.error: Exception | None = None
         #: By node, the standard error of its processes that have ended, and its last output.
@@ -74,6 +81,10 @@ class Session:
         self.printed: dict[int, collections.deque[bytes]] = {}
         self._spawn, self._numbers = spawn, itertools.count()
         self._processes: dict[int, Process] = {}
+
+    def nodes(self) -> Nodes:
+        """The simulator's nodes, which relay to the processes."""
+        return _Relays(self)
 
     def start(self, index: int, seed: int) -> Process:
         """Starts a node's process, after ending its last one."""
@@ -87,6 +98,11 @@ class Session:
         if index in self._processes:
             log = self.logs.get(index, b"") + self._processes.pop(index).end()
             self.logs[index] = log[-MAX_LOG_BYTES:]
+
+    def logs_by_name(self) -> dict[str, str]:
+        """Each node's standard error, by the programs' name for it."""
+        return {node_name(index): log.decode(errors="replace")
+                for index, log in sorted(self.logs.items())}
 
     def output_of(self, index: int) -> str:
         """The last lines of a process that has ended."""
@@ -102,16 +118,31 @@ class Session:
         counts = collections.Counter(each.node.node for each in self.requests.values())
         for index, count in counts.most_common(1):
             first = next(each.body for each in self.requests.values() if each.node.node == index)
-            return (f"\n{_named(index)} left {count:,} of its requests unanswered, first "
+            return (f"{_named(index)} left {count:,} of its requests unanswered, first "
                     f"{_shown(json.dumps(first).encode())}{self.output_of(index)}")
         return ""
 
 
+class _Relays(Nodes):
+    """Gives each `Node` its session."""
+
+    def __init__(self, session: Session) -> None:
+        super().__init__(Node, len(session.indexes))
+        self._session = session
+
+    def fresh(self, nodes: int) -> Nodes:
+        return _Relays(self._session)
+
+    def _new_instance(self) -> Protocol:
+        node = Node()
+        node.session = self._session
+        return node
+
+
 class Node(Protocol):
-    """One life of a node. Each run makes a subclass that has its `session`."""
+    """One life of a node."""
 
     session: Session
-    _effects: list[Any]
 
     def on_start(self) -> None:
         self._name = node_name(self.node)
@@ -125,7 +156,7 @@ class Node(Protocol):
         #: Requests that wait until the node is set up.
         self._held: list[tuple[str, Body]] = []
         init = {"type": "init", "node_id": self._name, "node_ids": list(self.session.indexes)}
-        more = self.session.workload._setup() if self.session.workload else []
+        more = self.session.workload.setup_requests() if self.session.workload else []
         self._setup = [{**body, "msg_id": number} for number, body in enumerate([init, *more], 1)]
         self._ticks = 0
         self._inbox = [(_SETUP_CLIENT, self._setup[0])]
@@ -153,6 +184,7 @@ class Node(Protocol):
                 action()
         except Broken as broken:
             self.session.end(self.node)
+            self.session.blocked |= isinstance(broken, Blocked)
             detail = f"{_named(self.node)} {broken}{self.session.output_of(self.node)}"
             self._effects[:] = [("fail", broken.violated, detail.encode(errors="backslashreplace"))]
         except (_core.Error, OSError) as error:
@@ -184,6 +216,8 @@ class Node(Protocol):
             self._inbox.clear()
             output, self._deadline, broken = self._process.step(
                 now, round(self.wall * 1e9), "".join(lines).encode())
+            if self.session.msg_ids:  # before that, nodes wait for each other to start
+                self.session.lags[self.node] += self._process.lag
             self._take(output)
             if broken is not None:
                 raise broken
@@ -283,7 +317,7 @@ class Node(Protocol):
         elif reply.get("type") != expected:
             complaint = f'"type" must be "{expected}"'
         else:
-            complaint = workload._complaint(request, reply) if workload else ""
+            complaint = workload.validation_error(request, reply) if workload else ""
         if complaint:
             raise Broken("node-output", f"gave a malformed reply: {complaint}\n"
                          f"  request: {_shown(json.dumps(request).encode())}\n"

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shlex
 import tempfile
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import Any
 
 from .. import _core
 
-if TYPE_CHECKING:
-    from ..test import Test
+#: Runs an entry of a store again.
+REPLAY = "python3 -m synchrodb replay"
 
 
 def reproducing_command(plan: _core.Plan) -> str:
@@ -22,7 +23,7 @@ def reproducing_command(plan: _core.Plan) -> str:
     ... # doctest: +ELLIPSIS
     'synchrodb-sim run --plan ...json'
     """
-    return f"synchrodb-sim run --plan {shlex.quote(str(_plan_file(plan)))}"
+    return f"synchrodb-sim run --plan {shlex.quote(str(plan_file(plan)))}"
 
 
 def call_of_simulate(plan: _core.Plan) -> str:
@@ -33,10 +34,10 @@ def call_of_simulate(plan: _core.Plan) -> str:
     "simulate, as before but without nemeses, with plan=synchrodb.Plan.from_json(...)"
     """
     return ("simulate, as before but without nemeses, with "
-            f"plan=synchrodb.Plan.from_json(open({str(_plan_file(plan))!r}).read())")
+            f"plan=synchrodb.Plan.from_json(open({str(plan_file(plan))!r}).read())")
 
 
-def call_of_test(test: Test, plan: _core.Plan, result: _core.RunResult) -> str:
+def call_of_test(test: Any, plan: _core.Plan, result: _core.RunResult) -> str:
     """The call of a test that gives the run with this plan and result again.
 
     >>> import synchrodb as sdb
@@ -45,15 +46,42 @@ def call_of_test(test: Test, plan: _core.Plan, result: _core.RunResult) -> str:
     >>> call_of_test(test, run.plan, run.result)
     'test.simulate(seed=1)'
     """
-    asked = plan_as_asked(plan, result)
+    asked, own = plan_as_asked(plan, result), test.plan(plan.seed)
     call = "test"
     if test.live_nemeses and not _core.begun(result):
         # They did not strike, or were left out since what they would begin is in the plan.
         call = "test.replace(live_nemeses=())"
-    elif asked == test.plan(asked.seed):
+    elif asked.replace(needs=own.needs) == own:
         return f"test.simulate(seed={asked.seed})"
-    file = str(_plan_file(asked))
+    file = str(plan_file(asked))
     return f"{call}.simulate(plan=synchrodb.Plan.from_json(open({file!r}).read()))"
+
+
+def in_folder(command: str, folder: str | os.PathLike) -> str:
+    """A command or call of this package, with its files taken from an entry of a store.
+
+    >>> in_folder("synchrodb-sim run --plan '/tmp/a b/1.json'", "store/latest")
+    'synchrodb-sim run --plan store/latest/plan.json'
+    >>> in_folder("test.simulate(seed=1)", "store/latest"), in_folder(f"{REPLAY} .", "latest")
+    ('test.simulate(seed=1)', 'python3 -m synchrodb replay latest')
+    """
+    def word(path: Path) -> str:
+        return shlex.quote(f"./{path}" if str(path).startswith("-") else str(path))
+
+    if command.startswith(f"{REPLAY} "):
+        return f"{REPLAY} {word(Path(folder))}"
+    file = Path(folder, "plan.json")
+    if not command.startswith(("synchrodb-sim ", "python3 ")):
+        return re.sub(r"(?<=from_json\(open\().*(?=\)\.read\(\))", lambda _: repr(str(file)),
+                      command)
+    try:
+        words = shlex.split(command)
+    except ValueError:  # somebody's own text
+        return command
+    if "--plan" not in words[:words.index("--") if "--" in words else -1]:
+        return command
+    after = words.index("--plan") + 1
+    return " ".join([shlex.join(words[:after]), word(file), *map(shlex.quote, words[after + 1:])])
 
 
 def plan_as_asked(plan: _core.Plan, result: _core.RunResult) -> _core.Plan:
@@ -70,7 +98,8 @@ def plan_as_asked(plan: _core.Plan, result: _core.RunResult) -> _core.Plan:
     return plan.replace(faults=faults)
 
 
-def _plan_file(plan: _core.Plan) -> Path:
+def plan_file(plan: _core.Plan) -> Path:
+    """Writes a plan to the temporary folder, under a name that its content decides."""
     text = plan.to_json()
     name = hashlib.sha256(text.encode()).hexdigest()[:16]
     folder = Path(tempfile.gettempdir()) / f"synchrodb-plans-{os.getuid()}"

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
 from .. import _core
+from ..guests.supervisor import Supervised
 from ..workloads.base import read
 from . import clock_shift
 from .external_faults import ExternalFaults
@@ -26,11 +27,11 @@ from .keyspace import Keyspace
 from .node import ProxiedNode
 from .node_group import NodeGroup
 from .processes import is_taken, quiet_ports, wait_until
-from .proxy import Proxy
+from .proxy import LISTEN_HOST, Proxy
+from .real_faults import Link
 from .resp import Session
 from .roaming import NodeClient, RoamingClient
 from .server import ClusterError
-from .supervisor import Supervised
 
 #: A timeout, not a measure: a busy machine is no failure.
 START_SECONDS = 60.0
@@ -406,35 +407,63 @@ class Cluster(NodeGroup):
             raise ClusterError("the cluster is not started")
         return self._proxy
 
-    def _require(self, fault: str) -> None:
+    def require_fault(self, fault: str) -> None:
+        """Raises unless the cluster is started and can have this fault."""
         self._network()
-        if why := self._refusal(_core.FaultAction(fault=fault)):
+        if why := self.fault_refusal(_core.FaultAction(fault=fault)):
             raise _core.Unsupported(f"{type(self).__name__} cannot have {fault}: {why}")
 
-    # ---- Tests. `real.py` uses the private methods.
+    def set_proxy_link(self, source: int, target: int, link: Link) -> None:
+        """Sets what the proxy does to the messages from `source` to `target`."""
+        self._network().set_link(source, self._node(target).id, link)
+
+    # ---- What a test's backend (`backends/real.py`) asks.
 
     def run(self, test: Any, seed: int = 0, **how: Any) -> Any:
-        """Runs a `Test` here, in real time: what `test.on(cluster)` does; see `real.py`."""
-        from .real import run_on
+        """Runs a `Test` here, in real time: what `test.on(cluster)` does.
 
-        return run_on(self, test, seed, **how)
+        A subclass rarely needs the methods that follow:
 
-    def _refusal(self, action: Any) -> str:
+        >>> cluster = Cluster(2)
+        >>> cluster.fault_refusal(_core.FaultAction(fault="crash")), cluster.faults_not_held({})
+        ('', '')
+        >>> cluster.keyspace_for_run(False), len(cluster.injectable_nodes())
+        (None, 2)
+        >>> cluster.as_expression(2)
+        'Cluster(2)'
+        >>> cluster.workload_client(0, timeout=1).close()
+        >>> import synchrodb as sdb
+        >>> cluster.accept_test(sdb.Test(options={"lease": 1}), sdb.Plan())
+        Traceback (most recent call last):
+        synchrodb.Unsupported: options: lease of the test are SynchroDB's; ...
+        >>> cluster.require_fault("crash")
+        Traceback (most recent call last):
+        synchrodb.servers.server.ClusterError: the cluster is not started
+        >>> cluster.set_proxy_link(1, 2, Link(drop=True))
+        Traceback (most recent call last):
+        synchrodb.servers.server.ClusterError: the cluster is not started
+        >>> cluster.close()
+        """
+        return test.run_on(self, seed, **how)
+
+    def fault_refusal(self, action: Any) -> str:
         """Why this system cannot have a fault of a plan; empty if it can."""
         return self._faults.refusal(action)
 
-    def _accept(self, test: Any, plan: _core.Plan) -> None:
-        """Takes a test's options, or refuses them."""
+    def accept_test(self, test: Any, plan: _core.Plan) -> None:
+        """Before a run: takes a test's options, or refuses them."""
+        if self._proxy is not None:
+            self._proxy.struck, self._proxy.bypassed = set(), set()
         if test.options:
             raise _core.Unsupported(f"options: {', '.join(test.options)} of the test are "
                                     f"SynchroDB's; give {type(self).__name__} its own options")
 
-    def _session(self, number: int, timeout: float) -> NodeClient:
+    def workload_client(self, number: int, timeout: float) -> NodeClient:
         """The workload's client of this number."""
         return RoamingClient(lambda node: self.client(node, timeout), list(self.nodes.values()),
                              number)
 
-    def _keyspace(self, wanted: bool | None) -> Keyspace | None:
+    def keyspace_for_run(self, wanted: bool | None) -> Keyspace | None:
         """The keys of a run that begins; None: as the workload names them."""
         needed = self.holds_data() if wanted is None else wanted
         self._tested = True
@@ -442,7 +471,7 @@ class Cluster(NodeGroup):
 
     def _described(self) -> list[Any]:
         """The reply to COMMAND, which says which words are keys."""
-        session = self._session(0, 5)
+        session = self.workload_client(0, 5)
 
         def replies() -> list[Any]:
             outcome = session.outcome(read("COMMAND"))
@@ -460,16 +489,26 @@ class Cluster(NodeGroup):
                 "keys of its own; use a new cluster for each test, or own_keys=False")
         return reply
 
-    def _doubt(self, faults: Mapping[str, Mapping[str, int]]) -> str:
+    def faults_not_held(self, faults: Mapping[str, Mapping[str, int]]) -> str:
         """Why a run with these fault counts proves nothing; empty if it does."""
-        bypassed = self._proxy is not None and not self._proxy.used and len(self.nodes) > 1
-        if bypassed and any(count["applied"] and self._faults.needs_proxy(name)
-                            for name, count in faults.items()):
+        proxy = self._proxy
+        if proxy is None or len(self.nodes) < 2 or not any(
+                count["applied"] and self._faults.needs_proxy(name)
+                for name, count in faults.items()):
+            return ""
+        if not proxy.used:
             return ("no node connected to another's advertised address, so the network faults "
                     "had no effect")
-        return ""
+        reasons = [f"node {source} reached node {target} at {LISTEN_HOST}, not at its advertised "
+                   "address, so the network faults of that link had no effect"
+                   for source, target in sorted(proxy.bypassed)]
+        # Short connections may pass between two polls, but such a node is never seen at the proxy.
+        return "\n".join(reasons or [
+            f"node {node} had no connection with another through an advertised address, so the "
+            "network faults of its links had no effect"
+            for node in sorted(proxy.struck - proxy.relayed)])
 
-    def _expression(self, nodes: int) -> str:
+    def as_expression(self, nodes: int) -> str:
         """Python code that makes such a cluster."""
         kind = type(self)
         ours = kind.__module__.startswith("synchrodb.systems.")

@@ -14,12 +14,13 @@ import time
 import traceback
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
 from ..analysis.placement import SLOTS
 from ..nemesis import MOMENTARY
 from ..workloads.base import ErrorReply
+from .base import Cluster
 from .real_faults import (
     DEADLY,
     Disk,
@@ -33,9 +34,6 @@ from .real_faults import (
 )
 from .real_faults import SUPPORTED as SUPPORTED
 from .server import named
-
-if TYPE_CHECKING:
-    from .base import Cluster
 
 
 class RealNemesis:
@@ -80,7 +78,7 @@ class RealNemesis:
         self._wiped: set[int] = set()  # and came back under their old ids
         # What describes the world rather than a fault of it: it stays when all else heals.
         self._nature = [Stroke(action, self._founders, 0) for action in plan.faults
-                        if is_nature(action) and not cluster._refusal(action)]
+                        if is_nature(action) and not cluster.fault_refusal(action)]
         for action in plan.faults:
             if not is_nature(action):
                 self._at(action.at, lambda action=action: self._begin(action))
@@ -163,7 +161,7 @@ class RealNemesis:
             self.counts.setdefault(fault, {"offered": 0, "applied": 0, "effective": 0})[what] += 1
 
     def _begin(self, action: Any) -> None:
-        if self._healing or self._cluster._refusal(action):
+        if self._healing or self._cluster.fault_refusal(action):
             return
         self._serial += 1
         stroke = Stroke(action, self._victims(action), self._serial)
@@ -330,6 +328,8 @@ class RealNemesis:
             follow = stroke.parameter("follow-ms") / 1000
             if follow:
                 self._after(max(follow, 0.1), lambda: self._follow(stroke.serial, one, follow))
+        if kind == "partition-bridge" and not stroke.is_aimed:
+            one = 0
         percent = stroke.parameter("percent") if kind == "partition-random" else 0
         stroke.links = partition(kind, ids, self._draw, one=one, percent=percent)
         return bool(stroke.links)
@@ -362,7 +362,8 @@ class RealNemesis:
     def _transfer(self, stroke: Stroke) -> bool:
         leader = self._cluster.leader_or_none()
         if leader is not None:
-            self._cluster.nodes[leader].administration(10).transfer_leader(0)
+            self._cluster.nodes[leader].administration(10).transfer_leader(
+                stroke.victims[0] if stroke.is_aimed and stroke.victims[0] != leader else 0)
         return leader is not None
 
     def _move_slots(self, stroke: Stroke) -> bool:
@@ -475,7 +476,7 @@ class RealNemesis:
         to and fro."""
         level = not any(each.action.fault == "clock-strobe" for each in self._active)
         with self._lock:
-            for node in self._cluster._injectable():
+            for node in self._cluster.injectable_nodes():
                 try:
                     self._reconcile_node(node)
                 except (_core.Error, OSError):

@@ -10,12 +10,19 @@ import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from . import _core
-from .program_command import ProgramCommand, add_campaign_arguments, changed_flags, flag, read_text
+from .. import _core
+from .program_command import (
+    ProgramCommand,
+    add_campaign_arguments,
+    changed_flags,
+    flag,
+    read_text,
+    show_progress,
+)
 
 if TYPE_CHECKING:
-    from .runs.run import Run
-    from .test import Test
+    from ..runs.run import Run
+    from ..test import Test
 
 DESCRIPTION = """\
 Runs a node that was written for Maelstrom under its workloads. Python and Node programs run in
@@ -75,7 +82,7 @@ def add_arguments(parser: argparse.ArgumentParser, natural: Callable[[str], int]
 
 
 def _workload_of(asked: argparse.Namespace) -> Any:
-    from .maelstrom import WORKLOADS
+    from ..maelstrom import WORKLOADS
 
     if asked.workload not in WORKLOADS:
         raise _core.InvalidInput(f"--workload: give one of {', '.join(WORKLOADS)}")
@@ -94,7 +101,7 @@ def _workload_of(asked: argparse.Namespace) -> Any:
 
 
 def _nemesis_of(asked: argparse.Namespace) -> Any:
-    from . import nemesis
+    from .. import nemesis
 
     every = asked.nemesis_interval
     named: dict[str, Callable[[], Any]] = {
@@ -111,9 +118,9 @@ def _nemesis_of(asked: argparse.Namespace) -> Any:
 
 
 def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
-    from .checkers import AvailabilityChecker
-    from .maelstrom import Maelstrom
-    from .test import Test
+    from ..checkers import AvailabilityChecker
+    from ..maelstrom import Maelstrom
+    from ..test import Test
 
     workload, checker = _workload_of(asked), None
     if asked.availability is not None:
@@ -136,29 +143,40 @@ class _Command(ProgramCommand):
         words += ["--real-time"] * asked.real_time
         super().__init__(_test_of(asked, arguments), words, arguments, say)
         self._asked = asked
+        self._real_time = not self.test.backend().repeatable
 
     def run(self) -> str:
         asked = self._asked
         if asked.plan is not None:
-            return self._conclude(self.run_plan(asked.plan))
+            return self._one_run(self.run_plan(asked.plan))
         if asked.seed is not None:
-            return self._one_run(asked.seed)
-        if not self.test._host.real_time:
+            return self._one_run(self._simulate(asked.seed))
+        if not self._real_time:
             return self._many_runs(asked.seeds or _SEEDS)
-        verdicts = (self._one_run(seed) for seed in asked.seeds or [0])
+        verdicts = (self._one_run(self._simulate(seed)) for seed in asked.seeds or [0])
         return next((verdict for verdict in verdicts if verdict != "ok"), "ok")
 
-    def _one_run(self, seed: int) -> str:
-        if self.test._host.real_time:
-            self.say(f"Seed {seed} runs in real time, and is not repeatable.")
-        return self._conclude(self.of_seed(self.test.simulate(seed)))
+    def _simulate(self, seed: int) -> Run:
+        if self._real_time:
+            show_progress(f"seed {seed} runs in real time")
+        run = self.test.simulate(seed)
+        show_progress("")
+        return self.of_seed(run)
+
+    def _one_run(self, run: Run) -> str:
+        self.say_verdict(run)
+        if run.verdict != "violation":
+            self.say(run.tested)
+        if self._real_time and run.ok:
+            self.say(f"Seed {run.seed} runs in real time, and is not repeatable.")
+        return self._conclude(run)
 
     def _many_runs(self, seeds: range) -> str:
-        from .exploration.campaigns import campaign
+        from ..exploration.campaigns import campaign
 
-        first = self.test.simulate(seeds[0])
+        first = self._simulate(seeds[0])
         if first.violated.startswith("node-"):  # each further seed may hang or flood as long
-            return self._conclude(self.of_seed(first))
+            return self._one_run(first)
         done = campaign(self.test, seeds, jobs=self._asked.jobs)
         self.summarize(done, list(done.causes.values()), lambda result: result.cause)
         worst = next(iter(done.violations or done.errors or done.unknowns), None)
@@ -173,35 +191,30 @@ class _Command(ProgramCommand):
         return self._conclude(self.shrink(run))
 
     def _conclude(self, run: Run) -> str:
-        from .store import Store
-
         for node, log in run.logs.items() if self._asked.log_stderr else ():
             self.say("\n".join(f"{node}: {line}" for line in log.splitlines()))
         if run.verdict == "ok":
             count = sum(run.counts.values())
-            each = vars(run)["_peer_messages"] / count
-            self.say(f"ok: seed {run.seed} has {count:,} operations, with {each:.1f} messages "
-                     "between servers for each")
+            self.say(f"Seed {run.seed} has {count:,} operations, with "
+                     f"{run.peer_messages / count:.1f} messages between servers for each")
+            if run.detail:
+                self.say(run.detail)
             return run.verdict
         explained = (run.verdict == "violation" and run.repeatable
                      and not run.violated.startswith("node-"))
-        story = run.explain() if explained else None
-        if story is None:
-            self.say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
+        folder = None if self._asked.no_store else self.keep(run, self._asked.store, explained)
+        if explained:
+            self.say(f"{run.explain()}\nThis explanation counts nodes from n1, which is the "
+                     "programs' n0.")
         else:
-            self.say(f"{story}\nThis explanation counts nodes from n1, which is the programs' n0.")
-        if not self._asked.no_store:
-            if run.violated == "node-hang":
-                run._replay = None  # the store would wait for the same hang, to record it
-            folder = Store(self._asked.store).save(run).path
-            if story is not None:
-                story.html(folder / "explanation.html")
+            self.say(f"{run.violated or run.verdict}: {run.detail}\nagain: {run.reproduce}")
+        if folder is not None:
             self.say(f"The history and the nodes' logs are in {folder}")
         return run.verdict
 
 
 def _check(asked: argparse.Namespace, say: Callable[[object], None]) -> str:
-    from .checkers.judging import check
+    from ..checkers.judging import check
 
     text = read_text(asked.check)
     verdicts = [check(text, consistency=model.strip())

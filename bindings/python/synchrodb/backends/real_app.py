@@ -5,23 +5,24 @@ from __future__ import annotations
 import signal
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _core
-from ..apps import endings
 from ..apps.app import App
-from ..apps.children import Child, Zygote, zygote_for
-from ..apps.driver import process_names
-from ..apps.endings import Finding
+from ..apps.driver import NOTHING_TESTED, process_names
 from ..apps.fault_words import parameter
-from ..runs.run import Run
-from .real_faults import OF_APPLICATIONS, unsupported
-from .real_nemesis import RealNemesis
-from .real_recording import Recorder, Sampler
-from .server import ClusterError
-
-if TYPE_CHECKING:
-    from .base import Cluster
+from ..guests import endings
+from ..guests.children import Child, Zygote, zygote_for
+from ..histories.history import History
+from ..servers.base import Cluster
+from ..servers.keyspace import Keyspace
+from ..servers.real_faults import OF_APPLICATIONS
+from ..servers.real_nemesis import RealNemesis
+from ..servers.real_recording import Recorder, Sampler
+from ..servers.server import ClusterError
+from ..verdict import Finding, unknown
+from .base import Execution
+from .real import RealServers
 
 _BETWEEN_LOOKS = 0.01
 
@@ -47,6 +48,7 @@ class _Driver:
         self._url = cluster.redis_url()
         self.recorder = Recorder()
         self.output: dict[str, str] = {}
+        self._connected = False  # whether a process has, after the setup
         of_servers = [each for each in plan.faults if not each.fault.startswith("app-")]
         self.nemesis = RealNemesis(cluster, plan.replace(faults=of_servers), self.recorder.note)
 
@@ -55,13 +57,14 @@ class _Driver:
         finding = self._alone("setup", app.setup)
         if finding is not None:
             return finding
+        self._connected = False
+        workers = [_Process(name, app.processes[position],
+                            [each for each in self._plan.faults if each.fault in OF_APPLICATIONS
+                             and parameter(each, "process") == position])
+                   for position, name in enumerate(process_names(app))]
         self.nemesis.start(time.monotonic())
         try:
-            finding = self._phase([
-                _Process(name, app.processes[position], [
-                    each for each in self._plan.faults if each.fault in OF_APPLICATIONS
-                    and parameter(each, "process") == position])
-                for position, name in enumerate(process_names(app))], faulty=True)
+            finding = self._phase(workers, faulty=True)
         finally:
             self.nemesis.heal()
         if finding is None and app.check is not None:
@@ -69,7 +72,7 @@ class _Driver:
             self._cluster.wait_until_settled()
             self._url = self._cluster.redis_url()
             finding = self._alone("check", app.check)
-        return finding or Finding("ok")
+        return finding or (Finding("ok") if self._connected else NOTHING_TESTED)
 
     def _alone(self, name: str, entry: Any) -> Finding | None:
         return None if entry is None else self._phase([_Process(name, entry, [])], faulty=False)
@@ -80,7 +83,7 @@ class _Driver:
             while living := [each for each in processes if not each.done]:
                 now = time.monotonic() - began
                 if now > self._plan.time:
-                    return endings.unknown(
+                    return unknown(
                         f"the program did not end within the time limit of {self._plan.time:g} s",
                         f"still running: {', '.join(each.name for each in living)}")
                 if faulty and now > self._plan.faulty_time:
@@ -138,31 +141,31 @@ class _Driver:
             return None
         actions, _, ending = answer
         process.done = True
-        self.output[f"app-{process.name}"] = "".join(f"{action[1]}\n" for action in actions)
+        self.output[f"app-{process.name}"] = "".join(f"{action[1]}\n" for action in actions
+                                                     if action[0] == "print")
+        self._connected |= ("connect",) in actions
         return endings.finding_of(self._app, process.name, ending)
 
 
-def run_app(cluster: Cluster, test: Any, plan: _core.Plan, sample_every: float,
-            progress: Callable[[float, str], None] | None) -> Run:
-    """Runs a test of an `App` on a cluster that has started."""
-    with zygote_for(test.workload, "real") as zygote:
-        driver = _Driver(cluster, test.workload, plan, zygote, progress)
-        sampler = Sampler(cluster, driver.nemesis, driver.recorder, sample_every)
-        sampler.start()
-        try:
-            finding = driver.run()
-        finally:
-            driver.nemesis.close()
-            sampler.stopping.set()
-            sampler.join(10)
-    left_out = unsupported(plan, cluster)
-    skipped = f"\nleft out: {', '.join(left_out)}" if left_out else ""
-    how = ', unsupported="skip"' if left_out else ""
-    run = Run(verdict=finding.verdict, violated=finding.violated,
-              detail=(finding.detail + skipped).strip(), plan=plan, test=test, world="real",
-              logs={**cluster.logs(), **driver.output}, faults=driver.nemesis.counts,
-              script=test.workload.name,
-              recorded={"trace": driver.recorder.trace(), "samples": driver.recorder.sampled()},
-              reproduce=f"test.on({cluster._expression(test.nodes)}, seed={plan.seed}{how})")
-    run.cause = finding.cause
-    return run
+class RealApplication(RealServers):
+    """A `Test` of an `App` on a cluster."""
+
+    def _drive(self, plan: _core.Plan, keyspace: Keyspace | None, stays: bool,
+               events: list[dict]) -> Execution:
+        if keyspace is not None:
+            raise _core.Unsupported("own_keys: an App's keys get no prefix, so it needs an empty "
+                                    "cluster; own_keys=False lets it use the data that is there")
+        app = self._test.workload
+        with zygote_for(app, "real") as zygote:
+            driver = _Driver(self._cluster, app, plan, zygote, self._progress)
+            sampler = Sampler(self._cluster, driver.nemesis, driver.recorder, self._sample_every)
+            sampler.start()
+            try:
+                finding = driver.run()
+            finally:
+                driver.nemesis.close()
+                sampler.stopping.set()
+                sampler.join(10)
+        return Execution(plan, [finding], History.from_events([]), script=app.name,
+                         logs=driver.output, recorded=driver.recorder.tables(),
+                         faults=driver.nemesis.counts)

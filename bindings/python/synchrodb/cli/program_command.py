@@ -9,12 +9,12 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import _core
+from .. import _core
 
 if TYPE_CHECKING:
-    from .exploration.campaigns import Campaign, Result
-    from .runs.run import Run
-    from .test import Test
+    from ..exploration.campaigns import Campaign, Result
+    from ..runs.run import Run
+    from ..test import Test
 
 _SHRINK_RUNS = 150
 
@@ -55,47 +55,72 @@ class ProgramCommand:
                  say: Callable[[object], None]) -> None:
         self.test, self.say = test, say
         self._words, self._rest = words, ["--", *arguments] if arguments else []
+        self._has_plan_file = False  # whether the user has named one
 
     def _again(self, *how: str) -> str:
         return shlex.join(["python3", "-m", "synchrodb", *self._words, *how, *self._rest])
 
     def of_seed(self, run: Run) -> Run:
         """A run that its seed repeats."""
-        run._reproduce = self._again("--seed", str(run.seed))
+        run.reproduce = self._again("--seed", str(run.seed))
         return run
 
     def run_plan(self, path: str) -> Run:
         """Runs the plan in a file."""
         run = self.test.simulate(plan=_core.Plan.from_json(read_text(path)))
-        run._reproduce = self._again("--plan", path)
+        run.reproduce, self._has_plan_file = self._again("--plan", path), True
         return run
 
     def summarize(self, done: Campaign, groups: list[list[Result]],
-                  cause: Callable[[Result], str]) -> None:
-        """Prints how many seeds passed, and each group of failures with its first seed."""
+                  cause: Callable[[Result], str], verdict: str = "") -> None:
+        """Prints the verdict, by default the campaign's; each group of failures with its first
+        seed; and, unless there is a violation, what was tested."""
+        verdict = verdict or done.verdict
         passed = len(done) - sum(map(len, groups))
-        self.say(f"{len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
+        self.say(f"{verdict}: {len(done):,} seeds in {done.wall_seconds:.1f} s: {passed:,} ok")
         for group in groups:
             self.say(f"{len(group):6,}  {cause(group[0])}\n"
                      f"        {self._again('--seed', str(group[0].seed))}")
+        if verdict != "violation":
+            self.say(done.tested)
+
+    def say_verdict(self, run: Run, verdict: str = "") -> None:
+        """The first line about a single run. `verdict`: instead of the run's."""
+        what = f"violation of {run.violated}" if run.violated else verdict or run.verdict
+        self.say(f"{what}: seed {run.seed}, {sum(run.counts.values()):,} operations")
 
     def shrink(self, run: Run) -> Run:
         """Shrinks a failure, and prints the heading of its explanation."""
-        from .runs.reproducing import _plan_file
+        from ..runs.reproducing import plan_file
 
         shrunk = run.shrink(max_runs=_SHRINK_RUNS, on_progress=_show_shrinking)
-        _show_progress("")
+        show_progress("")
         self.say(f"\nSeed {run.seed}, shrunk from {shrunk.before['faults']} faults to "
                  f"{shrunk.size['faults']}:\n")
         small: Run = shrunk.run
-        small._reproduce = self._again("--plan", str(_plan_file(shrunk.plan)))
+        small.reproduce = self._again("--plan", str(plan_file(shrunk.plan)))
         return small
 
+    def keep(self, run: Run, store: str, explained: bool) -> Path:
+        """Stores a run, and its explanation as a page. Its command then names a plan that stays."""
+        from ..runs.reproducing import in_folder
+        from ..store import Store
 
-def _show_progress(words: str) -> None:
+        # To record its event log, the store would wait for the same hang again.
+        entry = Store(store).save(run, record=run.violated != "node-hang")
+        command = run.reproduce if self._has_plan_file else in_folder(run.reproduce, entry.path)
+        if explained:
+            run.reproduce = entry.summary["reproduce"]
+            run.explain().html(entry.path / "explanation.html")
+        run.reproduce = command
+        return entry.path
+
+
+def show_progress(words: str) -> None:
+    """Replaces a terminal's current line."""
     if sys.stderr.isatty():
         print(f"\r{words}\x1b[K", end="", file=sys.stderr, flush=True)
 
 
 def _show_shrinking(runs: int, most: int, _: str, size: dict[str, Any]) -> None:
-    _show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")
+    show_progress(f"shrinking: {size['faults']} faults after {runs} of at most {most} runs")

@@ -4,31 +4,23 @@ from __future__ import annotations
 
 import linecache
 import os
-from typing import Any, NamedTuple
+from typing import Any
 
 from .. import _core
-from .app import App, Program, entries_of
-from .guest import frames
-from .guest.frames import Frame
+from ..verdict import Finding, unknown
+from .programs import Guest, Program
+from .python import frames
+from .python.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
-_NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
-
-
-class Finding(NamedTuple):
-    """A run's verdict. `cause`: one line that failures of the same origin share."""
-
-    verdict: str
-    violated: str = ""
-    cause: str = ""
-    detail: str = ""
+NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
 
 
 class Sources:
-    """The lines of an application's code."""
+    """The lines of a guest's code."""
 
-    def __init__(self, app: App) -> None:
-        self._programs = {entry.file: entry.source.split("\n") for entry in entries_of(app)
+    def __init__(self, app: Guest) -> None:
+        self._programs = {entry.file: entry.source.split("\n") for entry in app.entries
                           if isinstance(entry, Program)}
 
     def line(self, site: Frame | None) -> str:
@@ -80,11 +72,6 @@ def _said(raised: dict[str, Any]) -> str:
     return f"{raised['type']}: {raised['message']}" if raised["message"] else str(raised["type"])
 
 
-def unknown(cause: str, detail: str = "") -> Finding:
-    """A run of which nothing can be said."""
-    return Finding("unknown", "", cause, f"{cause}\n{detail}".rstrip())
-
-
 def waiting_lines(sources: Sources, process: str, ending: dict[str, Any]) -> str:
     """Where each thread of a process waits."""
     return "\n".join(f"  {process}/{thread} waits at {sources.cited(site)}"
@@ -104,14 +91,15 @@ def _uncaught(sources: Sources, lane: str, ending: dict[str, Any]) -> Finding:
     site = frames.site_in(reversed(last["frames"])) or ending["site"]
     cause = f"{last['type']} at {place(site)}"
     told = f"In {lane}:\n{sources.traceback(ending['chain'])}"
-    if last["type"] == "ResponseError" and any(words in last["message"] for words in _NOT_OFFERED):
+    if any(each["type"] == "ResponseError" and words in each["message"]
+           for each in ending["chain"] for words in NOT_OFFERED):
         return unknown(f"the server does not offer a command: {cause}", told)
     message = "".join(last["message"].splitlines()[:1])[:200]
     return Finding("violation", f"app-{ending['kind']}", cause,
                    f"{cause}{': ' * bool(message)}{message}\n{told}")
 
 
-def finding_of(app: App, process: str, ending: dict[str, Any]) -> Finding | None:
+def finding_of(app: Guest, process: str, ending: dict[str, Any]) -> Finding | None:
     """None: the process has ended well. Raises if the program cannot run here at all."""
     kind, sources = ending["kind"], Sources(app)
     thread = ending.get("thread", "main")
