@@ -56,6 +56,22 @@ def test_a_stored_violation_is_explained_after_loading(store):
     assert store.save(run).load().explain().chain == run.explain().chain
 
 
+class SecondNodeFails(sdb.Protocol):
+    def on_start(self):
+        assert self.node != 1
+
+
+def test_a_stored_violation_keeps_its_node_also_in_a_released_store(store):
+    run = sdb.Test(nodes=3, time_limit=2, protocol=SecondNodeFails,
+                   workload=sdb.maelstrom.echo()).simulate(1)
+    path = store.save(run).path
+    assert run.violated_node == load(path).violated_node == 2
+    said = json.loads((path / "verdict.json").read_text())
+    del said["violated_node"]
+    (path / "verdict.json").write_text(json.dumps(said))
+    assert load(path).violated_node == 2
+
+
 def test_a_run_that_needs_its_code_is_not_repeated(store):
     again = store.save(TEST.replace(workload=sdb.workloads.bank()).simulate(1)).load()
     with pytest.raises(AttributeError, match="recorded no messages"):

@@ -371,7 +371,6 @@ def _failure(node: int, error: Exception) -> tuple[str, str, bytes]:
     summary = traceback.format_exception_only(error)[0].splitlines()[0]
     frames = error.__traceback__ and error.__traceback__.tb_next  # from the callback on
     lines = "".join(traceback.format_exception(type(error), error, frames)).rstrip()
-    # Explanations find the node by its name at the start.
     detail = f"n{node + 1} (node {node}) raised {summary}\n{lines}"
     return "fail", violated, detail.encode(errors="backslashreplace")
 

@@ -277,7 +277,7 @@ def _write_run(run: Run, folder: Path, record: bool) -> dict[str, Any]:
         (folder / "logs" / f"{name}.txt").write_text(text)
     _write_json(folder / "verdict.json", {
         "verdict": run.verdict, "violated": run.violated, "detail": run.detail,
-        "checked": _said(run.checked)})
+        "violated_node": run.violated_node, "checked": _said(run.checked)})
     keyed = {event["f"] for event in history if event["key"] is not None}
     return {"kind": "run", "verdict": run.verdict, "violated": run.violated, "detail": run.detail,
             "world": run.world, "seed": run.seed, "digest": run.digest, "operations": run.counts,
@@ -316,12 +316,20 @@ def _read_run(entry: Entry) -> Run:
         # All that its plan can need is a checker, which changes no event.
         replay = functools.partial(execute, Builtin(), plan.replace(needs=()))
 
-    return Run(verdict=verdict["verdict"], violated=verdict["violated"], detail=verdict["detail"],
-               history=_read_history(path / "history.jsonl", set(said["keyed"])), plan=plan,
-               recorded=recorded, replay=replay, reproduce=in_folder(said["reproduce"], path),
-               checked=_heard(verdict["checked"]), world=said["world"], logs=logs,
-               digest=said["digest"], faults=said["faults"], tolerated=said.get("tolerated"),
-               script=said.get("script", ""))
+    run = Run(verdict=verdict["verdict"], violated=verdict["violated"], detail=verdict["detail"],
+              history=_read_history(path / "history.jsonl", set(said["keyed"])), plan=plan,
+              recorded=recorded, replay=replay, reproduce=in_folder(said["reproduce"], path),
+              checked=_heard(verdict["checked"]), world=said["world"], logs=logs,
+              digest=said["digest"], faults=said["faults"], tolerated=said.get("tolerated"),
+              script=said.get("script", ""))
+    run.violated_node = verdict.get("violated_node", _node_in_released_detail(run.detail))
+    return run
+
+
+def _node_in_released_detail(detail: str) -> int | None:
+    """The stores of versions up to 0.3 name a violation's node only at the start of its text."""
+    named = re.match(r"(?:group \d+: )?n(\d+)\b", detail)
+    return int(named[1]) if named else None
 
 
 def _json_lines(history: History) -> str:

@@ -45,8 +45,7 @@ def anomaly(run: Any) -> Anomaly | None:
                            min(int(table["invoke_time"][row]) for row in rows), -1, tuple(rows),
                            run.detail)
     time = _told(run)
-    seen = run.result is not None and run.result.violated == run.violated
-    node = run.result.violated_node if seen else None
+    node = run.violated_node
     return Anomaly(time, time, -1 if node is None else node - 1, (), run.detail)
 
 

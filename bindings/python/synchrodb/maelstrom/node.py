@@ -44,7 +44,7 @@ def _shown(line: bytes | bytearray) -> str:
 
 
 def _named(index: int) -> str:
-    """Explanations count nodes from 1, and find one by that name at the start of a detail."""
+    """Explanations count nodes from 1, and the programs from 0."""
     return f"n{index + 1} (the programs' {node_name(index)})"
 
 

@@ -51,6 +51,8 @@ class Run(Replayable):
     verdict: str
     #: The property that was violated, kebab case; empty: none.
     violated: str
+    #: The node that the simulator holds responsible, counted from 1; None: there is none.
+    violated_node: int | None = None
     #: What was seen, a few lines.
     detail: str
     #: What clients asked and were told.
@@ -91,6 +93,8 @@ class Run(Replayable):
         self.history = history if history is not None else History.from_events([])
         self.plan = plan
         self.result = result
+        if result is not None and result.violated == violated:
+            self.violated_node = result.violated_node
         #: The test that it is a run of, if any.
         self.test = test
         #: The `Verdict` of the test's own checker, if there was one.
