@@ -195,7 +195,7 @@ class Observed(ClientCase):
         for words in (("GET", "x"), ("AUTH", "guess"), ("AUTH", "another")):
             client.error(*words)
         for kind, count in (("NOAUTH", 1), ("WRONGPASS", 2)):
-            self.assertEqual(server.metric(rf'error_replies_total\{{error="{kind}"\}}'), count)
+            self.assertEqual(server.metric(f'error_replies_total{{error="{kind}"}}'), count)
 
     def test_a_turn_that_holds_everybody_up_is_told(self):
         server = self.server("--latency-monitor-threshold", "1")

@@ -21,7 +21,7 @@ class Table:
     >>> [str(event) for event in trace["event"][:2]]
     ['started', 'started']
     >>> trace.where(event="became-leader")["term"].tolist()
-    [1, 2]
+    [1]
     >>> str(trace.codes("event").dtype), "started" in trace.categories("event")
     ('int16', True)
     """

@@ -141,6 +141,15 @@ class Process(Supervised):
         #: What it writes, of all times that it was started.
         self.log = self.folder / LOG
 
+    @property
+    def command(self) -> list[str]:
+        """What the next start executes."""
+        return self.commands[0]
+
+    @command.setter
+    def command(self, words: list[Any]) -> None:
+        self.commands = [[str(word) for word in words]]
+
     def start(self) -> None:
         """Starts it and does not wait for its end. `OSError` if it cannot be executed."""
         self.folder.mkdir(parents=True, exist_ok=True)
