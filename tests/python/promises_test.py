@@ -458,6 +458,32 @@ def test_an_exception_that_nobody_asks_for_is_uncaught(name, program, violated):
     assert (run.verdict, run.violated) == ("violation" if violated else "ok", violated), run.detail
 
 
+POOL = """
+import asyncio, atexit, concurrent.futures, redis, time
+pool = concurrent.futures.ThreadPoolExecutor(2)
+redis.Redis().ping()
+def wrong(*_): assert False
+def lost(): time.sleep(1); raise redis.ConnectionError
+"""
+
+
+@pytest.mark.parametrize("code, violated", [
+    ("try: [each.result() for each in [pool.submit(lost), pool.submit(lost)]]\n"
+     "except redis.RedisError: pass", ""),
+    ("try: asyncio.run(asyncio.wait_for(asyncio.to_thread(lost), 0.1))\n"
+     "except TimeoutError: pass", ""),
+    ("pool.submit(lost)", "app-exception"),
+    ("try: list(pool.map(lambda each: each(), [lost, wrong]))\nexcept redis.RedisError: pass",
+     "app-assertion"),
+    ("pool.submit(int).add_done_callback(wrong)", "app-assertion"),
+    ("atexit.register(wrong)", "app-assertion"),
+], ids=range(6))
+def test_a_handled_error_excuses_other_errors_but_no_assertion(code, violated, tmp_path):
+    (tmp_path / "main.py").write_text(POOL + code)
+    run = make("Application", app(tmp_path / "main.py"), {"nodes": 1}).simulate(1)
+    assert (run.verdict, run.violated) == ("violation" if violated else "ok", violated), run.detail
+
+
 class Replicas(sdb.Cluster):
     """Node 3 dials the address at which node 1 listens."""
 

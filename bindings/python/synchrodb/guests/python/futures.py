@@ -1,4 +1,4 @@
-"""Exceptions that end in a future which the program never looks at.
+"""Exceptions that end in a future which the program never looks at, or in a finalizer.
 
 Python drops them, or only logs them. A failed assertion would then pass for a success.
 """
@@ -9,17 +9,25 @@ import asyncio
 import concurrent.futures
 import functools
 import gc
+import sys
+import traceback
+import weakref
 from typing import Any
 
+from . import frames
 from .reports import reporter
 
 #: The exceptions that nobody has asked for yet, by the id of their future, which this keeps alive.
 _unseen: dict[int, tuple[Any, BaseException]] = {}
+#: The types of those that the program has asked for.
+_seen: set[type[BaseException]] = set()
+_cancelled: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 def _watch_pools() -> None:
-    future = concurrent.futures.Future
-    set_exception = future.set_exception
+    future: Any = concurrent.futures.Future
+    set_exception, cancel, add_callback = (future.set_exception, future.cancel,
+                                           future.add_done_callback)
 
     def noting(self: Any, error: BaseException | None) -> None:
         if error is not None and not isinstance(error, SystemExit):
@@ -32,14 +40,48 @@ def _watch_pools() -> None:
             try:
                 return method(self, *arguments, **named)
             finally:
-                _unseen.pop(id(self), None)
+                if id(self) in _unseen:
+                    _seen.add(type(_unseen.pop(id(self))[1]))
 
         return seen
 
-    setattr(future, "set_exception", noting)
-    # `Executor.map` cancels the futures that are left after it has raised the first exception.
-    for name in ("result", "exception", "cancel"):
-        setattr(future, name, seeing(getattr(future, name)))
+    def cancelling(self: Any) -> Any:
+        _cancelled.add(self)
+        return cancel(self)
+
+    def adding(self: Any, fn: Any) -> None:
+        def call(done: Any) -> None:
+            try:
+                fn(done)
+            except AssertionError as error:
+                reporter.fail(error)
+
+        add_callback(self, call)
+
+    future.set_exception, future.cancel, future.add_done_callback = noting, cancelling, adding
+    future.result, future.exception = seeing(future.result), seeing(future.exception)
+
+
+def _is_excused(future: Any, error: BaseException) -> bool:
+    """A program that handles the first error of several futures leaves the others unseen, and one
+    that cancels a future does not want its result. Neither hides a failed assertion."""
+    if isinstance(error, AssertionError):
+        return type(error) in _seen
+    return bool(_seen) or future in _cancelled
+
+
+def _watch_finalizers() -> None:
+    """Python only prints what an exit handler or a `__del__` raises."""
+    log = sys.unraisablehook
+
+    def hook(unraisable: Any) -> None:
+        if isinstance(unraisable.exc_value, AssertionError):
+            innermost = list(traceback.walk_tb(unraisable.exc_traceback))[-1:]
+            if any(frames.is_own(frame.f_code.co_filename) for frame, _ in innermost):
+                reporter.fail(unraisable.exc_value)
+        log(unraisable)
+
+    sys.unraisablehook = hook
 
 
 def _watch_event_loops() -> None:
@@ -54,15 +96,17 @@ def _watch_event_loops() -> None:
 
 
 def install() -> None:
-    """Watches the futures of this process."""
+    """Watches the futures and finalizers of this process."""
     _watch_pools()
+    _watch_finalizers()
     _watch_event_loops()
 
 
 def report_unseen() -> None:
     """At the end of the program: fails with an exception that it never asked for, if any."""
-    for _, error in _unseen.values():
-        reporter.fail(error)
+    for future, error in _unseen.values():
+        if not _is_excused(future, error):
+            reporter.fail(error)
     # asyncio reports one when its future is destroyed, which a global variable prevents.
     for each in gc.get_objects():
         if issubclass(type(each), asyncio.Future) and each._log_traceback:
