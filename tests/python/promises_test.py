@@ -256,6 +256,28 @@ def test_a_run_without_python_code_repeats_by_the_plan_beside_its_report(tmp_pat
     assert sdb.store.Entry(moved).replay().digest == run.digest
 
 
+def test_a_loaded_run_keeps_the_verdict_of_its_checker(tmp_path):
+    loaded = sdb.Store(tmp_path).save(failure("Builtin")).load()
+    for run in loaded, cloudpickle.loads(cloudpickle.dumps(loaded)):
+        again = run.again(trace=True)
+        assert (again.violated, again.plan.needs) == ("objects", run.plan.needs)
+
+
+@pytest.mark.parametrize("name", ["Builtin", "Scripted"])
+def test_a_failure_of_a_version_without_needs_does_not_replay_as_ok(name, tmp_path):
+    run = failure(name)
+    entry = sdb.Store(tmp_path).save(run)
+    (entry.path / "plan.json").write_text(run.plan.replace(needs=()).to_json())
+    next(entry.path.glob("test.*.pickle")).unlink()
+    for replay in entry.replay, lambda: Violations().run(entry.path / "plan.json"):
+        with pytest.raises(sdb.InvalidInput, match="It needs\n  Test"):
+            replay()
+    assert sdb.store.simulate_saved(entry.path, run.test).violated == "objects"
+    pickled = run.again()
+    pickled.plan = run.plan.replace(needs=())
+    assert cloudpickle.loads(cloudpickle.dumps(pickled)).plan == run.plan
+
+
 def test_each_piece_of_code_that_a_test_lacks_is_named():
     def calm(view):
         return None
@@ -291,7 +313,8 @@ def test_what_a_live_nemesis_began_strikes_once_in_the_saved_plan(tmp_path):
         sdb.simulate(test.plan(1))
     run = test.simulate(1)
     entry = sdb.Store(tmp_path).save(run)
-    for again in entry.replay(), Violations().run(test, plan=entry.path), sdb.simulate(run.plan):
+    for again in (entry.replay(), Violations().run(test, plan=entry.path), sdb.simulate(run.plan),
+                  Violations().run(test, plan=test.plan(1))):
         assert (again.history, again.faults, again.detail) == (run.history, run.faults, "")
 
 

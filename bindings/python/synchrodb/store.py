@@ -109,6 +109,16 @@ class Entry:
         """Whether it has its test's code, for this version of Python."""
         return (self.path / _TEST_FILE).exists()
 
+    @property
+    def needs(self) -> tuple[str, ...]:
+        """What a stored run needs besides its plan, also where a version up to 0.3 stored it."""
+        if needs := read_plan(self.path).needs:
+            return tuple(needs)
+        if self.kind != "run":
+            return ()
+        checked = json.loads((self.path / "verdict.json").read_text())["checked"]
+        return (self.summary["test"] or "its Test",) if checked or self.summary["scripted"] else ()
+
     def replay(self) -> Run:
         """Simulates a stored run again, with the Python code that was stored with it. That code is
         executed, so replay only entries that you trust. To try other code, use `simulate_saved`.
@@ -127,7 +137,7 @@ class Entry:
                                      f"same faults, call {said['reproduce']}")
         test = self._test()
         run = simulate_saved(self.path, test)
-        same = run.digest == said["digest"]
+        same = (run.verdict, run.digest) == (said["verdict"], said["digest"])
         if test is not None and test.live_nemeses:  # their turns count in a digest, and they rest
             same = (run.verdict, run.counts) == (said["verdict"], said["operations"])
         if not same:
@@ -136,8 +146,7 @@ class Entry:
         return run
 
     def _test(self) -> Any:
-        needs = read_plan(self.path).needs
-        if not needs and not self.summary["scripted"]:
+        if not self.needs:
             return None
         try:
             return pickle.loads((self.path / _TEST_FILE).read_bytes())
@@ -145,13 +154,16 @@ class Entry:
             why = "it was stored without its Python code, or by another version of Python"
         except Exception as error:  # noqa: BLE001 (unpickling imports and runs the user's code)
             why = f"its test cannot be loaded here ({type(error).__name__}: {error})"
-        raise _core.InvalidInput("\n".join([
-            f"{self.path}: {why}. It needs",
-            *(f"  {line}" for line in needs or [self.summary["test"] or "its Test"]),
-            "Run it with its Test in Python: synchrodb.store.simulate_saved(folder, test)"]))
+        raise _refusal(self, why)
 
     def __repr__(self) -> str:
         return f"<{self.kind} {self.name}, {self.summary['time']}: {self.path}>"
+
+
+def _refusal(entry: Entry, why: str) -> _core.InvalidInput:
+    return _core.InvalidInput("\n".join([
+        f"{entry.path}: {why}. It needs", *(f"  {line}" for line in entry.needs),
+        "Run it with its Test in Python: synchrodb.store.simulate_saved(folder, test)"]))
 
 
 class Store:
@@ -238,7 +250,7 @@ def read_plan(path: str | os.PathLike) -> _core.Plan:
 
 def simulate_saved(plan: _core.Plan | str | os.PathLike, test: Any = None) -> Run:
     """Runs the plan of an earlier run: a `Plan`, its file, or an entry's folder. `test` brings the
-    Python code that the plan needs. Its live nemeses rest, since their faults are in the plan.
+    Python code that the plan needs. Its live nemeses rest if their faults are in the plan.
 
     >>> import tempfile
     >>> import synchrodb as sdb
@@ -248,10 +260,16 @@ def simulate_saved(plan: _core.Plan | str | os.PathLike, test: Any = None) -> Ru
     ('ok', 'workload bank:')
     """
     if not isinstance(plan, _core.Plan):
-        plan = read_plan(plan)
+        path, plan = Path(plan), read_plan(plan)
+        folder = path.parent if path.name == "plan.json" else path
+        if test is None and (folder / "entry.json").exists() and (entry := Entry(folder)).needs:
+            raise _refusal(entry, "its plan alone gives another run")
     if test is None:
         return simulate(plan)
-    return (test.replace(live_nemeses=()) if test.live_nemeses else test).simulate(plan=plan)
+    # A plan that has not run, as of a campaign's result, does not list their faults yet.
+    if test.live_nemeses and not any(line.startswith("live nemesis ") for line in plan.needs):
+        test = test.replace(live_nemeses=())
+    return test.simulate(plan=plan)
 
 
 # ---- Runs.

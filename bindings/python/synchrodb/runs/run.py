@@ -138,6 +138,10 @@ class Run(Replayable):
         self.test = test = _unpacked(state["test"])
         if asked is not None and (test is not None or state["test"] is None):
             backend = Builtin() if test is None else test.backend()
+            if test is None:  # all that it can need is a checker, which changes no event
+                asked = asked.replace(needs=())
+            elif self.plan is not None and not self.plan.needs:  # up to version 0.3
+                self.plan = self.plan.replace(needs=backend.replaying().needs())
             self._replay = functools.partial(execute, backend, asked, test)
 
     # ---- What was recorded.
@@ -184,6 +188,9 @@ class Run(Replayable):
                 f"the run is not deterministic: digest {self.digest}, then {again.digest}; "
                 "does a Python workload look at a clock, or draw elsewhere than from its "
                 "context?")
+        if self.checked is not None and again.checked is None:  # a store keeps only its verdict
+            again.verdict, again.violated, again.detail = self.verdict, self.violated, self.detail
+            again.checked, again.plan, again.reproduce = self.checked, self.plan, self.reproduce
         return again
 
     def under(self, plan: _core.Plan) -> Run:
