@@ -293,6 +293,11 @@ def test_each_piece_of_code_that_a_test_lacks_is_named():
                             ({"workload": workloads.bank()}, "workload counter")]:
         with pytest.raises(sdb.InvalidInput, match=f"It needs\n  {missing}[^\n]*\nRun it"):
             test.replace(**change).simulate(plan=plan)
+    twice = make("Builtin", {"invariants": [sdb.invariant(lambda _: None, every=1)] * 2})
+    with pytest.raises(sdb.InvalidInput, match="It needs\n  invariant <lambda>: every 1\nRun it"):
+        twice.replace(invariants=twice.invariants[:1]).simulate(plan=twice.plan(1))
+    with pytest.raises(sdb.InvalidInput, match="It needs\n  workload counter"):
+        sdb.campaign(plan, range(2))
     audited = sdb.Test(workload=sdb.App(processes=[count], check=miscount))
     with pytest.raises(sdb.InvalidInput, match="It needs\n  check: miscount"):
         make("Application").simulate(plan=audited.plan(1))
@@ -302,6 +307,22 @@ def test_mended_code_runs_a_saved_plan_and_the_run_says_so():
     run = make("Application").simulate(plan=failure("Application").plan)
     assert (run.verdict, run.plan.needs) == ("ok", ("application: count",))
     assert run.detail == "the plan was saved with application: miscount; this run has count"
+
+
+def test_a_plan_names_the_arguments_of_its_programs():
+    program = sdb.Program(NODES / "threaded.py", ["--watch"])
+    test = make("Application", app(program, functools.partial(round, 1, ndigits=2)))
+    assert test.plan(1).needs == ("application: threaded('--watch'), round(1, ndigits=2)",)
+    assert make("MaelstromNodes").plan(1).needs[0] == "protocol: Maelstrom('threaded.py', 'echo')"
+
+
+def test_the_simulator_does_not_clear_a_failure_of_real_servers():
+    real = failure("RealServers")
+    mended = real.test.replace(checker=type("Content", (Objects,), {
+        "check": lambda self, _: checkers.Verdict(self.name, True)})())
+    run = mended.simulate(plan=real.plan)
+    assert run.verdict == "unknown" and "a failure on real servers: LocalCluster" in run.detail
+    assert mended.simulate(plan=real.plan.replace(needs=())).ok
 
 
 def test_what_a_live_nemesis_began_strikes_once_in_the_saved_plan(tmp_path):

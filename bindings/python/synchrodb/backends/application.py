@@ -16,12 +16,12 @@ from ..apps.fault_words import parameter
 from ..apps.transcript import Event, history_events
 from ..guests import endings
 from ..guests.children import zygote_for
-from ..guests.programs import name_of
+from ..guests.programs import Program, name_of
 from ..histories.history import History
 from ..nemesis.applications import APP_SWARM_FAULTS
 from ..verdict import excused, unknown
 from .base import Backend, Execution, State
-from .needs import need
+from .needs import need, with_arguments
 
 
 @dataclass(frozen=True)
@@ -37,8 +37,8 @@ class Application(Backend):
 
     def needs(self) -> list[str]:
         phases = {"setup": self.app.setup, "check": self.app.check}
-        return [need("application", ", ".join(map(name_of, self.app.processes))),
-                *(need(phase, name_of(entry)) for phase, entry in phases.items() if entry)]
+        return [need("application", ", ".join(map(_called, self.app.processes))),
+                *(need(phase, _called(entry)) for phase, entry in phases.items() if entry)]
 
     def workload_plan(self) -> _core.WorkloadPlan:
         """A client of the simulated network for each process."""
@@ -91,6 +91,12 @@ class Application(Backend):
 
     def difference(self, run: Any, other: Any) -> str:
         return difference(run, other)
+
+
+def _called(entry: Any) -> str:
+    if isinstance(entry, functools.partial):
+        return with_arguments(name_of(entry), *entry.args, **entry.keywords)
+    return with_arguments(name_of(entry), *entry.arguments if isinstance(entry, Program) else ())
 
 
 def _refused_command(events: list[Event]) -> str:

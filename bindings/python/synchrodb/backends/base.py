@@ -12,7 +12,7 @@ from ..checkers.base import Verdict
 from ..histories.history import History
 from ..histories.table import Table
 from ..nemesis.faults import rows_by_name
-from ..verdict import Finding, remark
+from ..verdict import Finding
 from .needs import compare
 
 #: The interval of samples that nobody chose, in seconds.
@@ -104,7 +104,7 @@ class Backend:
         the code that repeats it."""
         differences = compare(plan, self.needs())
         done = self.execute(plan.replace(needs=()) if plan.needs else plan, **how)
-        done.findings += map(remark, differences)
+        done.findings += differences
         self.name_needs(done)
         return done
 

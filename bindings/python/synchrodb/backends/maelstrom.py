@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 from typing import Any
 
 from .. import _core
 from ..verdict import conclude, excused, remark
 from .base import SAMPLE_EVERY, Execution, State
-from .needs import need
+from .needs import need, with_arguments
 from .protocol import ProtocolNodes
 from .scripted import Scripted
 
@@ -28,7 +29,10 @@ class MaelstromNodes(Scripted):
     on_store = False
 
     def needs(self) -> list[str]:
-        return [need("protocol", self.program), *super().needs()]
+        file, command = self.program.file, self.program.command
+        program = with_arguments("Maelstrom", os.path.basename(file),
+                                 *command[command.index(file) + 1:])
+        return [need("protocol", program), *super().needs()]
 
     def execute(self, plan: _core.Plan, nodes: Any = None, **record: Any) -> Execution:
         if self.program.real_time:  # what is not recorded at once is lost

@@ -8,14 +8,18 @@ saved failure is the point of saving it; the run's detail then says so.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
 from .. import _core
 from ..checkers.base import Both, Checker
 from ..display.described import described
+from ..verdict import Finding, doubt, remark
 
 _MAX_DESCRIPTION = 200
+#: What the plan of a failure on real servers needs. A simulated run of it proves no fix.
+REAL_SERVERS = "real servers"
 
 
 def need(what: str, code: Any) -> str:
@@ -33,6 +37,16 @@ def need(what: str, code: Any) -> str:
     return "".join(each if each.isprintable() else " " for each in line)
 
 
+def with_arguments(name: str, /, *arguments: Any, **named: Any) -> str:
+    """A program or a function, with what it is given.
+
+    >>> with_arguments("sell", "--watch", retries=3), with_arguments("sell")
+    ("sell('--watch', retries=3)", 'sell')
+    """
+    words = [*map(described, arguments), *(f"{key}={described(named[key])}" for key in named)]
+    return f"{name}({', '.join(words)})" if words else name
+
+
 def function_name(function: Any) -> str:
     """What a function or a callable object is called."""
     return str(getattr(function, "__name__", type(function).__name__))
@@ -45,20 +59,30 @@ def of_checker(checker: Checker | None) -> list[str]:
     return [] if checker is None else [need(f"checker {checker.name}", checker)]
 
 
-def compare(plan: _core.Plan, own: Sequence[str]) -> list[str]:
-    """Refuses a plan that needs something that `own` lacks. Returns what differs, in words.
+def compare(plan: _core.Plan, own: Sequence[str]) -> list[Finding | None]:
+    """Refuses a plan that needs something that `own` lacks. Returns what differs.
 
-    >>> compare(_core.Plan(needs=["protocol: Buggy"]), ["protocol: Mended", "generator: mine"])
-    ['the plan was saved with protocol: Buggy; this run has Mended']
+    >>> compare(_core.Plan(needs=["protocol: Buggy"]), ["protocol: Mended"])[0].detail
+    'the plan was saved with protocol: Buggy; this run has Mended'
     """
     if not isinstance(plan, _core.Plan):
         raise TypeError(f"plan: must be a Plan, not {type(plan).__name__}")
-    have = dict(line.partition(": ")[::2] for line in own)
-    other = [(line, line.partition(": ")[0]) for line in plan.needs if line not in own]
-    if missing := [line for line, what in other if what not in have]:
+    # A line of `own` meets one need only: lambdas, or checkers without a name, share a `what`.
+    spare = list((Counter(own) - Counter(plan.needs)).elements())
+    missing, differences = [], []
+    for line in (Counter(plan.needs) - Counter(own)).elements():
+        what = f"{line.partition(': ')[0]}: "
+        if (other := next((each for each in spare if each.startswith(what)), None)) is None:
+            missing.append(line)
+        else:
+            spare.remove(other)
+            differences.append(f"the plan was saved with {line}; this run has {other[len(what):]}")
+    if any(not line.startswith(f"{REAL_SERVERS}: ") for line in missing):
         raise _core.InvalidInput("\n".join([
             "plan: here it would be another run than the one that was saved. It needs",
             *(f"  {line}" for line in missing),
             "Run it with its Test in Python: test.simulate(plan=plan). To use only its faults, "
             "run plan.replace(needs=())"]))
-    return [f"the plan was saved with {line}; this run has {have[what]}" for line, what in other]
+    return [*map(remark, differences), *(
+        doubt(f"the plan is of a failure on {line}; a simulated run does not repeat that. To use "
+              "only its faults, run plan.replace(needs=())") for line in missing)]

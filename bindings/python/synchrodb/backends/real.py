@@ -35,6 +35,7 @@ from ..verdict import IDLE_CLIENTS, conclude, doubt, of_checker, remark
 from ..workloads.base import Call, Workload
 from ..workloads.interpreter import WAIT, Interpreter
 from .base import Backend, Execution
+from .needs import REAL_SERVERS, need
 
 _FINAL_PATIENCE = 60.0
 _LOOK = 0.2
@@ -245,6 +246,12 @@ class RealServers(Backend):
     def needs(self) -> list[str]:
         """What the simulator needs to run the same plan."""
         return self._test.backend().needs()
+
+    def name_needs(self, done: Execution) -> None:
+        super().name_needs(done)
+        if conclude(done.findings).verdict == "violation":
+            servers = need(REAL_SERVERS, type(self._cluster).__name__)
+            done.plan = done.plan.replace(needs=[*done.plan.needs, servers])
 
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         cluster = self._cluster

@@ -15,6 +15,7 @@ from typing import Any
 
 from .. import _core
 from ..analysis.statistics import Rate
+from ..backends import needs
 from ..backends.builtin import Builtin
 from ..display.described import described
 from ..runs.explaining import Explanation
@@ -274,6 +275,8 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Iterable[int] 
     if not isinstance(subject, (Test, _core.Plan, _core.PlanShape)):
         raise TypeError("subject: must be a Test, a Plan or a PlanShape, not "
                         f"{type(subject).__name__}")
+    if isinstance(subject, _core.Plan):
+        needs.compare(subject, [])  # here once, not as an error of each seed
     wanted = _checked_seeds(seeds)
     workers = _checked_jobs(jobs, len(wanted))
     if resume and out is None:
