@@ -256,6 +256,28 @@ def test_a_run_without_python_code_repeats_by_the_plan_beside_its_report(tmp_pat
     assert sdb.store.Entry(moved).replay().digest == run.digest
 
 
+def test_a_loaded_run_keeps_the_verdict_of_its_checker(tmp_path):
+    loaded = sdb.Store(tmp_path).save(failure("Builtin")).load()
+    for run in loaded, cloudpickle.loads(cloudpickle.dumps(loaded)):
+        again = run.again(trace=True)
+        assert (again.violated, again.plan.needs) == ("objects", run.plan.needs)
+
+
+@pytest.mark.parametrize("name", ["Builtin", "Scripted"])
+def test_a_failure_of_a_version_without_needs_does_not_replay_as_ok(name, tmp_path):
+    run = failure(name)
+    entry = sdb.Store(tmp_path).save(run)
+    (entry.path / "plan.json").write_text(run.plan.replace(needs=()).to_json())
+    next(entry.path.glob("test.*.pickle")).unlink()
+    for replay in entry.replay, lambda: Violations().run(entry.path / "plan.json"):
+        with pytest.raises(sdb.InvalidInput, match="It needs\n  Test"):
+            replay()
+    assert sdb.store.simulate_saved(entry.path, run.test).violated == "objects"
+    pickled = run.again()
+    pickled.plan = run.plan.replace(needs=())
+    assert cloudpickle.loads(cloudpickle.dumps(pickled)).plan == run.plan
+
+
 def test_each_piece_of_code_that_a_test_lacks_is_named():
     def calm(view):
         return None
@@ -271,6 +293,11 @@ def test_each_piece_of_code_that_a_test_lacks_is_named():
                             ({"workload": workloads.bank()}, "workload counter")]:
         with pytest.raises(sdb.InvalidInput, match=f"It needs\n  {missing}[^\n]*\nRun it"):
             test.replace(**change).simulate(plan=plan)
+    twice = make("Builtin", {"invariants": [sdb.invariant(lambda _: None, every=1)] * 2})
+    with pytest.raises(sdb.InvalidInput, match="It needs\n  invariant <lambda>: every 1\nRun it"):
+        twice.replace(invariants=twice.invariants[:1]).simulate(plan=twice.plan(1))
+    with pytest.raises(sdb.InvalidInput, match="It needs\n  workload counter"):
+        sdb.campaign(plan, range(2))
     audited = sdb.Test(workload=sdb.App(processes=[count], check=miscount))
     with pytest.raises(sdb.InvalidInput, match="It needs\n  check: miscount"):
         make("Application").simulate(plan=audited.plan(1))
@@ -282,6 +309,22 @@ def test_mended_code_runs_a_saved_plan_and_the_run_says_so():
     assert run.detail == "the plan was saved with application: miscount; this run has count"
 
 
+def test_a_plan_names_the_arguments_of_its_programs():
+    program = sdb.Program(NODES / "threaded.py", ["--watch"])
+    test = make("Application", app(program, functools.partial(round, 1, ndigits=2)))
+    assert test.plan(1).needs == ("application: threaded('--watch'), round(1, ndigits=2)",)
+    assert make("MaelstromNodes").plan(1).needs[0] == "protocol: Maelstrom('threaded.py', 'echo')"
+
+
+def test_the_simulator_does_not_clear_a_failure_of_real_servers():
+    real = failure("RealServers")
+    mended = real.test.replace(checker=type("Content", (Objects,), {
+        "check": lambda self, _: checkers.Verdict(self.name, True)})())
+    run = mended.simulate(plan=real.plan)
+    assert run.verdict == "unknown" and "a failure on real servers: LocalCluster" in run.detail
+    assert mended.simulate(plan=real.plan.replace(needs=())).ok
+
+
 def test_what_a_live_nemesis_began_strikes_once_in_the_saved_plan(tmp_path):
     def hunt(view):
         return sdb.FaultAction(fault="crash", nodes=[0])
@@ -291,7 +334,8 @@ def test_what_a_live_nemesis_began_strikes_once_in_the_saved_plan(tmp_path):
         sdb.simulate(test.plan(1))
     run = test.simulate(1)
     entry = sdb.Store(tmp_path).save(run)
-    for again in entry.replay(), Violations().run(test, plan=entry.path), sdb.simulate(run.plan):
+    for again in (entry.replay(), Violations().run(test, plan=entry.path), sdb.simulate(run.plan),
+                  Violations().run(test, plan=test.plan(1))):
         assert (again.history, again.faults, again.detail) == (run.history, run.faults, "")
 
 
@@ -455,6 +499,32 @@ def handled_after_map():
     (handled_after_map, "")])
 def test_an_exception_that_nobody_asks_for_is_uncaught(name, program, violated):
     run = BACKENDS[name].run(make(name, app(program), {"nodes": 1}))
+    assert (run.verdict, run.violated) == ("violation" if violated else "ok", violated), run.detail
+
+
+POOL = """
+import asyncio, atexit, concurrent.futures, redis, time
+pool = concurrent.futures.ThreadPoolExecutor(2)
+redis.Redis().ping()
+def wrong(*_): assert False
+def lost(): time.sleep(1); raise redis.ConnectionError
+"""
+
+
+@pytest.mark.parametrize("code, violated", [
+    ("try: [each.result() for each in [pool.submit(lost), pool.submit(lost)]]\n"
+     "except redis.RedisError: pass", ""),
+    ("try: asyncio.run(asyncio.wait_for(asyncio.to_thread(lost), 0.1))\n"
+     "except TimeoutError: pass", ""),
+    ("pool.submit(lost)", "app-exception"),
+    ("try: list(pool.map(lambda each: each(), [lost, wrong]))\nexcept redis.RedisError: pass",
+     "app-assertion"),
+    ("pool.submit(int).add_done_callback(wrong)", "app-assertion"),
+    ("atexit.register(wrong)", "app-assertion"),
+], ids=range(6))
+def test_a_handled_error_excuses_other_errors_but_no_assertion(code, violated, tmp_path):
+    (tmp_path / "main.py").write_text(POOL + code)
+    run = make("Application", app(tmp_path / "main.py"), {"nodes": 1}).simulate(1)
     assert (run.verdict, run.violated) == ("violation" if violated else "ok", violated), run.detail
 
 
