@@ -14,6 +14,18 @@ namespace {
 constexpr Duration kCopyTimeout = seconds(2);
 // Of one group. More than this are refused as overload.
 constexpr std::size_t kMaxHeldWrites = 16'384;
+constexpr Duration kWhileGroupIsLocked = milliseconds(5);
+
+// A backup, or a command for all groups, locks a whole group for a moment.
+template <class Ask>
+Outcome ask_until_unlocked(const ServerParts& parts, Ask ask) {
+  const Instant deadline = parts.host.now() + kCopyTimeout;
+  while (true) {
+    Outcome outcome = ask();
+    if (!outcomes::busy(outcome) || parts.host.now() >= deadline) return outcome;
+    parts.host.sleep(kWhileGroupIsLocked);
+  }
+}
 
 }  // namespace
 
@@ -62,7 +74,9 @@ void SubscriberCopies::serve(GroupId id, Group& group) {
 bool SubscriberCopies::needs_update(GroupId id, Client& client) {
   if (meta_is_silent_ && !parts_.meta_leader()) return false;
   const Instant deadline = parts_.host.now() + kCopyTimeout;
-  const Outcome told = client.group(kMetaGroup).read(one_command({kReadSubscribers, "digest"}));
+  const Outcome told = ask_until_unlocked(parts_, [&] {
+    return client.group(kMetaGroup).read(one_command({kReadSubscribers, "digest"}));
+  });
   meta_is_silent_ = !outcomes::answered(told);
   const auto has_digest = [&](GroupId of) {
     const SubscriberTable& table = parts_.node.replica(of)->state_machine().subscribers();
@@ -88,8 +102,10 @@ bool SubscriberCopies::update_copy(GroupId id, Client& client) {
     SubscriberUpdate update{NodeId{}, revision,
                             hash_mix(revision, goal) % SubscriberUpdate::kRevisions};
     while (next != difference.end() && !update.full()) update.add(std::move(*next++));
-    Request request = one_command(update.command());
-    const Outcome outcome = client.group(id).execute_idempotent(request);
+    const Outcome outcome = ask_until_unlocked(parts_, [&] {
+      Request request = one_command(update.command());
+      return client.group(id).execute_idempotent(request);
+    });
     if (!outcomes::answered(outcome)) return true;
     revision = static_cast<std::uint64_t>(outcome.reply.number());
     if (revision != update.revision) return false;
