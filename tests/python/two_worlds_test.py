@@ -25,7 +25,8 @@ def both(test, folder, seed=1):
 def assert_comparable(simulated, real):
     """The same shape of everything that plots, reports and checkers look at."""
     assert simulated.world == "simulated" and real.world == "real"
-    assert real.plan == simulated.plan
+    assert real.plan.replace(needs=()) == simulated.plan.replace(needs=())
+    assert set(real.plan.needs) >= set(simulated.plan.needs)  # a violation also needs the servers
     assert set(real.faults) <= set(simulated.faults)
     assert {event["f"] for event in real.history} == {event["f"] for event in simulated.history}
     assert real.history.operations.columns == simulated.history.operations.columns
