@@ -481,6 +481,27 @@ def in_a_task_that_is_kept():
     asyncio.run(main())
 
 
+def behind_a_handled_error_of_gather(second=miscount):
+    import asyncio
+
+    async def after(seconds, call):
+        await asyncio.sleep(seconds)
+        call()
+
+    async def main():
+        try:
+            await asyncio.gather(after(0, lambda: 1 / 0), after(0.05, second))
+        except ZeroDivisionError:
+            await asyncio.sleep(0.5)
+
+    asyncio.run(main())
+    count()
+
+
+def two_errors_of_gather():
+    behind_a_handled_error_of_gather(lambda: 1 / 0)
+
+
 def handled_after_map():
     from concurrent.futures import ThreadPoolExecutor
 
@@ -496,6 +517,7 @@ def handled_after_map():
 @pytest.mark.parametrize("name", ["Application", "RealApplication"])
 @pytest.mark.parametrize("program, violated", [
     (in_a_pool, "app-assertion"), (in_a_task_that_is_kept, "app-assertion"),
+    (behind_a_handled_error_of_gather, "app-assertion"), (two_errors_of_gather, ""),
     (handled_after_map, "")])
 def test_an_exception_that_nobody_asks_for_is_uncaught(name, program, violated):
     run = BACKENDS[name].run(make(name, app(program), {"nodes": 1}))

@@ -95,11 +95,38 @@ def _watch_event_loops() -> None:
     setattr(asyncio.BaseEventLoop, "default_exception_handler", handle)
 
 
+def _watch_gather() -> None:
+    """`gather` raises the first exception of its coroutines, and drops the later ones. The program
+    has no other way to see those."""
+    gather = asyncio.gather
+
+    @functools.wraps(gather)
+    def watching(*awaitables: Any, return_exceptions: bool = False) -> Any:
+        outer: Any = gather(*awaitables, return_exceptions=return_exceptions)
+        errors: list[BaseException] = []
+
+        def on_done(is_hidden: bool, child: Any) -> None:
+            if child.cancelled() or (error := child.exception()) is None:
+                return
+            errors.append(error)
+            is_new_kind = type(error) is not type(errors[0])
+            if is_hidden and is_new_kind and isinstance(error, AssertionError):
+                reporter.fail(error)
+
+        if awaitables and not return_exceptions:
+            for given, child in zip(awaitables, outer._children, strict=True):
+                child.add_done_callback(functools.partial(on_done, given is not child))
+        return outer
+
+    setattr(asyncio, "gather", watching)
+
+
 def install() -> None:
     """Watches the futures and finalizers of this process."""
     _watch_pools()
     _watch_finalizers()
     _watch_event_loops()
+    _watch_gather()
 
 
 def report_unseen() -> None:
