@@ -34,7 +34,9 @@ void add_not_tried(std::string_view family, const std::vector<std::string>& name
     items.insert(items.end(), names.begin(), names.end());
   } else {
     const std::string count = is_all ? "all " : "the other ";
-    items.push_back(count + std::to_string(names.size()) + " " + std::string(family) + " faults");
+    const std::string kind =
+        family == "beyond" ? "faults beyond the budget" : std::string(family) + " faults";
+    items.push_back(count + std::to_string(names.size()) + " " + kind);
   }
 }
 
