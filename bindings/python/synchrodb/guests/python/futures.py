@@ -109,8 +109,8 @@ def _watch_gather() -> None:
             if child.cancelled() or (error := child.exception()) is None:
                 return
             errors.append(error)
-            is_new_kind = type(error) is not type(errors[0])
-            if is_hidden and is_new_kind and isinstance(error, AssertionError):
+            is_excused = isinstance(errors[0], type(error))  # the program has got one like it
+            if is_hidden and isinstance(error, AssertionError) and not is_excused:
                 reporter.fail(error)
 
         if awaitables and not return_exceptions:
