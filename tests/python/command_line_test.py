@@ -123,6 +123,7 @@ def test_a_function_main(command, tmp_path):
     (["run", "mine.py", "--seeds", "9..2"], FINE, 2, "'9..2' is neither"),
     (["run", "mine.py", "--seed", "1", "--seeds", "2"], FINE, 2, "not allowed"),
     (["run", "mine.py", "--seeds", "2", "--on", "local"], FINE, 2, "--seeds: a campaign"),
+    (["run", "mine.py", "--binary", "/no/such"], FINE, 2, "--binary: the simulator"),
     (["run", "mine.py", "--on", "local", "--binary", "/no/such"], FINE, 2, "binary: '/no/such'"),
     (["run", "mine.py", "--on", "local"], FINE.replace("crash", "slow"), 2, "slow-node"),
     (["run", "mine.py", "--seed", "1"], MAIN, 2, "--seed, --seeds and --on are for a `test`"),

@@ -138,6 +138,8 @@ def _run(asked: argparse.Namespace, rest: list[str]) -> int:
         raise _Usage(f"{asked.file}: defines neither `test`, a synchrodb.Test, nor a function "
                      "`main`" if test is None else
                      f"{asked.file}: `test` is a {type(test).__name__}, no synchrodb.Test")
+    if asked.binary is not None and asked.on != "local":
+        raise _Usage("--binary: the simulator runs no such program; add --on local")
     if not test.name:
         test = test.replace(name=Path(asked.file).stem)
     if asked.seeds is not None:
