@@ -162,10 +162,11 @@ Result<ClientReply> BlockingCall::exchange(NodeId node, ClientRequest request, I
     }
   }
   // A node that does not lead says so at once. A late redirect comes from one that has stepped
-  // down.
+  // down, and must leave time to find the next leader however short the call timeout is.
+  const Duration late = std::min(retry_.backoff_max, retry_.call_timeout / 2);
   const Result<ClientReply>& answer = *pending->answer;
   if (answer && answer.value().status == ClientReply::Status::kNotLeader &&
-      clock_.now() - sent > retry_.backoff_max && !defect(Defect::kHandOverFailsWaiter)) {
+      clock_.now() - sent > late && !defect(Defect::kHandOverFailsWaiter)) {
     accepted_ = true;
     released_ = clock_.now();
   }
