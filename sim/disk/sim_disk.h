@@ -45,7 +45,8 @@ struct DiskOptions {
   Latency read;
   Latency write;
   Latency sync{microseconds(100), microseconds(100)};
-  std::uint64_t capacity = 256 * 1024 * 1024;  // bytes of all files together
+  // Of all files together. They count by their sizes, and preallocated ones are large and sparse.
+  std::uint64_t capacity = std::uint64_t{8} << 30;
   // Faults, offered to each operation. ppm: parts per million.
   std::int64_t slow_percent = 100;  // of the latencies above (kDiskLatency when above 100)
   std::uint64_t stall_ppm = 0;      // an operation takes `stall` (mean of an exponential) longer

@@ -6,7 +6,6 @@
 #include "consensus/assert.h"
 #include "sim/base/marks.h"
 #include "sim/plan/options.h"
-#include "sim/programs/program_disk.h"
 
 namespace synchrodb::sim {
 namespace {
@@ -80,7 +79,7 @@ Nemesis::Nemesis(const Surroundings& world, Cluster& cluster, Admin& admin, cons
       plan_(plan),
       clients_(std::move(clients)),
       links_(nature_of_links(plan)),
-      disks_(nature_of_disks(plan, world.programs != nullptr)),
+      disks_(nature_of_disks(plan)),
       random_(world.streams.stream("nemesis")),
       disturbances_(cluster.size()) {}
 
@@ -94,9 +93,8 @@ LinkOptions Nemesis::nature_of_links(const Plan& plan) {
   return links;
 }
 
-DiskOptions Nemesis::nature_of_disks(const Plan& plan, bool of_programs) {
+DiskOptions Nemesis::nature_of_disks(const Plan& plan) {
   DiskOptions disks;
-  if (of_programs) disks.capacity = ProgramDisk::kCapacity;
   for (const FaultAction& action : plan.faults) {
     if (!is_nature(action) || action.fault != "disk-latency") continue;
     const std::int64_t low = parameter_of(action, "sync-min-us");

@@ -33,7 +33,7 @@ class Nemesis {
 
   // The network's and the disks' nature: the plan's `delay` and `disk-latency` from time 0 on.
   static LinkOptions nature_of_links(const Plan& plan);
-  static DiskOptions nature_of_disks(const Plan& plan, bool of_programs = false);
+  static DiskOptions nature_of_disks(const Plan& plan);
 
   // Schedules every action of the plan, and the end of the faulty phase. Their times count from
   // now.

@@ -237,7 +237,7 @@ int ProgramDisk::perform(const Frame& frame) {
   }
   if (done) return 0;
   if (done.error().code != ErrorCode::kNoSpace) return EIO;
-  flooded_ = flooded_ || disk_.options().capacity == kCapacity;
+  flooded_ = flooded_ || disk_.options().capacity == DiskOptions{}.capacity;
   return ENOSPC;
 }
 

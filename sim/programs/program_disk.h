@@ -19,9 +19,6 @@ namespace synchrodb::sim {
 
 class ProgramDisk {
  public:
-  // Files count by their sizes, and programs make large sparse ones.
-  static constexpr std::uint64_t kCapacity = std::uint64_t{8} << 30;
-
   // `disk` outlives this.
   explicit ProgramDisk(SimDisk& disk) : disk_(disk) {}
 

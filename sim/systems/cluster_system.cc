@@ -63,7 +63,7 @@ ClusterSystem::ClusterSystem(World& world, const Plan& plan, const RunOptions& o
       oracles_(static_cast<std::uint64_t>(option_value(plan, "groups")),
                [&world](const Violation& violation) { world.contradict(violation); }),
       surroundings_(make_surroundings()),
-      cluster_(surroundings_, plan, Nemesis::nature_of_disks(plan, options.programs != nullptr)),
+      cluster_(surroundings_, plan, Nemesis::nature_of_disks(plan)),
       admin_(surroundings_, cluster_, NodeId{kOperator},
              option_value(plan, "operator-commands") != 0),
       nemesis_(surroundings_, cluster_, admin_, plan, client_endpoints()) {
