@@ -110,6 +110,8 @@ if(SYNCHRODB_PYTHON)
   add_subdirectory(notebooks)
 endif()
 python_test(cmd.setup cmd/setup_test.py)
+# Every check on a bare machine begins with this script, and the gate runs none of them.
+python_test(packages.with_ports packages/with_ports.py true)
 pytest_test(docs.site docs/site_test.py)
 label(long docs.site)
 computes(docs.site)

@@ -11,6 +11,6 @@ import sys
 from pathlib import Path
 
 # This file of the package needs nothing else of it, so no build is needed.
-PROCESSES = Path(__file__).resolve().parents[2] / "bindings/python/synchrodb/servers/processes.py"
-first_port = runpy.run_path(str(PROCESSES))["quiet_cluster_port"](3)
+PORTS = Path(__file__).resolve().parents[2] / "bindings/python/synchrodb/servers/ports.py"
+first_port = runpy.run_path(str(PORTS))["quiet_cluster_port"](3)
 sys.exit(subprocess.call([*sys.argv[1:], str(first_port)]))

@@ -76,7 +76,9 @@ _FORMER_NAMES = {
     "runs.run": "_released:concluded _released:from_recording checkers.stats:stats",
     "runs.shrinking": "runs.run:Run runs.run:simulate",
     "runs.travel": "protocol:Nodes runs.run:Run simulation.scripted",
-    "servers.base": "servers.processes:quiet_ports",
+    "servers.base": "servers.ports:quiet_ports",
+    "servers.processes": "servers.ports:is_taken servers.ports:quiet_cluster_port "
+                         "servers.ports:quiet_ports",
     "servers.real_nemesis": "servers.cluster:LocalCluster",
     "servers.real_recording": "servers.cluster:LocalCluster",
     "simulation.interactive": "_released:concluded _released:from_recording "

@@ -32,7 +32,8 @@ from .machine import Machine
 from .native_drivers import ADVICE
 from .node import ProxiedNode
 from .node_group import NodeGroup
-from .processes import is_taken, wait_until
+from .ports import is_taken
+from .processes import wait_until
 from .proxy import LISTEN_HOST, Proxy
 from .real_faults import Link
 from .resp import Session

@@ -25,7 +25,8 @@ from .. import _core
 from ..client import Client
 from .base import START_SECONDS, Cluster, check_integers
 from .defaults import chosen_options
-from .processes import Process, is_taken
+from .ports import is_taken
+from .processes import Process
 from .processes import wait_until as wait_until
 from .real_faults import SUPPORTED
 from .resp import Session

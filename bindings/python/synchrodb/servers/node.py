@@ -12,7 +12,7 @@ from ..guests.supervisor import LOG, OLDER_LOG, Supervised
 from . import clock_shift
 from .errors import unknown_errors
 from .machine import Machine
-from .processes import quiet_ports
+from .ports import quiet_ports
 from .proxy import ADVERTISED_HOST, LISTEN_HOST
 from .real_faults import Link
 

@@ -14,7 +14,8 @@ from .. import _core
 from ..client import tls_options
 from ..nemesis.arguments import hyphenated
 from .node import BaseNode
-from .processes import Process, quiet_ports
+from .ports import quiet_ports
+from .processes import Process
 
 #: The key that is written to see whether a node serves.
 PROBE = "harness:probe"
