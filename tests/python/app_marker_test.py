@@ -15,8 +15,8 @@ import pytest, redis, redis.asyncio
 import synchrodb as sdb
 pytestmark = pytest.mark.synchrodb_app(seeds=2, nemesis=None)
 
-def is_simulated():
-    return socket.gethostname() == "app0" and redis.Redis().incr("runs") == 1
+def is_simulated(*address):
+    return socket.gethostname() == "app0" and redis.Redis(*address).incr("runs") == 1
 
 async def sleeps_and_pings():
     await asyncio.sleep(0.5)
@@ -186,7 +186,8 @@ def test_the_plugins_for_asyncio_anyio_and_django_work(session):
                 from django.core.cache import cache
                 ContentType.objects.create(app_label="shop", model="order")
                 cache.set("orders", ContentType.objects.filter(app_label="shop").count())
-                self.assertEqual((is_simulated(), cache.get("orders")), (True, 1))
+                self.assertEqual(cache.get("orders"), 1)
+                self.assertTrue(is_simulated("cache.internal", 6380))
         """, "--ds=settings", settings="""
         INSTALLED_APPS, USE_TZ = ["django.contrib.contenttypes"], True
         DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}}

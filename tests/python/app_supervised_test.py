@@ -72,7 +72,8 @@ def test_python_that_forks_goes_over_to_the_supervisor_alone_and_says_so(write):
     run, = runs(forking, setup=write("r.get('n')"))
     assert run.cause == "AssertionError at forking.py:4" and "the child counted" in run.detail
     assert "forking runs under the supervisor" in run.detail and "os.fork" in run.detail
-    assert [event.site is None for event in run.events if event.kind == "command"] == [False, True]
+    commands = [event for event in run.events if event.kind == "command"]
+    assert [event.site is None for event in commands if "SETINFO" not in event.text] == [False, True]
 
 
 @pytest.mark.parametrize("last, violated", [
@@ -215,7 +216,7 @@ def test_a_restart_forgets_scripts_and_a_crash_forgets_data(write):
     ("socket_keepalive=True, socket_keepalive_options={socket.TCP_KEEPIDLE: 3}",
      "ConnectionError at main.py:2")], ids=["silent", "keepalive"])
 def test_a_connection_is_silent_after_a_loss_of_power(write, options, cause):
-    run = on(sdb.Redis(), write(f"redis.Redis({options}).blpop('jobs')"),
+    run = on(sdb.Redis(), write(f"redis.Redis(retry=None, {options}).blpop('jobs')"),
              nemesis.crash(at=1, while_writing_percent=0), time_limit=8)
     assert (run.verdict, run.cause) == ("violation", cause), run.detail
 
