@@ -20,7 +20,7 @@ from synchrodb import checkers, nemesis, workloads
 from synchrodb.examples.own_cluster import Registers
 from synchrodb.guests import traced
 from synchrodb.report import report
-from synchrodb.servers import processes
+from synchrodb.servers import ports
 
 simulates = pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unavailable())
 
@@ -333,7 +333,7 @@ def test_runs_share_no_state_and_take_no_folder_or_port(tmp_path, monkeypatch):
             return super().command(node)
 
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    monkeypatch.setattr(processes, "_reserve", None)
+    monkeypatch.setattr(ports, "_reserve", None)
     system = Counting()
     test = SHORT.replace(nemesis=nemesis.restart(at=0.5))
     one, other = (test.simulate(1, system=system) for _ in range(2))
