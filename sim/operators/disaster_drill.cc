@@ -172,7 +172,7 @@ BareServer& DisasterDrill::take(Process& machine, bool with_its_folder) {
   return servers_.back();
 }
 
-void DisasterDrill::stop(BareServer& server) {
+void DisasterDrill::stop_server(BareServer& server) {
   machine_.on_event_loop([&server] {
     server.stop();
     server.machine().retire();
@@ -301,7 +301,7 @@ Result<> DisasterDrill::bring_back_old_member() {
   const bool let_in = std::ranges::any_of(members_, [node](const BareServer* member) {
     return member->parts()->transport.connected(node);
   });
-  stop(server);
+  stop_server(server);
   return let_in ? wrong("the new cluster has let in " + host_of(node) + " of the old one")
                 : Result<>();
 }

@@ -56,7 +56,7 @@ class DisasterDrill final : public Workload {
   Result<> write_and_read(const BareServer& server);
   Result<> add_member();
   Result<> bring_back_old_member();
-  void stop(BareServer& server);
+  void stop_server(BareServer& server);
 
   // A majority starts on empty folders (lost_folders.cc).
   bool can_lose_folders(Process& witness);

@@ -65,8 +65,8 @@ Result<> DisasterDrill::lose_folders(Process& witness) {
   }
 
   machine_.sleep(seconds(1));
-  stop(survivor);
-  for (BareServer* server : empty) stop(*server);
+  stop_server(survivor);
+  for (BareServer* server : empty) stop_server(*server);
   for (BareServer* server : empty) start_as_founder(*server);
   machine_.sleep(witness.options().raft.election_timeout * 4);
   for (const BareServer* server : empty) {
@@ -108,7 +108,7 @@ Result<> DisasterDrill::mount_volumes(BareServer& survivor) {
     if (member == members_.back() && old_members_.voters.size() % 2 == 1) {
       if (Result<> refused = refuse_removal(survivor, *members_.front()); !refused) return refused;
     }
-    stop(*member);
+    stop_server(*member);
     machine_.on_event_loop([member] { member->copy_folder(); });
     start_as_founder(*member);
   }

@@ -107,15 +107,15 @@ class LostGroupDrill final : public Workload {
             .first->second.copy_folder();
       }
     });
-    for (const auto& [id, server] : servers_) start(id);
+    for (const auto& [id, server] : servers_) start_node(id);
   }
 
-  void start(NodeId id) {
+  void start_node(NodeId id) {
     BareServer& server = servers_.at(id);
     server.start(server.machine().server_options());
   }
 
-  void stop(const std::vector<NodeId>& nodes) {
+  void stop_nodes(const std::vector<NodeId>& nodes) {
     machine_.on_event_loop([&] {
       for (const NodeId id : nodes) {
         servers_.at(id).stop();
@@ -256,7 +256,7 @@ class LostGroupDrill final : public Workload {
     const bool lags = voters.size() > 2 && machine_.random.chance(2, 3);
     const NodeId behind = lags ? voters[machine_.random.below(voters.size())] : NodeId{};
     start_writers();
-    if (behind) stop({behind});
+    if (behind) stop_nodes({behind});
     const Instant down_since = machine_.clock.now();
     machine_.sleep(machine_.random.between({}, milliseconds(600)));
     if (machine_.random.chance(1, 2)) start_move(map_, group_);
@@ -266,11 +266,11 @@ class LostGroupDrill final : public Workload {
       machine_.sleep(kLostGroupPollInterval);
     // A frozen process keeps its connections, and wakes with all that it believed.
     frozen_ = machine_.random.chance(1, 3);
-    if (!frozen_) stop(lost_);
+    if (!frozen_) stop_nodes(lost_);
     for (const NodeId id : lost_) {
       if (frozen_) servers_.at(id).set_paused(true);
     }
-    if (behind) start(behind);
+    if (behind) start_node(behind);
     for (writing_ = false; writers_ > 0;) machine_.sleep(kLostGroupPollInterval);
     return !lost_.empty();
   }
@@ -326,9 +326,9 @@ class LostGroupDrill final : public Workload {
       for (std::uint64_t left = 1 + machine_.random.below(3); left > 0; --left) {
         machine_.sleep(machine_.random.between({}, milliseconds(frozen_ ? 12'000 : 600)));
         const NodeId node = any_survivor();
-        stop({node});
+        stop_nodes({node});
         machine_.sleep(machine_.random.between({}, milliseconds(300)));
-        start(node);
+        start_node(node);
       }
       --crashers_;
     });
@@ -459,7 +459,7 @@ class LostGroupDrill final : public Workload {
   // Then no node was removed.
   Result<> bring_back_lost() {
     if (epochs_.empty()) return {};
-    for (const NodeId id : lost_) frozen_ ? servers_.at(id).set_paused(false) : start(id);
+    for (const NodeId id : lost_) frozen_ ? servers_.at(id).set_paused(false) : start_node(id);
     machine_.sleep(seconds(3));
     for (const NodeId id : lost_) {
       if (frozen_ || !servers_.at(id).parts()->kept_out().empty()) continue;
@@ -467,10 +467,10 @@ class LostGroupDrill final : public Workload {
     }
     if (!increment_all()) return drill_failure("beside the lost nodes, writes fail");
     // The new epochs must be on the disks, and the lost nodes get their best chance.
-    stop(survivors());
-    for (const NodeId id : survivors()) start(id);
+    stop_nodes(survivors());
+    for (const NodeId id : survivors()) start_node(id);
     if (Result<> rested = await_rest(); !rested) return rested;
-    stop(frozen_ ? std::vector<NodeId>() : lost_);
+    stop_nodes(frozen_ ? std::vector<NodeId>() : lost_);
     Client client = machine_.make_client({}, survivors());
     const std::string wrong = counters_.judge(reader(client), {}, false);
     if (!wrong.empty()) return drill_failure("after the lost nodes came back, " + wrong);

@@ -215,7 +215,7 @@ TEST(Shrink, ARunThatThrowsIsNotTheSameFailure) {
 
   Plan refused = large_plan();
   refused.faults.clear();
-  EXPECT_THROW(shrink(refused, {}, runner), std::out_of_range);
+  EXPECT_THROW((void)shrink(refused, {}, runner), std::out_of_range);
 }
 
 TEST(Shrink, RefusesWhatDoesNotFail) {
