@@ -269,7 +269,9 @@ void StateMachine::clear() {
 // ---- memory ------------------------------------------------------------------------------------
 
 std::size_t StateMachine::memory_bytes() const {
-  return sizeof(State) + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
+  // The size of a HashMap depends on Abseil's release, and a simulated run must not.
+  constexpr std::size_t kStateBytes = 5'784;  // sizeof(State), near enough
+  return kStateBytes + state_->databases.memory_bytes() + state_->sessions.memory_bytes() +
          state_->parts.memory_bytes() + state_->scripts.memory_bytes() +
          state_->functions.memory_bytes() + state_->users.bytes() +
          state_->shards.transactions.memory_bytes();

@@ -148,9 +148,11 @@ Instant RespConnection::idle_deadline() const {
 }
 
 std::size_t RespConnection::receive() {
+  // The size of a HashMap depends on Abseil's release, and a simulated run must not.
+  constexpr std::size_t kObjectBytes = 1'856;  // sizeof(RespConnection), near enough
   const std::span<char> space = parser_.writable();
   client_.query_bytes = parser_.pending_bytes();
-  client_.total_bytes = sizeof *this + parser_.memory_bytes() + output_.capacity();
+  client_.total_bytes = kObjectBytes + parser_.memory_bytes() + output_.capacity();
   std::optional<std::size_t> read;
   do {
     read = stream_->read(space.data(), space.size(), idle_deadline());
