@@ -154,8 +154,10 @@ void Play::broken_link() {
   if (order.size() < 3) return;
   std::erase_if(plan_.faults, [](const FaultAction& action) { return !is_nature(action); });
   const Aim end = draw_.coin() ? Aim{"leader"} : Aim{{}, {order[0]}};
+  // The order in which a call's arguments are evaluated differs between architectures.
+  const std::int64_t one_way = draw_.between(0, 1);
   to_the_end(FaultKind::kPartitionIsolateOne, draw_.between(2'000, 5'000), end,
-             {{"peer", order[1]}, {"one-way", draw_.between(0, 1)}});
+             {{"peer", order[1]}, {"one-way", one_way}});
 }
 
 void Play::far_leader() {
