@@ -150,7 +150,8 @@ void Server::make_node() {
   NodeOptions node = tuning_.node;
   node.raft.quorums.election_surplus = membership_.identity.quorums.election_surplus;
   node.before_feature_level = [this](std::uint32_t level) {
-    return raise_storage_format(env_.folder.identity, env_.folder.name, level, kSoftware);
+    return raise_storage_format(env_.folder.identity, env_.folder.name, level, kSoftware,
+                                env_.folder.architecture);
   };
   node.changes_of_others = [this](GroupId group) { return &listener_of(group); };
   node.serve_feed = [this](ClientRequest&& request, std::unique_ptr<Responder> responder) {

@@ -18,7 +18,7 @@ class BareServer final : private Observer, private Buggify {
   BareServer(const Surroundings& world, Process& machine, std::uint64_t number);
 
   // To be filled before start(); from a fiber, or at no cost of time from the event loop.
-  DataFolder folder() { return {identity_disk_, disk_, "/data"}; }
+  DataFolder folder() { return {identity_disk_, disk_, "/data", kDefaultArchitecture}; }
   // Both disks become copies of the machine's own.
   void copy_folder();
 

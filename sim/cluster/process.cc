@@ -124,7 +124,7 @@ void Process::start_server() {
     };
     return *watched_;
   };
-  const DataFolder folder{identity_disk_, disk_, "/data"};
+  const DataFolder folder{identity_disk_, disk_, "/data", kDefaultArchitecture};
   server_ =
       std::make_unique<SimServer>(ServerMachine{id_, clock_, fibers_, *world_.sockets, *transport_,
                                                 folder, random_, noise_, buggify_, *this},

@@ -150,7 +150,7 @@ Result<Membership> find_membership(const BootstrapParts& parts, std::uint32_t fe
   }
   membership.book.learn(own_address(options, stamp_reading(parts.host.clock().wall_now())));
 
-  Result<NodeIdentity> found = read_identity(disk, folder);
+  Result<NodeIdentity> found = read_identity(disk, folder, parts.folder.architecture);
   if (!found && found.error().code != ErrorCode::kNotFound) return found.error();
   Result<> member = found ? take_folder(parts, found.value(), stored, membership)
                           : found_or_join(parts, membership);
@@ -186,6 +186,7 @@ Result<> settle(const BootstrapParts& parts, Membership& membership) {
     identity.quorums = membership.identity.quorums;
     identity.storage_format = storage_format(0);
     identity.created_by = kSoftware;
+    identity.architecture = parts.folder.architecture;
     if (Result<> created = create_identity(disk, folder, identity); !created) return created;
     if (membership.objections.empty()) {
       parts.host.log(LogLevel::kInfo, "bootstrap",

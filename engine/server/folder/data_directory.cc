@@ -9,7 +9,6 @@
 #include "consensus/assert.h"
 #include "engine/base/hex.h"
 #include "engine/requests/feature_level.h"
-#include "engine/server/folder/architecture.h"
 #include "engine/server/folder/replace_file.h"
 #include "engine/storage/format.h"
 
@@ -45,10 +44,11 @@ Error damaged(std::string_view folder, std::string_view what) {
                                    "keep this one until then"};
 }
 
-Error of_other_architecture(std::string_view folder, std::string_view architecture) {
+Error of_other_architecture(std::string_view folder, std::string_view architecture,
+                            std::string_view own) {
   return {ErrorCode::kUnsupported,
           "the data in " + std::string(folder) + " was written on " + std::string(architecture) +
-              ", and this is " + std::string(kArchitecture) +
+              ", and this is " + std::string(own) +
               ", where the Lua scripts in its log can have other results: take a backup there and "
               "restore it here"};
 }
@@ -78,8 +78,8 @@ std::string encode(const NodeIdentity& identity) {
   text += "storage-format " + std::to_string(identity.storage_format) + "\n";
   text += "created-by " + identity.created_by + "\n";
   if (identity.named) text += "named " + identity.named->hex() + "\n";
-  if (kArchitecture != kDefaultArchitecture) {
-    text += "architecture " + std::string(kArchitecture) + "\n";
+  if (identity.architecture != kDefaultArchitecture) {
+    text += "architecture " + identity.architecture + "\n";
   }
   if (surplus != 0) text += "election-quorum-surplus " + std::to_string(surplus) + "\n";
   return text + "crc32c " + checksum_of(text) + "\n";
@@ -127,7 +127,7 @@ Result<NodeIdentity> decode(std::string_view text, std::string_view folder) {
     identity.named = ClusterId::from_hex(*named);
     if (!identity.named) return damaged(folder, "named");
   }
-  const auto architecture = take_line(text, "architecture ").value_or(kDefaultArchitecture);
+  identity.architecture = take_line(text, "architecture ").value_or(kDefaultArchitecture);
   if (version == kIdentityVersionWithQuorums) {
     int& surplus = identity.quorums.election_surplus;
     if (!parse_decimal(take_line(text, "election-quorum-surplus ").value_or(""), surplus) ||
@@ -135,8 +135,7 @@ Result<NodeIdentity> decode(std::string_view text, std::string_view folder) {
       return damaged(folder, "election-quorum-surplus");
     }
   }
-  if (!text.empty() || !printable(architecture)) return damaged(folder, "its lines");
-  if (architecture != kArchitecture) return of_other_architecture(folder, architecture);
+  if (!text.empty() || !printable(identity.architecture)) return damaged(folder, "its lines");
   return identity;
 }
 
@@ -170,7 +169,8 @@ std::optional<ClusterId> ClusterId::from_hex(std::string_view hex) {
   return id;
 }
 
-Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder) {
+Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder,
+                                   std::string_view architecture) {
   Result<std::unique_ptr<File>> file = disk.open(kIdentityName, Disk::Mode::kMustExist);
   if (!file) {
     if (file.error().code != ErrorCode::kNotFound) return file.error();
@@ -182,6 +182,8 @@ Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder) {
   if (text.value().size() > kMostBytes) return damaged(folder, "it is too long");
   Result<NodeIdentity> identity = decode(text.value(), folder);
   if (!identity) return identity;
+  if (identity.value().architecture != architecture)
+    return of_other_architecture(folder, identity.value().architecture, architecture);
   if (Result<> r = check_format(identity.value(), folder); !r) return r.error();
   return identity;
 }
@@ -214,8 +216,8 @@ Result<> create_identity(Disk& disk, std::string_view folder, const NodeIdentity
 }
 
 Result<> raise_storage_format(Disk& disk, std::string_view folder, std::uint32_t feature_level,
-                              const std::string& software) {
-  Result<NodeIdentity> identity = read_identity(disk, folder);
+                              const std::string& software, std::string_view architecture) {
+  Result<NodeIdentity> identity = read_identity(disk, folder, architecture);
   if (!identity) return identity.error();
   if (identity.value().storage_format >= storage_format(feature_level)) return {};
   identity.value().storage_format = storage_format(feature_level);

@@ -26,6 +26,7 @@
 #include "consensus/quorum_system.h"
 #include "consensus/types.h"
 #include "engine/env/disk.h"
+#include "engine/server/folder/architecture.h"
 #include "engine/storage/format.h"
 
 namespace synchrodb {
@@ -57,6 +58,7 @@ struct NodeIdentity {
   std::optional<ClusterId> named = {};
   // The log has it too, but the node must tell its peers before it has read or received any entry.
   QuorumSystem quorums = {};
+  std::string architecture = std::string(kArchitecture);
 
   bool operator==(const NodeIdentity&) const = default;
 };
@@ -71,7 +73,8 @@ struct ExpectedIdentity {
 // kNotFound: the folder belongs to nobody yet (it may hold other files: see create_identity).
 // kCorrupt: the file is damaged. kUnsupported: a later version wrote it or the files beside it,
 // or another architecture did. Anything else: it cannot be read.
-Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder);
+Result<NodeIdentity> read_identity(Disk& disk, std::string_view folder,
+                                   std::string_view architecture = kArchitecture);
 
 // Makes the folder that of `identity`, durably when it returns ok. kInvalid when it has an identity
 // already, even a damaged one, or holds files that somebody's node may need: a folder is made a
@@ -90,7 +93,8 @@ Result<> write_identity(Disk& disk, const NodeIdentity& identity);
 // Before the log may have entries up to `feature_level`: an earlier release would take them for
 // damage, and must refuse the folder. `software`: what can read it, as NodeIdentity::created_by.
 Result<> raise_storage_format(Disk& disk, std::string_view folder, std::uint32_t feature_level,
-                              const std::string& software);
+                              const std::string& software,
+                              std::string_view architecture = kArchitecture);
 
 // kInvalid, with advice, if the folder is another's.
 Result<> check_identity(const NodeIdentity& found, const ExpectedIdentity& expected,

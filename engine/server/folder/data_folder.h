@@ -2,8 +2,10 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "engine/env/disk.h"
+#include "engine/server/folder/architecture.h"
 
 namespace synchrodb {
 
@@ -12,6 +14,8 @@ struct DataFolder {
   Disk& identity;    // node-identity, folder-id, addresses, objections
   Disk& storage;     // the log, the hard state, snapshots
   std::string name;  // for messages
+  // Of the machine that it is on. A simulated one has the same wherever the simulator runs.
+  std::string_view architecture = kArchitecture;
 };
 
 }  // namespace synchrodb

@@ -41,14 +41,15 @@ Result<> forget_the_others(Disk& disk, NodeId self) {
 }
 
 Result<NodeIdentity> own_identity(const DataFolder& folder, const ServerOptions& options) {
-  Result<NodeIdentity> identity = read_identity(folder.identity, folder.name);
+  Result<NodeIdentity> identity = read_identity(folder.identity, folder.name, folder.architecture);
   if (!identity) return identity;
   const Result<> ours = check_identity(identity.value(), {node_id(options), {}}, folder.name);
   return ours ? identity : ours.error();
 }
 
 Result<> check_same_cluster(const DataFolder& other, const NodeIdentity& own) {
-  const Result<NodeIdentity> identity = read_identity(other.identity, other.name);
+  const Result<NodeIdentity> identity =
+      read_identity(other.identity, other.name, other.architecture);
   if (!identity) return identity.error();
   if (identity.value().cluster != own.cluster)
     return Error{ErrorCode::kInvalid, other.name + " belongs to another cluster"};
@@ -57,7 +58,8 @@ Result<> check_same_cluster(const DataFolder& other, const NodeIdentity& own) {
 
 struct Survivors {
   Result<> add(const DataFolder& folder, const ServerOptions& options) {
-    const Result<NodeIdentity> identity = read_identity(folder.identity, folder.name);
+    const Result<NodeIdentity> identity =
+        read_identity(folder.identity, folder.name, folder.architecture);
     if (!identity) return identity.error();
     Storage& storage = storages.emplace_back(folder.storage, options).storage();
     Result<std::map<GroupId, DurableState>> found = storage.recover();

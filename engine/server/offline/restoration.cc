@@ -123,6 +123,7 @@ Result<> found_member(const DataFolder& folder, const BackupSource& backup,
   identity.node = node_id(options);
   identity.storage_format = storage_format(laid.value().feature_level);
   identity.created_by = kSoftware;
+  identity.architecture = folder.architecture;
   identity.named = cluster_of_founders(options);
   identity.quorums = restored.members.quorums;
   return write_identity(folder.identity, identity);

@@ -73,6 +73,17 @@ TEST(DataDirectory, OfAnotherArchitectureIsRefusedWithAdvice) {
                {"/data was written on riscv64", "take a backup"});
 }
 
+TEST(DataDirectory, KeepsTheArchitectureThatItWasGiven) {
+  MemoryDisk disk;
+  NodeIdentity identity = sample();
+  identity.architecture = "riscv64";
+  ASSERT_TRUE(create_identity(disk, "/data", identity));
+  ASSERT_TRUE(raise_storage_format(disk, "/data", 1, "synchrodb 0.2.0", "riscv64"));
+  EXPECT_EQ(read_identity(disk, "/data", "riscv64").value().architecture, "riscv64");
+  expect_error(read_identity(disk, "/data", "arm64"), ErrorCode::kUnsupported,
+               {"written on riscv64, and this is arm64"});
+}
+
 TEST(DataDirectory, AnEmptyFolderBelongsToNobody) {
   MemoryDisk disk;
   expect_error(read_identity(disk, "/data"), ErrorCode::kNotFound, {"/data", "no node yet"});
