@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 from collections.abc import Mapping
 from typing import Any
@@ -16,6 +17,7 @@ from .redis_servers import RedisServers, ask, checked
 # A test's keys get this hash tag, so that transactions work and one master is their leader.
 _TAG, _TAG_SLOT = "{test}", 6918
 _MIN_MASTERS = 3
+_ATTEMPTS_PER_MEETING = 250  # about five seconds
 
 
 class RedisCluster(RedisServers):
@@ -74,14 +76,28 @@ class RedisCluster(RedisServers):
         for index, node in enumerate(nodes[:count]):
             self._order(node, "CLUSTER", "ADDSLOTSRANGE", index * SLOTS // count,
                         (index + 1) * SLOTS // count - 1)
+        self._meet()
+        for index, node in enumerate(nodes[count:]):
+            self._replicate(node, nodes[index % count])
+
+    def _meet(self) -> None:
+        nodes = list(self.nodes.values())
         for index, node in enumerate(nodes):
             for other in nodes[:index]:
                 self._order(node, "CLUSTER", "MEET", other.advertised_host, other.port,
                             other.ports["bus"])
-        for index, node in enumerate(nodes[count:]):
-            master = ask(nodes[index % count].address, "CLUSTER", "MYID", timeout=self.timeout)
-            self._wait_alive(lambda: ask(node.address, "CLUSTER", "REPLICATE", master),
-                             f"node {node.id} replicates node {index % count + 1}")
+
+    def _replicate(self, node: Any, master: Any) -> None:
+        name = ask(master.address, "CLUSTER", "MYID", timeout=self.timeout)
+        attempts = itertools.count(1)
+
+        def replicates() -> Any:
+            # Redis gives up a handshake after the node timeout, which a busy machine can exceed.
+            if next(attempts) % _ATTEMPTS_PER_MEETING == 0:
+                self._meet()
+            return ask(node.address, "CLUSTER", "REPLICATE", name)
+
+        self._wait_alive(replicates, f"node {node.id} replicates node {master.id}")
 
     def settled(self) -> bool:
         """Whether all running nodes serve, agree on roles and slots, and suspect none of each
