@@ -15,7 +15,7 @@ _given: set[int] = set()
 
 @functools.cache
 def _port_locks() -> int | None:
-    """The descriptor of an empty file that all programs of this user share; None if there is none."""
+    """The descriptor of an empty file that all programs of this user share, if there is one."""
     path = Path(tempfile.gettempdir()) / f"synchrodb-ports-{os.getuid()}.lock"
     try:
         return os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
@@ -73,7 +73,8 @@ def quiet_cluster_port(nodes: int) -> int:
     >>> quiet_cluster_port(3) != quiet_cluster_port(3)
     True
     """
-    offsets = [above + node for above in (0, 10_000, 20_000) for node in range(nodes)] + [99, 20_099]
+    offsets = [above + node for above in (0, 10_000, 20_000) for node in range(nodes)]
+    offsets += [99, 20_099]
     while True:
         first = random.SystemRandom().randrange(2_000, 12_000)  # all are below Linux's 32,768
         ports = [first + offset for offset in offsets]
