@@ -113,9 +113,11 @@ void GroupClock::copy(const GroupClock& awake, Instant at, WallTime floor) {
 // is not ahead of the true time while fewer than half of them are wrong.
 void GroupClock::settle(Instant at, const Clocks& clocks, std::size_t voters) {
   if (clocks.count * 2 > voters) offset_ = std::max(offset_, clocks.lowest);
-  if (!guessed_ || (clocks.count < voters && at - *led_since_ <= kSettling)) return;
-  offset_ = std::max(offset_, clocks.low);
-  guessed_ = false;
+  if (!guessed_) return;
+  guessed_ = clocks.count < voters && at - *led_since_ <= kSettling;
+  // The middle clock is the lowest of the faster half, which may be a majority by itself.
+  const bool outvoted = (clocks.count / 2 + 1) * 2 > voters;
+  if (outvoted || !guessed_) offset_ = std::max(offset_, clocks.low);
 }
 
 void GroupClock::steer(Instant at, Duration elapsed, const Clocks& clocks) {

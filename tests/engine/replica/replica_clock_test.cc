@@ -197,6 +197,25 @@ TEST(GroupClock, AFirstLeaderAsksTheOthers) {
   }
 }
 
+TEST(GroupClock, AFirstLeaderOutvotesAWrongClockOnceItHearsEnoughOthers) {
+  const std::vector<NodeId> voters{NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
+  const Instant now{5'000'000'000};
+  const auto ahead_after = [&](const std::vector<Duration>& errors_of_others) {
+    GroupClock clock;
+    std::size_t next = 1;
+    for (const Duration error : errors_of_others)
+      clock.hear(now, voters[next++], kEpoch + error, false);
+    for (const bool leads : {false, true})
+      clock.advance(Now{now, {kEpoch, kEpoch, true}}, {}, voters, leads);
+    return clock.read(now) - kEpoch;
+  };
+  EXPECT_EQ(ahead_after({kHour * -1, {}, {}}), Duration{});
+  EXPECT_EQ(ahead_after({kHour, kHour, {}}), Duration{});
+  // Among three clocks of five, the two that agree may be the wrong ones.
+  EXPECT_EQ(ahead_after({kHour, kHour}), Duration{});
+  EXPECT_EQ(ahead_after({kHour * -1, {}}), kHour * -1);
+}
+
 TEST(GroupClock, ASuccessorGoesOnFromItsPredecessorsTime) {
   GroupClock clock;
   const std::vector<NodeId> voters{NodeId{1}, NodeId{2}, NodeId{3}};
