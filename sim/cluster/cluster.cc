@@ -61,24 +61,45 @@ void Cluster::start_all() {
   for (std::uint32_t i = 0; i < founders_; ++i) processes_[i]->start();
 }
 
-std::vector<std::int64_t> Cluster::take_clock_errors() {
+// Whether some group has a leader that has started since the group was last seen with one.
+bool Cluster::note_started_leaders() {
+  const TrueTime now = world_.kernel.now();
   seen_.resize(size());
+  for (std::uint32_t i = 0; i < size(); ++i) {
+    const std::uint64_t life = processes_[i]->life();
+    if (std::exchange(seen_[i].life, life) != life) seen_[i].since = now;
+  }
   bool started = false;
+  Duration longest;
   for (GroupId id = kMetaGroup; id.value <= world_.oracles.groups(); id = id.next()) {
     const Process* leading = leader(id);
-    started = started || (leading != nullptr && seen_[leading->index()].life != leading->life());
+    if (leading == nullptr) continue;
+    const auto [known, first] = led_.try_emplace(id, now);
+    const TrueTime before = std::exchange(known->second, now);
+    const TrueTime since = seen_[leading->index()].since;
+    if (first ? since < now : since <= before) continue;
+    started = true;
+    longest = std::max(longest, now - before);
   }
-  bool right = true;
+  leaderless_ = leaderless_ + longest;
+  return started;
+}
+
+std::vector<std::int64_t> Cluster::take_clock_errors() {
+  const bool started = note_started_leaders();
   std::int64_t slept = 0;
-  for (const auto& process : processes_) slept += process->slept_leading().ns;
+  std::int64_t worst = 0;
   std::vector<std::int64_t> errors;
   for (std::uint32_t i = 0; i < size(); ++i) {
     const std::int64_t error = processes_[i]->clock().take_worst_wall_error().ns;
-    seen_[i] = {processes_[i]->life(), std::max(seen_[i].worst_ever, error)};
-    errors.push_back((started ? seen_[i].worst_ever : error) + slept);
-    right = right && errors.back() == 0;
+    seen_[i].worst_ever = std::max(seen_[i].worst_ever, error);
+    errors.push_back(started ? seen_[i].worst_ever : error);
+    worst = std::max(worst, error);
+    slept += processes_[i]->slept_leading().ns;
   }
-  if (right) return errors;
+  const std::int64_t stood_still = slept + (started ? std::min(leaderless_.ns, worst) : 0);
+  for (std::int64_t& error : errors) error += stood_still;
+  if (std::ranges::all_of(errors, [](std::int64_t error) { return error == 0; })) return errors;
   const Configuration members = configuration(kMetaGroup);
   std::vector<std::int64_t> of_members;
   for (std::uint32_t i = 0; i < size(); ++i) {

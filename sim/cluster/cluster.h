@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -44,7 +45,8 @@ class Cluster {
   // the leader has started since then, it may go on from what the log says of the time, which wrong
   // clocks may have written long before: then, since the start of the run. While a leader's machine
   // slept, the group's time stood still, and no majority makes up for that at once: it counts as an
-  // error of every clock.
+  // error of every clock. So does the time without a leader before one that has started since, up
+  // to the error of the worst clock: that leader may hear too few clocks to outvote a slow one.
   std::vector<std::int64_t> take_clock_errors();
   // An id that no node ever had.
   NodeId fresh_id() { return NodeId{++last_id_}; }
@@ -59,6 +61,7 @@ class Cluster {
 
  private:
   void upgrade(Process& process);
+  bool note_started_leaders();
 
   const Surroundings& world_;
   std::uint32_t founders_;
@@ -70,9 +73,12 @@ class Cluster {
   // At the last take_clock_errors(), by machine.
   struct Seen {
     std::uint64_t life = 0;
+    TrueTime since;  // the first call in that life
     std::int64_t worst_ever = 0;
   };
   std::vector<Seen> seen_;
+  std::map<GroupId, TrueTime> led_;  // the last call at which the group had a leader
+  Duration leaderless_;              // in all, before leaders that had started since
 };
 
 }  // namespace synchrodb::sim
