@@ -111,8 +111,9 @@ void add_campaign_command(CLI::App& app, int& exit_code) {
                       "this plan for every seed, each with its own noise, instead of a swarm");
   command->add_flag("--stop-on-violation", arguments->stop_on_violation,
                     "ends at the first failing seed");
-  command->add_option("--watchdog", arguments->watchdog,
-                      "wall-clock seconds after which a run counts as crashed (300)");
+  command->add_option(
+      "--watchdog", arguments->watchdog,
+      "seconds after which a run counts as crashed, not counting waits for a core (300)");
   command->add_flag("--quiet", arguments->quiet, "no progress on standard error");
   command->add_flag("--json", arguments->json,
                     "prints JSON: a row for each seed, unless --out takes them, and the summary");

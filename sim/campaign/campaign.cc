@@ -227,12 +227,14 @@ class CampaignRun {
   }
 
   // Counted anew once the campaign goes on after it was suspended, as by Ctrl-Z: its workers were,
-  // too.
+  // too. An overloaded machine is not the seed's fault either.
   double silent_seconds(const WorkerProcess& worker) {
     constexpr std::chrono::seconds kSuspended(2);
     const Clock::time_point now = Clock::now();
     if (now - std::exchange(last_look_, now) > kSuspended) resumed_ = now;
-    return std::chrono::duration<double>(now - std::max(worker.busy_since(), resumed_)).count();
+    const std::chrono::nanoseconds starved(worker.starved().ns);
+    return std::chrono::duration<double>(now - std::max(worker.busy_since() + starved, resumed_))
+        .count();
   }
 
   // A worker is gone: the seed that it was at has failed, the others go to somebody else.

@@ -36,7 +36,8 @@ struct CampaignOptions {
   std::string out;        // JSON-lines file; "": none
   bool resume = false;    // skip the seeds that `out` has already
   bool stop_on_violation = false;
-  // A worker that is silent for so long, by the wall clock, is killed and its seed has failed.
+  // A worker that is silent for so long, by the wall clock, is killed and its seed has failed. Time
+  // in which it waits for a core does not count.
   double watchdog_seconds = 300;
   // Told of each new row's line, without the newline, in the order of completion. An error ends the
   // campaign.

@@ -50,8 +50,13 @@ Result<std::unique_ptr<WorkerProcess>> WorkerProcess::start(const Job& job) {
   return Error{ErrorCode::kUnavailable, std::string("no process for a worker: ") + why};
 }
 
+void WorkerProcess::begin_seed() {
+  busy_since_ = Clock::now();
+  starved_before_ = child_.starved();
+}
+
 void WorkerProcess::give(std::uint64_t seed) {
-  if (pending_.empty()) busy_since_ = Clock::now();
+  if (pending_.empty()) begin_seed();
   pending_.push_back(seed);
   child_.send(in_memory(seed));
 }
@@ -76,7 +81,7 @@ bool WorkerProcess::receive(std::vector<Answer>& out) {
     out.push_back(Answer{pending_.front(), received_.substr(sizeof size, size)});
     received_.erase(0, sizeof size + size);
     pending_.pop_front();
-    busy_since_ = Clock::now();
+    begin_seed();
   }
   return alive;
 }

@@ -32,6 +32,8 @@ class WorkerProcess {
   const std::deque<std::uint64_t>& pending() const { return pending_; }
   // When the child can have begun with the first pending seed.
   Clock::time_point busy_since() const { return busy_since_; }
+  // For how long it has waited for a core since then.
+  Duration starved() const { return child_.starved() - starved_before_; }
 
   // For poll(): readable when receive() has something to do.
   int answer_fd() const { return child_.channel(); }
@@ -49,12 +51,14 @@ class WorkerProcess {
   std::string bury(bool hangs);
 
  private:
+  void begin_seed();
   // What the run that goes on has written to standard error.
   std::string& read_words();
 
   ChildProcess child_;
   std::deque<std::uint64_t> pending_;
   Clock::time_point busy_since_;
+  Duration starved_before_;
   std::string received_;  // bytes of answers that are not whole yet
 };
 

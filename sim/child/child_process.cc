@@ -12,6 +12,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <utility>
 
 #include "consensus/assert.h"
@@ -76,6 +77,13 @@ std::string& ChildProcess::read_errors(std::size_t kept) {
     ::close(std::exchange(error_pipe_, -1));
   if (errors_.size() > kept) errors_.erase(0, errors_.size() - kept);
   return errors_;
+}
+
+Duration ChildProcess::starved() const {
+  std::int64_t running_ns = 0;
+  std::int64_t waiting_ns = 0;
+  std::ifstream("/proc/" + std::to_string(pid_) + "/schedstat") >> running_ns >> waiting_ns;
+  return Duration{waiting_ns};
 }
 
 std::string ChildProcess::reap(Duration grace) {

@@ -36,6 +36,10 @@ class ChildProcess {
   // The last `kept` bytes of the child's standard error.
   std::string& read_errors(std::size_t kept);
 
+  // For how long the child has been ready to run without getting a core; zero if Linux does not
+  // say.
+  Duration starved() const;
+
   // Kills the child, and its process group if it has one, unless it ends within `grace`. Says how
   // it ended: "killed by signal 6 (Aborted)".
   std::string reap(Duration grace = {});

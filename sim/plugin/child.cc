@@ -62,21 +62,14 @@ void PluginProcess::check_memory() const {
   }
 }
 
-Duration PluginProcess::starved() const {
-  std::int64_t running_ns = 0;
-  std::int64_t waiting_ns = 0;
-  std::ifstream("/proc/" + std::to_string(child_.pid()) + "/schedstat") >> running_ns >> waiting_ns;
-  return Duration{waiting_ns};
-}
-
 std::string PluginProcess::transfer(std::string_view unsent) {
   std::string received;
   std::optional<Duration> starved_before;
   for (Duration waited; !is_whole_frame(received);) {
     // An overloaded machine is not the plug-in's fault. Quick calls are spared the look at /proc.
     if (!starved_before && waited >= std::min(timeout_, milliseconds(1)))
-      starved_before = starved();
-    if (waited > timeout_ && waited > timeout_ + starved() - *starved_before) {
+      starved_before = child_.starved();
+    if (waited > timeout_ && waited > timeout_ + child_.starved() - *starved_before) {
       throw ProtocolFailure{"node-hang", "did not return within " + format_duration(timeout_) +
                                              " (--callback-timeout)"};
     }

@@ -24,8 +24,6 @@ class PluginProcess {
  private:
   std::string transfer(std::string_view unsent);
   void check_memory() const;
-  // For how long the plug-in has been ready to run without getting a processor, in all.
-  Duration starved() const;
 
   Duration timeout_;
   ChildProcess child_;

@@ -85,6 +85,26 @@ def test_what_dies_or_hangs_is_a_failing_seed_and_what_raises_an_error():
     assert done.rate("crash")[:2] == (2, 11)
 
 
+class Starved(sdb.Test):
+    """Computes for a second with a tenth of a core: another process takes the rest."""
+
+    def simulate(self, seed=0, **wishes):
+        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+        rival = subprocess.Popen(["sh", "-c", f"while kill -0 {os.getpid()}; do :; done"])
+        os.nice(10)
+        end = time.thread_time() + 1
+        while time.thread_time() < end:
+            pass
+        rival.kill()
+        return super().simulate(seed, **wishes)
+
+
+@pytest.mark.long
+def test_a_run_that_waits_for_a_core_does_not_hang():
+    starved = Starved(**{f.name: getattr(TEST, f.name) for f in dataclasses.fields(TEST)})
+    assert sdb.campaign(starved, range(1), jobs=1, watchdog=6).verdict == "ok"
+
+
 class Undecided(sdb.checkers.Checker):
     def check(self, history):
         return sdb.checkers.Verdict("undecided", None, "too hard")

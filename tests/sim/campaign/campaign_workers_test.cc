@@ -1,6 +1,7 @@
 // Campaigns with a stand-in for the simulator: rows, resuming, crashes, hangs, signals.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -9,11 +10,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <set>
 #include <sstream>
+#include <thread>
 
 #include "consensus/hash.h"
 #include "sim/campaign/campaign.h"
@@ -160,6 +163,29 @@ TEST_F(CampaignTest, ARunThatHangsIsACrash) {
   EXPECT_EQ(result.summary.ok(), 5U);
   ASSERT_EQ(result.summary.violations(), 1U);
   EXPECT_THAT(result.summary.found()[0].detail, HasSubstr("the campaign's watchdog"));
+}
+
+// Computes for 0.15 s with a tenth of a core: another thread takes the rest.
+void compute_on_a_busy_core() {
+  cpu_set_t one{};
+  CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &one);
+  ::sched_setaffinity(0, sizeof one, &one);
+  const std::jthread rival([](const std::stop_token& stop) {
+    while (!stop.stop_requested()) continue;
+  });
+  ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 10);
+  for (timespec used{}; used.tv_nsec < 150'000'000;)
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+}
+
+TEST_F(CampaignTest, ARunThatWaitsForACoreDoesNotHang) {
+  options_.seeds = {0, 1};
+  options_.watchdog_seconds = 1;
+  options_.runner = [](const Plan& plan) {
+    compute_on_a_busy_core();
+    return calm(plan);
+  };
+  EXPECT_EQ(run().summary.ok(), 1U);
 }
 
 TEST_F(CampaignTest, ViolationsOutweighUnknowns) {

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 from typing import Any
 
 from .. import _core
@@ -21,6 +22,8 @@ from ..servers.staging import remove_staging_of
 # Seeds that a worker is given at a time: enough that it need not wait, few enough that the others
 # are not left without.
 _BATCH = 8
+# Between two looks of the watchdog, each of which reads a file for every worker.
+_LOOK_SECONDS = 0.1
 # What an operator, or a kernel that is short of memory, ends a process with.
 _SENT = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP)
 
@@ -33,7 +36,7 @@ class _Worker:
             [sys.executable, "-m", "synchrodb.exploration.worker", *arguments],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._words, env=environment)
         self.given: collections.deque[int] = collections.deque()
-        self.since = time.monotonic()
+        self._since = self._clock()
         self.ready = False
         self._partial = b""
         # A worker that is gone already shows at its output.
@@ -41,9 +44,20 @@ class _Worker:
             self.process.stdin.write(b"%d\n" % len(payload) + payload)
             self.process.stdin.flush()
 
+    def _clock(self) -> float:
+        """Stands still while the process waits for a core, which is not its seed's fault."""
+        try:
+            starved_ns = int(Path(f"/proc/{self.process.pid}/schedstat").read_text().split()[1])
+        except OSError:
+            starved_ns = 0
+        return time.monotonic() - starved_ns / 1e9
+
+    def silent_seconds(self) -> float:
+        return self._clock() - self._since
+
     def give(self, seeds: list[int]) -> None:
         if not self.given:
-            self.since = time.monotonic()
+            self._since = self._clock()
         self.given.extend(seeds)
         with contextlib.suppress(BrokenPipeError):
             self.process.stdin.write(json.dumps(seeds).encode() + b"\n")
@@ -59,8 +73,9 @@ class _Worker:
 
     def rows_in(self, said: list[dict]) -> Iterator[dict]:
         """The rows among what it said; an error if it cannot run the test."""
+        if said:
+            self._since = self._clock()
         for line in said:
-            self.since = time.monotonic()
             if "unable" in line:
                 raise _unable(line["unable"])
             if "ready" in line:
@@ -109,7 +124,7 @@ def fingerprint_in_process(payload: bytes, watchdog: float) -> dict[str, str]:
     try:
         with selectors.DefaultSelector() as selector:
             selector.register(worker.process.stdout, selectors.EVENT_READ)
-            while said == [] and time.monotonic() - worker.since <= watchdog:
+            while said == [] and worker.silent_seconds() <= watchdog:
                 if selector.select(timeout=1):
                     said = worker.receive()
     except BaseException:
@@ -133,6 +148,7 @@ def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
     again: collections.deque[int] = collections.deque()
     suspects: set[int] = set()
     failed_starts = 0
+    next_look = 0.0
     workers: dict[int, _Worker] = {}
     selector = selectors.DefaultSelector()
 
@@ -187,8 +203,10 @@ def run_in_processes(payload: bytes, seeds: Iterable[int], jobs: int,
                 if len(worker.given) <= batch_size // 2 and not feed(worker):
                     selector.unregister(key.fd)
                     workers.pop(key.fd).end()
-            now = time.monotonic()
-            for fd in [fd for fd, w in workers.items() if now - w.since > watchdog]:
+            if time.monotonic() < next_look:
+                continue
+            next_look = time.monotonic() + _LOOK_SECONDS
+            for fd in [fd for fd, w in workers.items() if w.silent_seconds() > watchdog]:
                 yield from bury(fd, True)
                 start()
     finally:
