@@ -275,13 +275,14 @@ def experiment(settings: Settings) -> Findings:
     stated = stated_table(times, settings.quick or settings.medium)
     plot = plot_table(times)
     words = max(abs(row[-1]) for row in stated.rows if row[-1] is not None)
+    compared = "figures" if all(row[-1] is not None for row in stated.rows) else "median and mean"
     lines = [abs(cell) for row in plot.rows
              if row[0] != WITHOUT_RANDOMNESS.name and row[1] == "difference (%)"
              for cell in row[2:]]
     stuck = [time > 10_000 for time in times[WITHOUT_RANDOMNESS]]
     answer = (f"With 5 ms of randomness the median is "
               f"{figure_of('median', times[Line(150, 155)]):.0f} ms; with 50 ms the maximum is "
-              f"{figure_of('worst', times[Line(150, 200)]):.0f} ms. The paper's stated figures "
+              f"{figure_of('worst', times[Line(150, 200)]):.0f} ms. The paper's stated {compared} "
               f"are met within {words:.0f} %, and {sum(each <= 15 for each in lines)} of "
               f"{len(lines)} plotted points with randomness within 15 % (furthest: "
               f"{max(lines):.0f} %). Worst case: without randomness, "
