@@ -140,6 +140,21 @@ TEST_F(ReadsOverGroups, TakeLocksForWatchedKeysConditionsAndCommandsThatCombineK
   EXPECT_EQ(reads_, 0);
 }
 
+// Time passes between the parts, so an early part's time left could be older than a late part's
+// key.
+TEST_F(ReadsOverGroups, TakeLocksForRepliesThatChangeWithTime) {
+  for (const Argv& argv : std::vector<Argv>{{"TTL", "b"},
+                                            {"PTTL", "b"},
+                                            {"HTTL", "b", "FIELDS", "1", "f"},
+                                            {"HPTTL", "b", "FIELDS", "1", "f"},
+                                            {"XPENDING", "b", "g"},
+                                            {"XINFO", "CONSUMERS", "b", "g"}}) {
+    const int before = writes_;
+    EXPECT_EQ(client_.transaction({argv, {"GET", "a"}}, {}).kind, Outcome::Kind::kOk);
+    EXPECT_GT(writes_, before) << argv[0];
+  }
+}
+
 TEST_F(ReadsOverGroups, DoNotPassALock) {
   const std::string write_set = decide({"MSET", "b", "new", "a", "new"}, Reply::ok());
   before_read_ = [&] {
