@@ -35,7 +35,7 @@ std::string fingerprint_of(const MachineState& state, const ReadContext& context
     // A key that has expired is overwritten without an insertion.
     const Record* record = context.keys.find(key);
     put_varint(record != nullptr ? record->version : 0, out);
-    const bool there = context.peek(key) != nullptr;
+    const bool there = context.peek(key) != nullptr && record != nullptr;
     put_varint(there ? mark_of_expired_fields(*record, context.now_ms)
                      : 1 + std::uint64_t{context.keys.insertions(key.slot)},
                out);

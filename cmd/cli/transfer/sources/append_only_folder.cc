@@ -233,7 +233,7 @@ std::unique_ptr<Snapshot> AppendOnlyFolder::load() {
   files.resize(has_snapshot ? 1 : 0);
   files.push_back({manifest_, spool.finish(), SnapshotFile::Format::kSpool});
   return std::make_unique<Snapshot>(progress_, std::move(files));
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `files` owns the spool's mapping.
 
 void AppendOnlyFolder::require_unchanged() const {
   bool same = read_manifest(manifest_) == paths_;

@@ -135,7 +135,7 @@ void CommandReplay::execute_with_keys(const std::string& name, Words command) {
   const CommandSpec* spec = replayable_spec(command);
   const std::vector<KeyName> keys =
       spec != nullptr ? keys_of_command(*spec, database_, command) : std::vector<KeyName>();
-  if (keys.empty()) {
+  if (spec == nullptr || keys.empty()) {
     refused_.emplace(name, "its effect is unknown");
     // The first argument is the key of most commands.
     if (command.size() > 1 && find_command(name) == nullptr) {

@@ -174,7 +174,7 @@ std::unique_ptr<Snapshot> Deployment::scan() {
   }
   require_same_slots();
   return std::make_unique<Snapshot>(progress_, std::move(files));
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `files` owns the spool's mapping.
 
 std::vector<std::string> Deployment::lacking(std::uint64_t database,
                                              const std::vector<std::string>& names) {
