@@ -269,7 +269,8 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Iterable[int] 
     line on standard error, if that is a terminal or a notebook. `scheduler`: a Dask scheduler's
     address or a `distributed.Client`, instead of processes here. `watchdog`: seconds of wall time
     after which a run counts as crashed, or with a system as unknown; on Dask, how long to wait for
-    a first worker. `system`: a `Cluster` whose servers a `Test` runs on, as in `Test.simulate`.
+    a first worker. A worker's waits for a core do not count.
+    `system`: a `Cluster` whose servers a `Test` runs on, as in `Test.simulate`.
     `measure`: a function of a `Run` that returns numbers by name, which each result has as
     `row["measured"]`.
 
