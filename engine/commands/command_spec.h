@@ -65,6 +65,7 @@ enum CommandFlag : CommandFlags {
   kAddsEntry = 1ULL << 14,   // appends an entry to a stream
   kScriptText = 1ULL << 15,  // its first argument is the text of a script
   kOnSubscribers = 1ULL << 48,  // reads or changes the table of subscribers, and nothing else
+  kReadsClock = 1ULL << 49,     // its reply changes with time alone: a time left, an idle time
 
   // How the server dispatches it.
   kAdmin = 1ULL << 16,

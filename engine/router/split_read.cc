@@ -1,21 +1,9 @@
 #include "engine/router/split_read.h"
 #include "engine/command_table/routing.h"
 
-#include <algorithm>
-#include <array>
 #include <utility>
 
 namespace synchrodb {
-namespace {
-
-// The replies of these reads change with time alone, which a fingerprint does not show.
-bool reads_clock(const CommandSpec& command) {
-  constexpr std::array<std::string_view, 6> kNames{"ttl",   "pttl",  "httl",
-                                                   "hpttl", "xinfo", "xpending"};
-  return std::ranges::count(kNames, command.name) > 0;
-}
-
-}  // namespace
 
 std::optional<SplitRead> SplitRead::of(const Request& request, const Routes& routes) {
   const bool pipeline = !request.transaction && request.commands.size() != 1;
@@ -31,7 +19,8 @@ std::optional<SplitRead> SplitRead::of(const Request& request, const Routes& rou
 bool SplitRead::add(const Command& argv, const Routes& routes) {
   const CommandSpec* command = find_command(argv[0]);
   if (command == nullptr || !command->accepts(argv.size())) return false;
-  if (!command->has(kRead) || command->has(kCondition) || reads_clock(*command)) return false;
+  if (!command->has(kRead) || command->has(kCondition)) return false;
+  if (command->has(kReadsClock)) return false;  // A fingerprint does not show that time has passed.
   const RoutingScope scope = routing_scope_of(argv);
   if (scope.runs_script) return false;
   if (const GroupId group = routes.group_for(scope)) {

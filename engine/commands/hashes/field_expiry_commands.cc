@@ -268,8 +268,9 @@ constexpr CommandSpec kFieldExpiryRows[] = {
                 &hpexpiretime, kFieldExpiryLevel, "key FIELDS numfields field [field ...]",
                 "Returns the expiration time of hash fields as a Unix milliseconds timestamp.",
                 "7.4.0", kPerField),
-    command_row(CommandGroup::kHash, "hpttl", -5, kRead | kFast, {key_at(1, "RO access")}, &hpttl,
-                kFieldExpiryLevel, "key FIELDS numfields field [field ...]",
+    command_row(CommandGroup::kHash, "hpttl", -5, kRead | kReadsClock | kFast,
+                {key_at(1, "RO access")}, &hpttl, kFieldExpiryLevel,
+                "key FIELDS numfields field [field ...]",
                 "Returns the time to live of hash fields in milliseconds.", "7.4.0", kPerField,
                 "nondeterministic_output"),
     command_row(
@@ -278,8 +279,9 @@ constexpr CommandSpec kFieldExpiryRows[] = {
         "key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]",
         "Sets the values and the expiration time of hash fields.", "8.0.0", kPerField),
-    command_row(CommandGroup::kHash, "httl", -5, kRead | kFast, {key_at(1, "RO access")}, &httl,
-                kFieldExpiryLevel, "key FIELDS numfields field [field ...]",
+    command_row(CommandGroup::kHash, "httl", -5, kRead | kReadsClock | kFast,
+                {key_at(1, "RO access")}, &httl, kFieldExpiryLevel,
+                "key FIELDS numfields field [field ...]",
                 "Returns the time to live of hash fields in seconds.", "7.4.0", kPerField,
                 "nondeterministic_output"),
 };

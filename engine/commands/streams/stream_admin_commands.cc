@@ -429,8 +429,8 @@ constexpr CommandSpec kStreamAdminRows[] = {
                 "<CREATE | CREATECONSUMER | DELCONSUMER | DESTROY | SETID | HELP> [key group ...]",
                 "A container for consumer groups commands.", "5.0.0", "Depends on subcommand.")
         .with_subcommands(kXgroupSubcommands),
-    command_row(CommandGroup::kStream, "xinfo", -2, kRead, {key_at(2, "RO access")}, &xinfo, 1,
-                "<CONSUMERS | GROUPS | STREAM | HELP> [key ...]",
+    command_row(CommandGroup::kStream, "xinfo", -2, kRead | kReadsClock, {key_at(2, "RO access")},
+                &xinfo, 1, "<CONSUMERS | GROUPS | STREAM | HELP> [key ...]",
                 "A container for stream introspection commands.", "5.0.0", "Depends on subcommand.")
         .with_subcommands(kXinfoSubcommands),
 };

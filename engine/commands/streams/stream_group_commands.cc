@@ -262,8 +262,8 @@ constexpr CommandSpec kStreamGroupRows[] = {
                 "consumer group member of a stream.",
                 "5.0.0", "O(1) for each message ID processed."),
     command_row(
-        CommandGroup::kStream, "xpending", -3, kRead, {key_at(1, "RO access")}, &xpending, 1,
-        "key group [[IDLE min-idle-time] start end count [consumer]]",
+        CommandGroup::kStream, "xpending", -3, kRead | kReadsClock, {key_at(1, "RO access")},
+        &xpending, 1, "key group [[IDLE min-idle-time] start end count [consumer]]",
         "Returns the information and entries from a stream consumer group's pending entries list.",
         "5.0.0", "O(N) with N being the number of elements returned", "nondeterministic_output"),
     command_row(CommandGroup::kStream, "xreadgroup", -7, kWrite | kBlockOption,
