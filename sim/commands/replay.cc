@@ -353,7 +353,8 @@ class Replay {
   // later command.
   void end_wait(const Logged& logged, const RequestHead& head) {
     const ClientCall* call = logged.calls[0];
-    const auto taken = call != nullptr ? taken_.find(call->number) : taken_.end();
+    if (call == nullptr) return;
+    const auto taken = taken_.find(call->number);
     if (taken == taken_.end()) return;
     const std::vector<std::string_view> words(call->commands[0].begin(), call->commands[0].end());
     const Argv back = giving_back(words, taken->second, nullptr);

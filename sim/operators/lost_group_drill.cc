@@ -154,15 +154,15 @@ class LostGroupDrill final : public Workload {
       if (!why.empty()) return host_of(id) + " is not ready: " + why;
     }
     const Replica* meta = leader(kMetaGroup);
-    const std::uint64_t groups = meta ? meta->state_machine().shards().directory.groups() : 1;
-    for (GroupId id = kMetaGroup; id.value <= groups; id = id.next()) {
+    if (meta == nullptr) return "group 1 has no leader";
+    const auto& directory = meta->state_machine().shards().directory;
+    for (GroupId id = kMetaGroup; id.value <= directory.groups(); id = id.next()) {
       const std::string group = "group " + std::to_string(id.value);
       const Replica* replica = leader(id);
       if (replica == nullptr || replica->mid_command()) return group + " has no leader";
       if (std::string left = left_over_in(replica->state_machine()); !left.empty()) return left;
       if (!epochs_.contains(id)) continue;
-      const Placement& placement = meta->state_machine().shards().directory.placement;
-      if (replica->protocol().configuration().voters != placement.find(id)->voters)
+      if (replica->protocol().configuration().voters != directory.placement.find(id)->voters)
         return group + " has not got its copies back";
     }
     return "";
