@@ -25,6 +25,13 @@ namespace {
 const TimeKnob kDrainTimeout{"shutdown-drain-ms", seconds(3), milliseconds(5)};
 constexpr Duration kUncountTimeout = milliseconds(500);
 
+// A successor may commit nothing for two leases (Raft::commits_deferred). The drain timeout allows
+// for two seconds of that.
+Duration drain_time(const RaftOptions& raft) {
+  const Duration deferral = raft.lease == LeaseKind::kLog ? raft.lease_duration * 2 : Duration{};
+  return std::max(deferral - seconds(2), Duration{}) + kDrainTimeout;
+}
+
 // A leader that hands over has spoken a moment ago.
 bool is_lost(const ServerParts& parts, NodeId leader) {
   if (leader == parts.identity.node) return false;
@@ -376,7 +383,7 @@ void Server::shut_down(bool hand_over) {
     typed_->shut_down();
     if (hand_over) hand_groups_over(*parts_);
     resp_->stop_serving();
-    const Instant deadline = host.now() + kDrainTimeout;
+    const Instant deadline = host.now() + drain_time(tuning_.node.raft);
     // A group may come back while commands end, and a wait may end while it goes again.
     do {
       while (resp_->busy() && host.now() < deadline) {
