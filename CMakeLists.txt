@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS engine/version.h)
 file(STRINGS engine/version.h SYNCHRODB_VERSION REGEX "kVersion = ")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" SYNCHRODB_VERSION "${SYNCHRODB_VERSION}")
@@ -14,9 +14,13 @@ set(SYNCHRODB_TESTS AUTO CACHE STRING
 option(SYNCHRODB_PYTHON "Build the Python package: python/ of the build folder" ON)
 option(SYNCHRODB_UNITY "Compile the sources of a folder in batches (.ci/cmake/batches.cmake)" ON)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# No source is a module, and the scan would preprocess each one a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(THREADS_PREFER_PTHREAD_FLAG ON)
@@ -48,6 +52,7 @@ if(CCACHE)
 endif()
 
 include(.ci/cmake/platform.cmake)
+include(.ci/cmake/runtime.cmake)
 include(.ci/cmake/dependencies.cmake)
 include(.ci/cmake/batches.cmake)
 include(.ci/cmake/lua.cmake)
@@ -58,13 +63,10 @@ add_library(synchrodb_options INTERFACE)
 target_include_directories(synchrodb_options INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 target_compile_options(synchrodb_options INTERFACE ${SYNCHRODB_WARNING_FLAGS}
                        ${SYNCHRODB_PLATFORM_FLAGS} -fno-semantic-interposition)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ 12 sees overlaps in `"literal" + string` that are not there (GCC bug 105651).
-  target_compile_options(synchrodb_options INTERFACE -Wno-restrict)
-  if(SYNCHRODB_UNITY)
-    # A type of an unnamed namespace is taken for a header's, where a source is included by its batch.
-    target_compile_options(synchrodb_options INTERFACE -Wno-subobject-linkage)
-  endif()
+target_link_libraries(synchrodb_options INTERFACE $<TARGET_NAME_IF_EXISTS:synchrodb_runtime>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND SYNCHRODB_UNITY)
+  # A type of an unnamed namespace is taken for a header's, where a source is included by its batch.
+  target_compile_options(synchrodb_options INTERFACE -Wno-subobject-linkage)
 endif()
 # Batches include their sources by absolute paths. In __FILE__ those would tie each object to its checkout,
 # and ccache would find nothing for another one.
@@ -76,8 +78,8 @@ configure_file(.ci/cmake/defects_compiled_in.h.in consensus/defects_compiled_in.
 if(SYNCHRODB_SANITIZE)
   target_compile_options(synchrodb_options INTERFACE ${SYNCHRODB_SANITIZE_FLAGS})
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    # Its checks hide from g++ which member of a variant is alive. The other builds keep the warning.
-    target_compile_options(synchrodb_options INTERFACE -Wno-maybe-uninitialized)
+    # Its checks cause false warnings, as GCC's manual says. The other builds keep them as errors.
+    target_compile_options(synchrodb_options INTERFACE -Wno-maybe-uninitialized -Wno-error)
   endif()
   target_link_options(synchrodb_options INTERFACE ${SYNCHRODB_SANITIZE_FLAGS})
 endif()

@@ -19,7 +19,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-PROGRAM = "clang-tidy-14"
+PROGRAM = "clang-tidy-22"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "synchrodb/clang-tidy"
 INCLUDE = re.compile(r'^#include "(.+)"', re.M)
 FINDING = re.compile(r"^(\S+):\d+:\d+: (?:fatal )?(?:error|warning): .*", re.M)
@@ -57,7 +57,7 @@ def flags_of(database: list[dict[str, str]]) -> list[str]:
     for entry in database:
         words = shlex.split(entry["command"].replace("-isystem ", "-isystem"))
         flags |= dict.fromkeys(word for word in words if re.match("-I|-isystem|-D|-march", word))
-    return ["-std=c++20", *flags]
+    return ["-std=c++23", *flags]
 
 
 def targets_of(files: list[str], database: list[dict[str, str]]) -> list[list[Batch]]:

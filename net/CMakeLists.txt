@@ -7,7 +7,7 @@ target_link_libraries(synchrodb_net
   PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt-header-only prometheus-cpp::core
           ${LIBURING})
 
-# g++ 12 takes what a KJ promise holds for uninitialised when it is a struct with strings, and
+# g++ takes what a KJ promise holds for uninitialised when it is a struct with strings, and
 # likewise the optional capability in makeRpcServer().
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set_source_files_properties(client/batcher.cc client/database.cc client/database_watch.cc

@@ -31,8 +31,6 @@ target_include_directories(test_engine SYSTEM PRIVATE ${LUA_INCLUDE_DIR})
 synchrodb_test(net synchrodb_net)
 add_dependencies(test_net synchrodb-server)
 target_compile_definitions(test_net PRIVATE SYNCHRODB_SERVER="$<TARGET_FILE:synchrodb-server>")
-# g++ 12 takes the array of kj::joinPromises() for uninitialised, as in net/CMakeLists.txt.
-target_compile_options(test_net PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 synchrodb_test(sim synchrodb_sim)
 synchrodb_test(check synchrodb_check synchrodb_consensus)  # the latter for the command `check`
 
@@ -116,12 +114,17 @@ pytest_test(docs.site docs/site_test.py)
 label(long docs.site)
 computes(docs.site)
 python_test(cmd.container cmd/container_test.py $<TARGET_FILE_DIR:synchrodb-server>)
+if(TARGET wheel AND TARGET synchrodb_runtime)
+  python_test(platforms.runtime platforms/runtime_test.py ${CMAKE_BINARY_DIR} ${oldest_runtime})
+endif()
 if(TARGET manuals)
   python_test(packages.documents packages/documents_test.py ${CMAKE_BINARY_DIR})
   # It links only if the installed archive is complete; `make test-long` runs it from a prefix.
   add_executable(greet packages/consumer/greet.cc)
   target_include_directories(greet PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(greet PRIVATE synchrodb_client)
+  # Programs of earlier releases include the installed headers as C++20.
+  set_target_properties(greet PROPERTIES CXX_STANDARD 20)
 endif()
 
 # The product as a whole: these compare this build's simulator with those of the other presets,
@@ -174,7 +177,6 @@ if(SYNCHRODB_PRODUCT_TESTS AND TARGET synchrodb-sim)
 endif()
 
 add_library(name_server MODULE net/name_server.cc)
-target_compile_features(name_server PRIVATE cxx_std_20)
 if(SYNCHRODB_BUILD_GRPC)
   add_subdirectory(grpc)
 endif()

@@ -1,11 +1,19 @@
-# The toolchain of the preset `arm64`: Debian's cross compiler, and the libraries that .ci/arm64-root
-# unpacks.
+# The toolchain of the preset `arm64`: clang, Debian's libraries that .ci/arm64-root unpacks, and the
+# C++ library of GCC 16, which `make test-arm64` fetches. Debian has no cross compiler of GCC 16.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_C_COMPILER_TARGET ${CMAKE_LIBRARY_ARCHITECTURE})
+set(CMAKE_CXX_COMPILER_TARGET ${CMAKE_LIBRARY_ARCHITECTURE})
 
-cmake_path(SET CMAKE_SYSROOT NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../../build/arm64-root)
+cmake_path(SET build NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../../build)
+file(GLOB gcc ${build}/conda/arm64/lib/gcc/*/16.*)
+set(CMAKE_C_FLAGS_INIT --gcc-install-dir=${gcc})
+set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc})
+
+set(CMAKE_SYSROOT ${build}/arm64-root)
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)

@@ -36,6 +36,9 @@ find_library(CapnProto_kj-tls_IMPORTED_LOCATION libkj-tls.a)
 find_library(CapnProto_kj-http_IMPORTED_LOCATION libkj-http.a)
 set(OPENSSL_USE_STATIC_LIBS ON)
 find_package(CapnProto 0.9.2 CONFIG REQUIRED)
+if(CapnProto_VERSION VERSION_LESS 1)
+  include_directories(SYSTEM ${CMAKE_CURRENT_LIST_DIR}/capnp-0.9)  # its header says why
+endif()
 synchrodb_shared_in_module(synchrodb_capnp CapnProto::capnp capnp)
 synchrodb_shared_in_module(synchrodb_kj CapnProto::kj kj)
 # The archive does not name what its shared twin was linked with.
@@ -48,6 +51,8 @@ synchrodb_shared_in_module(synchrodb_kj_tls CapnProto::kj-tls kj-tls)
 
 # abseil's package names its shared libraries; the archives lie beside them.
 find_package(absl CONFIG REQUIRED)
+# Its headers include <ciso646>, which libstdc++ answers with a #warning.
+add_compile_options(-Wno-cpp)
 get_property(imported DIRECTORY PROPERTY IMPORTED_TARGETS)
 foreach(target ${imported})
   get_target_property(shared ${target} IMPORTED_LOCATION_NONE)

@@ -7,9 +7,9 @@ if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^
 endif()
 set(compiler ${CMAKE_CXX_COMPILER_ID})
 set(version ${CMAKE_CXX_COMPILER_VERSION})
-if(NOT ((compiler STREQUAL GNU AND version VERSION_GREATER_EQUAL 12) OR
-        (compiler STREQUAL Clang AND version VERSION_GREATER_EQUAL 14)))
-  message(FATAL_ERROR "SynchroDB needs g++ 12 or clang 14, or a later one; this is "
+if(NOT ((compiler STREQUAL GNU AND version VERSION_GREATER_EQUAL 16) OR
+        (compiler STREQUAL Clang AND version VERSION_GREATER_EQUAL 22)))
+  message(FATAL_ERROR "SynchroDB needs g++ 16 or clang 22, or a later one; this is "
                       "${compiler} ${version}.")
 endif()
 
@@ -24,10 +24,10 @@ list(APPEND SYNCHRODB_PLATFORM_FLAGS -ffp-contract=off)
 
 # Each compiler release brings new warnings, which must not stop a user's build.
 set(compiler_of_ci OFF)
-if("${CMAKE_SYSTEM_PROCESSOR} ${compiler} ${version}" MATCHES "^x86_64 (GNU 12\\.2|Clang 14\\.0)\\.")
+if("${CMAKE_SYSTEM_PROCESSOR} ${compiler} ${version}" MATCHES "^x86_64 (GNU 16\\.2|Clang 22\\.1)\\.")
   set(compiler_of_ci ON)
 endif()
-option(SYNCHRODB_WERROR "Warnings are errors; by default only with Debian 12's compilers" ${compiler_of_ci})
+option(SYNCHRODB_WERROR "Warnings are errors; by default only with g++ 16.2 and clang 22.1" ${compiler_of_ci})
 set(SYNCHRODB_WARNING_FLAGS -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 if(SYNCHRODB_WERROR)
   list(APPEND SYNCHRODB_WARNING_FLAGS -Werror)

@@ -30,7 +30,7 @@ bool calls_a_reader(std::string_view text) {
 bool may_read(std::string_view script) {
   // By these the interface could be reached under another name.
   for (const std::string_view word : {"_G", "getfenv", "setfenv", "load"}) {
-    if (script.find(word) != std::string_view::npos) return true;
+    if (script.contains(word)) return true;
   }
   constexpr std::string_view kInterface = "redis";
   for (std::size_t at = script.find(kInterface); at != std::string_view::npos;

@@ -120,7 +120,7 @@ std::optional<Reply> Connection::fix_ends(FollowStep& step) {
   for (std::size_t i = 0; i < step.keys.size(); ++i) {
     std::string& id = argv[first + i];
     if (id != "$") continue;
-    const Reply facts =
+    Reply facts =
         read(encode(one_command({"XINFO", "STREAM", step.keys[i]}, step.request.database)),
              consistency_);
     if (facts.kind() == Reply::Kind::kMap) {

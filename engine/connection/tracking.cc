@@ -245,7 +245,7 @@ bool TrackingClient::keeps_next() const {
 }
 
 bool TrackingClient::has_written(Index author) const {
-  return author && std::find(written_.begin(), written_.end(), author) != written_.end();
+  return author && std::ranges::contains(written_, author);
 }
 
 // While a command of its own is under way, nobody knows yet which entry that is.
@@ -297,8 +297,7 @@ void TrackingClient::hear(StaleKeys stale, Index author) {
 bool TrackingClient::will_hear_of(const std::string& key) const {
   return std::any_of(news_.begin(), news_.end(), [&](const News& news) {
     const std::vector<std::string>& keys = news.stale.keys;
-    return !has_written(news.author) &&
-           (news.stale.all || std::find(keys.begin(), keys.end(), key) != keys.end());
+    return !has_written(news.author) && (news.stale.all || std::ranges::contains(keys, key));
   });
 }
 

@@ -83,9 +83,9 @@ class EpochFounder {
     std::vector<EntryRef> entries;
     for (Index index = snapshot ? snapshot->meta().index : Index{};
          index < replica.protocol().status().last;) {
+      index = index.next();
       // A newer snapshot may have replaced the entry since this one was opened.
-      if (!entries.emplace_back(replica.protocol().entry_at(index = index.next())))
-        return std::nullopt;
+      if (!entries.emplace_back(replica.protocol().entry_at(index))) return std::nullopt;
     }
     if (snapshot) {
       Result<StateMachine> loaded =

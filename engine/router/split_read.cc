@@ -49,6 +49,7 @@ void SplitRead::add_by_keys(const Command& argv, const SlotMap& map) {
 
 Reply SplitRead::join(Replies replies) const {
   std::vector<Reply> all;
+  all.reserve(pieces_.size());
   for (const std::vector<Piece>& pieces : pieces_) all.push_back(join(pieces, replies));
   return transaction_ ? Reply::array(std::move(all)) : std::move(all.front());
 }

@@ -53,7 +53,7 @@ class Pieces {
   static constexpr std::size_t kMost = Collection::kMaxPerPiece;
 
  public:
-  using Element = typename Tree::value_type;
+  using Element = Tree::value_type;
   static const auto& key_of(const Element& element) {
     if constexpr (std::is_same_v<Element, typename Tree::key_type>) {
       return element;
@@ -93,7 +93,7 @@ class Pieces {
 
     const Pieces* pieces_;
     std::size_t part_ = 0;
-    typename Tree::const_iterator at_;
+    Tree::const_iterator at_;
   };
 
   std::size_t size() const { return size_; }

@@ -89,10 +89,12 @@ class Text {
   bool is_inside() const { return size() <= kInside; }
   char* block() const {
     char* at;
-    std::memcpy(&at, inside_ + kBlockAt, sizeof at);
+    std::memcpy(static_cast<void*>(&at), inside_ + kBlockAt, sizeof at);
     return at;
   }
-  void set_block(char* at) { std::memcpy(inside_ + kBlockAt, &at, sizeof at); }
+  void set_block(char* at) {
+    std::memcpy(inside_ + kBlockAt, static_cast<const void*>(&at), sizeof at);
+  }
   void set_size(std::size_t size) {
     head_ = (head_ & ~static_cast<std::uint32_t>(kMostBytes)) | static_cast<std::uint32_t>(size);
   }

@@ -109,7 +109,7 @@ struct BatchHost {
 template <class Kind>
 class BatchQueue final : private kj::TaskSet::ErrorHandler {
  public:
-  using Result = typename Kind::Result;
+  using Result = Kind::Result;
 
   BatchQueue(BatchHost& host, Kind kind) : host_(host), kind_(kind) {}
   virtual ~BatchQueue() noexcept(false) = default;

@@ -24,7 +24,7 @@ void complete(void* tag, bool ok) {
 
 }  // namespace
 
-Poller::~Poller() {
+Poller::~Poller() noexcept {
   SYNCHRODB_ASSERT(!thread_.joinable(), "a poller that ran was stopped");
 }
 

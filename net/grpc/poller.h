@@ -43,7 +43,7 @@ class Poller {
 
   // On the thread of the loop that has this port.
   explicit Poller(kj::UnixEventPort& port) : inbox_(port) {}
-  ~Poller();
+  ~Poller() noexcept;
   Poller(const Poller&) = delete;
   Poller& operator=(const Poller&) = delete;
 

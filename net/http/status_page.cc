@@ -62,7 +62,7 @@ class Html {
       const auto byte = static_cast<unsigned char>(c);
       if (byte < 0x20 || byte == 0x7f) {
         markup_ += "&#xfffd;";
-      } else if (std::string_view("<>&\"'").find(c) != std::string_view::npos) {
+      } else if (std::string_view("<>&\"'").contains(c)) {
         markup_ += fmt::format("&#{};", unsigned{byte});
       } else {
         markup_ += c;
@@ -207,6 +207,7 @@ Html state_of_group(const GroupHealth& group) {
 // Those in trouble come first.
 Html groups_section(const Examination& found) {
   std::vector<const GroupHealth*> groups;
+  groups.reserve(found.report.groups.size());
   for (const GroupHealth& group : found.report.groups) groups.push_back(&group);
   std::ranges::stable_sort(groups, {}, [](const GroupHealth* group) {
     if (!group->needed) return 3;

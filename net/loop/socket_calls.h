@@ -8,7 +8,7 @@
 #include <memory>
 #include <span>
 
-struct io_uring;
+struct io_uring;  // NOLINT(readability-identifier-naming): liburing's
 
 namespace synchrodb::net {
 

@@ -18,8 +18,7 @@ bool unserved(const Reply& reply) {
 
 // EXEC and scripts pass the refusal on within errors of their own.
 bool refused(const Reply& reply) {
-  return reply.is_error() &&
-         reply.text().find(error_text(InternalError::kOutOfMemory)) != std::string::npos;
+  return reply.is_error() && reply.text().contains(error_text(InternalError::kOutOfMemory));
 }
 
 // The node that a reply sends its client to; 0: none.

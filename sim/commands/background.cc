@@ -183,6 +183,7 @@ void CommandOperations::watch_waits() {
 
 std::vector<std::uint64_t> CommandOperations::lives() const {
   std::vector<std::uint64_t> all;
+  all.reserve(site_.cluster.size());
   for (std::uint32_t i = 0; i < site_.cluster.size(); ++i) all.push_back(site_.cluster[i].life());
   return all;
 }

@@ -15,7 +15,7 @@ namespace {
 // EXEC and scripts pass a refusal on within errors of their own.
 bool says(const Reply& reply, std::initializer_list<std::string_view> words) {
   return reply.is_error() && std::ranges::any_of(words, [&](std::string_view word) {
-           return reply.text().find(word) != std::string::npos;
+           return reply.text().contains(word);
          });
 }
 

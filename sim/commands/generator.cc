@@ -72,7 +72,7 @@ bool suits(const CommandSpec& row, DataGenerator::Wanted wanted) {
     case Wanted::kScripted:
       return row.scope == RoutingScope::Kind::kKeys && row.group != CommandGroup::kScripting &&
              row.group != CommandGroup::kPubSub && !row.since.empty() &&
-             (!reads || row.tips.find("nondeterministic_output") == std::string_view::npos);
+             (!reads || !row.tips.contains("nondeterministic_output"));
     default:
       return true;
   }

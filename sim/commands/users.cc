@@ -242,7 +242,7 @@ class UserReplay {
         return nullptr;
       return served ? "no such user was enabled" : "the password was right";
     }
-    if (call.reply.is_error() && call.reply.text().find("NOPERM") != std::string::npos) {
+    if (call.reply.is_error() && call.reply.text().contains("NOPERM")) {
       SOMETIMES(true, "a generated user was denied a command");
       const auto denied = [&](const Argv& argv) { return explains(call, argv, false); };
       return std::ranges::any_of(call.commands, denied) ? nullptr : "the user had the right";
@@ -316,7 +316,7 @@ bool changes_user(const History& history, const AppliedEntry& entry) {
 
 bool was_denied_in_script(const Reply& reply) {
   if (reply.has_elements()) return std::ranges::any_of(reply.elements(), was_denied_in_script);
-  return reply.is_error() && reply.text().find("The user executing") != std::string::npos;
+  return reply.is_error() && reply.text().contains("The user executing");
 }
 
 std::optional<Violation> judge_users(const History& history) {

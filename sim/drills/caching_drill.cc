@@ -207,7 +207,7 @@ class CachingDrill final : public Drill {
     const TrueTime acknowledged = site_.now();
     const Process& node = reader_->node();
     const Bounds& bounds = site_.steady.bounds();
-    const bool timed = key_.find(kTimedTag) != std::string::npos || site_.one_group();
+    const bool timed = key_.contains(kTimedTag) || site_.one_group();
     while (cached_ && site_.now() - acknowledged < seconds(10) && keep_listening()) {
       if (has_applied(node, commits) && !(removes && holds_key(node, kCachedDatabase, key_)))
         return judge("it has applied " + change);

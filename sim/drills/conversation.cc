@@ -54,7 +54,7 @@ bool is_refusal(const Reply& reply) {
   constexpr std::array<std::string_view, 7> kCodes{
       "CLUSTERDOWN", "TRYAGAIN", "OOM", "UPGRADING", "LOADING", "EXECABORT", "UNBLOCKED"};
   return reply.is_error() && std::ranges::any_of(kCodes, [&](std::string_view code) {
-           return reply.text().find(code) != std::string::npos;
+           return reply.text().contains(code);
          });
 }
 

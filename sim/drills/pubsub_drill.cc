@@ -155,7 +155,7 @@ class Listener final : public Drill {
     client_->send({command});
     site_.machine.sleep(milliseconds(20));
     const std::optional<Reply> reply = client_->receive();
-    if (served(reply) && spelled(*reply).find("silent") == std::string::npos)
+    if (served(reply) && !spelled(*reply).contains("silent"))
       violate("got " + spelled(*reply) + " in reply to " + spelled(command));
   }
 

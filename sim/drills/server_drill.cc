@@ -94,7 +94,7 @@ class ServerDrill final : public Drill {
     const std::optional<Reply> reply = client_->ask(command);
     if (!served(reply)) return;
     const std::string text = reply->has_text() ? reply->text() : spelled(*reply);
-    if (text.find(inquiry.answer) == std::string::npos)
+    if (!text.contains(inquiry.answer))
       violate("wrong-answer", "answered " + spelled(command) + " with " + spelled(*reply));
   }
 
@@ -126,6 +126,7 @@ class ServerDrill final : public Drill {
     const Index before = site_.commits().front();
     const TrueTime sent = site_.now();
     std::vector<std::uint64_t> lives;
+    lives.reserve(site_.cluster.size());
     for (std::uint32_t i = 0; i < site_.cluster.size(); ++i)
       lives.push_back(site_.cluster[i].life());
     const Duration timeout =

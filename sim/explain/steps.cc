@@ -32,6 +32,7 @@ std::size_t length_of(const char* text) {
 std::vector<bool> select_steps(const Happenings& run, std::int64_t focus_ns,
                                const std::vector<std::int64_t>& named_ns) {
   std::vector<std::size_t> bytes;
+  bytes.reserve(run.all.size());
   for (const Happening& each : run.all) bytes.push_back(kStepBytes + length_of(each.text));
   for (const StateChange& change : run.changes) bytes[change.position] += length_of(change.value);
   std::vector<bool> kept(run.all.size());

@@ -26,7 +26,7 @@ using RpcSession = std::function<void(const ServerParts&, const std::shared_ptr<
 // the deadline has come; the work may have been done, or may go on.
 template <class Work>
 auto call_at(Sockets& sockets, Fibers& fibers, NodeId caller, NodeId node, Instant deadline,
-             Work work) {
+             const Work& work) {
   using Answer = decltype(work(std::declval<const ServerParts&>()));
   const std::shared_ptr<Socket> socket = sockets.connect(caller, node, kRpcPort);
   socket->send_value(

@@ -62,7 +62,7 @@ Result<AdminAnswer> set_option(const ServerParts& parts, const char* name,
 }
 
 RecoveryRequest recovery_of(const AdminCommand& command) {
-  const auto has = [&](const char* flag) { return command.text.find(flag) != std::string::npos; };
+  const auto has = [&](const char* flag) { return command.text.contains(flag); };
   return {GroupId{command.number}, command.node ? std::vector{command.node} : std::vector<NodeId>{},
           has("--empty"), has("--i-accept-data-loss"), command.dry_run};
 }

@@ -15,14 +15,13 @@ constexpr Duration kCallPollInterval = milliseconds(50);
 
 // These words are the service's promise that a refused command has had no effect.
 bool changed_nothing(const Error& error) {
-  return error.code == ErrorCode::kInvalid ||
-         error.message.find("othing was changed") != std::string::npos;
+  return error.code == ErrorCode::kInvalid || error.message.contains("othing was changed");
 }
 
 // These say that the members stay as they are, though a node may have been drained first.
 bool kept_the_members(const AdminCommand& command, const Error& error) {
   return (command.kind == AdminKind::kRemove || command.kind == AdminKind::kAddLearner) &&
-         error.message.find("changed nothing") != std::string::npos;
+         error.message.contains("changed nothing");
 }
 
 bool changes_members(const AdminCommand& command) {
@@ -245,7 +244,7 @@ void AdminSession::judge_complaints() {
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     if (cluster_[i].parts() == nullptr || world_.oracles.first().disk_struck(i)) continue;
     const std::string why = cluster_[i].parts()->health->why_not_ready();
-    if (why.find("damaged") == std::string::npos) continue;
+    if (!why.contains("damaged")) continue;
     world_.contradicted(
         violation_at(cluster_[i].id(), "readiness", "has a sound disk, and says: " + why));
   }

@@ -136,7 +136,7 @@ bool has_in_a_file(Process& machine, std::string_view value) {
   const std::vector<std::string> names = disk.list().value();
   return std::ranges::any_of(names, [&](const std::string& name) {
     const std::unique_ptr<File> file = disk.open(name, Disk::Mode::kMustExist).value();
-    return file->read(0, file->size()).value().find(value) != std::string::npos;
+    return file->read(0, file->size()).value().contains(value);
   });
 }
 

@@ -22,9 +22,8 @@ bool has_fault(const Plan& plan, std::initializer_list<std::string_view> names) 
 }
 
 bool strikes_clocks(const Plan& plan) {
-  return std::ranges::any_of(plan.faults, [](const FaultAction& action) {
-    return action.fault.find("clock") != std::string::npos;
-  });
+  return std::ranges::any_of(
+      plan.faults, [](const FaultAction& action) { return action.fault.contains("clock"); });
 }
 
 // A lost machine takes the whole budget. A change of single servers may pass through two voters.

@@ -96,9 +96,7 @@ Result<> DisasterDrill::refuse_removal(const BareServer& asked, const BareServer
   const auto removed = machine_.call(asked.machine().id(), [node](const ServerParts& parts) {
     return Administrator(parts).remove(node);
   });
-  if (removed && !*removed &&
-      removed->error().message.find("othing was changed") != std::string::npos)
-    return {};
+  if (removed && !*removed && removed->error().message.contains("othing was changed")) return {};
   return Error{ErrorCode::kInvalid, "the removal of " + host_of(node) +
                                         " was not refused, although no majority is left"};
 }

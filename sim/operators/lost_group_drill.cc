@@ -32,7 +32,7 @@ Error drill_failure(std::string what) {
 }
 
 bool mentions(const Error& error, const char* words) {
-  return error.message.find(words) != std::string::npos;
+  return error.message.contains(words);
 }
 
 class LostGroupDrill final : public Workload {

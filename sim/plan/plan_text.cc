@@ -67,9 +67,7 @@ std::string_view token_at(std::string_view text, std::size_t start) {
 
 // The parser's own words say in which part of the text it was.
 std::string expected_in(std::string_view reason) {
-  const auto says = [&](std::string_view words) {
-    return reason.find(words) != std::string_view::npos;
-  };
+  const auto says = [&](std::string_view words) { return reason.contains(words); };
   if (says("while parsing object key")) return "a field's name in double quotes";
   if (says("while parsing object separator")) return "a colon after the field's name";
   if (says("while parsing object")) return "a comma or the closing }";
@@ -85,7 +83,7 @@ std::string at(std::string_view text, std::size_t byte, const std::string& words
 // The lexer's complaint about a string: "invalid string: …; last read: …".
 std::string explain_string(std::string_view text, std::size_t last, std::string_view reason) {
   const std::size_t start = opening_quote(text, last);
-  const bool unclosed = reason.find("missing closing quote") != std::string_view::npos ||
+  const bool unclosed = reason.contains("missing closing quote") ||
                         (last < text.size() && (text[last] == '\n' || text[last] == '\r'));
   if (unclosed) return at(text, start, "a text without its closing quote");
   const std::size_t begin = reason.find("invalid string: ") + 16;
@@ -132,7 +130,7 @@ Result<> check_encoding(std::string_view text) {
 
 std::string explain_slip(std::string_view text, std::size_t byte, std::string_view reason) {
   const std::size_t last = byte == 0 ? 0 : byte - 1;
-  if (reason.find("invalid string") != std::string_view::npos) {
+  if (reason.contains("invalid string")) {
     return explain_string(text, last, reason);
   }
   if (last >= text.size()) {

@@ -44,7 +44,7 @@ Result<> check_names(const std::string& field, const std::vector<std::string>& n
 }  // namespace
 
 bool is_among(const std::string& name, const std::vector<std::string>& names) {
-  return std::ranges::find(names, name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 std::vector<std::string> Vocabulary::targets() const {

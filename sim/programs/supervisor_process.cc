@@ -128,7 +128,8 @@ SupervisorProcess::Turn SupervisorProcess::run(Instant now, WallTime wall, Frame
 }
 
 Frames SupervisorProcess::report_files() {
-  return first_turn_.empty() ? exchange({{Frame::Kind::kReportFiles}}).frames : Frames{};
+  if (!first_turn_.empty()) return {};
+  return exchange({{Frame::Kind::kReportFiles}}).frames;
 }
 
 SupervisorProcess::Turn SupervisorProcess::exchange(const Frames& frames) {

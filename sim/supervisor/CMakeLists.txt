@@ -1,7 +1,7 @@
 # synchrodb-supervisor, with the code that it maps into programs.
 set(guest ${CMAKE_CURRENT_SOURCE_DIR}/guest)
-set(freestanding -O2 -s -fPIC -shared -nostdlib -fno-stack-protector -fno-asynchronous-unwind-tables
-                 -Wl,--build-id=none,--hash-style=both)
+set(freestanding -std=gnu23 -O2 -s -fPIC -shared -nostdlib -fno-stack-protector
+                 -fno-asynchronous-unwind-tables -Wl,--build-id=none,--hash-style=both)
 add_custom_command(OUTPUT vdso.so DEPENDS ${guest}/vdso.c ${guest}/vdso.lds ${guest}/clock_page.h
   COMMAND ${CMAKE_C_COMPILER} ${freestanding} -Wl,-T,${guest}/vdso.lds,-soname,linux-vdso.so.1
           ${guest}/vdso.c -o vdso.so)

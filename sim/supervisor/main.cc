@@ -37,8 +37,7 @@ void supervise(Machine& machine, const Description& description, Frames first_tu
       sim::send_turn(sim::kChannelDescriptor, machine.outbox);
       machine.outbox.clear();
     }
-  } catch (const Abandoned&) {
-    // Nobody is left to tell.
+  } catch (const Abandoned&) {  // NOLINT(bugprone-empty-catch): nobody is left to tell.
   } catch (const GaveUp& reason) {
     give_up(std::move(machine.outbox), std::string("a program ") + reason.what());
   } catch (const CallError& failure) {

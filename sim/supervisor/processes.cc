@@ -140,7 +140,7 @@ void Processes::on_death(Thread& thread, int status) {
   Process& process = thread.process();
   const bool alone = thread.number() == SYS_exit && WIFEXITED(status) && !thread.is_main();
   const std::optional<int> main_status = thread.is_main() ? std::optional(status) : std::nullopt;
-  threads_.erase(pid_t{thread.id()});
+  threads_.erase(thread.id());
   if (!alone) {
     reap_process(process, main_status);
     reap_killed();
@@ -164,8 +164,8 @@ void Processes::reap_process(Process& process, std::optional<int> main_status) {
                        WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status)});
   }
   release_vfork_parent(process);
-  processes_.erase(pid_t{process.id});
-  killed_ = true;  // its children may have asked to die with it
+  processes_.erase(auto(process.id));  // a copy, since this destroys the process
+  killed_ = true;                      // its children may have asked to die with it
 
   // Its parent has got SIGCHLD, and its children the signals that they asked for.
   for (auto& [id, thread] : threads_) {

@@ -25,7 +25,7 @@ using Arguments = std::array<std::uint64_t, 6>;
 inline constexpr Address kScratchAddress =
     SYNCHRODB_VDSO_ADDRESS + SYNCHRODB_CLOCK_PAGE_OFFSET + 0x800;
 
-inline constexpr std::uint64_t signal_bit(int signal) {
+constexpr std::uint64_t signal_bit(int signal) {
   return std::uint64_t{1} << (signal - 1);
 }
 

@@ -35,7 +35,7 @@ std::istringstream stat_fields(pid_t thread) {
 
 std::int64_t kibibytes_in(const std::string& status, std::string_view name) {
   const std::size_t at = status.find(name);
-  return at == std::string::npos ? 0 : std::atol(&status[at + name.size()]);
+  return at == std::string::npos ? 0 : std::strtol(&status[at + name.size()], nullptr, 10);
 }
 
 user_regs_struct registers_of(pid_t thread) {
@@ -123,7 +123,7 @@ void Tracer::on_tick(pid_t thread, Watch& watch) {
   watch.ticks_asleep = state == 'S' ? watch.ticks_asleep + 1 : 0;
   if (watch.ticks_asleep > kMaxTicksAsleep) {
     throw GaveUp("waits in the kernel, outside virtual time, in " +
-                 name_of_call(std::atol(proc_file(thread, "syscall").c_str())));
+                 name_of_call(std::strtol(proc_file(thread, "syscall").c_str(), nullptr, 10)));
   }
   if (used > cpu_limit_) {
     throw GaveUp("is in an endless loop, or needs a higher cpu_limit: it computed for " +

@@ -94,6 +94,7 @@ Surroundings ClusterSystem::make_surroundings() {
 
 std::vector<NodeId> ClusterSystem::client_endpoints() const {
   std::vector<NodeId> ids;
+  ids.reserve(plan_.workload.clients);
   for (std::uint32_t i = 0; i < plan_.workload.clients; ++i) {
     ids.push_back(NodeId{kFirstClientEndpoint + i});
   }

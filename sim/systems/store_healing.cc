@@ -144,7 +144,7 @@ void Store::keep_only(const std::vector<std::uint32_t>& core) {
   nemesis_.record_outage(FaultKind::kMinorityOutage, std::move(victims));
   for (std::uint32_t i = 0; i < cluster_.size(); ++i) {
     Process& process = cluster_[i];
-    const bool chosen = std::find(core.begin(), core.end(), i) != core.end();
+    const bool chosen = std::ranges::contains(core, i);
     if (chosen) {
       if (from_disk) process.crash(true);
       process.start();

@@ -50,6 +50,7 @@ NodeId TypedLink::node_of(std::size_t place) const {
 
 std::vector<std::string> TypedLink::addresses() const {
   std::vector<std::string> all;
+  all.reserve(scene_.cluster.size());
   for (std::size_t place = 0; place < scene_.cluster.size(); ++place) {
     all.push_back(to_string(rpc_address_of(node_of(place))));
   }

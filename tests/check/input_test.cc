@@ -44,9 +44,8 @@ std::string replaced(std::string text, std::string_view what, std::string_view b
 }
 
 bool has_note(const EventsResult& read, std::string_view words) {
-  return std::any_of(read.notes.begin(), read.notes.end(), [words](const std::string& note) {
-    return note.find(words) != std::string::npos;
-  });
+  return std::any_of(read.notes.begin(), read.notes.end(),
+                     [words](const std::string& note) { return note.contains(words); });
 }
 
 void expect_error(const std::string& text, std::string_view words) {
@@ -294,7 +293,7 @@ TEST(OrderTest, ATableInAnyOrderIsSorted) {
     for (const std::string& line : lines) text += line;
     const std::string found = verdict(text);
     // Never "valid": the read missed a write that was over.
-    EXPECT_TRUE(found == "invalid" || found.find("order") != std::string::npos) << text << found;
+    EXPECT_TRUE(found == "invalid" || found.contains("order")) << text << found;
   } while (std::next_permutation(lines.begin(), lines.end()));
 }
 
@@ -447,7 +446,7 @@ TEST(PrintableTest, NoControlCharacterPasses) {
 TEST(PrintableTest, NorInTheWordsOfAnyModel) {
   const std::string evil = R"(\u001b[31mred\nnext)";
   const auto clean = [](const std::string& text) {
-    return text.find('\x1b') == std::string::npos && text.find("red\nnext") == std::string::npos;
+    return text.find('\x1b') == std::string::npos && !text.contains("red\nnext");
   };
   const auto events = [&](const std::string& f, const std::string& value, const std::string& f2,
                           const std::string& saw) {
@@ -475,8 +474,7 @@ TEST(PrintableTest, NorInTheWordsOfAnyModel) {
         "{\"process\" \"" + evil + "\"}", "{\"a\":\x1b}"s}) {
     const std::string error = read_history(refused).error;
     EXPECT_FALSE(error.empty());
-    EXPECT_TRUE(clean(printable_lines(error)) && error.find("red\nnext") == std::string::npos)
-        << printable(error);
+    EXPECT_TRUE(clean(printable_lines(error)) && !error.contains("red\nnext")) << printable(error);
   }
 }
 

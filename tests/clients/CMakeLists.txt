@@ -40,7 +40,7 @@ set_tests_properties(clients.valkey PROPERTIES LABELS clients TIMEOUT 300 FIXTUR
 set(node_folder ${CMAKE_BINARY_DIR}/clients/node)
 add_test(NAME clients.npm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/node/install ${node_folder})
 set_tests_properties(clients.npm PROPERTIES LABELS clients TIMEOUT 300 FIXTURES_SETUP npm)
-# Debian's npm is 350 packages. Files of which only the long tests need it say DEPENDS clients.npm.
+# The gate does not use npm's registry. Files of which only the long tests need it say DEPENDS clients.npm.
 label("long;partly-long" clients.npm)
 foreach(client ioredis node_redis applications)
   client_test(${client} converse_test.py ${server} node ${node_folder}/${client}_test.mjs)

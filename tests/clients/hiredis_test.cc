@@ -203,9 +203,10 @@ TEST_F(Hiredis, ConnectsAgainAfterAFailOver) {
   const std::size_t node = leader();
   Connection connection(node);
   int acknowledged = 0, unknown = 0;
+  const std::vector<std::string> increment{"INCR", "count"};
   while (acknowledged < 200) {
     if (acknowledged == 100 && unknown == 0) ask("kill " + std::to_string(node));
-    if (type(connection.call({"INCR", "count"})) == REDIS_REPLY_INTEGER) {
+    if (type(connection.call(increment)) == REDIS_REPLY_INTEGER) {
       ++acknowledged;
       continue;
     }

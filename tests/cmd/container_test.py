@@ -15,7 +15,7 @@ import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 # The C and C++ runtime, which every image of Debian has, and what comes with Python.
-RUNTIME = r"^lib(c|m|gcc_s|stdc\+\+|ssl|crypto|z)\.so\."
+RUNTIME = r"^lib(c|m|dl|gcc_s|stdc\+\+|ssl|crypto|z)\.so\."
 
 
 def instructions():

@@ -24,7 +24,7 @@ constexpr std::uint64_t kBatchBytes = std::uint64_t{4} << 20;
 
 Failure unreadable(const std::string& path) {
   const int number = errno;
-  const bool like_address = number == ENOENT && path.find(':') != std::string::npos;
+  const bool like_address = number == ENOENT && path.contains(':');
   return Failure(net::system_error("cannot read " + path, number).message +
                      (like_address ? "; a server is written as redis://HOST:PORT" : ""),
                  kExitUsage);

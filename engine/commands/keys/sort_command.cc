@@ -57,7 +57,7 @@ std::optional<Reply> parse(Args args, bool may_store, Sorting& sorting) {
       sorting.store = args[++i];
     } else if (is("by") && more >= 1) {
       sorting.by = args[++i];
-      sorting.sorted = sorting.by->find('*') != std::string_view::npos;
+      sorting.sorted = sorting.by->contains('*');
     } else if (is("get") && more >= 1) {
       sorting.get.push_back(args[++i]);
     } else {
@@ -253,7 +253,7 @@ bool sorts_by_pattern(Args args) {
   for (std::size_t at = 3; at < args.size(); ++at) {
     const std::string_view option = args[at - 1];
     const bool looks_up = equals_ignoring_case(option, "by") || equals_ignoring_case(option, "get");
-    if (looks_up && args[at].find('*') != std::string_view::npos) return true;
+    if (looks_up && args[at].contains('*')) return true;
   }
   return false;
 }

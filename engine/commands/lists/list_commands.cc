@@ -97,7 +97,7 @@ std::optional<Reply> parse_search(Args args, Search& search) {
     } else if (!number || *number < 0) {
       return Reply::error(count ? "ERR COUNT can't be negative" : "ERR MAXLEN can't be negative");
     } else if (count) {
-      search.count = *number;
+      search.count = number;
     } else {
       search.most_compared = *number;
     }

@@ -52,7 +52,7 @@ void take_unless_in(const ReadContext& context, const Value& set,
 }
 
 void intersect(const ReadContext& context, const Sets& sets, const Take& take) {
-  if (std::find(sets.begin(), sets.end(), nullptr) != sets.end()) return;
+  if (std::ranges::contains(sets, nullptr)) return;
   const auto smallest =
       std::min_element(sets.begin(), sets.end(),
                        [](const Value* a, const Value* b) { return a->size() < b->size(); });

@@ -32,7 +32,7 @@ std::optional<Reply> take_number(std::string_view text, bool patience, StreamRea
   }
   if (!number) return Reply::error("ERR timeout is not an integer or out of range");
   if (*number < 0) return Reply::error("ERR timeout is negative");
-  reading.patience_ms = *number;
+  reading.patience_ms = number;
   return std::nullopt;
 }
 

@@ -1,5 +1,6 @@
 #include "engine/replica/clock/group_clock.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "consensus/defects.h"
@@ -50,7 +51,7 @@ void GroupClock::hear(Instant at, NodeId from, WallTime told, bool leads) {
 GroupClock::Clocks GroupClock::clocks(Instant at, const std::vector<NodeId>& voters) const {
   std::vector<Duration> all{own_};
   for (const Heard& heard : heard_) {
-    const bool votes = std::find(voters.begin(), voters.end(), heard.node) != voters.end();
+    const bool votes = std::ranges::contains(voters, heard.node);
     if (votes && at - heard.last <= kSilence) all.push_back(heard.clock());
   }
   std::sort(all.begin(), all.end());

@@ -39,7 +39,7 @@ RaftDriver::RaftDriver(Env& env, GroupId group, Protocol& protocol, Writer& writ
       clock_(clock) {}
 
 void RaftDriver::hear(NodeId from) {
-  if (std::ranges::find(heard_, from) == heard_.end()) heard_.push_back(from);
+  if (!std::ranges::contains(heard_, from)) heard_.push_back(from);
 }
 
 void RaftDriver::take_written(const Now& now) {

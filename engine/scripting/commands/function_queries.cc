@@ -27,6 +27,7 @@ Reply about_function(const LibraryFunction& function) {
 
 Reply about_library(const FunctionLibrary& library, bool with_code) {
   std::vector<Reply> functions;
+  functions.reserve(library.functions.size());
   for (const LibraryFunction& function : library.functions) {
     functions.push_back(about_function(function));
   }

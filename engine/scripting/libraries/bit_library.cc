@@ -29,7 +29,7 @@ int bnot(lua_State* lua) {
 }
 
 int bswap(lua_State* lua) {
-  return push_bits(lua, __builtin_bswap32(bits_of(lua, 1)));
+  return push_bits(lua, std::byteswap(bits_of(lua, 1)));
 }
 
 template <class Operation>

@@ -44,8 +44,7 @@ int counted_text(lua_State* lua) {
 // %q passes every character of its argument, where %s only copies.
 int counted_format(lua_State* lua) {
   const bool may_quote = lua_type(lua, 1) == LUA_TSTRING &&
-                         std::string_view(lua_tostring(lua, 1), lua_objlen(lua, 1)).find('q') !=
-                             std::string_view::npos;
+                         std::string_view(lua_tostring(lua, 1), lua_objlen(lua, 1)).contains('q');
   if (may_quote) {
     for (int argument = 2; argument <= lua_gettop(lua); ++argument) {
       charge_characters(lua, argument);

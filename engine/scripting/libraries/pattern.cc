@@ -141,7 +141,8 @@ std::size_t PatternMatcher::after_class(std::size_t p) {
   if (p < pattern_.size() && pattern_[p] == '^') ++p;
   do {  // the first ']' stands for itself
     if (p >= pattern_.size()) luaL_error(lua_, "malformed pattern (missing ']')");
-    if (pattern_[p++] == kEscape && p < pattern_.size()) ++p;
+    const bool escapes = pattern_[p++] == kEscape;
+    if (escapes && p < pattern_.size()) ++p;
   } while (p >= pattern_.size() || pattern_[p] != ']');
   return p + 1;
 }

@@ -132,6 +132,7 @@ SYNCHRODB_FOR_LUA double synchrodb_lua_atan2(double y, double x);
 double synchrodb_lua_atan2(double y, double x) {
   if (synchrodb::is_special(x) || synchrodb::is_special(y)) return std::atan2(y, x);
   synchrodb::count_function();
+  // NOLINTNEXTLINE(readability-redundant-casting): not with Boost's Wide
   return static_cast<double>(atan2(synchrodb::Wide(y), synchrodb::Wide(x)));
 }
 
@@ -140,5 +141,6 @@ double synchrodb_lua_pow(double x, double y) {
   double power = 0;
   if (synchrodb::simple_power(x, y, power)) return power;
   synchrodb::count_function();
+  // NOLINTNEXTLINE(readability-redundant-casting): not with Boost's Wide
   return static_cast<double>(pow(synchrodb::Wide(x), synchrodb::Wide(y)));
 }

@@ -133,6 +133,7 @@ class CopySurvey {
   bool answers(NodeId node) const { return ends_.contains(node); }
   std::vector<NodeId> answering() const {
     std::vector<NodeId> nodes;
+    nodes.reserve(ends_.size());
     for (const auto& [node, end] : ends_) nodes.push_back(node);
     return nodes;
   }

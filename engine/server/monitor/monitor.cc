@@ -72,6 +72,7 @@ void add_directory(const ServerParts& parts, Survey& survey) {
     if (known(run.group)) survey.groups[run.group.value - 1].slots += run.slots.size();
   }
   std::vector<GroupId> targets;
+  targets.reserve(directory.queue.size());
   for (const Assignment& queued : directory.queue) targets.push_back(queued.target);
   if (directory.move)
     targets.insert(targets.end(), {directory.move->source, directory.move->target});

@@ -54,7 +54,7 @@ FailureCause cause_of(const std::string& words) {
   if (words == "mismatch") return FailureCause::kMismatch;
   FailureCause cause = FailureCause::kUnclear;
   for (const KnownError& known : kKnownErrors) {
-    if (words.find(known.phrase) == std::string::npos) continue;
+    if (!words.contains(known.phrase)) continue;
     if (cause != FailureCause::kUnclear && cause != known.cause) return FailureCause::kUnclear;
     cause = known.cause;
   }

@@ -36,7 +36,7 @@ std::size_t find_event(std::string_view line) {
     if (at == 0 || (line[at - 1] != ' ' && line[at - 1] != '\t')) continue;
     std::string_view rest = line.substr(at);
     const std::string_view word = take_word(&rest);
-    if (std::find(kTypes.begin(), kTypes.end(), word) == kTypes.end()) continue;
+    if (!std::ranges::contains(kTypes, word)) continue;
     const std::string_view process = last_word(line.substr(0, at));
     if (!is_process(process)) continue;
     return static_cast<std::size_t>(process.data() - line.data());
@@ -53,7 +53,7 @@ std::string_view damaged_event(std::string_view line) {
   std::string_view rest = line;
   const std::string_view process = take_word(&rest);
   const std::string_view type = take_word(&rest);
-  const bool typed = std::find(kTypes.begin(), kTypes.end(), type) != kTypes.end();
+  const bool typed = std::ranges::contains(kTypes, type);
   return typed || (is_process(process) && (type.empty() || type[0] == ':')) ? line : "";
 }
 

@@ -93,7 +93,7 @@ TEST(ConsistencyModelTest, EachAllowsAndForbidsWhatTheTextbooksSay) {
   ASSERT_EQ(kForbidden.size(), kConsistencyModels);
   for (const auto& [model, letters] : kForbidden) {
     for (const Textbook& one : kTextbook) {
-      const bool forbidden = letters.find(one.letter) != std::string::npos;
+      const bool forbidden = letters.contains(one.letter);
       for (const auto& [kind, script] :
            {std::pair(kLists, one.lists), {kRegisters, one.registers}}) {
         if (script == nullptr) continue;
@@ -107,7 +107,7 @@ TEST(ConsistencyModelTest, EachAllowsAndForbidsWhatTheTextbooksSay) {
 
 TEST(ConsistencyModelTest, OneThatIsCheckedInPartSaysSo) {
   const auto in_part = [](TransactionKind kind, M model) {
-    return report_of(kind, "rx", model).find("checked in part: ") != std::string::npos;
+    return report_of(kind, "rx", model).contains("checked in part: ");
   };
   for (const M model : {M::kMonotonicView, M::kMonotonicSnapshotRead, M::kForwardConsistentView}) {
     EXPECT_TRUE(in_part(kLists, model)) << name(model);

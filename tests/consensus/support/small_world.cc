@@ -244,7 +244,7 @@ std::vector<Deed> SmallWorld::possible() const {
   std::vector<Deed> deeds;
   std::vector<std::pair<NodeId, NodeId>> links;
   for (const FlyingMessage& flying : cluster_.network) {
-    if (std::find(links.begin(), links.end(), std::pair(flying.from, flying.to)) != links.end()) {
+    if (std::ranges::contains(links, std::pair(flying.from, flying.to))) {
       continue;
     }
     links.emplace_back(flying.from, flying.to);

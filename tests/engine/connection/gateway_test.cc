@@ -151,9 +151,8 @@ TEST_F(GatewayTest, WhatNotEveryNodeKnowsIsNotSentToALeaderWhoMightNotKnowIt) {
   EXPECT_EQ(gateway.read(encode_command({"HGET", "h", "f"}), ReadConsistency::kLinearizable).reply,
             Reply::error(errors::feature_gated("hget")));
   const auto sent = [&](std::string_view command) {
-    return std::any_of(nodes_.payloads.begin(), nodes_.payloads.end(), [&](const auto& payload) {
-      return payload.find(command) != std::string::npos;
-    });
+    return std::any_of(nodes_.payloads.begin(), nodes_.payloads.end(),
+                       [&](const auto& payload) { return payload.contains(command); });
   };
   EXPECT_FALSE(sent("DELEX") || sent("HGET"));
   machine_.apply_payload(encode_feature_level(kFeatureLevel), EntryKind::kFeatureLevel);

@@ -256,7 +256,7 @@ class GroupWaitsTest : public WaitsTest {
          waited);
   }
   bool got(std::size_t who, std::string_view text) const {
-    return answers_.contains(who) && answers_.at(who).find(text) != std::string::npos;
+    return answers_.contains(who) && answers_.at(who).contains(text);
   }
 };
 

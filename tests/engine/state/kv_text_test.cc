@@ -62,7 +62,7 @@ RC_GTEST_PROP(Text, IsWhatAStringWouldBe, ()) {
           model.erase(0, from);
         }
         break;
-      case 6: {
+      default: {
         const Text copy = text;
         text = Text(bytes);
         text = copy;

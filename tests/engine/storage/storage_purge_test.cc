@@ -56,8 +56,7 @@ class StoragePurge : public ::testing::Test {
       for (std::uint64_t index = 1; index <= kEntries; ++index) {
         const EntryRef entry = testing::test_entry(kDropped, Term{1}, Index{index}, 300);
         const std::string_view payload = entry->payload();
-        if (bytes.find(payload.substr(0, 64)) != std::string::npos ||
-            bytes.find(payload.substr(236)) != std::string::npos)
+        if (bytes.contains(payload.substr(0, 64)) || bytes.contains(payload.substr(236)))
           return true;
       }
     }

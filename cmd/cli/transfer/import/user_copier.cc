@@ -171,7 +171,7 @@ void delete_working_user(Peer& working) {
   try {
     require_done(call_acl(working, {"DELUSER", kWorkingUser}));
   } catch (const Failure& failure) {
-    if (std::string_view(failure.what()).find("WRONGPASS") == std::string_view::npos) throw;
+    if (!std::string_view(failure.what()).contains("WRONGPASS")) throw;
   }
 }
 

@@ -44,7 +44,7 @@ std::vector<fs::path> read_manifest(const fs::path& manifest) {
     const std::string type = value_of("type");
     const bool known =
         type == "i" || type == "h" || (type == "b" && !std::exchange(has_base, true));
-    if (!known || file.empty() || file.find('/') != std::string::npos) {
+    if (!known || file.empty() || file.contains('/')) {
       throw malformed("line " + std::to_string(number) + " is malformed");
     }
     if (type == "h") continue;

@@ -12,7 +12,7 @@ namespace synchrodb::cli::transfer {
 bool changes_data(std::string_view command) {
   constexpr std::array<std::string_view, 8> kOthers = {"ping",    "replconf", "multi",  "exec",
                                                        "publish", "spublish", "script", "select"};
-  return std::find(kOthers.begin(), kOthers.end(), command) == kOthers.end();
+  return !std::ranges::contains(kOthers, command);
 }
 
 std::uint64_t database_in(std::string_view word) {

@@ -35,7 +35,7 @@ std::vector<NodeLine> read_nodes(Link& link) {
     if (words.size() < kFirstSlot) link.refused(reply);
     nodes.push_back({std::string(words[0]),
                      std::string(words[1]),
-                     words[2].find("myself") != std::string_view::npos,
+                     words[2].contains("myself"),
                      {words.begin() + kFirstSlot, words.end()}});
   }
   return nodes;

@@ -57,7 +57,7 @@ SourceKey receive_key(Link& link, const KeyName& name, bool absolute) {
 }  // namespace
 
 bool is_url(std::string_view text) {
-  return text.find(kSchemeEnd) != std::string_view::npos;
+  return text.contains(kSchemeEnd);
 }
 
 Result<SourceUrl> parse_source_url(std::string_view text) {
@@ -85,7 +85,7 @@ Result<SourceUrl> parse_source_url(std::string_view text) {
   if (text.find_first_of("/?") != std::string_view::npos) {
     return Error{ErrorCode::kInvalid, "all databases are imported: end the URL after the port"};
   }
-  const bool has_port = !text.ends_with(']') && text.find(':') != std::string_view::npos;
+  const bool has_port = !text.ends_with(']') && text.contains(':');
   Result<net::Destination> address =
       net::parse_destination(std::string(text) + (has_port ? "" : ":6379"));
   if (!address) return malformed;

@@ -47,6 +47,7 @@ Reply acl_getuser(ServerCall& call) {
   std::vector<Reply> flags = {bulk(user.enabled ? "on" : "off")};
   if (user.nopass) flags.push_back(bulk("nopass"));
   std::vector<Reply> hashes;
+  hashes.reserve(user.password_hashes.size());
   for (const std::string& hash : user.password_hashes) hashes.push_back(bulk(hash));
   const std::span<const acl::Selector> selectors = user.permissions.selectors();
   std::vector<Reply> others;

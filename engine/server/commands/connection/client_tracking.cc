@@ -24,7 +24,7 @@ std::optional<Reply> parse_redirect(ServerCall& call, const std::string& text,
     return Reply::error("ERR A client can only redirect to a single other client");
   }
   const Number id = parse_number(text);
-  if (id.error) return *id.error;
+  if (id.error) return id.error;
   options.redirect = static_cast<std::uint64_t>(id.value);
   const std::vector<ClientState*> all = call.context.clients();
   const bool exists = std::any_of(all.begin(), all.end(), [&](const ClientState* client) {

@@ -21,17 +21,17 @@ namespace synchrodb::load {
 // One call at a time. Not movable: gRPC keeps its address.
 template <class Api>
 struct Lane {
-  explicit Lane(typename Api::Stub& its_stub) : stub(its_stub) {}
+  explicit Lane(Api::Stub& its_stub) : stub(its_stub) {}
 
-  typename Api::Stub& stub;
+  Api::Stub& stub;
   Clock::time_point begun;
   bool write = false;
   std::optional<grpc::ClientContext> context;
   grpc::Status status;
   std::unique_ptr<grpc::ClientAsyncResponseReader<typename Api::PutResponse>> put;
   std::unique_ptr<grpc::ClientAsyncResponseReader<typename Api::GetResponse>> get;
-  typename Api::PutResponse put_response;
-  typename Api::GetResponse get_response;
+  Api::PutResponse put_response;
+  Api::GetResponse get_response;
 };
 
 template <class Api>
@@ -52,8 +52,8 @@ class GrpcThread {
   const Options& options_;
   unsigned thread_;
   Workload workload_;
-  typename Api::PutRequest put_request_;
-  typename Api::GetRequest get_request_;
+  Api::PutRequest put_request_;
+  Api::GetRequest get_request_;
   std::vector<std::shared_ptr<grpc::Channel>> channels_;
   std::vector<std::unique_ptr<typename Api::Stub>> stubs_;
   grpc::CompletionQueue queue_;
