@@ -6,9 +6,15 @@
 # docker run --rm synchrodb synchrodb-grpc --help              # for gRPC clients: see docs/grpc.md
 # docker compose up                                           # three nodes: see compose.yaml
 
-FROM debian:12-slim AS build
+FROM gcc:16-trixie AS build
 SHELL ["/bin/bash", "-o", "pipefail", "-c"]
 WORKDIR /synchrodb
+# CMake 4.4 is among Debian 13's backports.
+RUN apt-get -q update \
+    && apt-get indextargets --format 'deb $(REPO_URI) trixie-backports main' 'Codename: trixie' \
+       | sort -u >/etc/apt/sources.list.d/backports.list \
+    && apt-get -q update \
+    && apt-get -q install -y --no-install-recommends cmake/trixie-backports
 # Apart from the sources, so that an edit does not install again.
 COPY .ci/setup .ci/install .ci/packages .ci/optional .ci/
 RUN .ci/setup build wheel && rm -rf /var/lib/apt/lists/*
@@ -21,7 +27,7 @@ RUN python3 -m pip install . --no-deps --no-build-isolation --break-system-packa
     && cd /image/usr/local/bin \
     && ln -sf ../lib/python3*/dist-packages/synchrodb/bin/* .
 
-FROM debian:12-slim
+FROM debian:13-slim
 COPY .ci/setup .ci/install .ci/packages .ci/optional /tmp/synchrodb/.ci/
 RUN /tmp/synchrodb/.ci/setup notebooks && rm -rf /tmp/synchrodb /var/lib/apt/lists/*
 RUN useradd --create-home --uid 1000 synchrodb \

@@ -96,9 +96,10 @@ test-long: ## What `make test` leaves out: fuzzing, notebooks, a browser, npm, o
 	@.ci/test long $(JOBS)
 
 .PHONY: test-arm64
-test-arm64: setup build ## Cross-compile for arm64 and compare with this machine, under qemu-user
+test-arm64: setup build ## Cross-compile for arm64 and compare with this machine, under qemu-user (needs micromamba)
 	@.ci/setup arm64
 	@.ci/arm64-root
+	@packaging/conda-env build/conda/arm64 libgcc-devel_linux-aarch64=16 libstdcxx-devel_linux-aarch64=16
 	$(call built,arm64,synchrodb-sim synchrodb-server)
 	@$(with_support) tests/platforms/arm64 $(JOBS)
 

@@ -26,8 +26,10 @@ def terminal():
 
 
 def check_packages():
-    """The compiler and the libraries are Debian's: says in one line what is missing."""
+    """The libraries are Debian's: says in one line what is missing."""
     listed = subprocess.run([ROOT / ".ci/setup", "--list", "build"], capture_output=True, text=True)
+    if listed.returncode != 0:
+        raise SetupError(listed.stderr.strip())
     if listed.stdout.split():
         raise SetupError("synchrodb is compiled, and these Debian packages are missing:\n"
                          f"  apt-get install --no-install-recommends {listed.stdout.strip()}")

@@ -11,7 +11,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-REAL = ("awk", "bash", "dirname", "dpkg", "grep", "sed", "uname")
+REAL = ("awk", "bash", "dirname", "dpkg", "grep", "sed", "sort", "uname")
+TOOLCHAIN = {"cmake": "echo cmake version 4.4.0", "node": "echo v26.0.0"}
 UBUNTU, DEBIAN_12 = "ID=ubuntu\nVERSION_CODENAME=noble\n", "ID=debian\nVERSION_CODENAME=bookworm\n"
 
 
@@ -32,7 +33,7 @@ class Machine(unittest.TestCase):
     def run_on(self, release, command, **programs):
         """Runs a script of .ci on a machine that has only these programs, and the basic ones."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name, script in programs.items():
+        for name, script in (TOOLCHAIN | programs).items():
             program = folder / name.replace("_", "-")
             program.write_text(f"#!/bin/sh\n{script}\n")
             program.chmod(0o755)
@@ -65,16 +66,27 @@ class Setup(Machine):
         self.assertEqual((listed.returncode, listed.stdout + listed.stderr), (0, ""))
 
     def test_a_distribution_that_is_too_old(self):
-        offers = apt_cache("cmake) offer=3.22.1-1 ;; capnproto) continue ;;")
+        offers = apt_cache("python3) offer=3.10.6-1 ;; capnproto) continue ;;")
         message = self.refusal(**WITHOUT_SIDEKIQ | {"apt_cache": offers})
-        self.assertTrue(message.endswith("lacks capnproto cmake>=3.25 (it has 3.22.1-1)."), message)
+        self.assertRegex(message, r"lacks capnproto python3>=3.11 \(it has 3.10.6-1\)\.$")
+
+    def test_a_cmake_that_is_missing_or_too_old(self):
+        self.assertIn("cmake 4.4 or later is not on PATH", self.refusal(cmake="exit 127"))
+        self.assertIn("cmake is version 3.25.1", self.refusal(cmake="echo cmake version 3.25.1"))
+        later = self.run_on("ID=fedora\n", "setup build", cmake="echo cmake version 4.10.0")
+        self.assertEqual(later.returncode, 0, later.stderr)
+
+    def test_debian_12_needs_node_26_for_the_tests_alone(self):
+        old = {"node": "echo v18.20.4"}
+        self.assertIn("node is version 18.20.4", self.refusal(DEBIAN_12, "setup test", **old))
+        self.assertEqual(self.run_on(DEBIAN_12, "setup build", **old).returncode, 0)
 
     def test_an_optional_tool_that_is_not_offered_is_left_out(self):
         done = self.run_on(UBUNTU, "setup build test", **WITHOUT_SIDEKIQ)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("lacks ruby-sidekiq", done.stdout)
         installed = re.search(r"^sudo \.ci/install (.*)", done.stdout, re.MULTILINE)[1].split()
-        self.assertLessEqual({"cmake", "celery"}, set(installed))
+        self.assertLessEqual({"ccache", "celery"}, set(installed))
         self.assertNotIn("ruby-sidekiq", installed)
 
     def test_it_is_not_sought_again_unless_apt_has_no_lists(self):
@@ -98,9 +110,13 @@ class SkippedTests(Machine):
         self.assertEqual(set(lines) - set(with_it), {"clients.job_queues: needs ruby-sidekiq"})
 
     def test_only_the_long_suite_misses_npm(self):
-        skipped = "cluster.(shard_clients|subscribers): needs npm"
+        skipped = "cluster.(shard_clients|subscribers): needs Node.js-26 npm"
         self.assertIn(skipped, self.run_on(UBUNTU, "skipped-tests long").stdout)
         self.assertNotIn(skipped, self.run_on(UBUNTU, "skipped-tests gate").stdout)
+
+    def test_an_old_node_counts_as_missing(self):
+        self.assertNotIn("Node.js", self.run_on(UBUNTU, "skipped-tests").stdout)
+        self.assertIn("Node.js", self.run_on(UBUNTU, "skipped-tests", node="echo v20.19.2").stdout)
 
     def test_debian_12_skips_nothing(self):
         done = self.run_on(DEBIAN_12, "skipped-tests")

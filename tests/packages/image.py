@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Builds the container image without a container engine, and uses it: each stage of the Dockerfile
-on a fresh machine, which has what Debian's image has.
+on a fresh machine, which has what Debian's image has. For GCC's image it gets this machine's GCC.
 
 usage: image.py [PORT]
 """
 
+import os
 import re
 import shlex
 import shutil
@@ -111,7 +112,10 @@ def main() -> int:
             commands = work / f"stage{number}"
             commands.write_text(script(stage, wanted, port))
             commands.chmod(0o755)
-            done = subprocess.run([ROOT / ".ci/fresh-machine", work, commands.name], check=False)
+            base = {"DEBIAN_RELEASE": "trixie",
+                    "WITH_TOOLCHAIN": "1" if stage[0][1].startswith("gcc:") else ""}
+            done = subprocess.run([ROOT / ".ci/fresh-machine", work, commands.name], check=False,
+                                  env=os.environ | base)
             if done.returncode != 0:
                 print(f"image: stage {number} failed", file=sys.stderr)
                 return 1

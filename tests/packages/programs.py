@@ -19,6 +19,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 GROUPS = ("build", "test", "long")
 OPTIONAL = "peers"  # tests that would use a program of these say that they are left out
+# These come with GCC, CMake and Node.js, which are not Debian's.
+TOOLCHAIN = {"c++", "cc", "cmake", "ctest", "g++", "gcov", "node", "npm"}
 # Of subprocess, shutil, and what the tests have around them.
 STARTERS = {"run", "Popen", "call", "check_call", "check_output", "which", "Process", "_output",
             "execvp"}
@@ -65,17 +67,16 @@ def programs() -> dict[str, str]:
     return found
 
 
-def listed() -> tuple[set[str], set[str], set[str]]:
-    """What .ci/packages installs, commands of which any other source will do, optional packages."""
-    packages, enough, optional = set[str](), set[str](), set[str]()
+def listed() -> tuple[set[str], set[str]]:
+    """The packages of .ci/packages that the tests need, and the optional ones."""
+    packages, optional = set[str](), set[str]()
     for line in (ROOT / ".ci/packages").read_text().splitlines():
-        group, package, *command = [*line.split(), ""][:3]
+        group, _, package = line.partition(" ")
         if group.removesuffix("@bookworm") in GROUPS:
             packages.add(package.split(">=")[0])
-            enough |= set(filter(None, command))
         elif group == OPTIONAL:
             optional.add(package)
-    return packages, enough, optional
+    return packages, optional
 
 
 def installed_from_nothing(packages: set[str]) -> set[str]:
@@ -98,13 +99,13 @@ def owners(program: str) -> set[str]:
 
 
 def main() -> int:
-    packages, enough, optional = listed()
+    packages, optional = listed()
     available = installed_from_nothing(packages) | optional
     called = programs()
     missing = 0
     for program, source in sorted(called.items()):
         # What this machine has not either is a test's own stand-in, or that test fails here.
-        if program in enough or not shutil.which(program) or owners(program) & available:
+        if program in TOOLCHAIN or not shutil.which(program) or owners(program) & available:
             continue
         missing += 1
         print(f"{source} calls {program}: no package of .ci/packages brings it; it is in "

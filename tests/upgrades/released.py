@@ -77,8 +77,9 @@ def released_server(release=FIRST):
     if not server.is_file():
         _unpack(release, source)
         _hasten(release, source / "CMakeLists.txt")
+        # The releases were made with g++ 12, and do not compile with a later one.
         _run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DSYNCHRODB_TESTS=OFF",
-             "-DSYNCHRODB_PYTHON=OFF",
+             "-DCMAKE_C_COMPILER=gcc-12", "-DCMAKE_CXX_COMPILER=g++-12", "-DSYNCHRODB_PYTHON=OFF",
              "-DCMAKE_UNITY_BUILD=ON" if release == FIRST else "-DSYNCHRODB_GRPC=OFF")
         # With relative paths, here and in __FILE__, ccache has the objects of another clone.
         _run("cmake", "--build", build, "--target", "synchrodb-server",
