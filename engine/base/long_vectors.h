@@ -50,7 +50,7 @@ void stable_sort_in_turns(WorkBudget* budget, std::vector<T>& elements, Less les
   order.reserve(elements.size());
   for (T& each : elements) {
     // A script is charged this, for the number of comparisons depends on the standard library.
-    budget->worked(std::bit_width(elements.size()));
+    budget->worked(static_cast<std::size_t>(std::bit_width(elements.size())));
     order.push_back(&each);
   }
   std::sort(order.begin(), order.end(), [&](const T* a, const T* b) {
