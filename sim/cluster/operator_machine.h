@@ -37,8 +37,8 @@ struct OperatorMachine {
 
   // As call_at().
   template <class Work>
-  auto call(NodeId node, Work work, Instant deadline = kNever) {
-    return call_at(sockets, fibers, id, node, deadline, std::move(work));
+  auto call(NodeId node, const Work& work, Instant deadline = kNever) {
+    return call_at(sockets, fibers, id, node, deadline, work);
   }
 
   // Parks until `work` has run on the event loop, where processes are started and ended.
