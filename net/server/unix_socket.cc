@@ -23,6 +23,7 @@ bool is_abandoned(const sockaddr_un& address) {
   struct stat file {};
   if (lstat(address.sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return false;
   const kj::AutoCloseFd probe = new_unix_socket();
+  if (probe.get() < 0) return false;
   return connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
          errno == ECONNREFUSED;
 }
@@ -41,7 +42,9 @@ kj::Own<kj::ConnectionReceiver> listen_at_unix_socket(Loop& loop, const NetworkS
   if (is_abandoned(address)) unlink(path.c_str());
 
   kj::AutoCloseFd fd = new_unix_socket();
-  if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) fail(errno);
+  if (fd.get() < 0 || bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+    fail(errno);
+  }
   auto removal = kj::defer([path] { unlink(path.c_str()); });
   // Nobody can connect before listen().
   const auto mode =

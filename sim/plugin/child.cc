@@ -39,7 +39,8 @@ PluginProcess::PluginProcess(const std::string& path, std::uint32_t nodes, Durat
   const bool started = child_.start([&](int channel) {
     // Ctrl-C is the simulator's to handle, and must not look like a crash of the plug-in.
     ::setpgid(0, 0);
-    ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+    const int no_input = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+    if (no_input >= 0) ::dup2(no_input, STDIN_FILENO);
     ::dup2(STDERR_FILENO, STDOUT_FILENO);
     std::setvbuf(stdout, nullptr, _IONBF, 0);
     serve_plugin(path, nodes, channel);

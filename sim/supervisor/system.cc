@@ -14,7 +14,7 @@ Fd::~Fd() {
 
 struct stat Fd::status() const {
   struct stat status {};
-  ::fstat(descriptor_, &status);
+  if (descriptor_ >= 0) ::fstat(descriptor_, &status);
   return status;
 }
 

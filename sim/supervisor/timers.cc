@@ -16,7 +16,7 @@ timeval to_timeval(timespec time) {
 
 void drain(const Fd& near) {
   char byte = 0;
-  ::recv(near.get(), &byte, 1, MSG_DONTWAIT);
+  if (near.get() >= 0) ::recv(near.get(), &byte, 1, MSG_DONTWAIT);
 }
 
 }  // namespace

@@ -249,9 +249,8 @@ void wake_if_futex_changed(Thread& thread) {
 Attempt flock_call(Machine& machine, Thread& thread) {
   const int operation = thread.integer(1);
   if ((operation & (LOCK_NB | LOCK_UN)) != 0) return thread.proceed();
-  if (::flock(thread.borrow(thread.integer(0)).get(), operation | LOCK_NB) == 0) {
-    return thread.answer(0);
-  }
+  const Fd file = thread.borrow(thread.integer(0));
+  if (::flock(file.get(), operation | LOCK_NB) == 0) return thread.answer(0);
   if (errno != EWOULDBLOCK) return thread.answer(-errno);
   if (thread.is_interrupted()) return thread.restart_or_interrupt();
   return thread.wait_until(machine.clock.after(kLockPollInterval));

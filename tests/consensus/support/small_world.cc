@@ -346,7 +346,7 @@ class Explorer {
     }
     const std::vector<Deed> deeds = world.possible();
     for (const Deed& deed : deeds) {
-      // NOLINTNEXTLINE(bugprone-use-after-move): only the last round moves
+      // NOLINTNEXTLINE(bugprone-use-after-move,*.Move): only the last round moves
       SmallWorld next = &deed == &deeds.back() ? std::move(world) : world;
       path_.push_back(deed);
       next.perform(deed);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "consensus/assert.h"
 #include "engine/health/comparison.h"
 
 namespace synchrodb {
@@ -22,6 +23,7 @@ using Contact = Survey::Contact;
 // them leads it. Node n is in zone n % 3.
 struct Surveyed {
   Surveyed(std::uint64_t nodes, std::uint64_t data_groups) : survey{NodeId{1}} {
+    SYNCHRODB_ASSERT(nodes > 0, "groups need nodes");
     survey.copies = 3;
     std::vector<NodeId> first;
     for (std::uint64_t id = 1; id <= nodes; ++id) {
