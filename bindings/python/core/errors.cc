@@ -74,10 +74,9 @@ void bind_errors(py::module_& module) {
     const ErrorClass& spec = kErrorClasses[i];
     SYNCHRODB_ASSERT(static_cast<std::size_t>(spec.code) == i, "in the order of ErrorCode");
     const py::handle error(base);
-    error_classes[i] =
-        make_class(module, spec.name, spec.meaning,
-                   spec.standard == nullptr ? py::make_tuple(error)
-                                            : py::make_tuple(error, py::handle(*spec.standard)));
+    py::tuple bases = py::make_tuple(error);
+    if (spec.standard != nullptr) bases = py::make_tuple(error, py::handle(*spec.standard));
+    error_classes[i] = make_class(module, spec.name, spec.meaning, bases);
   }
   assertion_failed_class =
       make_class(module, "AssertionFailed",
