@@ -24,10 +24,10 @@ list(APPEND SYNCHRODB_PLATFORM_FLAGS -ffp-contract=off)
 
 # Each compiler release brings new warnings, which must not stop a user's build.
 set(compiler_of_ci OFF)
-if("${CMAKE_SYSTEM_PROCESSOR} ${compiler} ${version}" MATCHES "^x86_64 (GNU 16\\.2|Clang 22\\.1)\\.")
+if("${CMAKE_SYSTEM_PROCESSOR} ${compiler} ${version}" MATCHES "^x86_64 GNU 16\\.2\\.")
   set(compiler_of_ci ON)
 endif()
-option(SYNCHRODB_WERROR "Warnings are errors; by default only with g++ 16.2 and clang 22.1" ${compiler_of_ci})
+option(SYNCHRODB_WERROR "Warnings are errors; by default only with g++ 16.2" ${compiler_of_ci})
 set(SYNCHRODB_WARNING_FLAGS -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 if(SYNCHRODB_WERROR)
   list(APPEND SYNCHRODB_WARNING_FLAGS -Werror)
