@@ -53,6 +53,8 @@ synchrodb_shared_in_module(synchrodb_kj_tls CapnProto::kj-tls kj-tls)
 find_package(absl CONFIG REQUIRED)
 # Its headers include <ciso646>, which libstdc++ answers with a #warning.
 add_compile_options(-Wno-cpp)
+# An assert() in them uses uintptr_t without its header. Release builds do not compile that.
+add_compile_options("$<$<NOT:$<CONFIG:Release>>:SHELL:-include stdint.h>")
 get_property(imported DIRECTORY PROPERTY IMPORTED_TARGETS)
 foreach(target ${imported})
   get_target_property(shared ${target} IMPORTED_LOCATION_NONE)
