@@ -1,5 +1,7 @@
 const assert = require("assert"), http = require("http"), session = require("express-session");
-const { RedisStore } = require("connect-redis"), { createClient } = require("redis");
+const { createClient } = require("redis");
+// By its path: require() does not find this ES module by name, and import() ignores NODE_PATH.
+const { RedisStore } = require(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
 
 (async () => {
   const client = await createClient({ url: process.env.REDIS_URL }).connect();
