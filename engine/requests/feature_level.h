@@ -22,7 +22,7 @@
 namespace synchrodb {
 
 // What this build knows. One higher than the last release, as soon as there is anything new.
-inline constexpr std::uint32_t kFeatureLevel = 3;
+inline constexpr std::uint32_t kFeatureLevel = 4;
 
 // What is new besides commands, which say it in their table; for people.
 struct Feature {
@@ -46,6 +46,9 @@ inline constexpr Feature kFeatures[] = {
     {3, "staged commits of pipelines over groups"},
     {3, "five voters in group 1"},
     {3, "recovery of one group"},
+    {4, "settings that hold for the cluster"},
+    {4, "a limit on the memory of one entry"},
+    {4, "WATCH that sees every write"},
 };
 
 constexpr std::uint32_t feature_level_of(RequestKind kind) {
@@ -90,6 +93,12 @@ inline constexpr std::uint32_t kStagedCommitLevel = 3;
 inline constexpr std::uint32_t kRecoveryLevel = 3;
 // A cluster with flexible quorums needs this level from its first entry on.
 inline constexpr std::uint32_t kFlexibleQuorumsLevel = 3;
+// The table of settings that CONFIG SET and CLIENT PAUSE make for the whole cluster.
+inline constexpr std::uint32_t kSettingsLevel = 4;
+// An entry's data and replies are limited while it runs, command by command.
+inline constexpr std::uint32_t kBoundedEntriesLevel = 4;
+// A watched key that was absent counts as changed once it has been created and deleted.
+inline constexpr std::uint32_t kWatchAbsentLevel = 4;
 
 // The payload of an EntryKind::kFeatureLevel entry: the new level, a varint.
 inline std::string encode_feature_level(std::uint32_t level) {

@@ -147,7 +147,7 @@ constexpr std::array kOptions{
     OptionSpec{"older-nodes", "nodes", 0, 0, 100,
                "so many founding members begin as an earlier release and are upgraded one after "
                "another, by a restart, before the faults end"},
-    OptionSpec{"older-level", "", 0, 0, 2, "the feature level that those nodes know"},
+    OptionSpec{"older-level", "", 0, 0, 3, "the feature level that those nodes know"},
     OptionSpec{"groups", "groups", 1, 1, 64, "the slots are spread over so many Raft groups"},
     OptionSpec{"faulted-group", "", 1, 1, 64,
                "the group at which partition-isolate-leader, leadership-transfer, snapshot-now and "

@@ -116,7 +116,7 @@ void draw_modes(std::uint64_t seed, bool membership_changes, OptionMap& options)
   Draw older = stream(seed, "older-nodes");
   if (older.chance(1, 4)) {
     options["older-nodes"] = older.between(1, 5);
-    if (older.coin()) options["older-level"] = older.between(1, 2);
+    if (older.coin()) options["older-level"] = older.between(1, 3);
   }
   if (stream(seed, "check-quorum").chance(1, 3)) options["check-quorum"] = 0;
 }
