@@ -212,6 +212,8 @@ enum class Defect : std::uint8_t {
   kSubscribeAnsweredEarly,
   kSubscriberLeaseNotRenewed,
   kScriptCountsOldSubscribers,
+  // Identity of nodes.
+  kCopiedFolderLetIn,
   kCount,
 };
 

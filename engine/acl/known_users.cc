@@ -6,6 +6,23 @@
 #include "engine/acl/secrets.h"
 
 namespace synchrodb::acl {
+namespace {
+
+constexpr std::string_view kHashMark = "sha256:";
+constexpr std::size_t kHashDigits = 64;
+
+}  // namespace
+
+std::string hash_of_requirepass(std::string_view requirepass) {
+  const bool is_hash =
+      requirepass.size() == kHashMark.size() + kHashDigits && requirepass.starts_with(kHashMark) &&
+      requirepass.find_first_not_of("0123456789abcdef", kHashMark.size()) == std::string_view::npos;
+  return is_hash ? std::string(requirepass.substr(kHashMark.size())) : hash_password(requirepass);
+}
+
+std::string hashed_requirepass(std::string_view requirepass) {
+  return requirepass.empty() ? "" : std::string(kHashMark) + hash_of_requirepass(requirepass);
+}
 
 const UserRef& initial_default_user() {
   static const UserRef kUser =
@@ -16,6 +33,7 @@ const UserRef& initial_default_user() {
 void KnownUsers::replace(UserTable table) {
   Users users;
   for (const auto& [name, record] : table.records()) {
+    if (name == kSettingsRecord) continue;
     const bool same = table_.find(name) == record;
     users[name] = same ? find(name) : std::make_shared<const User>(User::from_record(record));
   }
@@ -42,6 +60,12 @@ std::optional<Login> KnownUsers::log_in(std::string_view name, std::string_view 
   return login;
 }
 
+bool KnownUsers::is_administrator(const Login& login, std::string_view requirepass) const {
+  const Login now{login.name, login.password_hash, find(login)};
+  return now.user != nullptr && !now.is_restricted() && accepts(now, requirepass) &&
+         !accepts({now.name, "", now.user}, requirepass);
+}
+
 bool KnownUsers::accepts(const Login& login, std::string_view requirepass) {
   const auto was_given = [&](const std::string& hash) {
     return equal_secrets(hash, login.password_hash);
@@ -49,7 +73,8 @@ bool KnownUsers::accepts(const Login& login, std::string_view requirepass) {
   const User& user = *login.user;
   if (!user.enabled) return false;
   if (!user.nopass) return std::ranges::any_of(user.password_hashes, was_given);
-  return login.name != kDefaultUser || requirepass.empty() || was_given(hash_password(requirepass));
+  return login.name != kDefaultUser || requirepass.empty() ||
+         was_given(hash_of_requirepass(requirepass));
 }
 
 }  // namespace synchrodb::acl

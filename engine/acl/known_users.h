@@ -1,7 +1,7 @@
 // One node's copy of the users, against which its clients log in.
 //
 // The default user exists even if the table lacks it, and may then do everything. While it is
-// `nopass`, the node's option `requirepass` is its password.
+// `nopass`, the option `requirepass` is its password.
 #pragma once
 
 #include <algorithm>
@@ -22,6 +22,12 @@ using UserRef = std::shared_ptr<const User>;
 
 // The default user of a cluster that has never changed it.
 const UserRef& initial_default_user();
+
+// Returns the hash of the password that the option requirepass stands for. Its value is the
+// password, or "sha256:" and the hash.
+std::string hash_of_requirepass(std::string_view requirepass);
+// Returns the option's value in the second form. No password stays none.
+std::string hashed_requirepass(std::string_view requirepass);
 
 // Who a connection is.
 struct Login {
@@ -62,6 +68,12 @@ class KnownUsers {
   Login anonymous() const { return {.user = find(kDefaultUser)}; }
   // Whether that login is accepted.
   bool is_open(std::string_view requirepass) const { return accepts(anonymous(), requirepass); }
+  // Whether a client without a password is denied anything. Then no port may serve one.
+  bool guard_data(std::string_view requirepass) const {
+    return !is_open(requirepass) || anonymous().is_restricted();
+  }
+  // Whether the login is still right, has taken a password, and may do everything.
+  bool is_administrator(const Login& login, std::string_view requirepass) const;
   std::optional<Login> log_in(std::string_view name, std::string_view password,
                               std::string_view requirepass) const;
   // Whether the login's user is enabled, and its password right.

@@ -14,23 +14,31 @@ Reply read_users(const ReadContext& context, Args args) {
 // The arguments of a change follow its name and its author.
 using Change = Reply (*)(WriteContext&, Args);
 
-Reply set_user(WriteContext& context, Args args) {
+Reply replace_record(WriteContext& context, std::string_view name, std::string_view old,
+                     std::string_view record) {
   UserTable& users = *context.users;
-  const std::string_view name = args[0];
-  if (users.find(name) != args[1]) return Reply::integer(0);
-  const std::size_t others = users.bytes() - (args[1].empty() ? 0 : name.size() + args[1].size());
-  if (others + name.size() + args[2].size() > UserTable::kMaxBytes)
+  if (users.find(name) != old) return Reply::integer(0);
+  const std::size_t others = users.bytes() - (old.empty() ? 0 : name.size() + old.size());
+  if (others + name.size() + record.size() > UserTable::kMaxBytes)
     return Reply::error("ERR the rules of all users together may take at most 1 MiB");
-  users.set(name, args[2]);
+  users.set(name, record);
   context.announce();
   return Reply::integer(1);
+}
+
+Reply set_user(WriteContext& context, Args args) {
+  return replace_record(context, args[0], args[1], args[2]);
+}
+
+Reply set_settings(WriteContext& context, Args args) {
+  return replace_record(context, kSettingsRecord, args[0], args[1]);
 }
 
 Reply delete_users(WriteContext& context, Args args) {
   std::int64_t deleted = 0;
   for (const std::string_view name : args) {
     context.step();
-    if (context.users->find(name).empty()) continue;
+    if (name == kSettingsRecord || context.users->find(name).empty()) continue;
     context.users->set(name, "");
     ++deleted;
   }
@@ -65,6 +73,10 @@ constexpr CommandSpec kUserRows[] = {
                 kUserChangesLevel, "author record name [name ...]",
                 "Deletes users, if the author's record is unchanged.", "",
                 "O(log(N)) for each name"),
+    command_row(CommandGroup::kServer, kSetSettingsAs, 5, kWrite, {}, &with_author<&set_settings>,
+                kSettingsLevel, "author record old new",
+                "Replaces the cluster's settings, if the author's record is unchanged.", "",
+                "O(log(N))"),
 };
 
 }  // namespace

@@ -16,8 +16,10 @@ inline constexpr const char* kReadUsers = "synchrodb.users";
 inline constexpr const char* kSetUserAs = "synchrodb.setuseras";
 // author author-record name [name ...]: how many there were.
 inline constexpr const char* kDeleteUsersAs = "synchrodb.deluseras";
+// author author-record old-record new-record: as kSetUserAs, for the record of settings.
+inline constexpr const char* kSetSettingsAs = "synchrodb.setsettingsas";
 
-// The same without the first two arguments. From kUserChangesLevel on, the reply is always nil.
+// The changes of users without their author. From kUserChangesLevel on, the reply is always nil.
 inline constexpr const char* kSetUser = "synchrodb.setuser";
 inline constexpr const char* kDeleteUsers = "synchrodb.deluser";
 

@@ -1,4 +1,5 @@
-// The users as the meta group's state has them: by name, a record that is opaque here.
+// The users as the meta group's state has them: by name, a record that is opaque here. One more
+// record holds the settings of the cluster, which must reach the nodes just as the users do.
 //
 //   table = version count { name record }*      varints and strings (engine/base/codec.h)
 #pragma once
@@ -12,6 +13,9 @@
 #include <string_view>
 
 namespace synchrodb::acl {
+
+// No user can have this name.
+inline constexpr std::string_view kSettingsRecord = "cluster settings";
 
 class UserTable {
  public:

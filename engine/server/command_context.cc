@@ -12,7 +12,9 @@
 #include "engine/server/monitor/unserved_slots.h"
 #include "engine/server/options/host_port.h"
 #include "engine/server/parts/copy_count.h"
+#include "engine/server/parts/peer_access.h"
 #include "engine/server/parts/peer_clients.h"
+#include "engine/server/parts/settings_sync.h"
 #include "engine/server/parts/subscriber_sync.h"
 
 namespace synchrodb {
@@ -246,6 +248,18 @@ Result<> CommandContext::config_set(const std::vector<std::pair<std::string, std
     assignments.push_back(value);
   }
   return parts_.config.set(assignments);
+}
+
+Result<std::string> CommandContext::settings_with(const SettingsChange& change) {
+  return parts_.settings->record_with(users().table(), change);
+}
+
+bool CommandContext::may_require_password() {
+  return synchrodb::may_require_password(parts_);
+}
+
+void CommandContext::spread_settings() {
+  send_users_to_members(parts_);
 }
 
 Result<> CommandContext::config_rewrite() {

@@ -44,6 +44,8 @@ class CommandContext final : public ServerContext {
   std::vector<std::pair<std::string, std::string>> config_get(
       const std::vector<std::string>& patterns) override;
   Result<> config_set(const std::vector<std::pair<std::string, std::string>>& pairs) override;
+  Result<std::string> settings_with(const SettingsChange& change) override;
+  bool may_require_password() override;
   Result<> config_rewrite() override;
   void reset_statistics() override;
   std::string password() override { return parts_.options().security.requirepass; }
@@ -62,6 +64,7 @@ class CommandContext final : public ServerContext {
   std::optional<acl::Login> log_in(std::string_view name, std::string_view password) override {
     return parts_.users->log_in(name, password);
   }
+  void spread_settings() override;
   std::optional<std::size_t> wait_for_members(ClientState& client, Index index, std::size_t enough,
                                               Duration patience) override;
   void sleep(ClientState& client, Duration duration) override;

@@ -15,6 +15,7 @@
 #include "engine/server/folder/data_directory.h"
 #include "engine/server/folder/users_file.h"
 #include "engine/server/monitor/monitor.h"
+#include "engine/server/parts/peer_access.h"
 #include "engine/server/parts/peer_clients.h"
 #include "engine/server/redirect.h"
 #include "engine/server/typed/typed_service.h"
@@ -66,6 +67,14 @@ bool Server::founds() const {
 }
 
 Result<> Server::find_cluster() {
+  Result<acl::UserTable> users = load_users(env_.folder.identity);
+  if (!users) return users.error();
+  saved_users_ = std::move(users).value();
+  const Result<AddressBook> book = load_addresses(env_.folder.identity);
+  if (!book) return book.error();
+  acl::KnownUsers known;
+  known.replace(saved_users_);
+  if (Result<> open = check_peers_can_connect(options(), book.value(), known); !open) return open;
   Result<Membership> found = find_membership(bootstrap(), tuning_.node.replica.feature_level);
   if (!found) return found.error();
   membership_ = std::move(found).value();
@@ -76,13 +85,13 @@ Result<> Server::find_cluster() {
 
 Result<> Server::start() {
   if (Result<> settled = settle(bootstrap(), membership_); !settled) return settled;
-  Result<acl::UserTable> users = load_users(env_.folder.identity);
-  if (!users) return users.error();
+  Result<SettingsSync::Adoptions> adoptions = SettingsSync::load(env_.folder.identity);
+  if (!adoptions) return adoptions.error();
   open_links();
   raise_guard();
   make_node();
   make_gateway();
-  make_parts(std::move(users).value());
+  make_parts(std::move(adoptions).value());
   watch_options();
   start_duties(!membership_.settled && !membership_.founders.voters.empty());
   return {};
@@ -137,9 +146,14 @@ void Server::raise_guard() {
       if (asked && !found.empty()) guard_->object(node, found.why());
     });
   };
-  guard_ = std::make_unique<FolderGuard>(
-      env_.host, FolderGuard::Self{self, founds()}, membership_.objections, *fence_,
-      [this] { addresses_changed_.set(); }, ask);
+  const auto changed = [this] {
+    // The guard also calls this from its constructor, with the objections of the folder.
+    if (guard_ != nullptr)
+      membership_.identity.is_copy = guard_->objections().mention(kCopiedFolder);
+    addresses_changed_.set();
+  };
+  guard_ = std::make_unique<FolderGuard>(env_.host, FolderGuard::Self{self, founds()},
+                                         membership_.objections, *fence_, changed, ask);
 }
 
 GroupListener& Server::listener_of(GroupId group) {
@@ -195,7 +209,7 @@ void Server::make_gateway() {
       [this] { return parts_->meta_leader(); }, gateway);
 }
 
-void Server::make_parts(acl::UserTable saved_users) {
+void Server::make_parts(SettingsSync::Adoptions adoptions) {
   parts_ = std::make_unique<ServerParts>(
       ServerParts{env_.host, config_, membership_.identity, membership_.book, *links_, env_.greeter,
                   *fence_, *node_, *masters_, *gateway_, observer_, env_.random, subscriptions_,
@@ -203,7 +217,9 @@ void Server::make_parts(acl::UserTable saved_users) {
   parts_->feeds = feeds_.get();
   parts_->addresses_changed = [this] { addresses_changed_.set(); };
   parts_->shut_down = [this](bool hand_over) { shut_down(hand_over); };
-  users_ = std::make_unique<UserSync>(*parts_, env_.folder.identity, std::move(saved_users));
+  settings_ = std::make_unique<SettingsSync>(*parts_, env_.folder.identity, std::move(adoptions));
+  parts_->settings = settings_.get();
+  users_ = std::make_unique<UserSync>(*parts_, env_.folder.identity, std::move(saved_users_));
   parts_->users = users_.get();
   subscribers_ = std::make_unique<SubscriberSync>(*parts_);
   parts_->subscribers = subscribers_.get();
@@ -227,6 +243,7 @@ void Server::make_parts(acl::UserTable saved_users) {
   parts_->resp = resp_.get();
   typed_ = std::make_unique<TypedService>(*parts_, tuning_.typed);
   parts_->typed = typed_.get();
+  settings_->follow(users_->known().table());
   commands_->reload_options();
 }
 
@@ -316,6 +333,10 @@ void Server::keep_addresses() {
   Disk& disk = env_.folder.identity;
   while (true) {
     addresses_changed_.wait();
+    if (const Result<> saved = membership_.identity.incarnations.save(disk); !saved) {
+      env_.host.log(LogLevel::kWarning, "peer", "the incarnations were not saved",
+                    {{"why", saved.error().message}});
+    }
     if (const Result<> saved = save_addresses(disk, membership_.book); !saved) {
       env_.host.log(LogLevel::kWarning, "peer", "the addresses were not saved",
                     {{"why", saved.error().message}});
@@ -335,6 +356,7 @@ void Server::run_periodic_tasks() {
     note_silence();
     subscribers_->check_leases();
     monitor_->tick();
+    end_secret_rollout_if_complete(*parts_, membership_.identity);
     if (!has_placement(*parts_) || std::exchange(placing_, true)) continue;
     env_.host.fibers().spawn("placement", [this] { keep_placement(*parts_); });
     env_.host.fibers().spawn("unused groups", [this] { refound_unused_groups(*parts_); });

@@ -13,6 +13,7 @@
 #include "engine/server/command_context.h"
 #include "engine/server/feeds/feeds.h"
 #include "engine/server/parts/server_parts.h"
+#include "engine/server/parts/settings_sync.h"
 #include "engine/server/parts/subscriber_copies.h"
 #include "engine/server/parts/subscriber_sync.h"
 #include "engine/server/peers/link_failures.h"
@@ -70,7 +71,7 @@ class Server {
   GroupListener& listener_of(GroupId group);
   void make_node();
   void make_gateway();
-  void make_parts(acl::UserTable saved_users);
+  void make_parts(SettingsSync::Adoptions adoptions);
   void watch_options();
   void watch_news_options();
   void watch_view_options();
@@ -86,6 +87,7 @@ class Server {
   ServerTuning tuning_;
   // The members stand in the order in which they need each other.
   Membership membership_;
+  acl::UserTable saved_users_;  // until start() hands them to `users_`
   Event addresses_changed_;
   ServerObserver observer_;
   LinkFailures link_failures_;
@@ -107,6 +109,7 @@ class Server {
   std::unique_ptr<ServerParts> parts_;
   std::unique_ptr<Health> health_;
   std::unique_ptr<ClusterMonitor> monitor_;
+  std::unique_ptr<SettingsSync> settings_;
   std::unique_ptr<UserSync> users_;
   std::unique_ptr<SubscriberSync> subscribers_;
   std::unique_ptr<SubscriberCopies> subscriber_copies_;

@@ -18,9 +18,10 @@ interface Node {
   # (net/peer/frame_channel.h). Older nodes do not, and get them by `deliver`.
   peer @0 (hello :Hello, back :Peer, readsFrames :Bool)
        -> (hello :Hello, peer :Peer, readsFrames :Bool);
-  # For operators. `password` is empty where the server has none: in protected mode it is then for
-  # loopback, and for who shows a certificate, alone.
-  administration @1 (password :Data) -> (administration :Administration);
+  # For operators. `password` is the cluster-secret, or one of an ACL user who may do everything:
+  # `user`, or the default user. It is empty where the server asks for none; protected mode then
+  # admits only loopback, and who shows a certificate.
+  administration @1 (password :Data, user :Data) -> (administration :Administration);
   # For client programs. `password`: of Redis clients too (`requirepass`); not looked at where there is
   # none, with protected mode as above. With `user`, it is a password of that ACL user. A call that the
   # user may not make is refused as invalid, and the reason begins with NOPERM or NOAUTH.
@@ -49,6 +50,15 @@ struct Hello {
   # Of the cluster (consensus/quorum_system.h): a node with another one is refused. It means nothing
   # while `cluster` is empty.
   electionQuorumSurplus @11 :Int16;
+  # How often a server has started with this data folder, and the random ids of the latest starts,
+  # oldest first (engine/server/peers/incarnations.h). Without ids, copies are not looked for.
+  starts @12 :UInt64;
+  incarnations @13 :List(UInt64);
+  # Another node has told this one that its folder is a copy.
+  isCopy @14 :Bool;
+  # While a cluster gets its first secret, a node that has it sends it here and leaves `secret`
+  # empty, so that the nodes without one still let it in.
+  newSecret @15 :Data;
 }
 
 # Where a node can be reached. The one with the higher version is right.

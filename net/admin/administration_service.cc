@@ -74,8 +74,21 @@ void fill(wire::GroupStatus::Builder out, const Replica& replica) {
 }  // namespace
 
 AdministrationService::AdministrationService(const ServerParts& parts, RealParts real,
-                                             std::function<std::string()> metrics)
-    : parts_(parts), real_(real), metrics_(std::move(metrics)), administrator_(parts) {}
+                                             std::function<std::string()> metrics,
+                                             std::function<bool()> still_allowed)
+    : parts_(parts),
+      real_(real),
+      metrics_(std::move(metrics)),
+      still_allowed_(std::move(still_allowed)),
+      administrator_(parts) {}
+
+capnp::Capability::Server::DispatchCallResult AdministrationService::dispatchCall(
+    std::uint64_t interface, std::uint16_t method,
+    capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer> context) {
+  require(still_allowed_(),
+          "the passwords or users have changed since this connection was made: log in again");
+  return wire::Administration::Server::dispatchCall(interface, method, context);
+}
 
 kj::Promise<void> AdministrationService::in_fiber(std::function<void()> work) {
   // An operator who goes away takes the service along, but not before its fibers are done.

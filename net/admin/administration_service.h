@@ -23,9 +23,13 @@ struct RealParts {
 
 class AdministrationService final : public wire::Administration::Server {
  public:
-  // `metrics`: in Prometheus' text format; it parks.
+  // `metrics`: in Prometheus' text format; it parks. `still_allowed` is asked before each call.
   AdministrationService(const ServerParts& parts, RealParts real,
-                        std::function<std::string()> metrics);
+                        std::function<std::string()> metrics, std::function<bool()> still_allowed);
+
+  DispatchCallResult dispatchCall(
+      std::uint64_t interface, std::uint16_t method,
+      capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer> context) override;
 
  protected:
   kj::Promise<void> status(StatusContext context) override;
@@ -60,6 +64,7 @@ class AdministrationService final : public wire::Administration::Server {
   const ServerParts& parts_;
   RealParts real_;
   std::function<std::string()> metrics_;
+  std::function<bool()> still_allowed_;
   Administrator administrator_;
 };
 

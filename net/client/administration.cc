@@ -146,17 +146,18 @@ Client::Client(kj::Own<kj::AsyncIoStream> stream)
     : stream_(kj::mv(stream)), connection_(*stream_), node_(nullptr) {}
 
 kj::Promise<kj::Own<Client>> Client::connect(Dialer& dialer, const Destination& destination,
-                                             const std::string& password) {
-  return dialer.connect(destination).then([password](kj::Own<kj::AsyncIoStream> stream) {
+                                             const std::string& password, const std::string& user) {
+  return dialer.connect(destination).then([password, user](kj::Own<kj::AsyncIoStream> stream) {
     auto client = kj::heap<Client>(kj::mv(stream));
-    auto done = client->authenticate(password);
+    auto done = client->authenticate(password, user);
     return done.then([client = kj::mv(client)]() mutable { return kj::mv(client); });
   });
 }
 
-kj::Promise<void> Client::authenticate(const std::string& password) {
+kj::Promise<void> Client::authenticate(const std::string& password, const std::string& user) {
   auto request = connection_.bootstrap().castAs<wire::Node>().administrationRequest();
   request.setPassword({reinterpret_cast<const kj::byte*>(password.data()), password.size()});
+  request.setUser({reinterpret_cast<const kj::byte*>(user.data()), user.size()});
   return request.send().then([this](auto&& response) { node_ = response.getAdministration(); });
 }
 

@@ -190,9 +190,11 @@ struct DiskFault {
 // outlive the promises that it gave.
 class Client {
  public:
-  // `password`: empty where the server has none. The dialer must outlive the promise.
+  // `password` is the cluster-secret or one of `user`, and empty where the server asks for none.
+  // The dialer must outlive the promise.
   static kj::Promise<kj::Own<Client>> connect(Dialer& dialer, const Destination& destination,
-                                              const std::string& password);
+                                              const std::string& password,
+                                              const std::string& user = "");
   explicit Client(kj::Own<kj::AsyncIoStream> stream);
 
   kj::Promise<NodeStatus> status();
@@ -227,7 +229,7 @@ class Client {
   kj::Promise<void> lose_power();
 
  private:
-  kj::Promise<void> authenticate(const std::string& password);
+  kj::Promise<void> authenticate(const std::string& password, const std::string& user);
 
   kj::Own<kj::AsyncIoStream> stream_;
   capnp::TwoPartyClient connection_;

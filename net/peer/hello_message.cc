@@ -19,6 +19,10 @@ void write_hello(wire::Hello::Builder out, const Hello& hello) {
   out.setFeatureLevelInUse(hello.feature_level_in_use);
   out.setArchitecture(hello.architecture);
   out.setElectionQuorumSurplus(static_cast<std::int16_t>(hello.election_quorum_surplus));
+  out.setStarts(hello.lineage.starts);
+  out.setIncarnations(kj::arrayPtr(hello.lineage.ids.data(), hello.lineage.ids.size()));
+  out.setIsCopy(hello.is_copy);
+  out.setNewSecret(data(hello.new_secret));
   auto addresses = out.initAddresses(static_cast<unsigned>(hello.addresses.size()));
   for (unsigned i = 0; i < addresses.size(); ++i) {
     const NodeAddress& known = hello.addresses[i];
@@ -42,7 +46,14 @@ Hello read_hello(wire::Hello::Reader in) {
               .feature_level = in.getFeatureLevel(),
               .feature_level_in_use = in.getFeatureLevelInUse(),
               .architecture = in.getArchitecture().cStr(),
-              .election_quorum_surplus = in.getElectionQuorumSurplus()};
+              .election_quorum_surplus = in.getElectionQuorumSurplus(),
+              .lineage = {.starts = in.getStarts(), .ids = {}},
+              .is_copy = in.getIsCopy(),
+              .new_secret = std::string(as_view(in.getNewSecret()))};
+  for (const std::uint64_t id : in.getIncarnations()) {
+    if (hello.lineage.ids.size() > Lineage::kMaxIds) break;
+    hello.lineage.ids.push_back(id);
+  }
   for (const auto address : in.getAddresses()) {
     if (hello.addresses.size() > Hello::kMaxAddresses) break;
     hello.addresses.push_back({NodeId{address.getNode()}, address.getRpc(), address.getResp(),

@@ -261,18 +261,18 @@ void DatabaseService::begin_watch(WatchContext context, KeyRange range) {
 
 }  // namespace
 
-ClientGate make_client_gate(Loop& loop, const ServerParts& parts) {
+NodeGate make_node_gate(Loop& loop, const ServerParts& parts) {
   const auto log_in = [&loop, &parts](const std::string& user, const std::string& password) {
     const auto login = std::make_shared<std::optional<acl::Login>>();
     return in_fiber(
                loop, "login",
                [&parts, login, user, password] { *login = parts.users->log_in(user, password); })
-        .then([&loop, &parts, login]() -> kj::Maybe<wire::Database::Client> {
-          if (!*login) return nullptr;
-          return wire::Database::Client(kj::heap<DatabaseService>(loop, *parts.typed, **login));
-        });
+        .then([login] { return *login; });
   };
-  return {[&parts] { return parts.commands->is_open(); }, log_in};
+  const auto database = [&loop, &parts](const acl::Login& login) -> wire::Database::Client {
+    return kj::heap<DatabaseService>(loop, *parts.typed, login);
+  };
+  return {parts.identity, parts.options(), parts.users->known(), log_in, database, {}};
 }
 
 }  // namespace synchrodb::net

@@ -8,7 +8,8 @@
 
 namespace synchrodb::net {
 
-// Gives that service to clients that log in. Both outlive the gate and its capabilities.
-ClientGate make_client_gate(Loop& loop, const ServerParts& parts);
+// The gate gives that service to clients that log in; its `administration` is left to the caller.
+// Both arguments outlive the gate and its capabilities.
+NodeGate make_node_gate(Loop& loop, const ServerParts& parts);
 
 }  // namespace synchrodb::net

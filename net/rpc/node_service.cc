@@ -23,18 +23,32 @@ std::string protected_words(const std::string& whom, const std::string& option) 
          "reach this port";
 }
 
+std::string user_or_default(capnp::Data::Reader user) {
+  return std::string(user.size() > 0 ? text(user) : acl::kDefaultUser);
+}
+
+bool guards_data(const NodeGate& gate) {
+  return gate.users.guard_data(gate.options.security.requirepass);
+}
+
+// With tls-peers and no secret, the certificate that every caller shows is the credential.
+bool operators_need_password(const NodeGate& gate) {
+  if (gate.identity.secret.empty()) return guards_data(gate) && !gate.options.tls.tls_peers;
+  return guards_data(gate) || gate.options.security.operator_auth;
+}
+
+kj::Exception refuse_operator(const NodeGate& gate, bool gave_password) {
+  log_event(LogLevel::kWarning, "admin", "refused an operator: wrong password");
+  return refusal(std::string(gave_password ? "the password is wrong" : "a password is needed") +
+                 ": operators need " +
+                 (gate.identity.secret.empty() ? "" : "the cluster-secret, or ") +
+                 "the password of a user who may do everything (~* &* +@all)");
+}
+
 }  // namespace
 
-NodeService::NodeService(const ClusterIdentity& identity, RpcTransport& transport,
-                         std::function<const SecuritySettings&()> security,
-                         std::function<wire::Administration::Client()> administration,
-                         ClientGate clients, Visitor visitor)
-    : identity_(identity),
-      transport_(transport),
-      security_(std::move(security)),
-      administration_(std::move(administration)),
-      clients_(std::move(clients)),
-      visitor_(std::move(visitor)) {}
+NodeService::NodeService(const NodeGate& gate, RpcTransport& transport, Visitor visitor)
+    : gate_(gate), transport_(transport), visitor_(std::move(visitor)) {}
 
 NodeService::~NodeService() noexcept {
   if (answering_ != 0) transport_.end_answers(peer_, answering_);
@@ -42,7 +56,8 @@ NodeService::~NodeService() noexcept {
 
 kj::Promise<void> NodeService::peer(PeerContext context) {
   const Hello hello = read_hello(context.getParams().getHello());
-  const Result<Hello> answer = transport_.answer(hello);
+  const Result<> allowed = check_peer_without_secret();
+  const Result<Hello> answer = allowed ? transport_.answer(hello) : allowed.error();
   if (!answer) {
     log_event(LogLevel::kWarning, "peer", "refused a connection",
               {{"node", hello.node.value}, {"why", answer.error().message}});
@@ -66,41 +81,71 @@ kj::Promise<void> NodeService::peer(PeerContext context) {
 }
 
 bool NodeService::keeps_out() const {
-  return security_().protected_mode && !visitor_.vouched_for;
+  return gate_.options.security.protected_mode && !visitor_.vouched_for;
+}
+
+// A secret is checked with the hello, and a certificate before any call.
+Result<> NodeService::check_peer_without_secret() const {
+  if (!gate_.identity.secret.empty() || gate_.options.tls.tls_peers) return {};
+  if (keeps_out()) return Error{ErrorCode::kInvalid, protected_words("nodes", "cluster-secret")};
+  if (!guards_data(gate_)) return {};
+  return Error{ErrorCode::kInvalid,
+               "clients need a password here, so nodes must prove who they are: start all nodes "
+               "with the same cluster-secret"};
+}
+
+void NodeService::admit_operator(AdministrationContext context,
+                                 std::function<bool()> still_allowed) {
+  visitor_.admitted(Caller::kOperator);
+  context.getResults().setAdministration(gate_.administration(std::move(still_allowed)));
 }
 
 kj::Promise<void> NodeService::administration(AdministrationContext context) {
-  if (identity_.secret.empty() && keeps_out()) {
-    log_event(LogLevel::kWarning, "admin", "refused an operator: protected mode");
-    return refusal(protected_words("operators", "cluster-secret"));
+  const auto params = context.getParams();
+  const std::string password(text(params.getPassword()));
+  const NodeGate& gate = gate_;
+  if (!gate.identity.secret.empty() && same_secret(password, gate.identity.secret)) {
+    admit_operator(context, [] { return true; });
+    return kj::READY_NOW;
   }
-  const auto given = context.getParams().getPassword();
-  if (!same_secret(text(given), identity_.secret)) {
-    log_event(LogLevel::kWarning, "admin", "refused an operator: wrong password");
-    return refusal("the password is wrong: operators need the cluster-secret");
+  if (password.empty()) {
+    if (operators_need_password(gate) || (keeps_out() && !gate.identity.secret.empty()))
+      return refuse_operator(gate, false);
+    if (keeps_out()) {
+      log_event(LogLevel::kWarning, "admin", "refused an operator: protected mode");
+      return refusal(protected_words("operators", "cluster-secret"));
+    }
+    // A node that has just started may yet learn that the cluster has a password.
+    admit_operator(context, [&gate] { return !operators_need_password(gate); });
+    return kj::READY_NOW;
   }
-  visitor_.admitted(Caller::kOperator);
-  context.getResults().setAdministration(administration_());
-  return kj::READY_NOW;
+  return gate.log_in(user_or_default(params.getUser()), password)
+      .then([this, context, &gate](const std::optional<acl::Login>& login) -> kj::Promise<void> {
+        auto is_administrator = [&gate, login] {
+          return login && gate.users.is_administrator(*login, gate.options.security.requirepass);
+        };
+        if (!is_administrator()) return refuse_operator(gate, true);
+        admit_operator(context, std::move(is_administrator));
+        return kj::READY_NOW;
+      });
 }
 
 kj::Promise<void> NodeService::database(DatabaseContext context) {
-  if (clients_.is_open() && keeps_out()) {
+  if (gate_.users.is_open(gate_.options.security.requirepass) && keeps_out()) {
     log_event(LogLevel::kWarning, "database", "refused a client: protected mode");
     return refusal(protected_words("clients", "requirepass"));
   }
   const auto params = context.getParams();
-  const std::string user(params.getUser().size() > 0 ? text(params.getUser()) : acl::kDefaultUser);
-  return clients_.log_in(user, std::string(text(params.getPassword())))
-      .then([this, context](kj::Maybe<wire::Database::Client> found) mutable -> kj::Promise<void> {
-        if (found == nullptr) {
+  return gate_.log_in(user_or_default(params.getUser()), std::string(text(params.getPassword())))
+      .then([this, context](const std::optional<acl::Login>& login) mutable -> kj::Promise<void> {
+        if (!login) {
           log_event(LogLevel::kWarning, "database", "refused a client: wrong password");
           return refusal(
               "the password is wrong: clients need the server's requirepass, or the name and a "
               "password of an enabled user");
         }
         visitor_.admitted(Caller::kClient);
-        context.getResults().setDatabase(KJ_ASSERT_NONNULL(found));
+        context.getResults().setDatabase(gate_.database(*login));
         return kj::READY_NOW;
       });
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "engine/acl/known_users.h"
@@ -12,27 +13,25 @@
 
 namespace synchrodb::net {
 
-// How client programs are let in.
-struct ClientGate {
-  // Whether they need no password.
-  std::function<bool()> is_open;
-  // Null for a wrong name or password.
-  std::function<kj::Promise<kj::Maybe<wire::Database::Client>>(const std::string& user,
-                                                               const std::string& password)>
+// What the service needs of a server. The references outlive it, and show the present state.
+struct NodeGate {
+  const ClusterIdentity& identity;
+  const ServerOptions& options;
+  const acl::KnownUsers& users;
+  // Gives nothing for a wrong name or password.
+  std::function<kj::Promise<std::optional<acl::Login>>(const std::string& user,
+                                                       const std::string& password)>
       log_in;
+  std::function<wire::Database::Client(const acl::Login&)> database;
+  // The service asks its argument before each call whether the operator may still make it.
+  std::function<wire::Administration::Client(std::function<bool()>)> administration;
 };
 
+// Each connection has one, which ends with it. docs/security.md says who is let in.
 class NodeService final : public wire::Node::Server {
  public:
-  // One a connection, with which it ends. All outlive the service.
-  // `security`: as it is now. `administration`: for an operator who knows the cluster-secret.
-  // `clients`: for a client who knows a user's password. Where there is no such password, protected
-  // mode keeps either to visitors on this machine or with a certificate; peers are no concern of
-  // it.
-  NodeService(const ClusterIdentity& identity, RpcTransport& transport,
-              std::function<const SecuritySettings&()> security,
-              std::function<wire::Administration::Client()> administration, ClientGate clients,
-              Visitor visitor);
+  // `gate` and `transport` outlive the service, and the capabilities that it hands out.
+  NodeService(const NodeGate& gate, RpcTransport& transport, Visitor visitor);
   ~NodeService() noexcept;
 
  protected:
@@ -43,12 +42,11 @@ class NodeService final : public wire::Node::Server {
  private:
   // Nobody but visitors on this machine or with a certificate may do without a password now.
   bool keeps_out() const;
+  Result<> check_peer_without_secret() const;
+  void admit_operator(AdministrationContext context, std::function<bool()> still_allowed);
 
-  const ClusterIdentity& identity_;
+  const NodeGate& gate_;
   RpcTransport& transport_;
-  std::function<const SecuritySettings&()> security_;
-  std::function<wire::Administration::Client()> administration_;
-  ClientGate clients_;
   Visitor visitor_;
   NodeId peer_;                  // who called peer() last, and ...
   std::uint64_t answering_ = 0;  // ... what the transport made of it

@@ -89,6 +89,7 @@ class ServerProcess {
   std::unique_ptr<Server> server_;
   std::unique_ptr<RespListener> resp_;
   std::unique_ptr<HttpServer> http_;
+  std::unique_ptr<NodeGate> gate_;
   std::unique_ptr<RpcServer> rpc_;
   kj::ForkedPromise<void> composed_ = nullptr;  // there is somebody to serve at the doors
   kj::Own<kj::PromiseFulfiller<void>> when_composed_;
@@ -238,17 +239,14 @@ void ServerProcess::serve_at_doors() {
   auto metrics = [this] {
     return metrics_text(parts(), {transport_->counters(), *rpc_, tls_, turns_});
   };
-  rpc_ = std::make_unique<RpcServer>(
-      loop_, tls_.peers(), [this, metrics](Visitor visitor) -> wire::Node::Client {
-        return kj::heap<NodeService>(
-            parts().identity, *transport_,
-            [this]() -> const SecuritySettings& { return options().security; },
-            [this, metrics]() -> wire::Administration::Client {
-              const RealParts real{loop_, clock_, *transport_, faulty_.get()};
-              return kj::heap<AdministrationService>(parts(), real, metrics);
-            },
-            make_client_gate(loop_, parts()), std::move(visitor));
-      });
+  gate_ = std::make_unique<NodeGate>(make_node_gate(loop_, parts()));
+  gate_->administration = [this, metrics](auto still_allowed) -> wire::Administration::Client {
+    const RealParts real{loop_, clock_, *transport_, faulty_.get()};
+    return kj::heap<AdministrationService>(parts(), real, metrics, std::move(still_allowed));
+  };
+  rpc_ = std::make_unique<RpcServer>(loop_, tls_.peers(), [this](Visitor visitor) {
+    return wire::Node::Client(kj::heap<NodeService>(*gate_, *transport_, std::move(visitor)));
+  });
   http_ = std::make_unique<HttpServer>(
       loop_, HttpAnswers{metrics, [this] { return parts().health->why_not_ready(); },
                          [this] { return status_page(parts().monitor->recent().get()); }});

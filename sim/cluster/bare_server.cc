@@ -13,6 +13,13 @@ std::uint64_t device_of(std::uint64_t number, std::uint64_t which) {
 }  // namespace
 
 BareServer::BareServer(const Surroundings& world, Process& machine, std::uint64_t number)
+    : BareServer(world, machine, number, NodeId{}) {
+  machine_.crash(false);
+  machine_.retire();
+}
+
+BareServer::BareServer(const Surroundings& world, Process& machine, std::uint64_t number,
+                       NodeId elsewhere)
     : world_(world),
       machine_(machine),
       owner_(world.kernel.add_owner("bare node")),
@@ -20,10 +27,9 @@ BareServer::BareServer(const Surroundings& world, Process& machine, std::uint64_
       fibers_(world.kernel, owner_, clock_),
       disk_(world.kernel, world.streams, device_of(number, 0), uncounted_),
       identity_disk_(world.kernel, world.streams, device_of(number, 1), uncounted_),
-      random_(world.streams.stream("bare server", number)) {
-  machine_.crash(false);
-  machine_.retire();
-}
+      random_(world.streams.stream("bare server", number)),
+      elsewhere_(elsewhere),
+      own_transport_(elsewhere ? world.network.attach(elsewhere, owner_, clock_) : nullptr) {}
 
 void BareServer::copy_folder() {
   for (const auto& [from, to] : {std::pair(&machine_.disk(), &disk_),
@@ -40,17 +46,17 @@ void BareServer::start(ServerOptions options) {
   tuning.node = machine_.options();
   tuning.node.wrap_raft = nullptr;
   took_part_ = false;
-  machine_.transport().open();
+  transport().open();
   server_ = std::make_unique<SimServer>(
-      ServerMachine{machine_.id(), clock_, fibers_, *world_.sockets, machine_.transport(), folder(),
-                    random_, random_, *this, *this},
+      ServerMachine{endpoint(), clock_, fibers_, *world_.sockets, transport(), folder(), random_,
+                    random_, *this, *this},
       std::move(options), std::move(tuning), SimServer::Hooks{});
 }
 
 void BareServer::stop() {
   if (server_ != nullptr) {
-    machine_.transport().close();
-    world_.sockets->kill(machine_.id(), false);
+    transport().close();
+    world_.sockets->kill(endpoint(), false);
     world_.kernel.kill_owner(owner_);
     server_.reset();
     for (SimDisk* disk : {&disk_, &identity_disk_}) {
@@ -58,7 +64,7 @@ void BareServer::stop() {
       disk->boot();
     }
   }
-  machine_.retire(false);
+  if (!elsewhere_) machine_.retire(false);
 }
 
 void BareServer::set_paused(bool paused) {

@@ -16,6 +16,8 @@ class BareServer final : private Observer, private Buggify {
   // Event loop only. Stops the machine's process, which cannot be started until stop(). `number`
   // keys the random streams. Both outlive this.
   BareServer(const Surroundings& world, Process& machine, std::uint64_t number);
+  // The same on a further machine, the new endpoint `elsewhere`. The machine's process goes on.
+  BareServer(const Surroundings& world, Process& machine, std::uint64_t number, NodeId elsewhere);
 
   // To be filled before start(); from a fiber, or at no cost of time from the event loop.
   DataFolder folder() { return {identity_disk_, disk_, "/data", kDefaultArchitecture}; }
@@ -39,6 +41,8 @@ class BareServer final : private Observer, private Buggify {
   bool buggify(const char*) override { return false; }
   void on_trace(GroupId group, const TraceEvent& event) override;
   void on_fatal(const char* why) override { failure_ = why; }
+  NodeId endpoint() const { return elsewhere_ ? elsewhere_ : machine_.id(); }
+  NodeTransport& transport() { return elsewhere_ ? *own_transport_ : machine_.transport(); }
 
   const Surroundings& world_;
   Process& machine_;
@@ -49,6 +53,8 @@ class BareServer final : private Observer, private Buggify {
   SimDisk disk_;
   SimDisk identity_disk_;
   Stream random_;
+  NodeId elsewhere_;
+  std::unique_ptr<NodeTransport> own_transport_;
   std::unique_ptr<SimServer> server_;
   std::string failure_;
   bool took_part_ = false;

@@ -207,6 +207,7 @@ class ServerDrill final : public Drill {
 
   void pause_writes() {
     constexpr Duration kPause = milliseconds(100);
+    if (!site_.upgraded()) return;
     const TrueTime sent = site_.now();
     site_.steady.disturb_until(sent + site_.steady.bounds().command + kPause * 2);
     if (!served(client_->ask({"CLIENT", "PAUSE", "100", "WRITE"}))) return;

@@ -96,6 +96,17 @@ bool SimLinks::connected(NodeId node) const {
          !(link->second.dialled.expired() && link->second.accepted.expired());
 }
 
+// A real machine that has started again resets an old connection at its first packet. Here that
+// news takes seconds, for which a restarted node would be kept out.
+bool SimLinks::reaches_process(NodeId node) const {
+  const auto is_open = [](const std::weak_ptr<Conversation>& place) {
+    const std::shared_ptr<Conversation> conversation = place.lock();
+    return conversation != nullptr && !conversation->socket->peer_is_gone();
+  };
+  const auto link = links_.find(node);
+  return link != links_.end() && (is_open(link->second.dialled) || is_open(link->second.accepted));
+}
+
 void SimLinks::keep_dialling(NodeId node, Link& link) {
   for (Duration pause = kFirstRedial;; pause = std::min(pause * 2, kLongestRedial)) {
     const Result<> ended = connect(node, link);
@@ -112,7 +123,7 @@ void SimLinks::keep_dialling(NodeId node, Link& link) {
 
 Result<> SimLinks::connect(NodeId node, Link& link) {
   const NodeId there = node_at(book().find(node)->rpc);
-  std::shared_ptr<Socket> socket = machine_.sockets.connect(self(), there, kRpcPort, false);
+  std::shared_ptr<Socket> socket = machine_.sockets.connect(machine_.id, there, kRpcPort, false);
   if (rejecting_ && socket->blocked()) return Error{ErrorCode::kUnavailable, "connection refused"};
   const Result<Hello> answer = exchange_hellos(machine_, *socket, {hello_to(node), true}, {});
   if (!answer) return answer.error();

@@ -47,6 +47,7 @@ class SimLinks final : public PeerLinks, private PeerHandler {
   void dial(NodeId node) override;
   void send_request(NodeId to, ClientRequest request, std::uint64_t call) override;
   Instant turn_began() const override { return machine_.clock.now(); }
+  bool reaches_process(NodeId node) const override;
 
   void on_message(PeerMessage message) override;
   void on_request(ClientRequest&& request, std::unique_ptr<Responder> responder) override;

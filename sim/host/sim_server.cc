@@ -16,6 +16,7 @@ ServerOptions options_of_node(ServerOptions options, NodeId id,
   options.network.port = kRespPort;
   options.network.forward_port = kForwardPort;
   options.security.protected_mode = false;
+  options.security.cluster_secret = "simulated";
   for (const NodeId voter : initial_voters) {
     options.cluster.initial_cluster.push_back({voter, rpc_address_of(voter)});
   }

@@ -73,6 +73,19 @@ class Nemesis {
   std::function<void(const FaultAction&)> move_slots;
 
  private:
+  // It runs beside a victim, with a copy of its folder.
+  struct SecondProcess {
+    SecondProcess(const Surroundings& world, Process& original, NodeId elsewhere)
+        : server(world, original, elsewhere.value, elsewhere) {}
+
+    BareServer server;
+    ServerOptions options;
+    // The rest is as it was at the time of the copy.
+    std::string folder;
+    Incarnation copied;
+    AddressBook book;
+  };
+
   // A fault under way.
   struct Active {
     const FaultAction* action = nullptr;
@@ -83,6 +96,7 @@ class Nemesis {
     std::vector<std::pair<NodeId, NodeId>> clogged;
     std::map<std::uint32_t, DiskImage> copies;  // of the victims' disks
     std::unique_ptr<BareServer> impostor;       // runs in the place of a victim
+    std::unique_ptr<SecondProcess> second;
     std::uint64_t serial = 0;
   };
 
@@ -140,6 +154,9 @@ class Nemesis {
   void unmount(Active& active, Process& process);
   bool has_impostor() const;
   void watch_impostor(std::uint64_t serial);
+  void copy_folder(Active& active, Process& process);
+  void await_restart_of_original(std::uint64_t serial);
+  void watch_second_process(std::uint64_t serial);
   void refresh_disk(Process& process);
   void refresh_crash_mode(Process& process);
   void crash_and_restart(Process& process, bool power, Duration down, FaultKind kind);
@@ -172,6 +189,7 @@ class Nemesis {
   std::deque<FaultAction> struck_;           // what is active points into it
   std::vector<const FaultAction*> waiting_;  // for their moments
   std::uint64_t next_serial_ = 0;
+  std::uint64_t copies_ = 0;  // of folders, so far
   std::optional<std::uint32_t> last_struck_;
   bool last_begun_ = false;
   bool healed_ = false;

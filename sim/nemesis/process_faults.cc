@@ -45,6 +45,10 @@ void Nemesis::begin_process(Active& active) {
         world_.counters.offer(active.kind);
         unmount(active, process);
         break;
+      case FaultKind::kCopiedFolder:
+        world_.counters.offer(active.kind);
+        if (active.second == nullptr) copy_folder(active, process);
+        break;
       case FaultKind::kPauseClockRunning:
       case FaultKind::kPauseClockStopped:
         world_.counters.offer(active.kind);
@@ -82,6 +86,7 @@ void Nemesis::begin_process(Active& active) {
 }
 
 void Nemesis::end_process(Active& active) {
+  if (active.second != nullptr) active.second->server.stop();
   if (active.impostor != nullptr) {
     active.impostor->stop();
     active.impostor->machine().start();

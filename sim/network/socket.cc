@@ -100,6 +100,11 @@ std::any Socket::receive(Fibers& fibers, Instant deadline) {
   return value;
 }
 
+bool Socket::peer_is_gone() const {
+  const Socket* other = wire_->ends[1 - side_].socket;
+  return other == nullptr || other->broken();
+}
+
 bool Socket::in_transit() const {
   return !wire_->ends[0].outgoing.empty() || !wire_->ends[1].outgoing.empty();
 }

@@ -73,6 +73,8 @@ class Socket {
   bool in_transit() const;
   // Whether the link passes nothing, in one direction or both.
   bool blocked() const;
+  // Whether the other end of an open connection no longer exists, which this end may not know yet.
+  bool peer_is_gone() const;
 
   // Parks until `holds()`, which is asked whenever the socket has changed. False: the deadline
   // came.

@@ -467,6 +467,9 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kScriptCountsOldSubscribers, "script-counts-old-subscribers",
                "a script publishes before its group has the latest counts of subscribers",
                "none known"},
+    DefectName{Defect::kCopiedFolderLetIn, "copied-folder-let-in",
+               "nodes let in a second process that runs with an old copy of a member's folder",
+               "cockroach#29524, consul#13037"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

@@ -317,6 +317,13 @@ constexpr std::array kFaults{
         "the fault ends; the other nodes must keep it out meanwhile",
         "a volume that was not mounted when its container started",
         {}},
+    FaultSpec{FaultKind::kCopiedFolder,
+              "copied-folder",
+              "process",
+              "the node's folder is copied and the node restarted; then a second process runs with "
+              "the copy on another machine, and the other nodes must keep it out",
+              "a node that was moved while its old machine came back; cockroach#29524",
+              {}},
     FaultSpec{FaultKind::kMembershipChange, "membership-change", "cluster",
               "members are added, removed or promoted (1, 2, 3; 0: drawn when the fault strikes), "
               "or several voters replaced in one change (4), never below min-voters",

@@ -62,6 +62,7 @@ enum class FaultKind : std::uint8_t {
   kWipeAndRejoin,
   kMemoryLimit,
   kUnmountedDisk,
+  kCopiedFolder,
   // cluster
   kMembershipChange,
   kLeadershipTransfer,

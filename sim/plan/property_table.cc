@@ -84,6 +84,8 @@ constexpr std::array kProperties{
                  "replicas go to active nodes with room, spread over hosts and zones, and evenly"},
     PropertySpec{"lost-folder-served",
                  "a node that has lost its data folder is kept out: it neither votes nor follows"},
+    PropertySpec{"copied-folder-served",
+                 "no node lets in a second process that has an old copy of a member's folder"},
     PropertySpec{
         "graceful-shutdown",
         "in a healthy cluster, a node that gets SIGTERM hands over its groups and answers the "

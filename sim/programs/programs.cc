@@ -24,6 +24,7 @@ std::string why_not_for_programs(const FaultAction& action) {
     case FaultKind::kWipeAndRejoin:
     case FaultKind::kMemoryLimit:
     case FaultKind::kUnmountedDisk:
+    case FaultKind::kCopiedFolder:
     case FaultKind::kClockBoundViolated:
     case FaultKind::kWipedUnderOldName:
     case FaultKind::kDiskRollback:

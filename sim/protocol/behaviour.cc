@@ -30,6 +30,7 @@ std::string unsuitable(const FaultAction& action, const Vocabulary& declared) {
     case FaultKind::kSlotMove:
     case FaultKind::kMemoryLimit:
     case FaultKind::kUnmountedDisk:
+    case FaultKind::kCopiedFolder:
     case FaultKind::kMinorityOutage:
       return "it is of the engine's members and log, which a protocol does not have";
     case FaultKind::kConnectionReset:

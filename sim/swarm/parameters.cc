@@ -55,6 +55,7 @@ constexpr std::array kProfiles{
     Profile{FaultKind::kWipeAndRejoin, 1, 0, 0, 0, Victims::kDamaged},
     Profile{FaultKind::kMemoryLimit, 1, 500, 6'000, 0, Victims::kSome},
     Profile{FaultKind::kUnmountedDisk, 2, 1'000, 6'000, 0, Victims::kOne},
+    Profile{FaultKind::kCopiedFolder, 2, 2'000, 6'000, 0, Victims::kOne},
     Profile{FaultKind::kMembershipChange, 6, 200, 8'000, 0, Victims::kCluster},
     Profile{FaultKind::kLeadershipTransfer, 3, 0, 0, 0, Victims::kCluster},
     Profile{FaultKind::kSnapshotNow, 3, 0, 0, 0, Victims::kSome},

@@ -256,14 +256,23 @@ def test_keys_are_served_while_group_1_has_no_leader(cluster_of):
         assert node.call("GET", key) == b"written"
 
 
+def restart_with_limit(cluster, node, maxmemory):
+    """CONFIG SET would give all nodes the limit."""
+    cluster.terminate(node.id)
+    node.own_options["maxmemory"] = maxmemory
+    cluster.launch(node.id)
+    cluster.wait(node.ready, f"node {node.id} is ready")
+
+
 def test_a_group_refuses_growth_while_a_follower_is_full(cluster_of):
     with cluster_of(2, groups=1, copies=2, **QUICK) as cluster:
         cluster.wait_for_slots()
         leader_id = cluster.groups()[1]["leader"]
         leader, follower = cluster.nodes[leader_id], cluster.nodes[3 - leader_id]
         fill(leader)
-        follower.call("CONFIG", "SET", "maxmemory", 1)
-        cluster.wait(lambda: is_full(leader, "SET", "key", 1), "the leader refuses a write")
+        restart_with_limit(cluster, follower, 1)
+        cluster.wait(lambda: cluster.groups()[1]["leader"] == leader_id
+                     and is_full(leader, "SET", "key", 1), "the leader refuses a write")
         follower.call("CONFIG", "SET", "maxmemory", 0)
         cluster.wait(lambda: not is_full(leader, "SET", "key", 1), "it takes writes again")
 
@@ -279,10 +288,10 @@ def test_a_full_group_refuses_its_part_of_a_transaction(cluster_of):
         other = cluster.nodes[groups[1]["leader"]]
         first, own = (group["memory_bytes"] for group in other.status()["groups"])
         used = first + own
-        other.call("CONFIG", "SET", "maxmemory", (used + own // 2) * 10 // 9)
+        restart_with_limit(cluster, other, (used + own // 2) * 10 // 9)
         cluster.wait(lambda: "maxmemory" in node.cli("cluster", "drain", groups[0]["leader"],
                                                      "--dry-run", check=False).stderr, "no room")
-        cluster.nodes[groups[0]["leader"]].call("CONFIG", "SET", "maxmemory", 1)
+        restart_with_limit(cluster, cluster.nodes[groups[0]["leader"]], 1)
         cluster.wait(lambda: is_full(node, "SET", low, 1), "the lower group is full")
         assert is_full(node, "MSET", low, 2, high, 2)
         assert node.call("GET", high) == KEYS[high]

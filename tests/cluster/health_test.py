@@ -84,9 +84,10 @@ def test_a_leader_whose_disk_hangs_hands_over_and_says_so(cluster_of):
 def test_a_folder_that_was_put_back_is_mended_and_reported(cluster_of, tmp_path):
     with cluster_of(3) as cluster:
         leader, restored, third = leader_and_followers(cluster)
-        cluster.kill(restored.id)
+        # As a snapshot of the volume does. A copy from before a restart would be kept out.
+        cluster.pause(restored.id)
         shutil.copytree(restored.data, tmp_path / "copy")
-        cluster.restart(restored.id)
+        cluster.resume(restored.id)
         for n in range(20):
             leader.call("RPUSH", "acknowledged", n)
         assert leader.client().call("WAIT", 2, 10_000) == 2

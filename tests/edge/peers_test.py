@@ -79,7 +79,7 @@ class RpcPort(Case):
 
     def test_a_wrong_secret(self):
         server = self.server("--cluster-secret", "right")
-        self.assertIn("the password is wrong: operators need the cluster-secret",
+        self.assertIn("a password is needed: operators need the cluster-secret",
                       server.cli_error("cluster", "status"))
         server.cli("-a", "right", "cluster", "status")
         other = Server(self, "--join", server.rpc, "--cluster-secret", "wrong",

@@ -8,6 +8,7 @@
 #include "engine/requests/feature_level.h"
 #include "engine/requests/reply.h"
 #include "engine/requests/request_parts.h"
+#include "engine/server/options/shared_settings.h"
 #include "engine/state/state_machine.h"
 #include "tests/fuzz/support/commands.h"
 #include "tests/fuzz/support/target.h"
@@ -55,7 +56,15 @@ void check_configuration(std::string_view bytes) {
                    "a configuration with two encodings");
 }
 
+// A malformed record counts as an empty one, so this holds for any bytes.
+void check_settings(std::string_view bytes) {
+  const std::string record = SharedSettings::decode(bytes).encode();
+  SYNCHRODB_ASSERT(SharedSettings::decode(record).encode() == record,
+                   "settings that do not survive their own encoding");
+}
+
 void run(std::string_view input) {
+  check_settings(input);
   switch (take_byte(input) % 3) {
     case 0:
       return check_request(input);

@@ -28,7 +28,8 @@ Result<Operator::Client*> Operator::node() {
     context_.dialer.look_up(rpc).wait(context_.io.waitScope);
     client_ = context_.dialer.timer()
                   .timeoutAfter(context_.options.dial.timeout,
-                                Client::connect(context_.dialer, rpc, context_.options.password))
+                                Client::connect(context_.dialer, rpc, context_.options.password,
+                                                context_.options.user))
                   .wait(context_.io.waitScope);
   } catch (const kj::Exception& exception) {
     const Error error = net::error_of(exception);

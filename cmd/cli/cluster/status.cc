@@ -29,11 +29,12 @@ kj::Promise<Row> ask_member(const Context& context, Member member) {
     row.problem = "its address is not known";
     return row;
   }
-  auto status = Client::connect(context.dialer, rpc.value(), context.options.password)
-                    .then([](kj::Own<Client> client) {
-                      auto answer = client->status();
-                      return answer.attach(kj::mv(client));
-                    });
+  auto status =
+      Client::connect(context.dialer, rpc.value(), context.options.password, context.options.user)
+          .then([](kj::Own<Client> client) {
+            auto answer = client->status();
+            return answer.attach(kj::mv(client));
+          });
   return context.dialer.look_up(rpc.value())
       .then([&context, status = kj::mv(status)]() mutable {
         return context.dialer.timer().timeoutAfter(context.options.dial.timeout, kj::mv(status));

@@ -68,8 +68,7 @@ void add_flags(CLI::App& app, Options& options, Flags& flags) {
       ->check(CLI::Range(1, 65535));
   app.add_option("--rpc", flags.rpc, "HOST:PORT of an RPC port, in place of both");
   app.add_option("-a,--password", options.password, "for RESP and for administration");
-  app.add_option("--user", options.user,
-                 "the ACL user whose password that is; not for administration");
+  app.add_option("--user", options.user, "the ACL user whose password that is");
   CLI::Option* two = app.add_flag("-2", flags.resp2, "speak RESP2 (the default)");
   app.add_flag("-3", options.resp3, "speak RESP3")->excludes(two);
   app.add_flag("-c", options.follow_moved, "follow -MOVED to the node that it names");

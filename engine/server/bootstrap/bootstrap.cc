@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/codec.h"
 #include "engine/env/knob.h"
 #include "engine/env/sync.h"
 #include "engine/server/bootstrap/cluster_name.h"
@@ -115,6 +116,28 @@ Result<> take_folder(const BootstrapParts& parts, const NodeIdentity& found,
   Result<Objections> objections = load_objections(disk);
   if (!objections) return objections.error();
   membership.objections = std::move(objections).value();
+  membership.identity.is_copy = membership.objections.mention(kCopiedFolder);
+  Result<Incarnations> incarnations = Incarnations::load(disk);
+  if (!incarnations) return incarnations.error();
+  membership.identity.incarnations = std::move(incarnations).value();
+  return {};
+}
+
+// Other nodes remember what a hello shows, so the new incarnation must be on the disk first. If the
+// disk has no room, the process goes on as the last incarnation. A known copy adds none, or its
+// restarts would push the evidence out of its lineage.
+Result<> begin_incarnation(const BootstrapParts& parts, ClusterIdentity& identity) {
+  if (identity.is_copy) return {};
+  const Result<std::string> random = parts.host.random_bytes(sizeof(std::uint64_t));
+  if (!random) return random.error();
+  Incarnations next = identity.incarnations;
+  next.own.add(ByteReader(random.value()).fixed64());
+  if (const Result<> saved = next.save(parts.folder.identity); !saved) {
+    parts.host.log(LogLevel::kWarning, "bootstrap", "this start was not recorded",
+                   {{"why", saved.error().message}});
+    return {};
+  }
+  identity.incarnations = std::move(next);
   return {};
 }
 
@@ -138,6 +161,7 @@ Result<Membership> find_membership(const BootstrapParts& parts, std::uint32_t fe
   Membership membership;
   membership.identity.node = node_id(options);
   membership.identity.secret = options.security.cluster_secret;
+  membership.identity.rolls_out_secret = options.security.cluster_secret_rollout;
   membership.identity.software = kSoftware;
   membership.identity.feature_level = feature_level;
   membership.founders = founding_configuration(options);
@@ -201,6 +225,9 @@ Result<> settle(const BootstrapParts& parts, Membership& membership) {
     if (!made) return made.error();
     if (Result<> written = write_folder_id(disk, made.value()); !written) return written;
     membership.identity.folder = std::move(made).value();
+  }
+  if (lasting) {
+    if (Result<> begun = begin_incarnation(parts, membership.identity); !begun) return begun;
   }
   return save_addresses(disk, membership.book);
 }

@@ -48,7 +48,10 @@ FolderGuard::FolderGuard(Host& host, const Self& self, Objections before, Fence&
 }
 
 void FolderGuard::refused(NodeId node, const std::string& why) {
-  if (says_other_folder(why, node)) {
+  if (why.contains(kCopiedFolder)) {
+    // A copy of the other node's folder casts no doubt on the word of its original.
+    if (says_other_folder(why, self_.address.node)) object(node, name(node) + " says: " + why);
+  } else if (says_other_folder(why, node)) {
     strangers_.insert(node);
     if (objections_.withdraw(node)) act();
   } else if (says_other_folder(why, self_.address.node)) {

@@ -39,6 +39,7 @@ Result<> ask_whether_remembered(Greeter& greeter, const FoundingMember& whom,
   // Nothing that the other would keep: it is to remember the node that it knows.
   ClusterIdentity stranger{self.node, "", self.secret, self.software};
   stranger.feature_level = self.feature_level;
+  stranger.rolls_out_secret = self.rolls_out_secret;
   const std::string address = to_string(whom.rpc);
   const Result<Hello> answer = greeter.greet(address, stranger, AddressBook(), whom.id, patience);
   if (!answer) return answer.error();

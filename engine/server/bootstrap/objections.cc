@@ -24,6 +24,10 @@ bool Objections::withdraw(NodeId by) {
   return all_.erase(by) > 0;
 }
 
+bool Objections::mention(std::string_view words) const {
+  return std::ranges::any_of(all_, [words](const auto& one) { return one.second.contains(words); });
+}
+
 std::string Objections::why() const {
   return all_.empty() ? std::string() : all_.begin()->second;
 }

@@ -22,6 +22,7 @@ class Objections {
   bool raise(NodeId by, const std::string& why);
   bool withdraw(NodeId by);
   bool empty() const { return all_.empty(); }
+  bool mention(std::string_view words) const;
   // What the first one says; empty: there is none.
   std::string why() const;
 

@@ -284,6 +284,20 @@ constexpr std::array kRows{
                .example = "the-same-on-every-node",
                .help = "password of nodes and administrators among themselves, the same on every "
                        "node; empty: none. CONFIG GET does not show it"},
+    OptionSpec{.name = "cluster-secret-rollout",
+               .group = kSecurity,
+               .domain = kSwitch,
+               .field = at<&S::security, &SecuritySettings::cluster_secret_rollout>,
+               .example = "yes",
+               .help = "gives a running cluster its first cluster-secret, node by node: nodes "
+                       "without one are let in until all members have shown it"},
+    OptionSpec{.name = "operator-auth",
+               .group = kSecurity,
+               .domain = kSwitch,
+               .field = at<&S::security, &SecuritySettings::operator_auth>,
+               .example = "no",
+               .help = "operators need a password once there is a cluster-secret. Turned off, they "
+                       "need one only when clients do"},
     OptionSpec{
         .name = "protected-mode",
         .group = kSecurity,
@@ -292,7 +306,7 @@ constexpr std::array kRows{
         .runtime = true,
         .example = "no",
         .help = "serve this machine only: without requirepass no client of others (Redis' protocol "
-                "and RPC), without cluster-secret no operator of others; by RPC, a "
+                "and RPC), without cluster-secret no node or operator of others; by RPC, a "
                 "certificate (tls-peers) does as well"},
 
     OptionSpec{.name = "tls-port",

@@ -120,12 +120,12 @@ Result<std::vector<RuntimeConfig::Change>> RuntimeConfig::find_targets(
   return changes;
 }
 
-Result<> RuntimeConfig::set(std::span<const std::string> assignments) {
+Result<ServerOptions> RuntimeConfig::changed_by(std::span<const std::string> assignments,
+                                                Remembered& remembered) const {
   SYNCHRODB_ASSERT(assignments.size() % 2 == 0, "names and values come in pairs");
   Result<std::vector<Change>> found = find_targets(assignments);
   if (!found) return found.error();
   ServerOptions changed = options_;
-  Remembered remembered = remembered_;
   for (const Change& change : found.value()) {
     const ValueDomain& domain =
         change.option != nullptr ? change.option->domain : kept_as(*change.parameter).domain;
@@ -148,9 +148,21 @@ Result<> RuntimeConfig::set(std::span<const std::string> assignments) {
   if (Result<> valid = validate(changed); !valid) {
     return failed(found.value().front().name, valid.error().message);
   }
-  std::swap(options_, changed);
+  return changed;
+}
+
+Result<ServerOptions> RuntimeConfig::preview(std::span<const std::string> assignments) const {
+  Remembered ignored;
+  return changed_by(assignments, ignored);
+}
+
+Result<> RuntimeConfig::set(std::span<const std::string> assignments) {
+  Remembered remembered = remembered_;
+  Result<ServerOptions> changed = changed_by(assignments, remembered);
+  if (!changed) return changed.error();
+  const ServerOptions before = std::exchange(options_, std::move(changed).value());
   remembered_ = std::move(remembered);
-  notify(changed);
+  notify(before);
   return {};
 }
 

@@ -42,6 +42,9 @@ class RuntimeConfig {
   // when it returns. The error is Redis' text, without the "ERR " before it.
   Result<> set(std::span<const std::string> assignments);
 
+  // Returns the options as set() would leave them, or its error, and changes nothing.
+  Result<ServerOptions> preview(std::span<const std::string> assignments) const;
+
   // Replaces `auto` by what the data folder or the cluster has said, so that get() shows that.
   void resolve_quorums(const QuorumSystem& quorums) {
     options_.consensus.election_quorum_surplus = quorums.election_surplus;
@@ -57,6 +60,8 @@ class RuntimeConfig {
   using Remembered = std::map<std::string_view, std::string>;  // keys are names of the table
 
   Result<std::vector<Change>> find_targets(std::span<const std::string> assignments) const;
+  Result<ServerOptions> changed_by(std::span<const std::string> assignments,
+                                   Remembered& remembered) const;
   std::string current_value(const RedisParameter& parameter) const;
   void notify(const ServerOptions& before) const;
 

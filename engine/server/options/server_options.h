@@ -86,6 +86,8 @@ struct NetworkSettings {
 struct SecuritySettings {
   std::string requirepass;     // empty: none
   std::string cluster_secret;  // empty: none
+  bool cluster_secret_rollout = false;
+  bool operator_auth = true;
   bool protected_mode = true;
   bool sentinel_auth = true;
 

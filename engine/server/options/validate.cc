@@ -194,15 +194,12 @@ void advise_on_strangers(const ServerOptions& options, std::vector<std::string>&
               "read and write");
   }
   if (!open_rpc || !security.cluster_secret.empty()) return;
-  if (security.protected_mode) {
-    sentences.push_back(
-        "protected-mode: operators of other machines are refused until cluster-secret is set (or "
-        "protected-mode is no)");
-  }
-  sentences.push_back(
-      std::string("cluster-secret: without it or tls-peers, everybody who reaches the RPC port can "
-                  "pass for a node") +
-      (security.protected_mode ? "" : " and administer the cluster"));
+  sentences.emplace_back(
+      security.protected_mode
+          ? "protected-mode: nodes and operators of other machines are refused until "
+            "cluster-secret is set (or protected-mode is no)"
+          : "cluster-secret: without it or tls-peers, everybody who reaches the RPC port can pass "
+            "for a node and administer the cluster, until clients need a password");
 }
 
 }  // namespace
@@ -212,6 +209,8 @@ Result<> validate(const ServerOptions& options) {
                            check_tls, check_consensus}) {
     if (Result<> ok = check(options); !ok) return ok;
   }
+  if (options.security.cluster_secret_rollout && options.security.cluster_secret.empty())
+    return invalid("cluster-secret-rollout: needs a cluster-secret");
   if (options.node.dir.empty()) return invalid("dir: must name a folder");
   return {};
 }
@@ -219,6 +218,11 @@ Result<> validate(const ServerOptions& options) {
 std::vector<std::string> advice(const ServerOptions& options) {
   std::vector<std::string> sentences;
   advise_on_strangers(options, sentences);
+  if (options.security.cluster_secret_rollout) {
+    sentences.emplace_back(
+        "cluster-secret-rollout: until all members have shown the secret, anybody who reaches the "
+        "RPC port can pass for a node. Remove the option once they all have it");
+  }
   if (options.node.persistence == Persistence::kNone) {
     sentences.push_back("persistence: none, so this node forgets everything when it stops");
   }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/acl/user_commands.h"
 #include "engine/env/knob.h"
 #include "engine/placement/node_request.h"
 #include "engine/server/parts/server_parts.h"
@@ -13,6 +14,16 @@ namespace {
 
 // A member that takes longer serves its clients no better.
 const TimeKnob kMemberTimeout{"peer-clients-ms", seconds(1), milliseconds(2)};
+
+std::optional<Reply> execute_for_member(const ServerParts& parts,
+                                        const std::vector<std::string>& argv) {
+  if (argv.size() != 2 || argv[0] != acl::kReadUsers)
+    return parts.commands->execute_for_member(argv);
+  const std::optional<acl::UserTable> table = acl::UserTable::decode(argv[1]);
+  if (!table) return std::nullopt;
+  parts.users->offer(*table);
+  return Reply::ok();
+}
 
 }  // namespace
 
@@ -44,11 +55,15 @@ std::vector<Reply> ask_other_members(const ServerParts& parts,
   return replies;
 }
 
+void send_users_to_members(const ServerParts& parts) {
+  ask_other_members(parts, {acl::kReadUsers, parts.users->known().table().encode()});
+}
+
 ClientReply answer_other_member(const ServerParts& parts, const ClientRequest& request) {
   const Result<Request> asked = decode(body_of(request));
   std::optional<Reply> reply;
   if (asked && asked.value().commands.size() == 1)
-    reply = parts.commands->execute_for_member(asked.value().commands.front());
+    reply = execute_for_member(parts, asked.value().commands.front());
   if (!reply) return node_refusal("this is no command about clients");
   ClientReply answer = node_reply({});
   answer.reply = *std::move(reply);

@@ -28,6 +28,7 @@ namespace synchrodb {
 
 class ClusterMonitor;
 class Feeds;
+class SettingsSync;
 class SubscriberSync;
 class TypedService;
 
@@ -57,6 +58,7 @@ struct ServerParts {
   Health* health = nullptr;
   TypedService* typed = nullptr;
   UserSync* users = nullptr;
+  SettingsSync* settings = nullptr;
   Feeds* feeds = nullptr;
   SubscriberSync* subscribers = nullptr;
   ClusterMonitor* monitor = nullptr;

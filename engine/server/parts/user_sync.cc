@@ -7,6 +7,7 @@
 #include "engine/env/knob.h"
 #include "engine/server/folder/users_file.h"
 #include "engine/server/parts/server_parts.h"
+#include "engine/server/parts/settings_sync.h"
 
 namespace synchrodb {
 namespace {
@@ -28,8 +29,13 @@ UserSync::UserSync(const ServerParts& parts, Disk& folder, acl::UserTable saved)
 void UserSync::adopt(const acl::UserTable& table) {
   if (table.digest() == known_.table().digest()) return;
   known_.replace(table);
+  parts_.settings->follow(table);
   if (!defect(Defect::kConnectionKeepsOldRules)) parts_.commands->on_users_changed();
   changed_.set();
+}
+
+void UserSync::offer(const acl::UserTable& table) {
+  if (table.version() > known_.table().version()) adopt(table);
 }
 
 void UserSync::follow_log() {
@@ -37,8 +43,7 @@ void UserSync::follow_log() {
   // At a start, the node shows its replica only after it has restored the snapshot.
   if (meta == nullptr) return changed_.set();
   if (recovered_at_ == kNever) recovered_at_ = parts_.host.now();
-  const acl::UserTable& applied = meta->state_machine().users();
-  if (applied.version() > known_.table().version()) adopt(applied);
+  offer(meta->state_machine().users());
   if (!known_.confirmed() || known_.doubted()) confirm_if_level();
 }
 
@@ -143,6 +148,10 @@ void UserSync::run() {
     changed_.wait(parts_.host.now() + kBetweenRefreshes);
     if (parts_.meta_replica() != nullptr && !parts_.meta_replica()->mid_command()) follow_log();
     doubt_if_out_of_touch();
+    if (const Result<> written = parts_.settings->save(); !written) {
+      parts_.host.log(LogLevel::kWarning, "server", "the file of settings was not saved",
+                      {{"why", written.error().message}});
+    }
     if (known_.table().digest() != saved_) save();
     if (!known_.confirmed() || parts_.health->lag() > kMaxLagOfUsers) refresh();
   }

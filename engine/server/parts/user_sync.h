@@ -1,5 +1,6 @@
 // Keeps a node's copy of the users fresh. The copy follows the meta group's state on this node; a
-// node that is behind reads it from the leader. It is also saved in the data folder.
+// node that is behind reads it from the leader. It is also saved in the data folder. The settings
+// of the cluster come with it.
 #pragma once
 
 #include <optional>
@@ -22,6 +23,8 @@ class UserSync {
 
   // After the meta group has applied something. Never parks.
   void follow_log();
+  // Another member has sent its copy, which may be newer. Never parks.
+  void offer(const acl::UserTable& table);
   // A fiber's body; ends only by cancellation.
   void run();
 

@@ -41,6 +41,31 @@ Result<> check_folder(const Hello& hello, const AddressBook& book) {
                  "join under an id that was never used");
 }
 
+Result<> check_lineage(const Hello& hello, const ClusterIdentity& self) {
+  if (!hello.lineage.is_well_formed()) return refused("the list of its starts is malformed");
+  const std::string node = name_of(hello.node);
+  if (self.incarnations.is_copy(hello.folder, hello.lineage)) {
+    return refused(
+        node + std::string(kOtherFolder) + ":" + std::string(kCopiedFolder) +
+        " with which another process has run as " + node +
+        ", and lacks what that one has acknowledged. Stop this process for good. Only "
+        "if the other folder is lost, remove " +
+        node + " from the cluster and let an empty folder join under an id that was never used");
+  }
+  // A node that has met neither process must not settle on the copy, and then refuse the original.
+  if (hello.is_copy &&
+      (hello.lineage.empty() || self.incarnations.known(hello.folder) != hello.lineage.latest()))
+    return refused("another node has found that this process runs with a copy of " + node +
+                   "'s data folder");
+  return {};
+}
+
+bool has_right_secret(const Hello& hello, const ClusterIdentity& self) {
+  const bool has_none = hello.secret.empty() && hello.new_secret.empty();
+  return same_secret(hello.secret, self.secret) || shows_secret(hello, self) ||
+         (self.rolls_out_secret && has_none);
+}
+
 std::uint32_t level_in_use(const ClusterIdentity& self) {
   const std::uint32_t applied = self.feature_level_in_use ? self.feature_level_in_use() : 0;
   return self.quorums.is_majority() ? applied : std::max(applied, kFlexibleQuorumsLevel);
@@ -97,19 +122,27 @@ bool same_secret(std::string_view a, std::string_view b) {
   return different == 0;
 }
 
+bool shows_secret(const Hello& hello, const ClusterIdentity& self) {
+  return !self.secret.empty() &&
+         (same_secret(hello.secret, self.secret) || same_secret(hello.new_secret, self.secret));
+}
+
 Hello make_hello(const ClusterIdentity& self, NodeId expected, const AddressBook& book) {
   return {.protocol = kProtocolVersion,
           .cluster = self.cluster,
           .node = self.node,
           .expected = expected,
-          .secret = self.secret,
+          .secret = self.rolls_out_secret ? "" : self.secret,
           .software = self.software,
           .addresses = book.all(),
           .folder = self.folder,
           .feature_level = self.feature_level,
           .feature_level_in_use = level_in_use(self),
           .architecture = std::string(kArchitecture),
-          .election_quorum_surplus = self.quorums.election_surplus};
+          .election_quorum_surplus = self.quorums.election_surplus,
+          .lineage = self.incarnations.own,
+          .is_copy = self.is_copy,
+          .new_secret = self.rolls_out_secret ? self.secret : ""};
 }
 
 Result<> check_hello(const Hello& hello, const ClusterIdentity& self, NodeId expected,
@@ -119,7 +152,7 @@ Result<> check_hello(const Hello& hello, const ClusterIdentity& self, NodeId exp
                    std::to_string(kProtocolVersion) + ", which " + name_of(self.node) +
                    " speaks: run the same release on all nodes");
   }
-  if (!same_secret(hello.secret, self.secret)) {
+  if (!has_right_secret(hello, self)) {
     return refused("the cluster secret is wrong: every node needs the same cluster-secret");
   }
   const std::string_view cluster = hello.cluster;
@@ -152,7 +185,8 @@ Result<> check_hello(const Hello& hello, const ClusterIdentity& self, NodeId exp
   if (Result<> same = check_architecture(hello, self); !same) return same;
   if (Result<> known = check_feature_level(hello, self); !known) return known;
   if (Result<> same = check_quorums(hello, self); !same) return same;
-  return check_folder(hello, book);
+  if (Result<> same = check_folder(hello, book); !same) return same;
+  return check_lineage(hello, self);
 }
 
 bool says_other_folder(std::string_view why, NodeId node) {

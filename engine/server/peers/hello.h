@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/server/peers/address_book.h"
+#include "engine/server/peers/incarnations.h"
 
 namespace synchrodb {
 
@@ -26,6 +27,9 @@ struct Hello {
   std::uint32_t feature_level_in_use = 0;
   std::string architecture;
   int election_quorum_surplus = 0;
+  Lineage lineage = {};
+  bool is_copy = false;
+  std::string new_secret = {};
 };
 
 }  // namespace synchrodb

@@ -25,16 +25,11 @@ constexpr Duration kRelayTimeout = seconds(30);
 constexpr Duration kLongestRelayedWait = milliseconds(500);
 // A request of this size may itself be what holds up the probes of its link.
 constexpr std::size_t kLargeRequestBytes = std::size_t{64} << 10;
+constexpr Duration kEarlierProcessTimeout = seconds(30);
 
 bool is_for_the_leader(ClientRequest::Kind kind) {
   return kind == ClientRequest::Kind::kWrite || kind == ClientRequest::Kind::kWait ||
          kind == ClientRequest::Kind::kRead || kind == ClientRequest::Kind::kLeaseRead;
-}
-
-Result<> check_peer(const Hello& hello, const ClusterIdentity& self, NodeId expected,
-                    const AddressBook& book) {
-  if (defect(Defect::kLostFolderLetIn)) return check_hello(hello, self, expected, {});
-  return check_hello(hello, self, expected, book);
 }
 
 }  // namespace
@@ -60,9 +55,48 @@ bool PeerLinks::learn(const std::vector<NodeAddress>& addresses) {
   return news;
 }
 
+Result<> PeerLinks::check_peer(const Hello& hello, NodeId expected) {
+  if (defect(Defect::kLostFolderLetIn)) return check_hello(hello, identity_, expected, {});
+  if (defect(Defect::kCopiedFolderLetIn)) {
+    Hello unchecked = hello;
+    unchecked.lineage = {};
+    return check_hello(unchecked, identity_, expected, book_);
+  }
+  if (Result<> checked = check_hello(hello, identity_, expected, book_); !checked) return checked;
+  return check_sole_process(hello);
+}
+
+// A copy that was taken from a running node has the lineage of a restart. So a new incarnation is
+// let in only once the connections of the last one have ended. If that one still answers, the new
+// one is a copy. If its machine has restarted, the question makes it reset the connection.
+Result<> PeerLinks::check_sole_process(const Hello& hello) {
+  const std::optional<Incarnation> known = identity_.incarnations.known(hello.folder);
+  if (!known || hello.lineage.empty() || known == hello.lineage.latest() ||
+      !reaches_process(hello.node))
+    return {};
+  const Incarnation claimant = hello.lineage.at(known->number + 1).value_or(hello.lineage.latest());
+  ClientRequest question;
+  question.kind = ClientRequest::Kind::kStatus;
+  question.group = kMetaGroup;
+  const auto on_answer = [this, known, claimant,
+                          folder = hello.folder](const Result<ClientReply>& reply) {
+    if (!reply || identity_.incarnations.known(folder) != known) return;
+    identity_.incarnations.note_copy(folder, claimant);
+    on_learned();
+  };
+  call_through(NodeId{}, hello.node, std::move(question), clock_.now() + kEarlierProcessTimeout,
+               on_answer);
+  return Error{ErrorCode::kInvalid,
+               "an earlier process of node " + std::to_string(hello.node.value) +
+                   " is still connected: if it has ended, this one is let in within seconds"};
+}
+
 bool PeerLinks::learn(const Hello& hello) {
   feature_levels_[hello.node] = hello.feature_level;
-  const bool news = book_.learn_folder(hello.node, hello.folder);
+  with_secret_.erase(hello.node);
+  if (shows_secret(hello, identity_)) with_secret_.insert(hello.node);
+  bool news = book_.learn_folder(hello.node, hello.folder);
+  news = identity_.incarnations.learn(hello.folder, hello.lineage) || news;
   if (hello.node != self())
     detours_.set_relays(hello.node,
                         std::min(hello.feature_level, identity_.feature_level) >= kRelayLevel);
@@ -70,15 +104,19 @@ bool PeerLinks::learn(const Hello& hello) {
 }
 
 Result<Hello> PeerLinks::answer(const Hello& hello) {
-  const Result<> checked = check_peer(hello, identity_, NodeId{}, book_);
+  const Result<> checked = check_peer(hello, NodeId{});
   on_greeted(hello, checked ? "" : checked.error().message);
   if (!checked) return checked.error();
   if (learn(hello)) on_learned();
-  return hello_to(NodeId{});
+  Hello own = hello_to(NodeId{});
+  // During a rollout, a caller that lacks the secret must not learn it from the answer.
+  own.secret = hello.secret;
+  own.new_secret = shows_secret(hello, identity_) ? hello.new_secret : "";
+  return own;
 }
 
 Result<> PeerLinks::take_answer(NodeId node, const Hello& hello) {
-  if (Result<> checked = check_peer(hello, identity_, node, book_); !checked) return checked;
+  if (Result<> checked = check_peer(hello, node); !checked) return checked;
   if (learn(hello)) on_learned();
   on_accepted(node);
   return {};

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,8 @@ class PeerLinks : public Transport, private Detours::Links {
     const auto known = feature_levels_.find(node);
     return known != feature_levels_.end() ? known->second : 0;
   }
+  // Whether its last hello carried the cluster's secret.
+  bool has_shown_secret(NodeId node) const { return with_secret_.contains(node); }
   // Its link dates from before the feature level rose, and it would stop at the first newer entry.
   bool is_outdated(NodeId node) const {
     return connected(node) && identity_.feature_level_in_use &&
@@ -66,7 +69,7 @@ class PeerLinks : public Transport, private Detours::Links {
   // The answer to a node that has dialled this one, or why it is refused.
   Result<Hello> answer(const Hello& hello);
 
-  // A handshake has brought news for the address book.
+  // A handshake has brought news for the address book or the incarnations.
   std::function<void()> on_learned = [] {};
   // A node has dialled this one. The text is why it was refused; empty: it was let in.
   std::function<void(const Hello&, const std::string&)> on_greeted = [](const auto&...) {};
@@ -119,6 +122,8 @@ class PeerLinks : public Transport, private Detours::Links {
   virtual void send_request(NodeId to, ClientRequest request, std::uint64_t call) = 0;
   // As Host::turn_began().
   virtual Instant turn_began() const = 0;
+  // Whether a connection to the node may still have a process at its other end.
+  virtual bool reaches_process(NodeId node) const { return connected(node); }
 
   void call_through(NodeId relay, NodeId to, ClientRequest request, Instant deadline,
                     Done done) final;
@@ -128,6 +133,8 @@ class PeerLinks : public Transport, private Detours::Links {
   void pass_on(ClientRequest&& request, std::shared_ptr<Responder> responder);
   void name_leader_behind_detour(GroupId group, Result<ClientReply>& result);
 
+  Result<> check_peer(const Hello& hello, NodeId expected);
+  Result<> check_sole_process(const Hello& hello);
   bool learn(const Hello& hello);
   void look_by(Instant when);
   void watch_deadlines();
@@ -143,6 +150,7 @@ class PeerLinks : public Transport, private Detours::Links {
   PeerHandler* handler_ = nullptr;
   std::map<NodeId, Instant> heard_;
   std::map<NodeId, std::uint32_t> feature_levels_;
+  std::set<NodeId> with_secret_;
   Calls calls_;
   Calls waits_;  // of kind kWait: there may be many, and none is in a hurry
   std::uint64_t last_call_ = 0;

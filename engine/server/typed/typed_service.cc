@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/defects.h"
+#include "engine/command_table/command_table.h"
 #include "engine/command_table/routing.h"
 #include "engine/requests/errors.h"
 #include "engine/server/feeds/feeds.h"
@@ -57,6 +58,17 @@ bool names_one_key(const Request& request) {
   return std::ranges::all_of(request.commands, [&](const std::vector<std::string>& argv) {
     return argv.size() > 1 && argv[1] == request.commands[0][1];
   });
+}
+
+void wait_while_paused(const ServerParts& parts, const Request& request) {
+  constexpr Duration kPausePollInterval = milliseconds(10);
+  const ClientPause& pause = parts.commands->pause();
+  if (!pause.active()) return;
+  const bool writes = std::ranges::any_of(request.commands, [](const auto& argv) {
+    const CommandSpec* command = find_command(argv[0]);
+    return command != nullptr && command->has(kWrite);
+  });
+  while (pause.postpones(writes, parts.host.now())) parts.host.sleep(kPausePollInterval);
 }
 
 }  // namespace
@@ -157,6 +169,7 @@ std::optional<CallOutcome> TypedService::explain_misfit(typed::WriteName name,
 std::optional<CallOutcome> TypedService::authorize(TypedConnection& connection,
                                                    const Request& request,
                                                    ReadConsistency consistency) {
+  wait_while_paused(parts_, request);
   // A read over several groups is linearizable, whatever the caller asks for.
   // So is one of a group that this node lacks.
   const bool local = consistency == ReadConsistency::kStale && !parts_.node.view().active() &&

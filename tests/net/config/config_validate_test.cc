@@ -128,9 +128,10 @@ TEST(ValidateOptions, ClocksOfConsensusFitTogether) {
 TEST(OptionAdvice, WarnsOfWhatIsRarelyMeant) {
   EXPECT_THAT(advice(with({{"bind", "0.0.0.0"}})),
               ElementsAre(StartsWith("protected-mode: clients"),
-                          StartsWith("protected-mode: operators"), EndsWith("pass for a node")));
-  EXPECT_THAT(advice(with({{"bind", "0.0.0.0"}, {"protected-mode", "no"}, {"requirepass", "p"}})),
-              ElementsAre(EndsWith("pass for a node and administer the cluster")));
+                          StartsWith("protected-mode: nodes and operators")));
+  EXPECT_THAT(advice(with({{"bind", "0.0.0.0"}, {"protected-mode", "no"}})),
+              ElementsAre(StartsWith("protected-mode: without requirepass"),
+                          EndsWith("administer the cluster, until clients need a password")));
   EXPECT_THAT(advice(with({{"rpc-bind", "10.0.0.9"}, {"cluster-secret", "s"}})),
               ElementsAre(StartsWith("protected-mode: clients")));
   EXPECT_THAT(

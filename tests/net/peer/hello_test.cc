@@ -57,6 +57,78 @@ TEST(Hello, OfANodeThatLostItsFolderIsRefused) {
   EXPECT_NE(why.find("Remove node 2"), std::string::npos) << why;
 }
 
+// What `self` says to the hello of `peer`, which travels as a message; empty: welcome.
+std::string refusal_of(const ClusterIdentity& peer, const ClusterIdentity& self) {
+  capnp::MallocMessageBuilder message;
+  auto hello = message.initRoot<wire::Hello>();
+  write_hello(hello, make_hello(peer, kSelf, AddressBook()));
+  const Result<> checked = check_hello(read_hello(hello.asReader()), self, kPeer, AddressBook());
+  return checked ? "" : checked.error().message;
+}
+
+ClusterIdentity restarted(ClusterIdentity node, std::uint64_t id) {
+  node.incarnations.own.add(id);
+  return node;
+}
+
+TEST(Hello, OfACopyIsRefusedOnceTheOriginalHasStarted) {
+  const ClusterIdentity stopped = restarted(identity(kPeer, kFolder), 10);
+  const ClusterIdentity original = restarted(stopped, 11);
+  ClusterIdentity copy = restarted(stopped, 12);
+  ClusterIdentity self = identity(kSelf);
+  self.incarnations.learn(kFolder, stopped.incarnations.own);
+  EXPECT_EQ(refusal_of(copy, self), "");
+  EXPECT_EQ(refusal_of(original, self), "");
+
+  self.incarnations.learn(kFolder, original.incarnations.own);
+  EXPECT_EQ(refusal_of(restarted(restarted(original, 13), 14), self), "");
+  EXPECT_TRUE(says_other_folder(refusal_of(stopped, self), kPeer));
+  for (std::uint64_t id = 100; id < 200; copy = restarted(copy, id++))
+    EXPECT_TRUE(refusal_of(copy, self).contains(kCopiedFolder)) << id;
+}
+
+TEST(Hello, OfACopyOfARunningNodeIsRefusedOnceBothWereSeen) {
+  const ClusterIdentity running = restarted(identity(kPeer, kFolder), 10);
+  const ClusterIdentity copy = restarted(running, 11);
+  ClusterIdentity self = identity(kSelf);
+  self.incarnations.learn(kFolder, running.incarnations.own);
+  self.incarnations.note_copy(kFolder, copy.incarnations.own.latest());
+  EXPECT_TRUE(refusal_of(restarted(copy, 12), self).contains(kCopiedFolder));
+  EXPECT_EQ(refusal_of(restarted(running, 13), self), "");
+}
+
+TEST(Hello, OfAKnownCopyIsRefusedByANodeThatHasMetNeither) {
+  ClusterIdentity copy = restarted(identity(kPeer, kFolder), 10);
+  copy.is_copy = true;
+  const std::string why = refusal_of(copy, identity(kSelf));
+  EXPECT_TRUE(why.contains("a copy of node 2's data folder")) << why;
+}
+
+TEST(Hello, OfANodeThatHasRestartedMoreOftenThanItsLineageListsIsLetIn) {
+  ClusterIdentity peer = restarted(identity(kPeer, kFolder), 1);
+  ClusterIdentity self = identity(kSelf);
+  self.incarnations.learn(kFolder, peer.incarnations.own);
+  for (std::uint64_t id = 2; id < 3 * Lineage::kMaxIds; ++id) {
+    peer = restarted(peer, id);
+    ASSERT_EQ(refusal_of(peer, self), "") << id;
+  }
+}
+
+TEST(Hello, WithoutTheSecretIsLetInOnlyDuringItsRollout) {
+  const auto with_secret = [](NodeId node, const std::string& secret, bool rolls_out) {
+    ClusterIdentity one = identity(node);
+    one.secret = secret;
+    one.rolls_out_secret = rolls_out;
+    return one;
+  };
+  EXPECT_EQ(refusal_of(identity(kPeer), with_secret(kSelf, "s", true)), "");
+  EXPECT_EQ(refusal_of(with_secret(kPeer, "s", true), identity(kSelf)), "");
+  EXPECT_EQ(refusal_of(with_secret(kPeer, "s", true), with_secret(kSelf, "s", false)), "");
+  EXPECT_EQ(refusal_of(with_secret(kPeer, "s", false), with_secret(kSelf, "s", true)), "");
+  EXPECT_NE(refusal_of(identity(kPeer), with_secret(kSelf, "s", false)), "");
+  EXPECT_NE(refusal_of(with_secret(kPeer, "typo", true), with_secret(kSelf, "s", true)), "");
+}
+
 // What node 1 answers to a node that knows `level`, while its cluster uses `in_use`.
 std::string answer_to_release(std::uint32_t level, std::uint32_t in_use) {
   capnp::MallocMessageBuilder message;

@@ -4,11 +4,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/acl/secrets.h"
 #include "net/clock/real_clock.h"
 #include "net/loop/refusal.h"
 #include "net/random/seeded_stream.h"
@@ -33,20 +36,24 @@ class Door {
   explicit Door(Loop& loop) : loop_(loop) {}
 
   wire::Node::Client open(bool vouched_for) {
-    return kj::heap<NodeService>(
-        identity, transport_, [this]() -> const SecuritySettings& { return security; },
-        []() -> wire::Administration::Client { return nullptr; },
-        ClientGate{[this] { return users_.is_open(security.requirepass); },
-                   std::bind_front(&Door::log_in, this)},
-        Visitor{vouched_for, [this](Caller caller) { admitted.push_back(caller); }});
+    return kj::heap<NodeService>(gate_, transport_, Visitor{vouched_for, [this](Caller caller) {
+                                                              admitted.push_back(caller);
+                                                            }});
+  }
+  void set_user(const std::string& name, const std::string& rules) {
+    acl::UserTable table = users_.table();
+    table.set(name, "secret " + rules);
+    users_.replace(table);
   }
   std::string client(bool vouched_for, const std::string& password = "") {
     auto request = open(vouched_for).databaseRequest();
     request.setPassword(as_data(password));
     return refusal_of(request.send().ignoreResult());
   }
-  std::string an_operator(bool vouched_for, const std::string& password = "") {
+  std::string an_operator(bool vouched_for, const std::string& password = "",
+                          const std::string& user = "") {
     auto request = open(vouched_for).administrationRequest();
+    request.setUser(as_data(user));
     request.setPassword(as_data(password));
     return refusal_of(request.send().ignoreResult());
   }
@@ -58,14 +65,12 @@ class Door {
   }
 
   ClusterIdentity identity{NodeId{1}, std::string(16, 'c'), "", "test"};
-  SecuritySettings security;
+  ServerOptions options;
+  SecuritySettings& security = options.security;
+  std::function<bool()> still_allowed;  // of the last operator
   std::vector<Caller> admitted;
 
  private:
-  kj::Maybe<wire::Database::Client> log_in(const std::string& user, const std::string& password) {
-    if (!users_.log_in(user, password, security.requirepass)) return nullptr;
-    return wire::Database::Client(nullptr);
-  }
   std::string refusal_of(kj::Promise<void> call) {
     try {
       loop_.await(kj::mv(call));
@@ -82,6 +87,18 @@ class Door {
   PeerDialer dialer_{loop_, nullptr, ""};
   RealClock clock_;
   RpcTransport transport_{loop_, clock_, dialer_, identity, book_, dice_, TransportOptions{}};
+  NodeGate gate_{identity,
+                 options,
+                 users_,
+                 [this](const std::string& user, const std::string& password) {
+                   return kj::Promise<std::optional<acl::Login>>(
+                       users_.log_in(user, password, security.requirepass));
+                 },
+                 [](const acl::Login&) { return wire::Database::Client(nullptr); },
+                 [this](std::function<bool()> allowed) {
+                   still_allowed = std::move(allowed);
+                   return wire::Administration::Client(nullptr);
+                 }};
 };
 
 template <class Body>
@@ -117,7 +134,6 @@ TEST(NodeService, ProtectedModeKeepsClientsOfOtherMachinesOutUntilThereIsAPasswo
 
 TEST(NodeService, ProtectedModeKeepsOperatorsOfOtherMachinesOutUntilThereIsASecret) {
   with_door([](Door& door) {
-    door.security.requirepass = "of clients";
     EXPECT_THAT(door.an_operator(false), AllOf(StartsWith("SynchroDB is running in protected mode"),
                                                HasSubstr("no cluster-secret is set"),
                                                HasSubstr("set a password (cluster-secret)"),
@@ -128,15 +144,64 @@ TEST(NodeService, ProtectedModeKeepsOperatorsOfOtherMachinesOutUntilThereIsASecr
     EXPECT_EQ(door.an_operator(false), "");
     door.security.protected_mode = true;
     door.identity.secret = "s";
-    EXPECT_THAT(door.an_operator(false), HasSubstr("the password is wrong"));
+    EXPECT_THAT(door.an_operator(false), HasSubstr("a password is needed"));
     EXPECT_EQ(door.an_operator(false, "s"), "");
   });
 }
 
-TEST(NodeService, ProtectedModeIsNoConcernOfNodes) {
+TEST(NodeService, ProtectedModeKeepsNodesOfOtherMachinesOutUntilThereIsASecret) {
   with_door([](Door& door) {
+    EXPECT_THAT(door.peer(false), HasSubstr("no cluster-secret is set"));
+    EXPECT_THAT(door.admitted, IsEmpty());
+    EXPECT_EQ(door.peer(true), "");
+    door.identity.secret = "s";
     EXPECT_EQ(door.peer(false), "");
-    EXPECT_THAT(door.admitted, ElementsAre(Caller::kPeer));
+  });
+}
+
+TEST(NodeService, OnceClientsNeedAPasswordNobodyDoesWithoutACredential) {
+  for (const std::string rules : {"off", "on nopass ~* &* +@all -keys", ""}) {
+    with_door([&rules](Door& door) {
+      door.security.protected_mode = false;
+      EXPECT_EQ(door.an_operator(true), "");
+      if (rules.empty()) {
+        door.security.requirepass = "p";
+      } else {
+        door.set_user("default", rules);
+      }
+      EXPECT_FALSE(door.still_allowed()) << rules;
+      EXPECT_THAT(door.an_operator(true), HasSubstr("a password is needed")) << rules;
+      EXPECT_THAT(door.an_operator(true, "guess"), HasSubstr("the password is wrong")) << rules;
+      EXPECT_THAT(door.peer(true), HasSubstr("cluster-secret")) << rules;
+    });
+  }
+}
+
+TEST(NodeService, AnAdministratorsOwnPasswordServesWhileThatUserMayDoEverything) {
+  with_door([](Door& door) {
+    door.identity.secret = "s";
+    EXPECT_THAT(door.an_operator(true, "any, since default is nopass"), HasSubstr("is wrong"));
+    door.security.requirepass = "p";
+    EXPECT_EQ(door.an_operator(false, "p"), "");
+    const std::string password = "on #" + hash_password("word");
+    door.set_user("reader", password + " ~* &* +@read");
+    door.set_user("root", password + " ~* &* +@all");
+    EXPECT_THAT(door.an_operator(true, "word", "reader"), HasSubstr("may do everything"));
+    EXPECT_EQ(door.an_operator(false, "word", "root"), "");
+    EXPECT_TRUE(door.still_allowed());
+    door.set_user("root", password + " ~own:* &* +@all");
+    EXPECT_FALSE(door.still_allowed());
+  });
+}
+
+TEST(NodeService, WithoutOperatorAuthOperatorsNeedAPasswordOnlyWhenClientsDo) {
+  with_door([](Door& door) {
+    door.identity.secret = "s";
+    door.security.operator_auth = false;
+    EXPECT_EQ(door.an_operator(true), "");
+    EXPECT_THAT(door.an_operator(false), HasSubstr("a password is needed"));
+    door.security.requirepass = "p";
+    EXPECT_THAT(door.an_operator(true), HasSubstr("a password is needed"));
   });
 }
 

@@ -83,6 +83,14 @@ Result<> FakeContext::config_set(const std::vector<std::pair<std::string, std::s
   return {};
 }
 
+Result<std::string> FakeContext::settings_with(const SettingsChange& change) {
+  std::vector<std::pair<std::string, std::string>> pairs;
+  for (std::size_t i = 0; i < change.assignments.size(); i += 2)
+    pairs.emplace_back(change.assignments[i], change.assignments[i + 1]);
+  if (Result<> set = config_set(pairs); !set) return set.error();
+  return std::string("settings");
+}
+
 Result<> FakeContext::shut_down(const ShutdownRequest& request) {
   return outcome(std::string("shut down") + (request.save ? "" : " nosave") +
                  (request.now ? " now" : "") + (request.force ? " force" : ""));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "consensus/entry.h"
+#include "engine/acl/user_commands.h"
 #include "engine/base/glob.h"
 #include "engine/requests/command.h"
 #include "engine/server/commands/server_commands.h"
@@ -58,7 +59,8 @@ class FakeContext : public ServerContext {
   std::size_t members_holding = 0;
   bool all_nodes = false;            // sees_all_nodes()
   std::vector<Reply> other_members;  // what they answer to any command about clients
-  bool fail = false;                 // requests are answered with the error "no"
+  bool has_secret = true;
+  bool fail = false;  // requests are answered with the error "no"
 
   ClientState& connect();
   Reply apply(const Request& request);
@@ -92,6 +94,7 @@ class FakeContext : public ServerContext {
   Result<std::string> random_bytes(std::size_t count) override { return std::string(count, 'r'); }
   std::optional<Reply> write(Argv argv) override {
     on_write();
+    if (argv[0] == acl::kSetSettingsAs) return Reply::integer(1);
     return apply(one_command(std::move(argv)));
   }
   bool confirm_users() override { return true; }
@@ -108,6 +111,10 @@ class FakeContext : public ServerContext {
   std::vector<std::pair<std::string, std::string>> config_get(
       const std::vector<std::string>& patterns) override;
   Result<> config_set(const std::vector<std::pair<std::string, std::string>>& pairs) override;
+  // The options take effect at once, since there is no cluster to bring them back.
+  Result<std::string> settings_with(const SettingsChange& change) override;
+  bool may_require_password() override { return has_secret; }
+  void spread_settings() override {}
   Result<> config_rewrite() override { return outcome("rewrite"); }
   void reset_statistics() override { note("reset statistics"); }
   std::string password() override { return options["requirepass"]; }

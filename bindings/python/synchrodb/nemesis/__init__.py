@@ -51,8 +51,8 @@ from .networks import (
     partition,
     reorder,
 )
-from .processes import (crash, memory_limit, pause, power_outage, restart, slow, unmounted_disk,
-                        wipe)
+from .processes import (copied_folder, crash, memory_limit, pause, power_outage, restart, slow,
+                        unmounted_disk, wipe)
 from .schedule import Schedule
 from .storage import DISKS, disk, disks
 from .swarms import Swarm, buggify, knobs, swarm
@@ -67,5 +67,5 @@ __all__ = [
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
     "wipe_under_old_name", "roll_back_disk", "connection_reset", "connection_stall",
     "unmounted_disk", "app_clock", "app_kill", "app_pause", "app_swarm", "aim", "power_outage",
-    "latencies",
+    "latencies", "copied_folder",
 ]

@@ -34,7 +34,8 @@ _ONE_VICTIM = {"partition-isolate-one", "one-way-loss", "disk-stall", "sync-fail
                "disk-error", "crash", "restart", "pause-clock-running", "pause-clock-stopped",
                "slow-node", "reconfigured-restart", "clock-bound-violated", "wiped-under-old-name",
                "snapshot-now", "clock-offset", "clock-step", "clock-strobe", "clock-freeze",
-               "lying-sync", "memory-limit", "disk-hang", "disk-rollback", "unmounted-disk"}
+               "lying-sync", "memory-limit", "disk-hang", "disk-rollback", "unmounted-disk",
+               "copied-folder"}
 
 
 @functools.lru_cache(maxsize=1)

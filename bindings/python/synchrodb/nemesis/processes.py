@@ -119,3 +119,16 @@ def unmounted_disk(*, every: Seconds | None = None, at: Moments | None = None,
     fault('unmounted-disk', at=[5.0], lasting=3.0)
     """
     return fault("unmounted-disk", **given(locals()))
+
+
+@explicit
+def copied_folder(*, every: Seconds | None = None, at: Moments | None = None,
+                  random: Seconds | None = None, lasting: Seconds | None = None,
+                  targets: Targets | None = None) -> Nemesis:
+    """The node's data folder is copied and the node is restarted. Until the fault ends, a second
+    process runs with the copy on another machine. The other nodes must keep it out.
+
+    >>> copied_folder(at=5, lasting=3)
+    fault('copied-folder', at=[5.0], lasting=3.0)
+    """
+    return fault("copied-folder", **given(locals()))

@@ -39,7 +39,8 @@ class LocalCluster(Cluster):
     `nodes`: how many founding members; without it 3, or as many as the test has that starts the
     cluster. `binary`: the server, see `find_server`. `directory`: for
     data and logs, empty or not there yet, and kept; None: a temporary one. `options`: of every
-    server, by name, as `synchrodb-server --help` has them: `{"reads": "lease"}`. `fault_injection`:
+    server, by name, as `synchrodb-server --help` has them: `{"reads": "lease"}`. Without a
+    `cluster-secret` among them the nodes get a random one, and `operator-auth no`. `fault_injection`:
     whether links, clocks and disks can be made to fail; a kill -9 is then a power failure too:
     what was not synced is in the process alone. `port`: where node 1 serves Redis clients; node 2
     has the next one, and so on. As with a server's defaults, `Node.rpc_port` is 10000 higher, where

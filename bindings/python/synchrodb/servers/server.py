@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import re
+import secrets
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
@@ -21,6 +22,8 @@ from .processes import Process
 PROBE = "harness:probe"
 #: How far above the port for Redis clients a server puts the other two by default.
 _RPC_OFFSET, _HTTP_OFFSET = 10_000, 20_000
+#: The `cluster-secret` of the clusters of this process, unless their options name one.
+_OWN_SECRET = secrets.token_hex(16)
 
 
 class ClusterError(_core.Error):
@@ -184,6 +187,10 @@ class Node(BaseNode):
     @property
     def _options(self) -> dict[str, Any]:
         given = {**named(self.cluster.options), **named(self.own_options)}
+        # Nodes need a secret before clients can get a password; operators need none until then.
+        if "cluster-secret" not in given:
+            secret = "simulated" if self.simulated else _OWN_SECRET
+            given = {"cluster-secret": secret, "operator-auth": False, **given}
         # Two copies never go to one host, so each node poses as a host of its own.
         return {"host": f"node-{self.id}", **given} if "copies" in given else given
 
@@ -254,7 +261,8 @@ class Node(BaseNode):
             files = (self.folder / options.get(f"tls-{name}-file", "")
                      for name in ("ca-cert", "cert", "key"))
             tls = tls_options(True, *files, options.get("tls-peer-name", ""))
-        return _net.Administration(self.rpc, str(options.get("cluster-secret", "")), timeout, tls)
+        password = options["cluster-secret"] or options.get("requirepass", "")
+        return _net.Administration(self.rpc, str(password), timeout, tls)
 
     def status(self, timeout: float = 5) -> dict[str, Any]:
         """What it says of itself in group 1: role, term, leader, commit, applied, last_index, keys, …

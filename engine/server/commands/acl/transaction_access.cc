@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "engine/acl/script_permissions.h"
+#include "engine/server/commands/acl/credentials.h"
 #include "engine/server/commands/call/replies.h"
-#include "engine/server/commands/connection/credentials.h"
 
 namespace synchrodb {
 namespace {

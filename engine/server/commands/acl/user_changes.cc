@@ -4,7 +4,6 @@
 #include <functional>
 #include <utility>
 
-#include "engine/acl/secrets.h"
 #include "engine/acl/user_commands.h"
 #include "engine/base/hex.h"
 #include "engine/server/commands/acl/rule_names.h"
@@ -17,6 +16,30 @@ namespace {
 
 Error rules_too_long() {
   return {ErrorCode::kInvalid, "the rules of a user may take at most 64 KiB"};
+}
+
+// A password protects nothing while a stranger can pass for a node.
+Result<> check_may_require_password(ServerCall& call) {
+  if (call.context.users().guard_data(call.context.password()) ||
+      call.context.may_require_password())
+    return {};
+  return Error{ErrorCode::kInvalid,
+               "the nodes of this cluster share no secret, so anybody could pass for one and read "
+               "all data. First restart them one by one with the same cluster-secret and "
+               "`cluster-secret-rollout yes`"};
+}
+
+Result<> check_new_requirepass(ServerCall& call, const SettingsChange& change) {
+  for (std::size_t i = 0; i < change.assignments.size(); i += 2) {
+    if (!is(change.assignments[i], "requirepass")) continue;
+    if (!call.context.users().anonymous().user->nopass) {
+      return Error{
+          ErrorCode::kInvalid,
+          "requirepass would have no effect: ACL SETUSER has set the default user's passwords"};
+    }
+    if (!change.assignments[i + 1].empty()) return check_may_require_password(call);
+  }
+  return {};
 }
 
 // The user before the rules are applied.
@@ -35,7 +58,7 @@ Result<acl::User> starting_point(ServerCall& call, const std::vector<std::string
   if (call[2] == acl::kDefaultUser && user.nopass && !requirepass.empty() &&
       std::ranges::any_of(rules, acl::names_password)) {
     user.nopass = false;
-    user.password_hashes = {hash_password(requirepass)};
+    user.password_hashes = {acl::hash_of_requirepass(requirepass)};
   }
   return user;
 }
@@ -53,7 +76,12 @@ Result<std::string> changed_record(ServerCall& call, const std::vector<std::stri
                  "Error in ACL SETUSER modifier '" + rule + "': " + applied.error().message};
   }
   if (user.value().rules().size() > acl::kMaxRuleBytes) return rules_too_long();
-  return user.value().record();
+  const acl::User& changed = user.value();
+  if (call[2] == acl::kDefaultUser &&
+      !(changed.enabled && changed.nopass && changed.permissions.allows_everything())) {
+    if (Result<> allowed = check_may_require_password(call); !allowed) return allowed.error();
+  }
+  return changed.record();
 }
 
 Result<std::vector<std::string>> rules_of(const ServerCall& call) {
@@ -78,7 +106,7 @@ std::optional<Reply> authorize_again(ServerCall& call) {
 // One of the changes in engine/acl/user_commands.h.
 struct UserChange {
   const char* with_author;
-  const char* without_author;
+  const char* without_author;  // null if there is no such command
   // Computes the arguments from the users that the node knows at that moment.
   std::function<Result<std::vector<std::string>>()> arguments;
   // The reply which says that those were outdated, besides nil.
@@ -118,6 +146,8 @@ Reply commit_change(ServerCall& call, const UserChange& change) {
     const bool too_early =
         error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand;
     if (too_early && !names_author) return Reply::error(errors::feature_gated("acl"));
+    if (too_early && change.without_author == nullptr)
+      return Reply::error(errors::feature_gated(call[0] + " " + call[1]));
     if (reply->is_error() && !too_early) return *std::move(reply);
     const bool is_fresh = call.context.refresh_users();
     if (!too_early && !reply->is_nil() && reply != change.outdated) return *std::move(reply);
@@ -150,14 +180,21 @@ Reply acl_deluser(ServerCall& call) {
   return commit_change(call, {acl::kDeleteUsersAs, acl::kDeleteUsers, arguments});
 }
 
-std::optional<Reply> refuse_new_requirepass(ServerCall& call) {
-  if (call.context.users().table().version() > 0) {
-    if (!call.context.refresh_users()) return errors::no_leader();
-    if (std::optional<Reply> denied = authorize_again(call)) return denied;
-  }
-  if (call.context.users().anonymous().user->nopass) return std::nullopt;
-  return Reply::error(
-      "ERR requirepass would have no effect: ACL SETUSER has set the default user's passwords");
+Reply change_settings(ServerCall& call, const SettingsChange& change) {
+  const auto arguments = [&]() -> Result<std::vector<std::string>> {
+    const Result<std::string> record = call.context.settings_with(change);
+    if (!record) return record.error();
+    if (Result<> allowed = check_new_requirepass(call, change); !allowed) return allowed.error();
+    const std::string old(call.context.users().table().find(acl::kSettingsRecord));
+    return std::vector{old, record.value()};
+  };
+  // Whether a password may be set depends on the default user, whom the entry may not name.
+  call.context.refresh_users();
+  const Reply done =
+      commit_change(call, {acl::kSetSettingsAs, nullptr, arguments, Reply::integer(0)});
+  if (done.is_error()) return done;
+  call.context.spread_settings();
+  return Reply::ok();
 }
 
 }  // namespace synchrodb

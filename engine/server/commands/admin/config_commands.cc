@@ -18,13 +18,21 @@ Reply config_get(ServerCall& call) {
 
 Reply config_set(ServerCall& call) {
   if (call.size() % 2 != 0) return errors::syntax();
-  std::vector<std::pair<std::string, std::string>> pairs;
-  for (std::size_t i = 2; i < call.size(); i += 2) pairs.emplace_back(call[i], call[i + 1]);
-  const auto sets_password = [](const auto& pair) { return is(pair.first, "requirepass"); };
-  if (std::ranges::any_of(pairs, sets_password)) {
-    if (std::optional<Reply> refusal = refuse_new_requirepass(call)) return *std::move(refusal);
+  std::vector<std::pair<std::string, std::string>> own;  // options of this node alone
+  bool shares = false;
+  for (std::size_t i = 2; i < call.size(); i += 2) {
+    if (is_shared_option(call[i])) {
+      shares = true;
+    } else {
+      own.emplace_back(call[i], call[i + 1]);
+    }
   }
-  const Result<> done = call.context.config_set(pairs);
+  if (shares) {
+    // That checks the node's own options too, so the command has its whole effect or none.
+    Reply shared = change_settings(call, {.assignments = {call.argv.begin() + 2, call.argv.end()}});
+    if (shared.is_error() || own.empty()) return shared;
+  }
+  const Result<> done = call.context.config_set(own);
   if (!done) return errors::failed(done.error().message);
   call.commands.reload_options();
   return Reply::ok();

@@ -54,7 +54,8 @@ void CommandState::on_users_changed() {
   const acl::KnownUsers& users = context_.users();
   for (ClientState* client : context_.clients()) {
     const acl::UserRef user = users.find(client->login);
-    if (user == client->login.user) continue;
+    // A new requirepass changes no user, but may show that a doubtful login was wrong.
+    if (user == client->login.user && !users.doubts_login_at(client->logged_in)) continue;
     client->login.user = user != nullptr ? user : std::make_shared<const acl::User>();
     const bool intrudes = users.doubts_login_at(client->logged_in) && client->authenticated &&
                           !acl::KnownUsers::accepts(client->login, context_.password());

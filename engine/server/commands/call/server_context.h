@@ -23,6 +23,7 @@
 #include "engine/requests/reply.h"
 #include "engine/server/commands/clients/client_state.h"
 #include "engine/server/host/process_facts.h"
+#include "engine/server/options/shared_settings.h"
 #include "engine/state/state_machine.h"
 
 namespace synchrodb {
@@ -183,6 +184,10 @@ class ServerContext {
   }
   // All or none. The error's message is the reply, without its "ERR ".
   virtual Result<> config_set(const std::vector<std::pair<std::string, std::string>>& pairs) = 0;
+  // Returns the record of the cluster's settings with this change, or the error of config_set().
+  virtual Result<std::string> settings_with(const SettingsChange& change) = 0;
+  // As the function of that name in engine/server/parts/peer_access.h.
+  virtual bool may_require_password() = 0;
   virtual Result<> config_rewrite() = 0;
   virtual void reset_statistics() = 0;  // what traffic() counts
   virtual std::string password() = 0;   // empty: none is asked for
@@ -209,6 +214,8 @@ class ServerContext {
   virtual bool confirm_users_unless_alone() = 0;
   virtual bool refresh_users() = 0;
   virtual std::optional<acl::Login> log_in(std::string_view name, std::string_view password) = 0;
+  // Returns once the other members that answer have the settings that this node knows.
+  virtual void spread_settings() = 0;
   // Both of these wait on behalf of `client`, and unwind if it goes away meanwhile.
   //
   // How many members beside the leader hold everything up to `index`, as soon as it is `enough`, or

@@ -3,9 +3,21 @@
 #include <algorithm>
 
 #include "consensus/defects.h"
+#include "engine/base/ascii.h"
 #include "engine/command_table/command_table.h"
 
 namespace synchrodb {
+namespace {
+
+// A pause outlasts restarts, so an administrator must be able to log in and end it.
+bool helps_to_unpause(const std::vector<std::string>& argv) {
+  if (argv.empty()) return false;
+  return equals_ignoring_case(argv[0], "auth") || equals_ignoring_case(argv[0], "hello") ||
+         (argv.size() > 1 && equals_ignoring_case(argv[0], "client") &&
+          (equals_ignoring_case(argv[1], "unpause") || equals_ignoring_case(argv[1], "setinfo")));
+}
+
+}  // namespace
 
 void ClientPause::pause(PauseMode mode, Instant until, Instant now) {
   if (active_ && now < until_) {
@@ -27,7 +39,7 @@ std::optional<Instant> ClientPause::postponed(const Session& session,
   }
   const CommandSpec* command = argv.empty() ? nullptr : find_command(argv[0]);
   if (command != nullptr && !command->accepts(argv.size())) return std::nullopt;
-  if (mode_ == PauseMode::kAll) return until_;
+  if (mode_ == PauseMode::kAll && !helps_to_unpause(argv)) return until_;
   if (defect(Defect::kPauseLetsExecPass) && session.in_transaction()) return std::nullopt;
   const bool writes = command != nullptr && (command->has(kWrite) ||
                                              (command->name == "exec" && session.queued_writes()));

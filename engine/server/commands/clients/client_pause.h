@@ -24,6 +24,10 @@ class ClientPause {
   // again then. What is malformed is refused without waiting.
   std::optional<Instant> postponed(const Session& session, const std::vector<std::string>& argv,
                                    Instant now);
+  // Whether a call of the typed API must wait.
+  bool postpones(bool writes, Instant now) const {
+    return active_ && now < until_ && (writes || mode_ == PauseMode::kAll);
+  }
 
  private:
   bool active_ = false;

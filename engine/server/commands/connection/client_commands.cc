@@ -1,4 +1,5 @@
 // CLIENT: the connections, seen and governed from one of them.
+#include "engine/server/commands/acl/user_changes.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/client_filter.h"
@@ -58,6 +59,10 @@ Reply client_pause(ServerCall& call) {
   }
   const Number timeout = parse_timeout(call[2]);
   if (timeout.error) return *timeout.error;
+  const auto kind = mode == PauseMode::kAll ? PauseOrder::Kind::kAll : PauseOrder::Kind::kWrites;
+  Reply shared = change_settings(call, {.pause = PauseOrder{kind, timeout.value}});
+  if (shared.is_error()) return shared;
+  // At this node the pause counts from the reply, however long the cluster has taken.
   const Instant now = call.context.now();
   call.commands.pause().pause(mode, now + milliseconds(timeout.value), now);
   call.context.pause_changed();
@@ -65,6 +70,8 @@ Reply client_pause(ServerCall& call) {
 }
 
 Reply client_unpause(ServerCall& call) {
+  Reply shared = change_settings(call, {.pause = PauseOrder{}});
+  if (shared.is_error()) return shared;
   call.commands.pause().end();
   call.context.pause_changed();
   return Reply::ok();
@@ -127,8 +134,9 @@ constexpr ServerCommand kClient[] = {
         kGroup, "client|no-touch", 3, kPlain, &client_no_touch, "<ON | OFF>",
         "Controls whether commands sent by the client affect the LRU/LFU of accessed keys.",
         "7.2.0", "O(1)"),
-    server_command(kGroup, "client|pause", -3, kGoverns, &client_pause, "timeout [WRITE | ALL]",
-                   "Stop processing commands from clients for some time.", "2.9.50", "O(1)"),
+    server_command(kGroup, "client|pause", -3, kGoverns | kMayPark, &client_pause,
+                   "timeout [WRITE | ALL]", "Stop processing commands from clients for some time.",
+                   "2.9.50", "O(1)"),
     server_command(kGroup, "client|reply", 3, kPlain, &client_reply, "<ON | OFF | SKIP>",
                    "Instruct the server whether to reply to commands.", "3.2.0", "O(1)"),
     server_command(kGroup, "client|setinfo", 4, kPlain, &client_setinfo,
@@ -149,7 +157,7 @@ constexpr ServerCommand kClient[] = {
                    "client-id [TIMEOUT | ERROR]",
                    "Unblock a client blocked in a blocking command from a different connection.",
                    "5.0.0", "O(log N) where N is the number of client connections"),
-    server_command(kGroup, "client|unpause", 2, kGoverns, &client_unpause, "",
+    server_command(kGroup, "client|unpause", 2, kGoverns | kMayPark, &client_unpause, "",
                    "Resume processing of clients that were paused.", "6.2.0",
                    "O(N) Where N is the number of paused clients"),
 };

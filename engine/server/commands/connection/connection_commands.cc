@@ -1,10 +1,10 @@
 // The connection itself: AUTH HELLO SELECT QUIT RESET, READONLY READWRITE ASKING, TIME LOLWUT.
 // (PING and ECHO are the engine's.)
 #include "engine/keyspace/databases.h"
+#include "engine/server/commands/acl/credentials.h"
 #include "engine/server/commands/call/command_state.h"
 #include "engine/server/commands/call/replies.h"
 #include "engine/server/commands/connection/client_filter.h"
-#include "engine/server/commands/connection/credentials.h"
 #include "engine/server/commands/connection/families.h"
 
 namespace synchrodb {

@@ -1,4 +1,4 @@
-#include "engine/server/commands/connection/credentials.h"
+#include "engine/server/commands/acl/credentials.h"
 
 #include "engine/acl/user.h"
 #include "engine/server/commands/call/replies.h"
