@@ -129,7 +129,7 @@ void GroupClock::steer(Instant at, Duration elapsed, const Clocks& clocks) {
   const Duration gap = goal - offset_;
   if (gap <= kNear) {
     doubted_.reset();
-    const Duration most = elapsed / kSteering;
+    const Duration most = std::max(elapsed, Duration{}) / kSteering;
     offset_ = offset_ + std::clamp(gap, most * -1, most);
     return;
   }
